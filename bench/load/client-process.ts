@@ -25,9 +25,7 @@ function reply(message: LoadReply): void {
 }
 
 async function load(spec: LoadSpec): Promise<void> {
-  const { endpoints, route, inFlight } = spec;
-  const connections = connectionsFor(inFlight);
-  const registries = await clients.of({ endpoints, route, connections });
+  const registries = await clients.of({ ...spec, connections: connectionsFor(spec.inFlight) });
   const { call, figures, close } = await loadOf(spec, registries);
   const result = await closedLoop({ ...spec, onBegun: () => reply({ type: 'begun' }) }, call);
   reply({ type: 'over' });

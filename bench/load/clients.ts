@@ -13,26 +13,29 @@ import { RegistryClient } from '../../src/client/registry-client.ts';
 import { tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
 import type { LoadSpec } from './load-spec.ts';
 
-type Wanted = Pick<LoadSpec, 'endpoints' | 'route'> & { readonly connections: number };
+type Wanted = Pick<LoadSpec, 'endpoints' | 'route' | 'login'> & { readonly connections: number };
 
 const TIMEOUT_MS = 30_000;
 const CONNECT_TIMEOUT_MS = 1_000;
 const SILENCE_MS = 5_000;
 
 export class Clients {
-  readonly #following: HoldfastClient[] = [];
+  readonly #guests: HoldfastClient[] = [];
+  readonly #users: HoldfastClient[] = [];
   readonly #staying: RegistryClient[] = [];
 
-  async of({ endpoints, route, connections }: Wanted): Promise<Registry[]> {
+  async of({ endpoints, route, login, connections }: Wanted): Promise<Registry[]> {
     if (route === 'any') return this.#stayingAt(endpoints, connections);
-    while (this.#following.length < connections) {
-      this.#following.push(await connect({ endpoints, requestTimeout: TIMEOUT_MS }));
+    const following = login === undefined ? this.#guests : this.#users;
+    while (following.length < connections) {
+      following.push(await connect({ endpoints, requestTimeout: TIMEOUT_MS, ...login }));
     }
-    return this.#following.slice(0, connections).map(({ registry }) => registry);
+    return following.slice(0, connections).map(({ registry }) => registry);
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#following, ...this.#staying].map((client) => client.close()));
+    const all = [...this.#guests, ...this.#users, ...this.#staying];
+    await Promise.all(all.map((client) => client.close()));
   }
 
   #stayingAt(endpoints: readonly string[], connections: number): Registry[] {

@@ -16,11 +16,18 @@ export type Operation =
   | 'contended-lock'
   | 'keep-alive';
 
+export interface Login {
+  readonly user: string;
+  readonly password: string;
+}
+
 export interface LoadSpec {
   readonly operation: Operation;
   readonly endpoints: readonly string[];
   /** `any`: clients are spread over the endpoints and stay there, whichever node leads. */
   readonly route: 'leader' | 'any';
+  /** As whom clients of the leader log in; guests by default. */
+  readonly login?: Login | undefined;
   readonly inFlight: number;
   /** The number of open sessions for keep-alives; by default as many as calls in flight. */
   readonly sessions?: number;
@@ -57,6 +64,7 @@ export interface LoadFigures {
   readonly handOverP99Ms?: number;
 }
 
+export const KEY_PREFIX = 'bench/';
 /** The default number of distinct keys. */
 export const KEYS = 10_000;
 /** Coprime to every number of keys here, so that consecutive calls do not use neighbouring keys. */
@@ -68,7 +76,7 @@ export function keyOf(sequence: number, keys: number): string {
 }
 
 export function keyAt(number: number): string {
-  return `bench/${String(number).padStart(8, '0')}`;
+  return `${KEY_PREFIX}${String(number).padStart(8, '0')}`;
 }
 
 /** As is usual in fair comparisons, ten connections share the calls in flight. */

@@ -1,9 +1,16 @@
 /** The systems under load: Holdfast clusters, etcd, and the bare pipeline. */
 import { BenchCluster, type BenchClusterOptions } from '../clusters/bench-cluster.ts';
+import { closeAccess } from '../clusters/closed-access.ts';
 import { Pipeline } from '../limit/pipeline.ts';
 import type { LimitSpec } from '../limit/limit-spec.ts';
 import { ClientProcess, type ReadCpu } from '../load/client-handle.ts';
-import { connectionsFor, KEYS, type LoadSpec, type Operation } from '../load/load-spec.ts';
+import {
+  connectionsFor,
+  KEY_PREFIX,
+  KEYS,
+  type LoadSpec,
+  type Operation,
+} from '../load/load-spec.ts';
 import type { Figures } from '../measure/figures.ts';
 import type { Contestant, Point } from '../measure/turns.ts';
 import { Etcd } from '../peers/etcd.ts';
@@ -49,7 +56,7 @@ export function ours(
   bench: Bench,
   name: string,
   cluster: BenchClusterOptions,
-  load: { readonly operation: Operation } & Partial<Pick<LoadSpec, 'route' | 'sessions'>>,
+  load: { readonly operation: Operation } & Partial<Pick<LoadSpec, 'route' | 'sessions' | 'login'>>,
 ): Entrant<LoadPoint> {
   const { warmUpMs, measureMs, profileDirectory } = bench.options;
   return async () => {
@@ -57,6 +64,7 @@ export function ours(
     const client = new ClientProcess();
     const { endpoints } = running;
     await client.fill(endpoints, KEYS);
+    if (load.login !== undefined) await closeAccess(endpoints, load.login);
     const measure = ({ inFlight, valueBytes = VALUE_BYTES }: LoadPoint): Promise<Figures> => {
       const times = { warmUpMs, measureMs };
       const spec = {
@@ -132,8 +140,6 @@ export async function byH2load(
   };
   return await h2load(spec, () => servers.cpuMs());
 }
-
-const KEY_PREFIX = Buffer.from('bench/');
 
 function placesOfDigits(message: Buffer): number[] {
   const places: number[] = [];

@@ -1,4 +1,5 @@
 /** All families of rows, in the order in which they run. */
+import { closedGets, closedPuts } from './closed.ts';
 import { getEndpoints, putEndpoints } from './endpoints.ts';
 import { etcdGets, etcdPuts, etcdWatches } from './etcd-api.ts';
 import { failover } from './failover.ts';
@@ -32,6 +33,8 @@ export const FAMILIES: readonly Family[] = [
   values,
   putEndpoints,
   getEndpoints,
+  closedPuts,
+  closedGets,
   sessions,
   watches,
   watched,
