@@ -28,7 +28,7 @@ test('[ETCD-7] clients of etcd have the rights of guests', async () => {
   await assert.rejects(etcd.call('Range', { key: bytes('secret') }), denied);
   assert.equal((await etcd.call('Range', { key: bytes('open/1') })).count, 0);
   // Clients then open the watch again, and learn why it has ended.
-  await assert.rejects(watches.next(), { code: 14 });
+  await assert.rejects(watches.next(), { code: 14, message: /may no longer read/ });
   const again = etcd.open('Watch');
   again.send({ create_request: { key: bytes('secret') } });
   const end = await again.next();

@@ -143,23 +143,20 @@ test('[ETCD-6] no watch was sent more than a progress answer tells', async () =>
   watches.cancel();
 });
 
-test('[ETCD-6] a watch from the latest revision misses no put where history is gone', async () => {
+test('[ETCD-6] a watch is told if the events of the latest revision are gone', async () => {
   const { node, etcd } = both();
-  await etcd.call('Put', { key: bytes('last/1') });
-  const success = ['last/2', 'last/3'].map((key) => ({ request_put: { key: bytes(key) } }));
-  const { header } = await etcd.call('Txn', { success });
-  await node.registry.compact(header!.revision);
+  await write('last/1', 'x');
+  const { revision } = (await etcd.call('DeleteRange', { key: bytes('last/1') })).header!;
+  await node.registry.compact(revision);
   const watch = etcd.open('Watch');
-  const all = { key: bytes('last/'), range_end: bytes('last0') };
-  watch.send({ create_request: { ...all, start_revision: header!.revision } });
+  watch.send({ create_request: { ...under('last'), start_revision: revision } });
   assert.equal((await watch.next()).created, true);
-  const { events } = await watch.next();
-  assert.deepEqual(
-    events.map(({ kv }) => text(kv?.key)),
-    ['last/2', 'last/3'],
-  );
-  await etcd.call('Put', { key: bytes('last/4') });
-  assert.equal(text((await watch.next()).events[0]?.kv?.key), 'last/4');
+  const end = await watch.next();
+  assert.deepEqual([end.canceled, end.compact_revision], [true, revision + 1]);
+  watch.send({ create_request: { ...under('last'), start_revision: end.compact_revision } });
+  assert.equal((await watch.next()).created, true);
+  await write('last/2', 'y');
+  assert.deepEqual(shown(await watch.next()), ['put last/2=y']);
   watch.cancel();
 });
 

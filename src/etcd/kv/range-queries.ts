@@ -33,7 +33,7 @@ export function countQuery(query: RangeQuery, revision: Revision): RangeQuery {
 }
 
 /** All keys, in their order. */
-export const PLAIN: RangeSelection = {
+const PLAIN: RangeSelection = {
   countOnly: false,
   sortBy: 'key',
   descending: false,

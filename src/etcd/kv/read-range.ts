@@ -86,7 +86,7 @@ export async function checkKept(
   if (revision < oldestKept(stats)) throw etcdError('compacted');
 }
 
-/** The oldest revision that can be read and watched. */
+/** The oldest revision that can be read. */
 export function oldestKept(stats: {
   readonly revision: number;
   readonly compactRevision: number;

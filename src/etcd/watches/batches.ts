@@ -2,20 +2,15 @@
  * The messages that a watch makes of what the node sends. Watches of the same keys get the same
  * bytes from the node, however many they are, so these messages are made once.
  */
-import {
-  decodeEvents,
-  type KeyEvent,
-  type KeyRange,
-  type Revision,
-} from '../../registry/language/index.ts';
+import { decodeEvents, type KeyEvent } from '../../registry/language/index.ts';
 import type { Draft, Message } from '../api/index.ts';
 import type { Client } from '../node/index.ts';
 import { eventOf, fragments } from './events.ts';
-import { completed, putsAt } from './previous.ts';
+import { completed } from './previous.ts';
 
 const FRAGMENT_BYTES = 1024 * 1024;
 /** By the numbers of etcd's filters. */
-const LEFT_OUT: readonly KeyEvent['type'][] = ['put', 'delete'];
+const [NO_PUT, NO_DELETE] = [0, 1];
 
 export interface Batch {
   /** Without the id of the watch. None for a progress mark, and if all events are left out. */
@@ -24,25 +19,28 @@ export interface Batch {
   readonly revision: number;
 }
 
-/** What the client of a watch wants. */
-export interface Wish {
-  readonly request: Message<'WatchCreateRequest'>;
-  /** Equal for watches that want the same messages of the same events. '' if few others do. */
+/** Which events the client of a watch wants, and how. */
+export interface Wish extends Readonly<Record<KeyEvent['type'], boolean>> {
+  readonly previous: boolean;
+  readonly fragments: boolean;
+  /** Equal for equal wishes. */
   readonly key: string;
 }
 
 const made = new WeakMap<Uint8Array, Map<string, Batch>>();
 
-export function wishOf(request: Message<'WatchCreateRequest'>): Wish {
-  const { prev_kv: previous, fragment, filters } = request;
-  // The node's history keeps the messages, so few kinds are shared.
-  const isUsual = filters.length <= 1 && filters.every((filter) => LEFT_OUT[filter] !== undefined);
-  return { request, key: isUsual ? [previous, fragment, ...filters].join() : '' };
+export function wishOf({ filters, prev_kv, fragment }: Message<'WatchCreateRequest'>): Wish {
+  const wanted = {
+    put: !filters.includes(NO_PUT),
+    delete: !filters.includes(NO_DELETE),
+    previous: prev_kv,
+    fragments: fragment,
+  };
+  return { ...wanted, key: Object.values(wanted).join() };
 }
 
 /** A promise only where something has to be looked up before. */
 export function batchOf(client: Client, payload: Uint8Array, wish: Wish): Batch | Promise<Batch> {
-  if (wish.key === '') return makeBatch(client, payload, wish);
   let batches = made.get(payload);
   const found = batches?.get(wish.key);
   if (found !== undefined) return found;
@@ -58,12 +56,9 @@ export function batchOf(client: Client, payload: Uint8Array, wish: Wish): Batch 
 
 function makeBatch(client: Client, payload: Uint8Array, wish: Wish): Batch | Promise<Batch> {
   const revisions = decodeEvents(payload);
-  const events = wantedOf(
-    revisions.flatMap((revision) => revision.events),
-    wish,
-  );
+  const events = revisions.flatMap((revision) => revision.events).filter(({ type }) => wish[type]);
   const revision = revisions.at(-1)?.revision ?? 0;
-  const whole = wish.request.prev_kv ? completed(client, events) : undefined;
+  const whole = wish.previous ? completed(client, events) : undefined;
   const finish = (all: readonly KeyEvent[]): Batch => ({
     messages: messagesOf(client, all, revision, wish),
     revision,
@@ -71,30 +66,15 @@ function makeBatch(client: Client, payload: Uint8Array, wish: Wish): Batch | Pro
   return whole?.then(finish) ?? finish(events);
 }
 
-function wantedOf(events: readonly KeyEvent[], { request }: Wish): readonly KeyEvent[] {
-  return events.filter(({ type }) => !request.filters.some((filter) => LEFT_OUT[filter] === type));
-}
-
-/** What is left of the latest revision when history has lost its events. */
-export async function remainderOf(
-  client: Client,
-  range: KeyRange,
-  revision: Revision,
-  wish: Wish,
-): Promise<Batch> {
-  const events = wantedOf(await putsAt(client, range, revision), wish);
-  return { messages: messagesOf(client, events, revision, wish), revision };
-}
-
 function messagesOf(
   { headers, leases }: Client,
   events: readonly KeyEvent[],
   revision: number,
-  { request }: Wish,
+  wish: Wish,
 ): readonly Draft<'WatchResponse'>[] {
   if (events.length === 0) return [];
   const header = headers.at(revision);
-  const all = events.map((event) => eventOf(event, request.prev_kv, leases));
-  const parts = request.fragment ? fragments(all, FRAGMENT_BYTES) : [all];
+  const all = events.map((event) => eventOf(event, wish.previous, leases));
+  const parts = wish.fragments ? fragments(all, FRAGMENT_BYTES) : [all];
   return parts.map((part, i) => ({ header, events: part, fragment: i < parts.length - 1 }));
 }

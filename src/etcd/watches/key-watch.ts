@@ -1,15 +1,12 @@
-import { HoldfastError } from '../../base/index.ts';
-import type { KeyRange, Revision } from '../../registry/language/index.ts';
+import type { KeyRange } from '../../registry/language/index.ts';
 import { UNFILTERED, type WatchFilter } from '../../protocol/index.ts';
 import { reasonOf, statusOf, type Draft, type Message } from '../api/index.ts';
-import { StatusCode, type Status } from '../grpc/index.ts';
+import { StatusCode, StatusError, type Status } from '../grpc/index.ts';
 import { keyRange } from '../kv/key-ranges.ts';
-import { oldestKept } from '../kv/read-range.ts';
 import type { Client, NodeWatch, WatchNews } from '../node/index.ts';
-import { batchOf, remainderOf, wishOf, type Batch, type Wish } from './batches.ts';
+import { batchOf, wishOf, type Batch, type Wish } from './batches.ts';
 import { InOrder } from './in-order.ts';
 
-const STATS_TIMEOUT_MS = 5_000;
 const FIRST_KEY = new Uint8Array(1);
 /** A key that nobody can write, for watches of nothing but reserved keys. */
 const RESERVED: KeyRange = { start: '\0', end: '\0\0' };
@@ -32,6 +29,8 @@ export class KeyWatch {
   readonly #client: Client;
   readonly #range: KeyRange;
   readonly #wish: Wish;
+  readonly #from: number;
+  readonly #wantsProgress: boolean;
   readonly #owner: WatchOwner;
   readonly #work = new InOrder();
   #watch: NodeWatch | undefined = undefined;
@@ -45,8 +44,6 @@ export class KeyWatch {
   toldUpTo = 0;
   /** A mark was asked for up to here. */
   #asked = 0;
-  /** What the client gets before all other events. */
-  #first: Batch | undefined = undefined;
 
   private constructor(
     client: Client,
@@ -57,6 +54,8 @@ export class KeyWatch {
     this.#client = client;
     this.#range = range;
     this.#wish = wishOf(request);
+    this.#from = Math.max(0, request.start_revision);
+    this.#wantsProgress = request.progress_notify;
     this.#owner = owner;
   }
 
@@ -78,7 +77,7 @@ export class KeyWatch {
   begin(): Promise<void> {
     return new Promise((resolve) => {
       this.#begun = resolve;
-      this.#open(Math.max(0, this.#wish.request.start_revision));
+      this.#open();
     });
   }
 
@@ -97,13 +96,13 @@ export class KeyWatch {
 
   /** Called regularly: tells the client the latest revision if there was no event since. */
   tellIfQuiet(revision: number): void {
-    if (this.#wish.request.progress_notify && this.#wasQuiet) this.#watch?.markAt(revision);
+    if (this.#wantsProgress && this.#wasQuiet) this.#watch?.markAt(revision);
     this.#wasQuiet = true;
   }
 
-  #open(from: number): void {
+  #open(): void {
     this.#watch = this.#client.calls.watch(
-      { ...this.#range, from, filter: filterOf(this.#wish.request) },
+      { ...this.#range, from: this.#from, filter: filterOf(this.#wish) },
       {
         news: (news) => this.#work.add(() => this.#take(news)),
         failed: (error) => this.#work.add(() => this.#failed(error)),
@@ -115,17 +114,15 @@ export class KeyWatch {
     if (this.#isOver) return undefined;
     if (news.type === 'watchStarted') return this.#started(news.revision);
     if (news.type === 'watchEvents') return this.#events(news.payload);
-    if (news.code === 'overrun') return this.#overrun(news.resumeFrom);
-    if (news.code !== 'stopped') return this.#compacted(news.resumeFrom);
-    return this.#failed(new HoldfastError('stopped', news.message));
+    if (news.code !== 'stopped') return this.#lostUpTo(news.resumeFrom);
+    // Also when a right was taken: clients open the watch again, if need be after a new login.
+    return this.#failed(new StatusError(StatusCode.unavailable, `etcdserver: ${news.message}`));
   }
 
   /** Clients take the revision for the last that they need not ask for again. */
   #started(revision: number): undefined {
     this.sentUpTo = revision;
     this.#create(Math.max(1, Math.min(revision, this.#client.node.revision())));
-    if (this.#first?.messages.length) this.#tell(this.#first, 0);
-    this.#first = undefined;
     this.#owner.advanced();
   }
 
@@ -150,54 +147,29 @@ export class KeyWatch {
     if (this.#isOver) return;
     const sent = (): void => this.#watch?.credit(bytes);
     const last = messages.length - 1;
-    const { request } = this.#wish;
     // A watch from a revision that is yet to come has everything before it, as the node sees it.
     const reached = Math.min(revision, this.#client.node.revision());
-    if (last >= 0 || request.progress_notify) this.toldUpTo = reached;
+    if (last >= 0 || this.#wantsProgress) this.toldUpTo = reached;
     if (last >= 0) {
       this.#wasQuiet = false;
       messages.forEach((one, i) => this.#owner.share(one, i === last ? sent : undefined));
     } else {
       const mark = { header: this.#client.headers.at(reached) };
-      if (request.progress_notify) this.#owner.send(mark);
+      if (this.#wantsProgress) this.#owner.send(mark);
       sent();
     }
     this.sentUpTo = Math.max(this.sentUpTo, revision);
     this.#owner.advanced();
   }
 
-  /** A revision was too large to be sent. As after a compaction, the client goes on behind it. */
-  #overrun(resumeFrom: number): undefined {
+  /**
+   * History does not reach back far enough, or a revision was too large to be sent. This may be the
+   * latest revision, which etcd never refuses. But what it has deleted would be missed.
+   */
+  #lostUpTo(resumeFrom: number): undefined {
     this.#create();
     const header = this.#client.headers.at();
     this.#end({ header, canceled: true, compact_revision: resumeFrom });
-  }
-
-  /** History does not reach back far enough. */
-  async #compacted(resumeFrom: number): Promise<void> {
-    const { calls, headers } = this.#client;
-    const from = this.#wish.request.start_revision;
-    try {
-      const query = { type: 'stats' } as const;
-      const { stats } = await calls.query('stats', query, 'local', STATS_TIMEOUT_MS);
-      const oldest = oldestKept(stats);
-      if (this.#isOver) return;
-      if (!this.#isCreated && from >= oldest) return await this.#openLatest(resumeFrom);
-      this.#create();
-      const told = { header: headers.at(stats.revision), canceled: true };
-      this.#end({ ...told, compact_revision: Math.max(oldest, 1) });
-    } catch (error) {
-      this.#owner.lost(statusOf(error));
-    }
-  }
-
-  /** The latest revision can always be watched. Where its events are gone, its keys are not. */
-  async #openLatest(resumeFrom: number): Promise<void> {
-    const latest = (resumeFrom - 1) as Revision;
-    const found = remainderOf(this.#client, this.#range, latest, this.#wish);
-    this.#first = await found.catch(() => undefined);
-    // Otherwise it is the latest no more, and the node says so.
-    if (!this.#isOver) this.#open(this.#first === undefined ? latest : resumeFrom);
   }
 
   #end(response: Draft<'WatchResponse'>): void {
@@ -223,8 +195,7 @@ export class KeyWatch {
 }
 
 /** Spares the node to send what the client does not want. */
-function filterOf({ filters, prev_kv: previous }: Message<'WatchCreateRequest'>): WatchFilter {
-  const [only] = filters.length === 1 ? filters : [];
-  const types = only === 0 ? 'delete' : only === 1 ? 'put' : 'all';
+function filterOf({ put, delete: deletes, previous }: Wish): WatchFilter {
+  const types = put === deletes ? 'all' : put ? 'put' : 'delete';
   return { ...UNFILTERED, types, previous };
 }

@@ -2,13 +2,11 @@ import { HoldfastError } from '../../base/index.ts';
 import type {
   ByteString,
   KeyEvent,
-  KeyRange,
   KeyRecord,
   RangeQuery,
   Revision,
 } from '../../registry/language/index.ts';
-import { readPage, type Page } from '../kv/pages.ts';
-import { PLAIN } from '../kv/range-queries.ts';
+import { readPage } from '../kv/pages.ts';
 import type { Client } from '../node/index.ts';
 
 const LOCAL = { consistency: 'local', timeoutMs: 7_000 } as const;
@@ -73,23 +71,4 @@ async function recordsBefore(
     if (!(error instanceof HoldfastError && error.code === 'compacted')) throw error;
   }
   return found;
-}
-
-/** The puts of a revision that is the latest one. Only history knows what it has deleted. */
-export async function putsAt(
-  client: Client,
-  range: KeyRange,
-  revision: Revision,
-): Promise<readonly KeyEvent[]> {
-  const puts: KeyEvent[] = [];
-  const select = { ...PLAIN, minModRevision: revision, maxModRevision: revision };
-  const query = { type: 'range', ...range, limit: 0, keysOnly: false, revision, select } as const;
-  for (let rest: RangeQuery | undefined = query; rest !== undefined;) {
-    const page: Page = await readPage(client, rest, LOCAL);
-    for (const record of page.records) {
-      puts.push({ type: 'put', record, previous: undefined, cause: 'request' });
-    }
-    rest = page.rest;
-  }
-  return puts;
 }
