@@ -16,7 +16,7 @@ import {
   timingSafeEqual,
   type ScryptOptions,
 } from 'node:crypto';
-import { ByteWriter } from '../base/index.ts';
+import { ByteWriter, HoldfastError } from '../base/index.ts';
 
 /** What it costs to try one password: `log2N` doubles the time and the memory with each step. */
 export interface PasswordHash {
@@ -100,6 +100,9 @@ export function keysOfPassword(password: string, hash: PasswordHash): Promise<Lo
 
 /** What nodes keep of a new password. Takes as long as `keysOfPassword`. */
 export async function newVerifier(password: string): Promise<PasswordHash & ProofVerifier> {
+  if (password === '') {
+    throw new HoldfastError('invalid-argument', 'a password must have at least one character');
+  }
   const hash = newPasswordHash();
   return { ...hash, ...verifierOf(await keysOfPassword(password, hash)) };
 }

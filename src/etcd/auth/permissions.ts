@@ -1,9 +1,7 @@
 /** The permissions of etcd's roles, which are rights on keys here. */
 import { bytesToByteString, byteStringToBytes } from '../../base/index.ts';
-import type { Grant, Verb } from '../../registry/language/index.ts';
+import type { Grant, KeyRange, Verb } from '../../registry/language/index.ts';
 import type { Draft } from '../api/index.ts';
-
-type NameRange = Pick<Grant, 'start' | 'end'>;
 
 /** By the numbers of etcd's types: read, write, both. */
 const VERBS: readonly (readonly Verb[])[] = [['read'], ['write'], ['read', 'write']];
@@ -15,14 +13,14 @@ export function verbsOf(type: number): readonly Verb[] | undefined {
   return VERBS[type];
 }
 
-export function rangeOf(key: Uint8Array, end: Uint8Array): NameRange {
+export function rangeOf(key: Uint8Array, end: Uint8Array): KeyRange {
   const start = bytesToByteString(key);
   if (end.length === 0) return { start, end: `${start}\0` };
   const last = bytesToByteString(end);
   return { start: start === ZERO ? '' : start, end: last === ZERO ? undefined : last };
 }
 
-export function isSameRange(one: NameRange, other: NameRange): boolean {
+export function isSameRange(one: KeyRange, other: KeyRange): boolean {
   return one.start === other.start && one.end === other.end;
 }
 

@@ -7,6 +7,7 @@ import {
   type User,
 } from '../../registry/language/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
+import { StatusCode, StatusError } from '../grpc/index.ts';
 import type { Client } from '../node/index.ts';
 import { unary, type Service } from '../services/index.ts';
 import {
@@ -46,7 +47,7 @@ async function add(
   const { rights } = await readRights(client, true, timeoutMs);
   if (findUser(rights, name) !== undefined) throw etcdError('userExists');
   const ways: LoginWay[] = [];
-  if (options?.no_password !== true) ways.push(await client.node.logins.hashPassword(password));
+  if (options?.no_password !== true) ways.push(await passwordLogin(client, password));
   const certificate = { type: 'certificate', name: utf8ToByteString(name) } as const;
   if (!isTaken(certificate.name, rights)) ways.push(certificate);
   const user = { id: 0, name: certificate.name, roles: [], maxSessions: 0, writesPerSecond: 0 };
@@ -57,6 +58,13 @@ async function add(
     ({ revision } = await changeAnyTime(client, { type: 'putLogin', login }, timeoutMs));
   }
   return { header: client.headers.at(revision) };
+}
+
+/** It is empty, too, where a client sends `hashedPassword`. Nodes cannot check those of etcd. */
+function passwordLogin({ node }: Client, password: string): Promise<LoginWay> {
+  if (password !== '') return node.logins.hashPassword(password);
+  const rule = 'etcdserver: the field password must not be empty; hashedPassword is not read';
+  throw new StatusError(StatusCode.invalidArgument, rule);
 }
 
 /** Whether a certificate with this name stands for somebody already. */
@@ -104,7 +112,7 @@ async function changePassword(
 ): Promise<Draft<'HeaderResponse'>> {
   const rights = await readOwnOrAll(client, (own) => isCalled(own, name), timeoutMs);
   const { id: user } = userNamed(rights, name);
-  const way = await client.node.logins.hashPassword(password);
+  const way = await passwordLogin(client, password);
   const old = [...rights.logins.values()].find(
     (login) => login.user === user && login.way.type === 'password',
   );
