@@ -40,6 +40,17 @@ export interface BackupMetadata extends BackupOrigin {
 const SECTOR_BYTES = 512;
 const HASH_BYTES = 32;
 
+/** A database of etcd has this number behind the header of its first page. */
+const OF_ETCD = { at: 16, magic: Buffer.from('edda0ced', 'hex') } as const;
+
+/** What to do with a file that begins with these 20 or more bytes, if etcd has written it. */
+export function etcdSnapshotRemedy(bytes: Uint8Array): string | undefined {
+  const { at, magic } = OF_ETCD;
+  if (!magic.equals(bytes.subarray(at, at + magic.length))) return undefined;
+  const remedy = 'restore it with `etcdctl snapshot restore`, and start etcd on it';
+  return `this is a snapshot of etcd: ${remedy}; then copy its keys with \`etcdctl make-mirror\``;
+}
+
 /** Converts the chunks of a snapshot to the bytes of a backup. */
 export async function* encodeBackup(
   metadata: BackupMetadata,
@@ -103,8 +114,8 @@ function decodeMetadata(bytes: Uint8Array): BackupMetadata {
 
 /**
  * Reads a backup from pieces of any size, and checks everything except the snapshot inside, whose
- * chunks it passes on. Throws a `HoldfastError`: `corrupt-data` with the position, or
- * `wrong-version` for another version's format.
+ * chunks it passes on. Throws a `HoldfastError`: `corrupt-data` with the position,
+ * `wrong-version` for another version's format, or `invalid-argument` for a snapshot of etcd.
  */
 export class BackupDecoder {
   readonly #take: (chunk: Uint8Array) => void;
@@ -151,6 +162,8 @@ export class BackupDecoder {
     const bytes = this.#buffered;
     const seen = Math.min(bytes.length, MAGIC.length);
     if (MAGIC.subarray(0, seen).some((byte, at) => byte !== bytes[at])) {
+      const remedy = etcdSnapshotRemedy(bytes);
+      if (remedy !== undefined) throw new HoldfastError('invalid-argument', remedy);
       this.#damaged('it does not begin like a backup');
     }
     if (bytes.length < OPENING_BYTES) return false;

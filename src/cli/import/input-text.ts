@@ -5,8 +5,8 @@ import { notText } from './not-text.ts';
 
 const UTF16_LE = 'utf-16le';
 const UTF16_BE = 'utf-16be';
-/** Bytes needed to recognise a byte order mark, or UTF-16 without one. */
-const SIGNATURE_BYTES = 16;
+/** Bytes needed to recognise a byte order mark, UTF-16 without one, or a file that is no text. */
+const SIGNATURE_BYTES = 20;
 
 /** What windows-1252 has at 0x80 to 0x9f; the five bytes that it leaves free stay as they are. */
 const WINDOWS_1252 = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ';

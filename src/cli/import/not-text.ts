@@ -1,4 +1,5 @@
 /** Recognises files that are no text, whatever encoding is named for them. */
+import { etcdSnapshotRemedy } from '../../protocol/index.ts';
 import { usageError, type ExitError } from '../exit.ts';
 
 const UNPACK = 'the input is compressed: unpack it first';
@@ -19,5 +20,6 @@ const SIGNATURES: readonly (readonly [string, string])[] = [
 export function notText(bytes: Buffer): ExitError | undefined {
   const head = bytes.toString('latin1', 0, 16);
   const found = SIGNATURES.find(([signature]) => head.startsWith(signature));
-  return found === undefined ? undefined : usageError(found[1]);
+  const remedy = found?.[1] ?? etcdSnapshotRemedy(bytes);
+  return remedy === undefined ? undefined : usageError(remedy);
 }
