@@ -70,6 +70,7 @@ test('[SRV-82] the watches of a user are limited over all of its connections', a
   const refusal = two!.single(2);
   assert.ok(refusal?.type === 'error' && refusal.code === 'overloaded');
   assert.match(refusal.message, /user 'ada' has 2 watches .*\(maxWatchesPerUser\)/);
+  assert.deepEqual(service.service.statusReport().nearLimits, ["watches of 'ada': 2 of 2"]);
   one!.channel.close();
   two!.send(watch(3));
   await delivered();
@@ -113,5 +114,6 @@ test('[SRV-84] quotas and users near their limits are counted, and named to some
     ['bytes', 1],
     ['sessions', 0],
     ['writes', 0],
+    ['watches', 0],
   ]);
 });

@@ -8,7 +8,7 @@ import type { UserShares } from '../requests/user-shares.ts';
 const NEAR = 0.9;
 /** The status names so many, those that are nearest first. */
 const MOST_SHOWN = 10;
-const KINDS = ['keys', 'bytes', 'sessions', 'writes'] as const;
+const KINDS = ['keys', 'bytes', 'sessions', 'writes', 'watches'] as const;
 
 interface NearLimit {
   readonly kind: (typeof KINDS)[number];
@@ -35,6 +35,7 @@ export function nearLimits(registry: Registry, shares: UserShares): readonly Nea
     if (maxSessions > 0) add('sessions', name, use.sessions.ownedBy(id), maxSessions);
   }
   for (const { user, used } of shares.rates()) add('writes', user.name, used, user.writesPerSecond);
+  for (const { user, used, limit } of shares.watches()) add('watches', user.name, used, limit);
   return found.toSorted((a, b) => b.used / b.limit - a.used / a.limit);
 }
 

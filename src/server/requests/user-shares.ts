@@ -165,6 +165,14 @@ export class UserShares {
     }
   }
 
+  /** The users who are connected, with their watches and the limit of these. */
+  *watches(): Generator<{ readonly user: User; readonly used: number; readonly limit: number }> {
+    for (const { id, watches } of this.#shares.values()) {
+      const user = this.#userOf(id);
+      if (user !== undefined) yield { user, used: watches, limit: this.#limits.maxWatchesPerUser };
+    }
+  }
+
   #userOf(id: number): User | undefined {
     return id > NODE ? this.#registry.rights.records.users.get(id) : undefined;
   }
