@@ -100,10 +100,10 @@ test('[WHO-17] changes of rights are in the log with the names of roles and user
   const actions = [
     "add role 'team', which may read and write keys that begin with 'a/', use the right backup",
     "let role 'team' do nothing",
-    "let role 'team' read and write keys that begin with 'a/'",
+    "let role 'team' only read and write keys that begin with 'a/'",
     "add user 'ann' with role 'team'",
     "give user 'ann' no role",
-    "give user 'ann' role 'team'",
+    "give user 'ann' only role 'team'",
     "let user 'ann' log in by certificate 'web-1'",
     `end login ${annsLogin} of user 'ann' by certificate`,
     "remove user 'ann'",

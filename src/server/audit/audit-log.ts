@@ -15,7 +15,7 @@ import type { OpenRequest } from '../requests/open-request.ts';
 import { nodeAction } from '../requests/operator-actions.ts';
 import { readCommand, readQuery } from '../requests/read-command.ts';
 import type { AuditFile } from './audit-file.ts';
-import { changedNames, readNames, textJson } from './command-names.ts';
+import { changedNames, readNames, requestName, textJson } from './command-names.ts';
 
 type ErrorResponse = Extract<Response, { type: 'error' }>;
 
@@ -119,7 +119,7 @@ export class AuditLog {
         : undefined;
     const names = changedNames(command, result, client.auditsReads === true);
     if (names === undefined) return;
-    this.#write(client, command.type, names + actionJson(action), answerJson(answer));
+    this.#write(client, requestName(command), names + actionJson(action), answerJson(answer));
   }
 
   #write(client: ConnectedClient, request: string, what: string, result: string): void {

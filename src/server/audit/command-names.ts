@@ -46,6 +46,15 @@ export function changedNames(
   return namedFields(command);
 }
 
+/** A transaction that does nothing but delete is what somebody looks for as a delete. */
+export function requestName(command: RegistryCommand): string {
+  if (command.type !== 'txn') return command.type;
+  const { compares, success, failure } = command;
+  const deletes = success.some(({ type }) => type === 'deleteRange');
+  const isOnly = success.every(({ type }) => type === 'deleteRange' || type === 'range');
+  return deletes && isOnly && compares.length + failure.length === 0 ? 'delete' : 'txn';
+}
+
 /** The names that a query or a watch reads; '' if it names none. */
 export function readNames(read: RegistryQuery | ({ readonly type: 'watch' } & KeyRange)): string {
   return 'start' in read ? list('ranges', [rangeJson(read)]) : namedFields(read);
@@ -116,9 +125,14 @@ class TxnNames {
     if (result?.type === 'deleteRange' && result.deleted === 0) return;
     if (op.type === 'txn') this.addBranch(op, result?.type === 'txn' ? result : undefined);
     else if (this.#size >= MAX_NAMES) this.#more += 1;
-    else if (op.type === 'deleteRange' || op.type === 'range') this.#ranges.push(op);
+    else if (op.type === 'deleteRange' || op.type === 'range') this.#addRange(op);
     else if (op.type === 'machine') this.#machines.add(op.machine);
     else this.#keys.add(op.key);
+  }
+
+  #addRange(range: KeyRange): void {
+    if (range.end === `${range.start}\0`) this.#keys.add(range.start);
+    else this.#ranges.push(range);
   }
 }
 

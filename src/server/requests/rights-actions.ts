@@ -47,16 +47,18 @@ export function rightsAction(command: RightsCommand, rights: Rights): string {
   }
 }
 
-/** A new record has no id yet. */
+/** A new record has no id yet. A known one is replaced, so rights may also have been taken. */
 function roleAction(role: Role): string {
   const name = named('role', 0, role);
-  if (role.id !== 0) return `let ${name} ${allowed(role) || 'do nothing'}`;
-  return [`add ${name}`, allowed(role)].filter((part) => part !== '').join(', which may ');
+  const all = allowed(role);
+  if (role.id !== 0) return `let ${name} ${all === '' ? 'do nothing' : `only ${all}`}`;
+  return all === '' ? `add ${name}` : `add ${name}, which may ${all}`;
 }
 
 function userAction(user: User, rights: Rights): string {
   const name = named('user', 0, user);
-  if (user.id !== 0) return `give ${name} ${rolesOf(user.roles, rights)}`;
+  const only = user.roles.length === 0 ? '' : 'only ';
+  if (user.id !== 0) return `give ${name} ${only}${rolesOf(user.roles, rights)}`;
   return user.roles.length === 0
     ? `add ${name}`
     : `add ${name} with ${rolesOf(user.roles, rights)}`;
