@@ -1,8 +1,8 @@
 /** Answers etcd's clients: gRPC on connections that speak HTTP/2, and JSON in other requests. */
 import type { Socket } from 'node:net';
 import { MIB } from '../base/index.ts';
-import { alarms, machineClock } from '../system/index.ts';
-import { codec, etcdError, statusOf, type MessageFormat, type MessageName } from './api/index.ts';
+import { alarms } from '../system/index.ts';
+import { etcdError, protobufFormat, statusOf, type MessageFormat } from './api/index.ts';
 import { AUTH } from './auth/auth.ts';
 import { CLUSTER } from './cluster/cluster.ts';
 import { HEALTH } from './cluster/health.ts';
@@ -10,7 +10,6 @@ import { MAINTENANCE } from './cluster/maintenance.ts';
 import { ELECTION } from './elections/election.ts';
 import {
   Http2Door,
-  OK,
   StatusCode,
   type Call,
   type CallHandler,
@@ -25,16 +24,24 @@ import {
   Authors,
   AnswerSpace,
   Callers,
+  Founding,
   Headers,
   LeaderWatch,
   LeaseNames,
   NEEDED_LEVEL,
   NodeCalls,
-  type Client,
   type EtcdNode,
   type SharedByClients,
 } from './node/index.ts';
-import type { Service, StreamMethod, UnaryMethod } from './services/index.ts';
+import {
+  handlerFor,
+  later,
+  refuse,
+  type AnyCall,
+  type Service,
+  type StreamMethod,
+  type UnaryMethod,
+} from './services/index.ts';
 import { WATCH } from './watches/watch.ts';
 
 const SERVICES: ReadonlyMap<string, Service> = new Map([
@@ -60,12 +67,13 @@ const METHODS: ReadonlyMap<string, UnaryMethod | StreamMethod> = new Map(
 const MAX_MESSAGE_BYTES = 2 * MIB;
 /** How long a node that stops waits for the answers to calls under way. */
 const LAST_ANSWERS_MS = 1_000;
-/** How long a call may take if its client does not say it. */
-const TIMEOUT_MS = 7_000;
 
 /** Where etcd's clients come in, of a node that may still be starting. */
 export class EtcdDoor {
-  readonly #http2 = new Http2Door((socket) => this.#welcome(socket, codec), MAX_MESSAGE_BYTES);
+  readonly #http2 = new Http2Door(
+    (socket) => this.#welcome(socket, protobufFormat),
+    MAX_MESSAGE_BYTES,
+  );
   /** Answers requests of HTTP/1.1, whose connections belong to another server. */
   readonly json: JsonGateway = new JsonGateway((socket) => this.#welcome(socket, jsonCodec));
   #served: Served | undefined = undefined;
@@ -85,6 +93,7 @@ export class EtcdDoor {
       ),
       space: new AnswerSpace(node.maxAnswerBytes),
       leaders: new LeaderWatch(node),
+      founding: new Founding(node),
       streams: new Set(),
     };
   }
@@ -112,6 +121,7 @@ export class EtcdDoor {
   close(): void {
     this.#served?.own.close();
     this.#served?.leaders.close();
+    this.#served?.founding.close();
     this.#served?.authors.close();
     void this.#http2.close();
   }
@@ -126,7 +136,11 @@ export class EtcdDoor {
     const callers = new Callers(visit, socket, served);
     return {
       backlog: visit.backlog,
-      begin: (call) => begin(served, callers, { call, format }),
+      begin: (call) => {
+        const start = (): CallHandler => begin(served, callers, { call, format });
+        const founded = served.founding.wait();
+        return founded === undefined ? start() : later(call, founded, start);
+      },
       closed: () => callers.close(),
     };
   }
@@ -136,36 +150,14 @@ interface Served extends SharedByClients {
   /** With the rights of the node. */
   readonly own: NodeCalls;
   readonly leaders: LeaderWatch;
+  readonly founding: Founding;
   /** Calls that go on until somebody ends them. */
   readonly streams: Set<Call>;
 }
 
-/** The client has said how long it waits, and has stopped by now. */
-const TOO_LATE: Status = {
-  code: StatusCode.deadlineExceeded,
-  message: 'context deadline exceeded',
-};
-
-const DEAF: CallHandler = {
-  message: () => undefined,
-  halfClosed: () => undefined,
-  closed: () => undefined,
-};
-
 /** Refuses all calls of a connection. */
 function refusing(status: Status): Peer {
   return { isRefused: true, begin: (call) => refuse(call, status), closed: () => undefined };
-}
-
-function refuse(call: Call, status: Status): CallHandler {
-  call.end(status);
-  return DEAF;
-}
-
-/** A call, and how its messages are written. */
-interface AnyCall {
-  readonly call: Call;
-  readonly format: MessageFormat;
 }
 
 function begin({ node, leaders, streams }: Served, callers: Callers, any: AnyCall): CallHandler {
@@ -189,116 +181,26 @@ function begin({ node, leaders, streams }: Served, callers: Callers, any: AnyCal
   };
 }
 
+function ofCaller(callers: Callers, method: UnaryMethod | StreamMethod, any: AnyCall): CallHandler {
+  const { call } = any;
+  try {
+    const found = callers.find(call.metadata);
+    if (!(found instanceof Promise)) return handlerFor(found, method, any);
+    return later(call, found, (client) => handlerFor(client, method, any));
+  } catch (error) {
+    return refuse(call, statusOf(error));
+  }
+}
+
 function unknown(path: string): Status {
   const [, service = '', method = ''] = path.split('/');
   const what = SERVICES.has(service) ? `method ${method} for ` : '';
   return { code: StatusCode.unimplemented, message: `unknown ${what}service ${service}` };
 }
 
-/** What arrives before it is known who calls has to wait. */
-function ofCaller(callers: Callers, method: UnaryMethod | StreamMethod, any: AnyCall): CallHandler {
-  const { call } = any;
-  try {
-    const found = callers.find(call.metadata);
-    if (!(found instanceof Promise)) return handlerFor(found, method, any);
-    const later = found
-      .then((client) => handlerFor(client, method, any))
-      .catch((error: unknown) => refuse(call, statusOf(error)));
-    return {
-      message: async (message) => (await later).message(message),
-      halfClosed: () => void later.then((handler) => handler.halfClosed()),
-      closed: () => void later.then((handler) => handler.closed()),
-    };
-  } catch (error) {
-    return refuse(call, statusOf(error));
-  }
-}
-
-function handlerFor(client: Client, method: UnaryMethod | StreamMethod, any: AnyCall): CallHandler {
-  return method.type === 'unary'
-    ? new SingleAnswer(client, method, any)
-    : streaming(client, method, any);
-}
-
-/** The first leader of a cluster raises its level at once. Clients call again until then. */
+/** A node that has yet to apply the new level sends its clients to another one. */
 function tooEarly(node: EtcdNode): Status {
-  const { newestLevel = 0, waitsFor } = node.status().level ?? {};
-  const rises = newestLevel >= NEEDED_LEVEL && waitsFor === '';
-  return etcdError(rises ? 'noLeader' : 'notCapable');
-}
-
-/** Answers a call of one message with one. */
-class SingleAnswer implements CallHandler {
-  readonly #client: Client;
-  readonly #method: UnaryMethod;
-  readonly #any: AnyCall;
-  /** When the client stops waiting. */
-  readonly #lateAtMs: number;
-
-  constructor(client: Client, method: UnaryMethod, any: AnyCall) {
-    this.#client = client;
-    this.#method = method;
-    this.#any = any;
-    const { timeoutMs } = any.call;
-    this.#lateAtMs = timeoutMs === undefined ? Infinity : machineClock.now() + timeoutMs;
-  }
-
-  async message(bytes: Uint8Array): Promise<void> {
-    const { call, format } = this.#any;
-    const { request, response } = this.#method;
-    try {
-      const timeoutMs = Math.min(call.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS);
-      const asked = format.decode(request, bytes);
-      const answer = await this.#method.answer(this.#client, asked, timeoutMs);
-      call.send(format.encode(response, answer));
-      call.end(OK);
-    } catch (error) {
-      call.end(machineClock.now() < this.#lateAtMs ? statusOf(error) : TOO_LATE);
-    }
-  }
-
-  halfClosed(): void {
-    // After an answer this changes nothing.
-    this.#any.call.end({ code: StatusCode.internal, message: 'grpc: no whole message' });
-  }
-
-  closed(): void {}
-}
-
-/** The bytes of responses, or parts of them, that are sent repeatedly. */
-const shared = new WeakMap<object, Map<MessageFormat, Uint8Array>>();
-
-function encodedOnce(format: MessageFormat, name: MessageName, response: object): Uint8Array {
-  const formats = shared.get(response) ?? new Map<MessageFormat, Uint8Array>();
-  const encoded = formats.get(format) ?? format.encode(name, response);
-  shared.set(response, formats.set(format, encoded));
-  return encoded;
-}
-
-function streaming(client: Client, method: StreamMethod, { call, format }: AnyCall): CallHandler {
-  const inlet = method.open(client, {
-    send: (response, sent) => call.send(format.encode(method.response, response), sent),
-    share: (response, own, sent) => {
-      const common = encodedOnce(format, method.response, response);
-      call.send(format.join(common, encodedOnce(format, method.response, own)), sent);
-    },
-    end: (status) => call.end(status),
-  });
-  const { timeoutMs } = call;
-  const stopTimer =
-    timeoutMs === undefined ? undefined : alarms.set(timeoutMs, () => call.end(TOO_LATE));
-  return {
-    message: async (bytes) => {
-      try {
-        await inlet.message(format.decode(method.request, bytes));
-      } catch (error) {
-        call.end(statusOf(error));
-      }
-    },
-    halfClosed: () => inlet.halfClosed(),
-    closed: () => {
-      stopTimer?.();
-      inlet.closed();
-    },
-  };
+  const { leader, level } = node.status();
+  const hasRisen = level !== undefined && level.level >= NEEDED_LEVEL;
+  return etcdError(hasRisen || leader === '' ? 'noLeader' : 'notCapable');
 }

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
 import { connect } from '../../src/client/index.ts';
-import { SETTINGS, until } from '../embed/support/cluster.ts';
+import { SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
 import { frameMessage } from '../../src/etcd/grpc/messages.ts';
 import { encodeHeaders } from '../../src/http2/index.ts';
 import { END_HEADERS, END_STREAM, frame, RawClient, Type } from '../http2/support/raw-client.ts';
@@ -40,6 +40,14 @@ test('[ETCD-1] a node serves no clients of etcd unless it was asked to', async (
   etcd.close();
   const wrong = { id: 'a', listen, store: new MemoryLogStore(), etcd: 'yes' as unknown as boolean };
   await assert.rejects(Holdfast.start(wrong), /etcd: true or false is expected/);
+});
+
+test('[ETCD-1] calls wait while a new cluster elects its first leader', async () => {
+  await using cluster = await startCluster(() => ({ etcd: true }));
+  const etcd = new EtcdClient(cluster.nodes[0]!.address);
+  const { header } = await etcd.call('Put', { key: bytes('first') });
+  etcd.close();
+  assert.equal(header?.revision, 2);
 });
 
 test('[ETCD-7] a client of etcd counts as a client of the node', async () => {
@@ -94,6 +102,10 @@ test('[ETCD-4] a call that the node does not know, or cannot read, ends alone', 
   await assert.rejects(end(range, new Uint8Array([1, 0, 0, 0, 0])), { code: 12 });
   await assert.rejects(end(range, new Uint8Array([0, 255, 0, 0, 0])), { code: 8 });
   await assert.rejects(end(range, new Uint8Array([0, 0])), { code: 13 });
+  const compare = Array.from({ length: 40_000 }, () => ({}));
+  await assert.rejects(etcd.call('Txn', { compare }), { code: 13, message: /over \d+ values/ });
+  // The whole name would not fit into a frame.
+  await assert.rejects(end(`/${'%'.repeat(6_000)}/Z`, bytes('')), { code: 12 });
   assert.equal((await etcd.call('Range', { key: bytes('absent') })).count, 0);
 });
 

@@ -56,11 +56,26 @@ test('[ETCD-34] a user has the same quotas and writes in a second with any clien
   await access.open();
 });
 
+test('[ETCD-34] writes leave a user all sessions that it may have', async () => {
+  const { node, etcd } = both();
+  const { access } = node.registry;
+  await access.addUser('eve', { roles: ['root'], maxSessions: 1 });
+  const { token } = await access.createToken('eve');
+  await access.close();
+  const { header } = await etcd.call('Put', { key: bytes('k') }, { token });
+  await etcd.call('LeaseGrant', { TTL: 60 }, { token });
+  assert.deepEqual(await access.authorsOf([header!.revision]), [{ isGuest: false, user: 'eve' }]);
+  await etcd.call('DeleteRange', { key: bytes('k') }, { token });
+  await access.open();
+});
+
 test('[ETCD-34] the audit file names clients of etcd, their users and addresses', async () => {
   await both().node.stop();
   const lines = readFileSync(audit, 'utf8').trimEnd().split('\n');
   const all = lines.map((line) => JSON.parse(line) as Record<string, string>);
   const written = all.find(({ client, request }) => client === SOFTWARE && request === 'put');
   assert.deepEqual([written?.['user'], written?.['result']], ['ada', 'done']);
+  const deleted = all.find(({ request }) => request === 'delete');
+  assert.deepEqual([deleted?.['user'], deleted?.['keys']], ['eve', ['k']]);
   assert.match(written?.['address'] ?? '', /^127\.0\.0\.1:\d+$/);
 });

@@ -40,6 +40,13 @@ test('[ETCD-47] a stream has the keys of a range, and tells their number at the 
   await assert.rejects(sorted.next(), { code: 12 });
 });
 
+test('[ETCD-3] a range that a transaction cuts still tells the number of its keys', async () => {
+  const success = [{ request_put: { key: bytes('small') } }, { request_range: LARGE }];
+  const { responses } = await both().etcd.call('Txn', { success });
+  const { kvs, more, count } = responses[1]!.response_range!;
+  assert.deepEqual([kvs.length < KEYS.length, more, count], [true, true, KEYS.length]);
+});
+
 test('[ETCD-48] a watch gets the previous values of a revision that is very large', async () => {
   const { etcd } = both();
   const { header } = await etcd.call('DeleteRange', LARGE);
@@ -70,6 +77,8 @@ test('[ETCD-47] the memory of answers is limited', async () => {
   for (const key of KEYS.slice(0, 5)) await etcd.call('Put', { key: bytes(key), value });
   const tooMany = { code: 8, message: 'etcdserver: too many requests' };
   await assert.rejects(etcd.call('Range', LARGE), tooMany);
+  const success = KEYS.slice(0, 5).map((key) => ({ request_range: { key: bytes(key) } }));
+  await assert.rejects(etcd.call('Txn', { success }), tooMany);
   for (let i = 0; i < 5; i++) {
     assert.equal((await etcd.call('Range', { ...LARGE, limit: 2 })).kvs.length, 2);
   }

@@ -187,3 +187,12 @@ test('[ETCD-42] an election has one leader, who can speak and resign', async () 
   observed.cancel();
   await sleep(1);
 });
+
+test('[ETCD-42] a leader that proclaims without its lease still ends with it', async () => {
+  const { etcd } = both();
+  const lease = await newLease();
+  const { leader } = await etcd.call('Campaign', { name: bytes('p'), lease });
+  await etcd.call('Proclaim', { leader: { ...leader, lease: 0n }, value: bytes('new') });
+  await etcd.call('LeaseRevoke', { ID: lease });
+  assert.deepEqual(await keysUnder('p'), []);
+});

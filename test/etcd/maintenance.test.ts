@@ -77,11 +77,11 @@ test('[ETCD-45] operators move the leader, and remove and promote members', asyn
   const notLearner = { code: 9, message: 'etcdserver: can only promote a learner member' };
   await assert.rejects(client.call('MemberPromote', { ID: target.ID }), notLearner);
   const unknown = { code: 5, message: 'etcdserver: member not found' };
-  await assert.rejects(client.call('MemberRemove', { ID: 1 }), unknown);
+  await assert.rejects(client.call('MemberRemove', { ID: 1n }), unknown);
   await assert.rejects(client.call('MemberAdd', {}), { code: 9, message: /holdfast member add/ });
   await assert.rejects(client.call('MemberUpdate', {}), { code: 9, message: /--listen/ });
   const bad = { code: 9, message: 'etcdserver: bad leader transferee' };
-  await assert.rejects(client.call('MoveLeader', { targetID: 1 }), bad);
+  await assert.rejects(client.call('MoveLeader', { targetID: 1n }), bad);
   await client.call('MoveLeader', { targetID: target.ID });
   await until('the leader has moved', async () => {
     const { leader: now } = await client.call('Status', {});

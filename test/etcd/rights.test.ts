@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
+import { inspect } from 'node:util';
 import { SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
 import { Holdfast, MemoryLogStore, type Right } from '../../src/index.ts';
 import { idOf } from '../../src/etcd/node/index.ts';
@@ -96,7 +97,7 @@ test('[ETCD-33] each method takes the rights that it takes of other clients', as
         () => 0,
         (error: unknown) => (error as StatusError).code,
       );
-      assert.equal(code, codes[i], `${name} ${JSON.stringify(request)} by ${user}`);
+      assert.equal(code, codes[i], `${name} ${inspect(request)} by ${user}`);
     }
   }
   await access.open();
@@ -124,7 +125,8 @@ test('[ETCD-33] a lease serves the user who was granted it', async () => {
     return TTL;
   };
   assert.deepEqual([await renew(bob), await renew(eve)], [0, 60]);
-  assert.equal((await etcd.call('LeaseTimeToLive', { ID }, bob)).TTL, -1);
+  assert.ok((await etcd.call('LeaseTimeToLive', { ID }, bob)).TTL > 50);
+  await assert.rejects(etcd.call('LeaseTimeToLive', { ID, keys: true }, bob), denied);
   // Whoever reads the key knows its lease, as with etcd.
   assert.equal((await etcd.call('Range', OWN, bob)).kvs[0]?.lease, ID);
   await etcd.call('LeaseRevoke', { ID }, eve);
@@ -150,7 +152,10 @@ test('[ETCD-9] calls that ask for a leader end while there is none', async () =>
 
 /** Takes so long that a client can go before its write is done. */
 class SlowStore extends MemoryLogStore {
+  onWrite = (): void => undefined;
+
   override async write(...batch: Parameters<MemoryLogStore['write']>): Promise<void> {
+    this.onWrite();
     await sleep(30);
     await super.write(...batch);
   }
@@ -184,5 +189,23 @@ test('[ETCD-33] who gives up a wait for a lock removes no place of others', asyn
   const { key } = await locking;
   await sleep(100);
   assert.equal((await etcd.call('Range', { key }, eve)).count, 1);
+  etcd.close();
+});
+
+test('[ETCD-41] a lock is given back if the connection ends while it is taken', async () => {
+  const options = { id: 'a', listen: '127.0.0.1:0', settings: SETTINGS, etcd: true };
+  const store = new SlowStore();
+  await using node = await Holdfast.start({ ...options, store });
+  const [etcd, leaving] = [new EtcdClient(node.address), new EtcdClient(node.address)];
+  const { ID: lease } = await etcd.call('LeaseGrant', { TTL: 60 });
+  // It has a session to write with after this.
+  const { revision } = (await leaving.call('Put', OWN)).header!;
+  store.onWrite = () => leaving.close();
+  leaving.open('Lock').send({ name: bytes('lock'), lease });
+  const queue = { key: bytes('lock/'), range_end: bytes('lock0') };
+  await until('the place was taken and left', async () => {
+    const { header, count } = await etcd.call('Range', queue);
+    return header!.revision > revision && count === 0;
+  });
   etcd.close();
 });

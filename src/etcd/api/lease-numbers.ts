@@ -11,3 +11,8 @@ export function leaseIdOf(number: bigint): LeaseId {
 export function leaseNumber(lease: LeaseId): bigint {
   return BigInt.asIntN(BITS, BigInt(`0x${lease}`));
 }
+
+/** Makes a number from 2^62 to below 2^63 of the first eight bytes. */
+export function positiveId(bytes: Buffer): bigint {
+  return (bytes.readBigUInt64LE() >> 2n) | (1n << 62n);
+}

@@ -8,8 +8,8 @@ import {
 /** See `MessageTable`. Ids of leases are `long`, since clients choose any. */
 const MESSAGES = {
   ResponseHeader: {
-    cluster_id: '1 int',
-    member_id: '2 int',
+    cluster_id: '1 long',
+    member_id: '2 long',
     revision: '3 int',
     raft_term: '4 int',
   },
@@ -130,7 +130,7 @@ const MESSAGES = {
   LeaseLeasesResponse: { header: '1 ResponseHeader', leases: '2 LeaseStatus*' },
 
   Member: {
-    ID: '1 int',
+    ID: '1 long',
     name: '2 string',
     peerURLs: '3 string*',
     clientURLs: '4 string*',
@@ -141,17 +141,17 @@ const MESSAGES = {
   MembersResponse: { header: '1 ResponseHeader', members: '2 Member*' },
 
   MemberAddRequest: { peerURLs: '1 string*', isLearner: '2 bool' },
-  MemberIdRequest: { ID: '1 int' },
-  MemberUpdateRequest: { ID: '1 int', peerURLs: '2 string*' },
+  MemberIdRequest: { ID: '1 long' },
+  MemberUpdateRequest: { ID: '1 long', peerURLs: '2 string*' },
 
-  AlarmRequest: { action: '1 int', memberID: '2 int', alarm: '3 int' },
-  AlarmMember: { memberID: '1 int', alarm: '2 int' },
+  AlarmRequest: { action: '1 int', memberID: '2 long', alarm: '3 int' },
+  AlarmMember: { memberID: '1 long', alarm: '2 int' },
   AlarmResponse: { header: '1 ResponseHeader', alarms: '2 AlarmMember*' },
   StatusResponse: {
     header: '1 ResponseHeader',
     version: '2 string',
     dbSize: '3 int',
-    leader: '4 int',
+    leader: '4 long',
     raftIndex: '5 int',
     raftTerm: '6 int',
     raftAppliedIndex: '7 int',
@@ -195,7 +195,7 @@ const MESSAGES = {
     blob: '3 bytes',
     version: '4 string',
   },
-  MoveLeaderRequest: { targetID: '1 int' },
+  MoveLeaderRequest: { targetID: '1 long' },
   DowngradeRequest: { action: '1 int', version: '2 string' },
   DowngradeResponse: { header: '1 ResponseHeader', version: '2 string' },
 
@@ -222,12 +222,3 @@ export type Message<Name extends MessageName> = MessageIn<typeof MESSAGES, Name>
 export type Draft<Name extends MessageName> = DraftIn<typeof MESSAGES, Name>;
 
 export const codec: MessageCodec<typeof MESSAGES> = new MessageCodec(MESSAGES);
-
-/** One way to write the messages. */
-export interface MessageFormat {
-  /** Throws `StatusError` or `MalformedBytesError`. */
-  decode(name: MessageName, bytes: Uint8Array): unknown;
-  encode(name: MessageName, draft: object): Uint8Array;
-  /** Joins two encoded messages, of which each has the fields that the other lacks. */
-  join(one: Uint8Array, other: Uint8Array): Uint8Array;
-}

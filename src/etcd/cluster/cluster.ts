@@ -36,7 +36,7 @@ function members({ node, headers }: Client): Draft<'MembersResponse'> {
 }
 
 /** @throws StatusError */
-function memberWith({ node }: Client, number: number): MemberStatus {
+function memberWith({ node }: Client, number: bigint): MemberStatus {
   const member = node.status().members.find(({ id }) => idOf(id) === number);
   if (member === undefined) throw etcdError('memberNotFound');
   return member;

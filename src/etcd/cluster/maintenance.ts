@@ -32,7 +32,7 @@ function status({ node, headers }: Client): Promise<Draft<'StatusResponse'>> {
     dbSize: usedBytes,
     dbSizeInUse: usedBytes,
     dbSizeQuota: limitBytes,
-    leader: report.leader === '' ? 0 : idOf(report.leader),
+    leader: report.leader === '' ? 0n : idOf(report.leader),
     raftIndex: report.commitIndex,
     raftTerm: report.term,
     raftAppliedIndex: report.appliedIndex,

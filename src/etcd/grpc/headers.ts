@@ -18,6 +18,8 @@ export function timeoutOf(header: string | undefined): number | undefined {
   return digits === undefined ? undefined : Math.ceil(Number(digits) * UNIT_MS[unit]!);
 }
 
+/** Encoded, each takes up to nine bytes, and all headers have to fit into one frame. */
+const MAX_MESSAGE_CHARS = 1_500;
 const COMMON = { ':status': '200', 'content-type': 'application/grpc' } as const;
 /** Before the first message. */
 export const RESPONSE: Uint8Array = encodeHeaders(COMMON);
@@ -37,7 +39,9 @@ export function lastHeaders(status: Status, areOnly: boolean): Uint8Array {
 
 function trailersOf({ code, message }: Status): Record<string, string> {
   const status = { 'grpc-status': String(code) };
-  return message === '' ? status : { ...status, 'grpc-message': escaped(message) };
+  return message === ''
+    ? status
+    : { ...status, 'grpc-message': escaped(message.slice(0, MAX_MESSAGE_CHARS)) };
 }
 
 /** Percent-encodes what is not printable ASCII, and `%`. */

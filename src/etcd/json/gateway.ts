@@ -37,7 +37,7 @@ export class JsonGateway {
     if (connection.peer.isRefused === true) response.setHeader('connection', 'close');
     const call = new JsonCall(method, { request, response, connection });
     const handler = connection.peer.begin(call);
-    response.once('close', () => handler.closed());
+    response.once('close', connection.add(handler));
     const messages = method.isStream && body.length > 0 ? objectsIn(body) : [body];
     void deliver(messages, call, handler);
   }

@@ -1,8 +1,8 @@
 /** Writes the messages of the API as JSON, in the way in which protobuf defines it. */
 import { messageOf } from '../../base/index.ts';
-import { codec, type MessageFormat, type MessageName } from '../api/index.ts';
+import { codec, requestItems, type MessageFormat, type MessageName } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
-import { isDefault, type FieldPlan, type MessagePlan } from '../protobuf/index.ts';
+import { isDefault, type FieldPlan, type ItemCount, type MessagePlan } from '../protobuf/index.ts';
 import { ENUMERATIONS, SHORT_NUMBERS } from './names.ts';
 
 /** Messages within messages; deeper ones are refused. */
@@ -38,9 +38,9 @@ const MESSAGES: ReadonlyMap<MessagePlan, JsonMessage> = new Map(
   [...codec.plans.values()].map((plan) => [plan, jsonMessage(plan)]),
 );
 
-/** Throws `StatusError` for what is no such message. Unknown fields are skipped. */
+/** Throws for what is no such message. Unknown fields are skipped. */
 export const jsonCodec: MessageFormat = {
-  decode: (name, bytes) => readMessage(planOf(name), parsed(bytes), 1),
+  decode: (name, bytes) => readMessage(planOf(name), parsed(bytes), 1, requestItems()),
   encode: (name, draft) => Buffer.from(JSON.stringify(plainMessage(planOf(name), draft))),
   join: (one, other) => {
     if (one.length === EMPTY_LENGTH) return other;
@@ -114,7 +114,12 @@ function malformed(message: string): StatusError {
   return new StatusError(StatusCode.invalidArgument, message);
 }
 
-function readMessage(message: MessagePlan, value: unknown, depth: number): object {
+function readMessage(
+  message: MessagePlan,
+  value: unknown,
+  depth: number,
+  items: ItemCount,
+): object {
   if (depth > MAX_DEPTH) throw malformed(`messages are nested over ${MAX_DEPTH} deep`);
   if (typeof value !== 'object' || value === null || Array.isArray(value)) {
     throw malformed(`${message.name} has to be an object`);
@@ -126,9 +131,9 @@ function readMessage(message: MessagePlan, value: unknown, depth: number): objec
     if (field === undefined || one === null) continue;
     const { plan } = field;
     if (!plan.isRepeated) {
-      read[plan.name] = readValue(field, one, depth);
+      read[plan.name] = readValue(field, one, depth, items);
     } else if (Array.isArray(one)) {
-      read[plan.name] = one.map((item) => readValue(field, item, depth));
+      read[plan.name] = one.map((item) => readValue(field, item, depth, items));
     } else {
       throw malformed(`${name} has to be a list`);
     }
@@ -136,9 +141,15 @@ function readMessage(message: MessagePlan, value: unknown, depth: number): objec
   return read;
 }
 
-function readValue({ plan, names }: JsonField, value: unknown, depth: number): unknown {
+function readValue(
+  { plan, names }: JsonField,
+  value: unknown,
+  depth: number,
+  items: ItemCount,
+): unknown {
   const { type, name } = plan;
-  if (typeof type !== 'string') return readMessage(type, value, depth + 1);
+  items.add();
+  if (typeof type !== 'string') return readMessage(type, value, depth + 1, items);
   if (type === 'bool') {
     if (typeof value === 'boolean') return value;
     throw malformed(`${name} has to be true or false`);

@@ -1,14 +1,17 @@
 import type { Socket } from 'node:net';
 import type { BacklogOwner } from '../../http2/index.ts';
-import type { Peer } from '../grpc/index.ts';
+import type { CallHandler, Peer } from '../grpc/index.ts';
 
 /** With less, a connection is not counted in the backlog. */
 const COUNTED_BYTES = 64 * 1024;
+/** Requests that wait behind another one of their connection. */
+const MAX_CALLS = 1_000;
 
 /** A connection whose client was let in, with the answers that it has not read yet. */
 export class JsonConnection implements BacklogOwner {
   readonly peer: Peer;
   readonly #socket: Socket;
+  readonly #calls = new Set<CallHandler>();
   #isCounted = false;
   waitingBytes = 0;
 
@@ -17,8 +20,21 @@ export class JsonConnection implements BacklogOwner {
     this.#socket = socket;
   }
 
+  /** Returns what has to be called when the call has ended. */
+  add(call: CallHandler): () => void {
+    this.#calls.add(call);
+    if (this.#calls.size > MAX_CALLS) this.abandon();
+    return () => this.#end(call);
+  }
+
+  #end(call: CallHandler): void {
+    if (this.#calls.delete(call)) call.closed();
+  }
+
   /** Has to be called once the connection is gone. */
   closed(): void {
+    // Responses that wait behind another one never emit `close`.
+    for (const call of this.#calls) this.#end(call);
     this.peer.backlog?.remove(this);
     this.peer.closed();
   }

@@ -92,7 +92,8 @@ function translateRange(request: Message<'RangeRequest'>): Translated {
     };
   }
   return {
-    ops: leavesOut(query) ? [query, count] : [query],
+    // The registry may also cut a range for its size.
+    ops: leavesOut(query) || request.range_end.length > 0 ? [query, count] : [query],
     answer: ([found, counted], { leases, header }) => {
       const { views, more } = resultOf('range', found);
       const kvs = recordsIn(views).map((record) => keyValue(record, leases));

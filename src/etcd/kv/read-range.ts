@@ -162,9 +162,7 @@ async function readRest(client: Client, first: Page, moment: Moment): Promise<Fo
   let bytes = 0;
   try {
     for (;;) {
-      const more = bytesOf(last.records);
-      client.space.take(more);
-      bytes += more;
+      bytes += client.space.take(last.records);
       for (const record of last.records) records.push(record);
       if (last.rest === undefined) return { ...first, records, more: last.more };
       last = await readPage(client, last.rest, { ...moment, consistency: 'local' });
@@ -172,8 +170,4 @@ async function readRest(client: Client, first: Page, moment: Moment): Promise<Fo
   } finally {
     client.space.giveBack(bytes);
   }
-}
-
-function bytesOf(records: readonly KeyRecord[]): number {
-  return records.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
 }

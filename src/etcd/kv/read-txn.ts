@@ -25,20 +25,26 @@ export async function readTogether(
   const serializable = requests.every((request) => request.serializable);
   const responses: Draft<'ResponseOp'>[] = [];
   let revision = 0;
-  for (const request of requests) {
-    const isFirst = responses.length === 0;
-    const { header, ...found } = await range(
-      client,
-      {
-        ...request,
-        // What the first range has read, this node has.
-        serializable: serializable || !isFirst,
-        revision: request.revision > 0 ? request.revision : revision,
-      },
-      timeoutMs,
-    );
-    if (isFirst) revision = header?.revision ?? 0;
-    responses.push({ response_range: { header: { revision }, ...found } });
+  let bytes = 0;
+  try {
+    for (const request of requests) {
+      const isFirst = responses.length === 0;
+      const { header, ...found } = await range(
+        client,
+        {
+          ...request,
+          // What the first range has read, this node has.
+          serializable: serializable || !isFirst,
+          revision: request.revision > 0 ? request.revision : revision,
+        },
+        timeoutMs,
+      );
+      bytes += client.space.take(found.kvs ?? []);
+      if (isFirst) revision = header?.revision ?? 0;
+      responses.push({ response_range: { header: { revision }, ...found } });
+    }
+  } finally {
+    client.space.giveBack(bytes);
   }
   return { header: client.headers.at(revision), succeeded: true, responses };
 }

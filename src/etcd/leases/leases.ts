@@ -6,7 +6,7 @@ import {
   type RegistryCommand,
   type SessionId,
 } from '../../registry/language/index.ts';
-import { etcdError, leaseIdOf, type Draft, type Message } from '../api/index.ts';
+import { etcdError, leaseIdOf, positiveId, type Draft, type Message } from '../api/index.ts';
 import type { Client } from '../node/index.ts';
 import { stream, unary, type Service } from '../services/index.ts';
 import { Renewals } from './renewals.ts';
@@ -39,7 +39,7 @@ export async function grant(
   const { limits } = await calls.query('limits', query, 'local', timeoutMs);
   const wantedMs = Math.max(MIN_TTL_S, TTL) * SECOND_MS;
   // The id of the session may be one that a client chose before for another lease.
-  const id = ID === 0n ? randomId() : ID;
+  const id = ID === 0n ? positiveId(randomBytes(8)) : ID;
   const longestMs = Math.max(limits.maxSessionTtlMs, limits.maxTtlMs);
   const client = { name: software, host: address, pid: 0 };
   const lease = leaseIdOf(id);
@@ -57,11 +57,6 @@ export async function grant(
     ID: id,
     TTL: Math.floor(opened.ttlMs / SECOND_MS),
   };
-}
-
-/** A positive id that no session has. */
-function randomId(): bigint {
-  return (randomBytes(8).readBigUInt64LE() >> 2n) | (1n << 62n);
 }
 
 export async function revoke(

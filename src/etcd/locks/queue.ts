@@ -115,7 +115,7 @@ export async function lookAhead(client: Client, name: Uint8Array, place: Place):
   return { isLost, next: kvs[1]?.key, header };
 }
 
-/** Changes the value of a place. `undefined` if the place is gone. */
+/** Changes the value of a place, and its lease unless that is 0. Undefined if it is gone. */
 export async function changePlace(
   client: Client,
   { key, created }: Place,
@@ -124,7 +124,7 @@ export async function changePlace(
 ): Promise<Message<'ResponseHeader'> | undefined> {
   const { succeeded, header } = await commit(client, {
     compare: [{ key, target: CREATED, create_revision: created, result: EQUAL }],
-    success: [{ request_put: { key, value, lease } }],
+    success: [{ request_put: { key, value, lease, ignore_lease: lease === 0n } }],
   });
   return succeeded ? header : undefined;
 }

@@ -54,8 +54,9 @@ async function awaitWith(
   lost: Error,
   gone: AbortSignal,
 ): Promise<Turn> {
-  // If there is no answer to this, the place ends with its lease.
-  const taken = await takePlace(client, name, lease, value);
+  if (gone.aborted) throw lost;
+  // The answer is needed even if the connection ends. Without one, the place ends with its lease.
+  const taken = await client.tidyUp((own) => takePlace(own, name, lease, value));
   try {
     const { key, created, isFirst } = taken;
     const header = isFirst ? taken.header : await awaitFirst(client, name, taken, lost, gone);

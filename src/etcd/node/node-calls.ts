@@ -134,8 +134,16 @@ export class NodeCalls {
       : session.then((opened) => this.#propose(type, command, timeoutMs, opened));
   }
 
-  readonly #openSession = async (command: RegistryCommand, timeoutMs: number): Promise<SessionId> =>
-    (await this.#propose('session', command, timeoutMs, NO_SESSION)).session;
+  /** A user whose sessions are limited needs them for leases. History names the user anyway. */
+  readonly #openSession = async (
+    command: RegistryCommand,
+    timeoutMs: number,
+  ): Promise<SessionId> => {
+    const own = { type: 'rights', all: false } as const;
+    const { user, rights } = await this.query('rights', own, 'local', timeoutMs);
+    if ((rights.users.get(user)?.maxSessions ?? 0) > 0) return NO_SESSION;
+    return (await this.#propose('session', command, timeoutMs, NO_SESSION)).session;
+  };
 
   /** Writes of a user that come too soon wait, as long as the call has time. */
   #propose<Type extends RegistryResult['type']>(

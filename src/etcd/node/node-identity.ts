@@ -1,23 +1,25 @@
 /** Ids as numbers, and the header that most answers carry. */
 import { createHash } from 'node:crypto';
 import { machineClock } from '../../system/index.ts';
+import { positiveId } from '../api/lease-numbers.ts';
 import type { Draft } from '../api/messages.ts';
 import type { EtcdNode } from './etcd-node.ts';
 
-/** Fits into the numbers of JavaScript and into four bits less than etcd's clients allow. */
-const ID_BYTES = 6;
 /** How old the term in a header may be. */
 const TERM_AGE_MS = 100;
 
-/** A number for a text that names a cluster or a node: the same everywhere, and never 0. */
-export function idOf(name: string): number {
-  return createHash('sha256').update(name).digest().readUIntBE(0, ID_BYTES) || 1;
+/**
+ * A number for a text that names a cluster or a node: the same everywhere, positive, and of 16
+ * hexadecimal digits, to which `etcdctl` would fill it up with spaces.
+ */
+export function idOf(name: string): bigint {
+  return positiveId(createHash('sha256').update(name).digest());
 }
 
 /** Makes the headers of one node's answers. */
 export class Headers {
   readonly #node: EtcdNode;
-  #ids: { readonly cluster_id: number; readonly member_id: number } | undefined = undefined;
+  #ids: { readonly cluster_id: bigint; readonly member_id: bigint } | undefined = undefined;
   #term = 0;
   #readAtMs = -Infinity;
   /** Most answers in a row have the same. */

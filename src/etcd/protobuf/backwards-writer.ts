@@ -4,6 +4,7 @@ const MORE = 0x80;
 const BITS = 0x7f;
 const FIRST_BYTES = 256;
 const LARGEST_WORD = 2 ** 31;
+const halves = new DataView(new ArrayBuffer(8));
 const utf8 = new TextEncoder();
 
 /**
@@ -33,12 +34,20 @@ export class BackwardsWriter {
     this.#bytes[at] = rest;
   }
 
+  /** Without arithmetic of `bigint`, which is slow: each header has two of these. */
   long(value: bigint): void {
-    const groups: number[] = [];
-    let rest = BigInt.asUintN(64, value);
-    for (; rest >= 128n; rest >>= 7n) groups.push(Number(rest & 127n) | MORE);
-    groups.push(Number(rest));
-    this.raw(groups);
+    halves.setBigInt64(0, value);
+    let high = halves.getUint32(0);
+    let low = halves.getUint32(4);
+    const bits = high === 0 ? 32 - Math.clz32(low | 1) : 64 - Math.clz32(high);
+    const groups = Math.ceil(bits / 7);
+    let at = this.#reserve(groups);
+    for (let left = groups; left > 1; left--) {
+      this.#bytes[at++] = (low & BITS) | MORE;
+      low = (low >>> 7) | (high << 25);
+      high >>>= 7;
+    }
+    this.#bytes[at] = low;
   }
 
   raw(bytes: ArrayLike<number>): void {

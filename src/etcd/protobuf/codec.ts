@@ -1,5 +1,6 @@
 import { MalformedBytesError } from '../../base/index.ts';
 import { BackwardsWriter } from './backwards-writer.ts';
+import { ItemCount } from './item-count.ts';
 import {
   planned,
   type Draft,
@@ -26,8 +27,12 @@ export class MessageCodec<Table extends MessageTable> {
    * Skips unknown fields, and takes the last value of a field. Bytes are views. Throws
    * `MalformedBytesError`.
    */
-  decode<Name extends keyof Table & string>(name: Name, bytes: Uint8Array): Message<Table, Name> {
-    return readMessage(this.#plan(name), new FieldReader(bytes), 1) as Message<Table, Name>;
+  decode<Name extends keyof Table & string>(
+    name: Name,
+    bytes: Uint8Array,
+    items: ItemCount = new ItemCount(Infinity),
+  ): Message<Table, Name> {
+    return readMessage(this.#plan(name), new FieldReader(bytes), 1, items) as Message<Table, Name>;
   }
 
   encode<Name extends keyof Table & string>(name: Name, draft: Draft<Table, Name>): Uint8Array {
@@ -36,17 +41,17 @@ export class MessageCodec<Table extends MessageTable> {
     return writer.finish();
   }
 
-  /** Fields may come in any order. */
-  join(one: Uint8Array, other: Uint8Array): Uint8Array {
-    return other.length === 0 ? one : Buffer.concat([one, other]);
-  }
-
   #plan(name: string): MessagePlan {
     return this.plans.get(name)!;
   }
 }
 
-function readMessage(plan: MessagePlan, reader: FieldReader, depth: number): object {
+function readMessage(
+  plan: MessagePlan,
+  reader: FieldReader,
+  depth: number,
+  items: ItemCount,
+): object {
   if (depth > MAX_DEPTH) throw new MalformedBytesError(`messages nested over ${MAX_DEPTH} deep`);
   const message: Record<string, unknown> = { ...plan.initial };
   while (reader.hasMore) {
@@ -57,16 +62,17 @@ function readMessage(plan: MessagePlan, reader: FieldReader, depth: number): obj
     if (field === undefined || (!isPacked && wireType !== wireTypeOf(field))) {
       reader.skip(wireType);
     } else if (!field.isRepeated) {
-      message[field.name] = readValue(field, reader, depth);
+      message[field.name] = readValue(field, reader, depth, items);
     } else {
       const found = message[field.name] as unknown[];
       const list = found === plan.initial[field.name] ? [] : found;
       message[field.name] = list;
       if (!isPacked || wireTypeOf(field) === WireType.counted) {
-        list.push(readValue(field, reader, depth));
+        list.push(readValue(field, reader, depth, items));
         continue;
       }
-      for (const part = reader.part(); part.hasMore;) list.push(readValue(field, part, depth));
+      for (const part = reader.part(); part.hasMore;)
+        list.push(readValue(field, part, depth, items));
     }
   }
   return message;
@@ -76,8 +82,14 @@ function wireTypeOf({ type }: FieldPlan): number {
   return type === 'int' || type === 'long' || type === 'bool' ? WireType.varint : WireType.counted;
 }
 
-function readValue({ type }: FieldPlan, reader: FieldReader, depth: number): unknown {
-  if (typeof type !== 'string') return readMessage(type, reader.part(), depth + 1);
+function readValue(
+  { type }: FieldPlan,
+  reader: FieldReader,
+  depth: number,
+  items: ItemCount,
+): unknown {
+  items.add();
+  if (typeof type !== 'string') return readMessage(type, reader.part(), depth + 1, items);
   if (type === 'bool') return reader.long() !== 0n;
   return reader[type]();
 }

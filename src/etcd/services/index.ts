@@ -9,3 +9,4 @@ export {
   type StreamOutlet,
   type UnaryMethod,
 } from './method.ts';
+export { handlerFor, later, refuse, type AnyCall } from './handlers.ts';

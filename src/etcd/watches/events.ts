@@ -3,7 +3,7 @@ import { byteStringToBytes } from '../../base/index.ts';
 import type { KeyEvent } from '../../registry/language/index.ts';
 import type { Draft } from '../api/index.ts';
 import { keyValue } from '../kv/records.ts';
-import type { LeaseNames } from '../node/index.ts';
+import { bytesOf, type LeaseNames } from '../node/index.ts';
 
 const DELETE = 1;
 
@@ -27,7 +27,7 @@ export function fragments(
   const parts: Draft<'Event'>[][] = [[]];
   let bytes = 0;
   for (const event of events) {
-    const size = sizeOf(event.kv) + sizeOf(event.prev_kv);
+    const size = bytesOf(event.kv) + bytesOf(event.prev_kv);
     if (bytes > 0 && bytes + size > maxBytes) {
       parts.push([]);
       bytes = 0;
@@ -36,8 +36,4 @@ export function fragments(
     bytes += size;
   }
   return parts;
-}
-
-function sizeOf(kv: Draft<'KeyValue'> | undefined): number {
-  return (kv?.key?.length ?? 0) + (kv?.value?.length ?? 0);
 }

@@ -16,9 +16,9 @@ const LEADERLESS_TIMEOUTS = 3;
 
 /**
  * Watches how long writes take. With a hung or failing disk a leader would go on sending
- * heartbeats, but could commit slowly or not at all (hashicorp/raft #503, #614; etcd #13527). So a
- * leader whose write takes longer than `slowWriteMs` hands over. Its node does not campaign until
- * its writes have been fast for a while.
+ * heartbeats, but could commit slowly or not at all (hashicorp/raft #503, #614). So a leader whose
+ * write takes longer than `slowWriteMs` hands over. Its node does not campaign until its writes
+ * have been fast for a while.
  */
 export class DiskHealth {
   readonly #pace: DiskPace;

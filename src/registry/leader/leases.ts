@@ -106,8 +106,9 @@ export class SessionLeases {
 
   /**
    * Answers an encoded lease query, which may renew sessions from `time` on. For other bytes the
-   * answer is empty. Sessions of others than the user who asks look as if they had ended. A login
-   * that has ended gets a refusal, which is encoded like that of a command.
+   * answer is empty. Sessions of others than the user who asks look as if they had ended, but for
+   * their time left by a lease id. A login that has ended gets a refusal, which is encoded like
+   * that of a command.
    */
   query(request: Uint8Array, time: number): Uint8Array {
     const { login, query } = readQuery(request);
@@ -122,7 +123,10 @@ export class SessionLeases {
       return encodeLeaseAnswer({ type: 'keepAlive', ttlMs });
     }
     const { sessions } = store;
-    const seesAll = !query.renew && rights.may(login, { type: 'power', power: 'sessions' });
+    // Whoever reads a key knows its lease, and must not take it for ended.
+    const seesAll =
+      !query.renew &&
+      (!query.areSessions || rights.may(login, { type: 'power', power: 'sessions' }));
     const leases = query.leases.map((id): LeaseState => {
       const session = query.areSessions ? sessionIn(id) : sessions.withLease(id)?.id;
       if (session === undefined || !(seesAll || isOwn(session))) return NO_TIME;

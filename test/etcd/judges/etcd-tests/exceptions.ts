@@ -15,7 +15,6 @@ export const NOT_MEANT: readonly { readonly tests: RegExp; readonly reason: stri
 ];
 
 const JOINING = 'a node joins with a name and one address, which it announces itself';
-const IDS = 'ids have 48 bits, which etcdctl fills up with spaces';
 const METRICS = 'metrics have names of their own';
 const ROOT = 'the role root is always there, and adding it succeeds each time';
 const FILE = 'etcdctl reads a snapshot as a database file of etcd';
@@ -37,12 +36,6 @@ export const EXCEPTIONS: Readonly<Record<string, string>> = {
   TestCtlV3MemberUpdatePeerTLS: JOINING,
   TestCtlV3AuthMemberAdd: JOINING,
   TestCtlV3AuthMemberUpdate: JOINING,
-  TestCtlV3MemberRemove: IDS,
-  TestCtlV3MemberRemoveNoTLS: IDS,
-  TestCtlV3MemberRemoveClientTLS: IDS,
-  TestCtlV3MemberRemoveClientAutoTLS: IDS,
-  TestCtlV3MemberRemovePeerTLS: IDS,
-  TestCtlV3AuthMemberRemove: IDS,
   TestV3MetricsSecure: METRICS,
   TestV3MetricsInsecure: METRICS,
   TestCtlV3Snapshot: FILE,

@@ -1,0 +1,132 @@
+/** Carries out a call by its method: reads its messages, and writes the answers. */
+import { alarms, machineClock } from '../../system/index.ts';
+import { statusOf, type MessageFormat, type MessageName } from '../api/index.ts';
+import { OK, StatusCode, type Call, type CallHandler, type Status } from '../grpc/index.ts';
+import type { Client } from '../node/index.ts';
+import type { StreamMethod, UnaryMethod } from './method.ts';
+
+/** A unary method takes at most so long, whatever its client allows. */
+const TIMEOUT_MS = 7_000;
+
+/** The client has said how long it waits, and has stopped by now. */
+const TOO_LATE: Status = {
+  code: StatusCode.deadlineExceeded,
+  message: 'context deadline exceeded',
+};
+
+const DEAF: CallHandler = {
+  message: () => undefined,
+  halfClosed: () => undefined,
+  closed: () => undefined,
+};
+
+export function refuse(call: Call, status: Status): CallHandler {
+  call.end(status);
+  return DEAF;
+}
+
+/** A call, and how its messages are written. */
+export interface AnyCall {
+  readonly call: Call;
+  readonly format: MessageFormat;
+}
+
+/** What arrives before `ready` is fulfilled has to wait. */
+export function later<T>(
+  call: Call,
+  ready: Promise<T>,
+  begin: (value: T) => CallHandler,
+): CallHandler {
+  const begun = ready.then(begin).catch((error: unknown) => refuse(call, statusOf(error)));
+  return {
+    message: async (message) => (await begun).message(message),
+    halfClosed: () => void begun.then((handler) => handler.halfClosed()),
+    closed: () => void begun.then((handler) => handler.closed()),
+  };
+}
+
+export function handlerFor(
+  client: Client,
+  method: UnaryMethod | StreamMethod,
+  any: AnyCall,
+): CallHandler {
+  return method.type === 'unary'
+    ? new SingleAnswer(client, method, any)
+    : streaming(client, method, any);
+}
+
+/** Answers a call of one message with one. */
+class SingleAnswer implements CallHandler {
+  readonly #client: Client;
+  readonly #method: UnaryMethod;
+  readonly #any: AnyCall;
+  /** When the client stops waiting. */
+  readonly #lateAtMs: number;
+
+  constructor(client: Client, method: UnaryMethod, any: AnyCall) {
+    this.#client = client;
+    this.#method = method;
+    this.#any = any;
+    const { timeoutMs } = any.call;
+    this.#lateAtMs = timeoutMs === undefined ? Infinity : machineClock.now() + timeoutMs;
+  }
+
+  async message(bytes: Uint8Array): Promise<void> {
+    const { call, format } = this.#any;
+    const { request, response } = this.#method;
+    try {
+      const timeoutMs = Math.min(call.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS);
+      const asked = format.decode(request, bytes);
+      const answer = await this.#method.answer(this.#client, asked, timeoutMs);
+      call.send(format.encode(response, answer));
+      call.end(OK);
+    } catch (error) {
+      call.end(machineClock.now() < this.#lateAtMs ? statusOf(error) : TOO_LATE);
+    }
+  }
+
+  halfClosed(): void {
+    // After an answer this changes nothing.
+    this.#any.call.end({ code: StatusCode.internal, message: 'grpc: no whole message' });
+  }
+
+  closed(): void {}
+}
+
+/** The bytes of responses, or parts of them, that are sent repeatedly. */
+const shared = new WeakMap<object, Map<MessageFormat, Uint8Array>>();
+
+function encodedOnce(format: MessageFormat, name: MessageName, response: object): Uint8Array {
+  const formats = shared.get(response) ?? new Map<MessageFormat, Uint8Array>();
+  const encoded = formats.get(format) ?? format.encode(name, response);
+  shared.set(response, formats.set(format, encoded));
+  return encoded;
+}
+
+function streaming(client: Client, method: StreamMethod, { call, format }: AnyCall): CallHandler {
+  const inlet = method.open(client, {
+    send: (response, sent) => call.send(format.encode(method.response, response), sent),
+    share: (response, own, sent) => {
+      const common = encodedOnce(format, method.response, response);
+      call.send(format.join(common, encodedOnce(format, method.response, own)), sent);
+    },
+    end: (status) => call.end(status),
+  });
+  const { timeoutMs } = call;
+  const stopTimer =
+    timeoutMs === undefined ? undefined : alarms.set(timeoutMs, () => call.end(TOO_LATE));
+  return {
+    message: async (bytes) => {
+      try {
+        await inlet.message(format.decode(method.request, bytes));
+      } catch (error) {
+        call.end(statusOf(error));
+      }
+    },
+    halfClosed: () => inlet.halfClosed(),
+    closed: () => {
+      stopTimer?.();
+      inlet.closed();
+    },
+  };
+}
