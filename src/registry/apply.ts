@@ -178,6 +178,9 @@ function userActing(rights: Rights, login: number): Actor {
 function permitted(act: Act, command: RegistryCommand, isJudged: boolean): Progress {
   if (!isJudged) return execute(act, command);
   const { state, login = GUEST } = act;
+  const isAllowedPut =
+    command.type === 'put' && state.rights.mayUseKey(login, 'write', command.key);
+  if (isAllowedPut) return execute(act, command);
   const needs = needsOf(command, new PresentCircumstances(state));
   return judge(state.rights, login, needs) ?? execute(act, command);
 }

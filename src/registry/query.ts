@@ -5,6 +5,7 @@ import { decodeQuery } from './language/codec/query.ts';
 import { checkRange, countRange, inKeyOrder, readRange } from './queries/ranges.ts';
 import { type Leases, listLocks, lockPlace, lockQueue, timeOf } from './queries/locks.ts';
 import { PresentCircumstances } from './needs/circumstances.ts';
+import { FIRST_CLIENT_KEY } from './language/reserved-keys.ts';
 import { judge } from './needs/judge.ts';
 import { needsOfQuery } from './needs/needs-of-query.ts';
 import { refuse } from './refusal.ts';
@@ -46,7 +47,12 @@ export function answerQuery(
     return refuse('invalid-command', `the query cannot be read: ${error.message}`);
   }
   const { rights } = state;
-  const refusal = rights.isOpen
+  const isAllowed =
+    rights.isOpen ||
+    (query.type === 'get' &&
+      query.key >= FIRST_CLIENT_KEY &&
+      rights.mayUseKey(login, 'read', query.key));
+  const refusal = isAllowed
     ? undefined
     : judge(rights, login, needsOfQuery(query, new PresentCircumstances(state)));
   if (refusal !== undefined) return refusal;

@@ -30,6 +30,11 @@ export class Access {
     return new NameRanges(verbs.flatMap((verb) => this.#names[kind][verb].all)).all;
   }
 
+  allowsKey(verb: 'read' | 'write', key: ByteString): boolean {
+    const { read, write } = this.#names.keys;
+    return (verb === 'read' ? read : write).has(key);
+  }
+
   /** The first of the names that may not be used so; undefined if all may. */
   gap({ kind, verb, start, end }: NamesNeeded): ByteString | undefined {
     return this.#names[kind][verb].gap(start, end);

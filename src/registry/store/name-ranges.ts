@@ -25,19 +25,32 @@ export class NameRanges {
     return this.#starts.map((start, i) => ({ start, end: this.#ends[i] }));
   }
 
+  has(name: ByteString): boolean {
+    const from = this.#begunBy(name);
+    if (from === 0) return false;
+    const end = this.#ends[from - 1];
+    return end === undefined || name < end;
+  }
+
   /** The first name of a range that is in none of these; undefined if they have all of it. */
   gap(start: ByteString, end: ByteString | undefined): ByteString | undefined {
-    let from = 0;
-    for (let to = this.#starts.length; from < to;) {
-      const middle = (from + to) >>> 1;
-      if (this.#starts[middle]! <= start) from = middle + 1;
-      else to = middle;
-    }
+    const from = this.#begunBy(start);
     if (from > 0) {
       const covered = this.#ends[from - 1];
       if (covered === undefined || (end !== undefined && end <= covered)) return undefined;
       if (covered > start) return covered;
     }
     return end !== undefined && end <= start ? undefined : start;
+  }
+
+  /** The number of ranges that begin with this name or before it. */
+  #begunBy(name: ByteString): number {
+    let from = 0;
+    for (let to = this.#starts.length; from < to;) {
+      const middle = (from + to) >>> 1;
+      if (this.#starts[middle]! <= name) from = middle + 1;
+      else to = middle;
+    }
+    return from;
   }
 }

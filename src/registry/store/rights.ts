@@ -23,6 +23,13 @@ interface Size {
   readonly crc: number;
 }
 
+/** Who has a login. */
+interface Holder {
+  readonly login: number;
+  readonly user: number;
+  readonly access: Access;
+}
+
 /** The user to whom an open session belongs; undefined if it is not open. */
 type OwnerOf = (session: SessionId) => number | undefined;
 
@@ -41,6 +48,8 @@ export class Rights {
   #usersByName: ReadonlyMap<ByteString, User> | undefined;
   #certificates: ReadonlyMap<ByteString, Login> | undefined;
   #known: Size | undefined;
+  /** One command asks several times, and most have the login of the one before. */
+  #lastHolder: Holder | undefined = undefined;
   /** Null before its first use. */
   #nextToEnd: Login | undefined | null = null;
 
@@ -66,9 +75,9 @@ export class Rights {
   /** Whether a login may do one thing. One that has ended may do nothing. */
   may(login: number, need: Need): boolean {
     if (this.isOpen || login === NODE) return true;
-    const user = this.userOf(login);
-    if (user === undefined) return false;
-    const access = this.accessOf(user);
+    const holder = this.#holderOf(login);
+    if (holder === undefined) return false;
+    const { user, access } = holder;
     switch (need.type) {
       case 'names':
         return access.gap(need) === undefined;
@@ -83,6 +92,14 @@ export class Rights {
     }
   }
 
+  /**
+   * Like `may` for one key of clients, in a closed registry. Puts and gets ask this first: to list
+   * their needs made each a third slower.
+   */
+  mayUseKey(login: number, verb: 'read' | 'write', key: ByteString): boolean {
+    return this.#holderOf(login)?.access.allowsKey(verb, key) === true;
+  }
+
   /** A session that is not open is nobody's, and the command says so. */
   #isOwn(user: number, session: SessionId): boolean {
     const owner = this.#ownerOf(session);
@@ -91,7 +108,15 @@ export class Rights {
 
   /** The id of the login's user; undefined if the login has ended. */
   userOf(login: number): number | undefined {
-    return login <= NODE ? login : this.records.logins.get(login)?.user;
+    return login <= NODE ? login : this.#holderOf(login)?.user;
+  }
+
+  #holderOf(login: number): Holder | undefined {
+    if (this.#lastHolder?.login === login) return this.#lastHolder;
+    const user = login <= NODE ? login : this.records.logins.get(login)?.user;
+    if (user === undefined) return undefined;
+    this.#lastHolder = { login, user, access: this.accessOf(user) };
+    return this.#lastHolder;
   }
 
   /** What a user may do, with what everybody may. */
