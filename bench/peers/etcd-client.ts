@@ -15,6 +15,9 @@ export interface EtcdClientSpec {
   readonly endpoint: string;
   readonly operation: 'put' | 'range' | 'watch';
   readonly inFlight?: number;
+  /** For `watch`: how many there are, and the time between two puts. */
+  readonly watchers?: number;
+  readonly pauseMs?: number;
   readonly warmUpMs: number;
   readonly measureMs: number;
 }
@@ -39,12 +42,22 @@ async function build(): Promise<string> {
 }
 
 export async function loadByGo(spec: EtcdClientSpec, serverCpuMs: ReadCpu): Promise<Figures> {
-  const { endpoint, operation, inFlight = 1, warmUpMs, measureMs } = spec;
+  const {
+    endpoint,
+    operation,
+    inFlight = 1,
+    watchers = 0,
+    pauseMs = 0,
+    warmUpMs,
+    measureMs,
+  } = spec;
   const file = await program();
   const options = {
     endpoint,
     operation,
     'in-flight': inFlight,
+    watchers,
+    pause: `${pauseMs}ms`,
     'warm-up': `${warmUpMs}ms`,
     time: `${measureMs}ms`,
   };

@@ -3,7 +3,7 @@ import { BenchCluster } from '../clusters/bench-cluster.ts';
 import { ClientProcess } from '../load/client-handle.ts';
 import { KEYS } from '../load/load-spec.ts';
 import type { Figures } from '../measure/figures.ts';
-import type { Contestant } from '../measure/turns.ts';
+import type { Contestant, Point } from '../measure/turns.ts';
 import type { DurableStore } from '../options.ts';
 import { loadByGo } from '../peers/etcd-client.ts';
 import { Etcd } from '../peers/etcd.ts';
@@ -24,9 +24,18 @@ interface ClientPoint extends LoadPoint {
   readonly client: 'h2load' | 'Go';
 }
 
-type Measure = (servers: EtcdServers, point: ClientPoint) => Promise<Figures>;
+interface WatchPoint extends Point {
+  readonly watchers: number;
+  /** Between two puts. */
+  readonly pauseMs: number;
+}
 
-async function ours(store: DurableStore, measure: Measure): Promise<Contestant<ClientPoint>> {
+type Measure<P> = (servers: EtcdServers, point: P) => Promise<Figures>;
+
+async function ours<P extends Point>(
+  store: DurableStore,
+  measure: Measure<P>,
+): Promise<Contestant<P>> {
   const cluster = await BenchCluster.start({ store, nodes: NODES, servesEtcd: true });
   const filler = new ClientProcess();
   await filler.fill(cluster.endpoints, KEYS);
@@ -42,12 +51,12 @@ async function ours(store: DurableStore, measure: Measure): Promise<Contestant<C
   };
 }
 
-async function theirs(measure: Measure): Promise<Contestant<ClientPoint>> {
+async function theirs<P extends Point>(measure: Measure<P>): Promise<Contestant<P>> {
   const etcd = await Etcd.start();
   return { name: 'etcd', measure: (point) => measure(etcd, point), stop: () => etcd.stop() };
 }
 
-function entrants({ options }: Bench, measure: Measure): readonly Entrant<ClientPoint>[] {
+function entrants<P extends Point>({ options }: Bench, measure: Measure<P>): readonly Entrant<P>[] {
   const stores = options.stores.map((store) => () => ours(store, measure));
   return options.etcd ? [...stores, () => theirs(measure)] : stores;
 }
@@ -71,7 +80,7 @@ function loads(
         client,
       })),
     );
-    const measure: Measure = async (servers, point) => {
+    const measure: Measure<ClientPoint> = async (servers, point) => {
       if (point.client === 'h2load') return await byH2load(bench, request, servers, point);
       const endpoint = await servers.leader();
       const { inFlight } = point;
@@ -111,13 +120,16 @@ export const etcdWatches: Family = {
   peerOf,
   run: (bench) => {
     const { warmUpMs, measureMs } = bench.options;
-    const measure: Measure = async (servers) => {
+    const measure: Measure<WatchPoint> = async (servers, { watchers, pauseMs }) => {
       const endpoint = await servers.leader();
-      return await loadByGo({ endpoint, operation: 'watch', warmUpMs, measureMs }, () =>
-        servers.cpuMs(),
+      return await loadByGo(
+        { endpoint, operation: 'watch', watchers, pauseMs, warmUpMs, measureMs },
+        () => servers.cpuMs(),
       );
     };
-    const point: ClientPoint = { label: '20 puts/s', inFlight: 1, client: 'Go' };
-    return contest(bench, 'etcd-watch', [point], entrants(bench, measure), { rehearsal: point });
+    const point = { label: '20 puts/s', watchers: 1000, pauseMs: 50 };
+    // At the rate of the measurement, a node would take minutes to compile the way of a put.
+    const rehearsal = { label: 'rehearsal', watchers: 10, pauseMs: 0 };
+    return contest(bench, 'etcd-watch', [point], entrants(bench, measure), { rehearsal });
   },
 };
