@@ -152,6 +152,7 @@ export function registryApplication(
         etcd: {
           usesTls: false,
           maxAnswerBytes: service.limits.maxBacklogBytes,
+          watchWindowBytes: service.limits.watchWindowBytes,
           level: () => registry.level,
           revision: () => registry.revision,
           status: () => service.statusReport(),

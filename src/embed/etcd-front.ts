@@ -35,6 +35,7 @@ export function etcdView(server: RunningServer, usesTls: boolean): EtcdNode {
   return {
     usesTls,
     maxAnswerBytes: server.service.limits.maxBacklogBytes,
+    watchWindowBytes: server.service.limits.watchWindowBytes,
     level: () => server.registry.level,
     revision: () => server.registry.revision,
     status: () => server.service.statusReport(),

@@ -25,8 +25,9 @@ test('[ETCD-6] progress of a watch from the future tells no revision that is yet
   const create = { key: bytes('k'), start_revision: START, progress_notify: true };
   const request = codec.decode('WatchCreateRequest', codec.encode('WatchCreateRequest', create));
   const told: Draft<'WatchResponse'>[] = [];
-  const owner = { share: nothing, advanced: nothing, ended: nothing, lost: nothing };
-  const one = KeyWatch.of(client, request, { ...owner, send: (message) => told.push(message) })!;
+  const send = (message: Draft<'WatchResponse'>): void => void told.push(message);
+  const outlet = { send, part: () => bytes(''), share: nothing, end: nothing };
+  const one = KeyWatch.of({ client, outlet, advanced: nothing, ended: nothing }, 0, request)!;
   void one.begin();
   node!.news({ type: 'watchStarted', id: 1, revision: START - 1 });
   const payload = encodeEvents([{ revision: (START - 1) as Revision, events: [] }]);

@@ -19,6 +19,8 @@ export interface EtcdNode {
   readonly usesTls: boolean;
   /** How many bytes the answers to all clients may take. */
   readonly maxAnswerBytes: number;
+  /** So many bytes are sent to a watch before it has to confirm some. */
+  readonly watchWindowBytes: number;
   readonly logins: EtcdLogins;
   /** Opens a channel with the rights of the node itself. */
   readonly openChannel: OpenChannel;

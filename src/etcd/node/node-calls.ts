@@ -1,6 +1,7 @@
 /** Sends requests to the node over a channel, and finds the call that each response belongs to. */
 import {
   HoldfastError,
+  IdTable,
   knownErrorCode,
   byteStringToUtf8,
   utf8ToByteString,
@@ -74,18 +75,13 @@ export interface NodeWatch extends OpenRequest {
   markAt(revision: number): void;
 }
 
-/** Responses that others follow. */
-const NOT_LAST: ReadonlySet<Response['type']> = new Set([
-  'watchStarted',
-  'watchEvents',
-  'backupStarted',
-  'backupChunk',
-]);
-
+/** A request with one response. */
 interface Waiting {
   response(response: Response): void;
   failed(error: Error): void;
 }
+
+type Receiver = Waiting | WatchReceiver | BackupReceiver;
 
 /** Whose calls they are. */
 export interface Caller {
@@ -101,7 +97,7 @@ export class NodeCalls {
   readonly #openChannel: OpenChannel;
   readonly #node: string;
   readonly #caller: Caller;
-  readonly #waiting = new Map<number, Waiting>();
+  readonly #waiting = new IdTable<Receiver>();
   #channel: Channel | undefined = undefined;
   #lastId = 0;
   #isClosed = false;
@@ -209,25 +205,17 @@ export class NodeCalls {
     await this.#call(request, () => undefined);
   }
 
-  /** The node answers each request only with what its receiver takes. */
   #open(request: Asked, to: WatchReceiver | BackupReceiver): NodeWatch {
-    const waiting: Waiting = {
-      response: (response) => {
-        if (response.type === 'error') to.failed(this.#errorIn(response));
-        else to.news(response as never);
-      },
-      failed: (error) => to.failed(error),
-    };
-    const id = this.#send(request, waiting);
+    const id = this.#send(request, to);
     const about = (sent: Request): void => {
-      if (this.#waiting.get(id) === waiting) this.#channel?.send(sent);
+      if (this.#waiting.has(id)) this.#channel?.send(sent);
     };
     return {
       credit: (bytes) => about({ type: 'watchCredit', id, bytes }),
       markAt: (revision) => about({ type: 'watchProgress', id, revision }),
       cancel: () => {
         about({ type: 'cancel', id });
-        if (this.#waiting.get(id) === waiting) this.#waiting.delete(id);
+        this.#waiting.delete(id);
       },
     };
   }
@@ -256,7 +244,6 @@ export class NodeCalls {
         else resolve(result);
       };
       const response = (found: Response): void => {
-        if (found.type === 'error') return failed(this.#errorIn(found));
         try {
           if (found.type === 'ok') resolve(read(found.payload));
           else reject(new HoldfastError('internal', `unexpected response ${found.type}`));
@@ -268,34 +255,39 @@ export class NodeCalls {
     });
   }
 
-  #send(request: Asked, waiting: Waiting): number {
+  #send(request: Asked, waiting: Receiver): number {
+    const id = ++this.#lastId;
     if (this.#isClosed) {
       waiting.failed(new HoldfastError('connection-lost', GONE));
-      return 0;
+      return id;
     }
     this.#channel ??= this.#openChannel({
       response: (response) => this.#received(response),
       // The next call opens another channel: a node that is installed anew has another service.
       closed: (reason) => this.#closed(reason),
     });
-    const id = ++this.#lastId;
     this.#waiting.set(id, waiting);
     this.#channel.send({ ...request, id });
     return id;
   }
 
+  /** The node answers each request only with what its receiver takes. */
   #received(response: Response): void {
-    const waiting = this.#waiting.get(response.id);
-    if (!NOT_LAST.has(response.type)) this.#waiting.delete(response.id);
-    waiting?.response(response);
+    // Notices of a new leader belong to no request.
+    const to = response.id === 0 ? undefined : this.#waiting.get(response.id);
+    if (to === undefined) return;
+    if (!isFollowed(response)) this.#waiting.delete(response.id);
+    if (response.type === 'error') to.failed(this.#errorIn(response));
+    else if ('news' in to) to.news(response as never);
+    else to.response(response);
   }
 
   #closed(reason: string): void {
     this.#channel = undefined;
-    const open = [...this.#waiting.values()];
+    const open = this.#waiting.entries();
     this.#waiting.clear();
     const error = new HoldfastError('connection-lost', reason, { outcome: 'unknown' });
-    for (const one of open) one.failed(error);
+    for (const [, one] of open) one.failed(error);
   }
 
   /** Clients log in, or log in again, when they read that their name or token is missing. */
@@ -305,6 +297,16 @@ export class NodeCalls {
     if (code === 'not-logged-in') return etcdError('invalidToken');
     return new HoldfastError(knownErrorCode(code) ?? 'internal', message, { outcome });
   }
+}
+
+/** Whether further responses to the same request follow. */
+function isFollowed({ type }: Response): boolean {
+  return (
+    type === 'watchEvents' ||
+    type === 'watchStarted' ||
+    type === 'backupStarted' ||
+    type === 'backupChunk'
+  );
 }
 
 /** Throws the refusal if there is one. */

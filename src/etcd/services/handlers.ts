@@ -93,23 +93,25 @@ class SingleAnswer implements CallHandler {
   closed(): void {}
 }
 
-/** The bytes of responses, or parts of them, that are sent repeatedly. */
+/** The bytes of responses that are sent repeatedly. */
 const shared = new WeakMap<object, Map<MessageFormat, Uint8Array>>();
 
 function encodedOnce(format: MessageFormat, name: MessageName, response: object): Uint8Array {
-  const formats = shared.get(response) ?? new Map<MessageFormat, Uint8Array>();
-  const encoded = formats.get(format) ?? format.encode(name, response);
-  shared.set(response, formats.set(format, encoded));
+  const formats = shared.get(response);
+  const known = formats?.get(format);
+  if (known !== undefined) return known;
+  const encoded = format.encode(name, response);
+  shared.set(response, new Map(formats).set(format, encoded));
   return encoded;
 }
 
 function streaming(client: Client, method: StreamMethod, { call, format }: AnyCall): CallHandler {
   const inlet = method.open(client, {
     send: (response, sent) => call.send(format.encode(method.response, response), sent),
-    share: (response, own, sent) => {
-      const common = encodedOnce(format, method.response, response);
-      call.send(format.join(common, encodedOnce(format, method.response, own)), sent);
-    },
+    // A copy, since a view would keep its whole buffer in memory.
+    part: (fields) => Uint8Array.from(format.encode(method.response, fields)),
+    share: (response, own, sent) =>
+      call.send(format.join(encodedOnce(format, method.response, response), own), sent),
     end: (status) => call.end(status),
   });
   const { timeoutMs } = call;

@@ -28,11 +28,13 @@ export function unary<Request extends MessageName, Response extends MessageName>
 export interface StreamOutlet<Response> {
   /** `sent` is called once the client's windows have let the message pass. */
   send(response: Response, sent?: () => void): void;
+  /** Encodes fields for `share`. */
+  part(fields: Response): Uint8Array;
   /**
-   * The same for a response that goes to several clients. `own` has the fields in which they
-   * differ, and which `response` lacks. Each of the two objects is encoded once.
+   * Like `send`, for a response that goes to several clients, and is encoded once. `own` is a
+   * `part` with the fields in which they differ, and which `response` lacks.
    */
-  share(response: Response, own: Response, sent?: () => void): void;
+  share(response: Response, own: Uint8Array, sent?: () => void): void;
   end(status: Status): void;
 }
 

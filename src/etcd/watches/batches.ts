@@ -23,26 +23,28 @@ export interface Batch {
 export interface Wish extends Readonly<Record<KeyEvent['type'], boolean>> {
   readonly previous: boolean;
   readonly fragments: boolean;
-  /** Equal for equal wishes. */
-  readonly key: string;
 }
 
-const made = new WeakMap<Uint8Array, Map<string, Batch>>();
+const wishes = new Map<string, Wish>();
+const made = new WeakMap<Uint8Array, Map<Wish, Batch>>();
 
+/** Returns the same object for equal wishes. */
 export function wishOf({ filters, prev_kv, fragment }: Message<'WatchCreateRequest'>): Wish {
-  const wanted = {
+  const wish = {
     put: !filters.includes(NO_PUT),
     delete: !filters.includes(NO_DELETE),
     previous: prev_kv,
     fragments: fragment,
   };
-  return { ...wanted, key: Object.values(wanted).join() };
+  const key = Object.values(wish).join();
+  if (!wishes.has(key)) wishes.set(key, wish);
+  return wishes.get(key)!;
 }
 
 /** A promise only where something has to be looked up before. */
 export function batchOf(client: Client, payload: Uint8Array, wish: Wish): Batch | Promise<Batch> {
   let batches = made.get(payload);
-  const found = batches?.get(wish.key);
+  const found = batches?.get(wish);
   if (found !== undefined) return found;
   const batch = makeBatch(client, payload, wish);
   if (batch instanceof Promise) return batch;
@@ -50,7 +52,7 @@ export function batchOf(client: Client, payload: Uint8Array, wish: Wish): Batch 
     batches = new Map();
     made.set(payload, batches);
   }
-  batches.set(wish.key, batch);
+  batches.set(wish, batch);
   return batch;
 }
 

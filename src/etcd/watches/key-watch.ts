@@ -1,38 +1,45 @@
 import type { KeyRange } from '../../registry/language/index.ts';
 import { UNFILTERED, type WatchFilter } from '../../protocol/index.ts';
 import { reasonOf, statusOf, type Draft, type Message } from '../api/index.ts';
-import { StatusCode, StatusError, type Status } from '../grpc/index.ts';
+import { StatusCode, StatusError } from '../grpc/index.ts';
 import { keyRange } from '../kv/key-ranges.ts';
-import type { Client, NodeWatch, WatchNews } from '../node/index.ts';
+import type { Client, NodeWatch, WatchNews, WatchReceiver } from '../node/index.ts';
+import type { StreamOutlet } from '../services/index.ts';
 import { batchOf, wishOf, type Batch, type Wish } from './batches.ts';
-import { InOrder } from './in-order.ts';
 
+const CONFIRMED_SHARE = 1 / 4;
 const FIRST_KEY = new Uint8Array(1);
 /** A key that nobody can write, for watches of nothing but reserved keys. */
 const RESERVED: KeyRange = { start: '\0', end: '\0\0' };
 
-/** What a watch tells the stream that carries it, which adds the id of the watch. */
+/** The stream that carries a watch, and others. */
 export interface WatchOwner {
-  send(response: Draft<'WatchResponse'>): void;
-  /** The same for a message that other watches send, too. */
-  share(response: Draft<'WatchResponse'>, sent?: () => void): void;
-  /** `sentUpTo` has grown. */
+  readonly client: Client;
+  readonly outlet: StreamOutlet<Draft<'WatchResponse'>>;
+  /** `sentUpTo` of a watch has grown. */
   advanced(): void;
-  /** The client was told that the watch is over. */
-  ended(): void;
-  /** The node cannot serve watches any more. */
-  lost(status: Status): void;
+  /** The client was told that this watch is over. */
+  ended(id: number): void;
 }
 
-/** One watch of etcd, over one of the registry. */
-export class KeyWatch {
-  readonly #client: Client;
+/**
+ * One watch of etcd, over one of the registry. A change passes through each of its watches, which
+ * have left the processor's cache since the last one. So a watch is few objects, and no closures:
+ * with those, 1,000 watchers had their event twice as late.
+ */
+export class KeyWatch implements WatchReceiver {
+  readonly #owner: WatchOwner;
+  readonly #id: number;
+  /** The id as a part of messages. */
+  readonly #idPart: Uint8Array;
   readonly #range: KeyRange;
   readonly #wish: Wish;
   readonly #from: number;
   readonly #wantsProgress: boolean;
-  readonly #owner: WatchOwner;
-  readonly #work = new InOrder();
+  /** News that has to wait for an earlier look-up. */
+  #work: Promise<void> | undefined = undefined;
+  /** Bytes from the node for which no credit is on its way. */
+  #unconfirmedBytes = 0;
   #watch: NodeWatch | undefined = undefined;
   #begun: () => void = () => undefined;
   #isCreated = false;
@@ -46,38 +53,40 @@ export class KeyWatch {
   #asked = 0;
 
   private constructor(
-    client: Client,
+    owner: WatchOwner,
+    id: number,
     range: KeyRange,
     request: Message<'WatchCreateRequest'>,
-    owner: WatchOwner,
   ) {
-    this.#client = client;
+    this.#owner = owner;
+    this.#id = id;
+    this.#idPart = owner.outlet.part({ watch_id: id });
     this.#range = range;
     this.#wish = wishOf(request);
     this.#from = Math.max(0, request.start_revision);
     this.#wantsProgress = request.progress_notify;
-    this.#owner = owner;
   }
 
   /** Undefined if the request names no keys. */
   static of(
-    client: Client,
-    request: Message<'WatchCreateRequest'>,
     owner: WatchOwner,
+    id: number,
+    request: Message<'WatchCreateRequest'>,
   ): KeyWatch | undefined {
     const { key, range_end: end } = request;
     const isOpenEnded = end.length === 1 && end[0] === 0;
     if (end.length > 0 && !isOpenEnded && Buffer.compare(end, key) <= 0) return undefined;
     const range = keyRange(key.length === 0 ? FIRST_KEY : key, end);
     const isEmpty = range.start === range.end;
-    return new KeyWatch(client, isEmpty ? RESERVED : range, request, owner);
+    return new KeyWatch(owner, id, isEmpty ? RESERVED : range, request);
   }
 
   /** Resolves once the client was told that the watch has begun, or why not. */
   begin(): Promise<void> {
     return new Promise((resolve) => {
       this.#begun = resolve;
-      this.#open();
+      const request = { ...this.#range, from: this.#from, filter: filterOf(this.#wish) };
+      this.#watch = this.#owner.client.calls.watch(request, this);
     });
   }
 
@@ -100,18 +109,30 @@ export class KeyWatch {
     this.#wasQuiet = true;
   }
 
-  #open(): void {
-    this.#watch = this.#client.calls.watch(
-      { ...this.#range, from: this.#from, filter: filterOf(this.#wish) },
-      {
-        news: (news) => this.#work.add(() => this.#take(news)),
-        failed: (error) => this.#work.add(() => this.#failed(error)),
-      },
-    );
+  news(news: WatchNews): void {
+    this.#takeInOrder(news);
   }
 
-  #take(news: WatchNews): Promise<void> | undefined {
+  failed(error: Error): void {
+    this.#takeInOrder(error);
+  }
+
+  #takeInOrder(news: WatchNews | Error): void {
+    const done =
+      this.#work === undefined ? this.#take(news) : this.#work.then(() => this.#take(news));
+    if (done === undefined) return;
+    const work: Promise<void> = done.then(() => this.#finished(work));
+    this.#work = work;
+  }
+
+  #finished(work: Promise<void>): void {
+    if (this.#work === work) this.#work = undefined;
+  }
+
+  /** A promise, which never rejects, only where something has to be looked up. */
+  #take(news: WatchNews | Error): Promise<void> | undefined {
     if (this.#isOver) return undefined;
+    if (news instanceof Error) return this.#failed(news);
     if (news.type === 'watchStarted') return this.#started(news.revision);
     if (news.type === 'watchEvents') return this.#events(news.payload);
     if (news.code !== 'stopped') return this.#lostUpTo(news.resumeFrom);
@@ -122,44 +143,58 @@ export class KeyWatch {
   /** Clients take the revision for the last that they need not ask for again. */
   #started(revision: number): undefined {
     this.sentUpTo = revision;
-    this.#create(Math.max(1, Math.min(revision, this.#client.node.revision())));
+    this.#create(Math.max(1, Math.min(revision, this.#owner.client.node.revision())));
     this.#owner.advanced();
   }
 
   #create(revision?: number): void {
     if (this.#isCreated) return;
     this.#isCreated = true;
-    const header = this.#client.headers.at(revision);
-    this.#owner.send({ header, created: true });
+    const header = this.#owner.client.headers.at(revision);
+    this.#send({ header, created: true });
     this.#begun();
   }
 
   #events(payload: Uint8Array): Promise<void> | undefined {
-    const batch = batchOf(this.#client, payload, this.#wish);
+    const batch = batchOf(this.#owner.client, payload, this.#wish);
     if (!(batch instanceof Promise)) return this.#tell(batch, payload.length);
     return batch.then(
       (found) => this.#tell(found, payload.length),
-      (error: unknown) => this.#owner.lost(statusOf(error)),
+      (error: unknown) => this.#owner.outlet.end(statusOf(error)),
     );
   }
 
   #tell({ messages, revision }: Batch, bytes: number): undefined {
     if (this.#isOver) return;
-    const sent = (): void => this.#watch?.credit(bytes);
+    const { client, outlet } = this.#owner;
+    const sent = this.#confirmation(bytes);
     const last = messages.length - 1;
     // A watch from a revision that is yet to come has everything before it, as the node sees it.
-    const reached = Math.min(revision, this.#client.node.revision());
+    const reached = Math.min(revision, client.node.revision());
     if (last >= 0 || this.#wantsProgress) this.toldUpTo = reached;
     if (last >= 0) {
       this.#wasQuiet = false;
-      messages.forEach((one, i) => this.#owner.share(one, i === last ? sent : undefined));
+      for (let i = 0; i <= last; i++) {
+        outlet.share(messages[i]!, this.#idPart, i === last ? sent : undefined);
+      }
     } else {
-      const mark = { header: this.#client.headers.at(reached) };
-      if (this.#wantsProgress) this.#owner.send(mark);
-      sent();
+      if (this.#wantsProgress) this.#send({ header: client.headers.at(reached) });
+      sent?.();
     }
     this.sentUpTo = Math.max(this.sentUpTo, revision);
     this.#owner.advanced();
+  }
+
+  /** What to call once these bytes have left. The node gets credit for a part of its window. */
+  #confirmation(bytes: number): (() => void) | undefined {
+    const all = this.#unconfirmedBytes + bytes;
+    const isDue = all >= this.#owner.client.node.watchWindowBytes * CONFIRMED_SHARE;
+    this.#unconfirmedBytes = isDue ? 0 : all;
+    return isDue ? () => this.#watch?.credit(all) : undefined;
+  }
+
+  #send(response: Draft<'WatchResponse'>): void {
+    this.#owner.outlet.send({ ...response, watch_id: this.#id });
   }
 
   /**
@@ -168,28 +203,27 @@ export class KeyWatch {
    */
   #lostUpTo(resumeFrom: number): undefined {
     this.#create();
-    const header = this.#client.headers.at();
+    const header = this.#owner.client.headers.at();
     this.#end({ header, canceled: true, compact_revision: resumeFrom });
   }
 
   #end(response: Draft<'WatchResponse'>): void {
     this.#isOver = true;
-    this.#owner.send(response);
-    this.#owner.ended();
+    this.#send(response);
+    this.#owner.ended(this.#id);
     this.#begun();
   }
 
   #failed(error: Error): undefined {
-    if (this.#isOver) return;
     const status = statusOf(error);
     if (status.code === StatusCode.unavailable) {
       this.#isOver = true;
       // Clients then go on at another node, or later.
-      this.#owner.lost(status);
+      this.#owner.outlet.end(status);
       this.#begun();
       return;
     }
-    const about = { header: this.#client.headers.at(), canceled: true };
+    const about = { header: this.#owner.client.headers.at(), canceled: true };
     this.#end({ ...about, created: !this.#isCreated, cancel_reason: reasonOf(status) });
   }
 }

@@ -3,7 +3,7 @@ import { alarms } from '../../system/index.ts';
 import type { Draft, Message } from '../api/index.ts';
 import type { Client } from '../node/index.ts';
 import { stream, type Service, type StreamInlet, type StreamOutlet } from '../services/index.ts';
-import { KeyWatch } from './key-watch.ts';
+import { KeyWatch, type WatchOwner } from './key-watch.ts';
 
 /** How often watches without events that want it are told the latest revision. */
 const PROGRESS_MS = 5_000;
@@ -14,9 +14,9 @@ export const WATCH: Service = {
   Watch: stream('WatchRequest', 'WatchResponse', (client, outlet) => new Watches(client, outlet)),
 };
 
-class Watches implements StreamInlet<Message<'WatchRequest'>> {
-  readonly #client: Client;
-  readonly #outlet: StreamOutlet<Draft<'WatchResponse'>>;
+class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
+  readonly client: Client;
+  readonly outlet: StreamOutlet<Draft<'WatchResponse'>>;
   readonly #watches = new Map<number, KeyWatch>();
   #nextId = 0;
   /** Progress requests that wait for an answer, which tells this revision or a later one. */
@@ -25,8 +25,8 @@ class Watches implements StreamInlet<Message<'WatchRequest'>> {
   #cancelTimer: (() => void) | undefined = undefined;
 
   constructor(client: Client, outlet: StreamOutlet<Draft<'WatchResponse'>>) {
-    this.#client = client;
-    this.#outlet = outlet;
+    this.client = client;
+    this.outlet = outlet;
   }
 
   message(request: Message<'WatchRequest'>): Promise<void> | void {
@@ -45,6 +45,15 @@ class Watches implements StreamInlet<Message<'WatchRequest'>> {
     this.#watches.clear();
   }
 
+  advanced(): void {
+    this.#tellProgress();
+  }
+
+  ended(id: number): void {
+    this.#watches.delete(id);
+    this.#tellProgress();
+  }
+
   /** Resolves once the watch has begun or was refused, so that answers keep their order. */
   async #create(request: Message<'WatchCreateRequest'>): Promise<void> {
     const isChosen = request.watch_id !== 0;
@@ -52,17 +61,7 @@ class Watches implements StreamInlet<Message<'WatchRequest'>> {
     if (this.#watches.has(id)) {
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
     }
-    const own = { watch_id: id };
-    const watch = KeyWatch.of(this.#client, request, {
-      send: (response) => this.#outlet.send({ ...response, ...own }),
-      share: (response, sent) => this.#outlet.share(response, own, sent),
-      advanced: () => this.#tellProgress(),
-      ended: () => {
-        this.#watches.delete(id);
-        this.#tellProgress();
-      },
-      lost: (status) => this.#outlet.end(status),
-    });
+    const watch = KeyWatch.of(this, id, request);
     if (watch === undefined) return this.#refuse('mvcc: watcher range is empty');
     this.#watches.set(id, watch);
     if (!isChosen) this.#nextId++;
@@ -77,8 +76,8 @@ class Watches implements StreamInlet<Message<'WatchRequest'>> {
   }
 
   #refuse(reason: string): void {
-    this.#outlet.send({
-      header: this.#client.headers.at(),
+    this.outlet.send({
+      header: this.client.headers.at(),
       watch_id: ALL,
       created: true,
       canceled: true,
@@ -90,14 +89,13 @@ class Watches implements StreamInlet<Message<'WatchRequest'>> {
     const watch = this.#watches.get(id);
     if (watch === undefined) return;
     watch.cancel();
-    this.#watches.delete(id);
-    this.#outlet.send({ header: this.#client.headers.at(), watch_id: id, canceled: true });
-    this.#tellProgress();
+    this.outlet.send({ header: this.client.headers.at(), watch_id: id, canceled: true });
+    this.ended(id);
   }
 
   #askProgress(): void {
     this.#requests += 1;
-    this.#wanted = Math.max(this.#wanted, this.#client.node.revision());
+    this.#wanted = Math.max(this.#wanted, this.client.node.revision());
     this.#tellProgress();
   }
 
@@ -113,13 +111,13 @@ class Watches implements StreamInlet<Message<'WatchRequest'>> {
     for (const watch of behind) watch.askProgress(ahead);
     if (behind.length > 0) return;
     for (; this.#requests > 0; this.#requests--) {
-      this.#outlet.send({ header: this.#client.headers.at(ahead), watch_id: ALL });
+      this.outlet.send({ header: this.client.headers.at(ahead), watch_id: ALL });
     }
   }
 
   #tellRegularly(): () => void {
     return alarms.set(PROGRESS_MS, () => {
-      const revision = this.#client.node.revision();
+      const revision = this.client.node.revision();
       for (const watch of this.#watches.values()) watch.tellIfQuiet(revision);
       this.#cancelTimer = this.#tellRegularly();
     });
