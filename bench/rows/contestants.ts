@@ -1,6 +1,5 @@
 /** The systems under load: Holdfast clusters, etcd, and the bare pipeline. */
 import { BenchCluster, type BenchClusterOptions } from '../clusters/bench-cluster.ts';
-import { closeAccess } from '../clusters/closed-access.ts';
 import { Pipeline } from '../limit/pipeline.ts';
 import type { LimitSpec } from '../limit/limit-spec.ts';
 import { ClientProcess, type ReadCpu } from '../load/client-handle.ts';
@@ -56,7 +55,7 @@ export function ours(
   bench: Bench,
   name: string,
   cluster: BenchClusterOptions,
-  load: { readonly operation: Operation } & Partial<Pick<LoadSpec, 'route' | 'sessions' | 'login'>>,
+  load: { readonly operation: Operation } & Partial<Pick<LoadSpec, 'route' | 'sessions'>>,
 ): Entrant<LoadPoint> {
   const { warmUpMs, measureMs, profileDirectory } = bench.options;
   return async () => {
@@ -64,7 +63,6 @@ export function ours(
     const client = new ClientProcess();
     const { endpoints } = running;
     await client.fill(endpoints, KEYS);
-    if (load.login !== undefined) await closeAccess(endpoints, load.login);
     const measure = ({ inFlight, valueBytes = VALUE_BYTES }: LoadPoint): Promise<Figures> => {
       const times = { warmUpMs, measureMs };
       const spec = {
@@ -80,7 +78,7 @@ export function ours(
   };
 }
 
-async function stopBoth(client: ClientProcess, cluster: BenchCluster): Promise<void> {
+export async function stopBoth(client: ClientProcess, cluster: BenchCluster): Promise<void> {
   await client.stop();
   await cluster.stop();
 }
