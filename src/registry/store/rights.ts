@@ -94,7 +94,7 @@ export class Rights {
 
   /**
    * Like `may` for one key of clients, in a closed registry. Puts and gets ask this first: to list
-   * their needs made each a third slower.
+   * their needs made the state machine a fifth slower for puts, and a third for gets.
    */
   mayUseKey(login: number, verb: 'read' | 'write', key: ByteString): boolean {
     return this.#holderOf(login)?.access.allowsKey(verb, key) === true;
