@@ -68,10 +68,11 @@ test('[SM-150] who may see sessions sees how long they have left, but does not r
   const leases = [leaseWith(rig.openedBy(rig.userWith('ann', [])))];
   const stranger = rig.userWith('bob', []);
   const viewer = rig.userWith('viewer', [], ['sessions']);
-  const look = (login: number, renew: boolean): number => {
-    const answer = rig.answerTo(login, { type: 'leases', renew, areSessions: true, leases });
+  const look = (login: number, renew: boolean, areSessions = true): number => {
+    const answer = rig.answerTo(login, { type: 'leases', renew, areSessions, leases });
     return answer.type === 'leases' ? answer.leases[0]!.ttlMs : -1;
   };
   assert.deepEqual([look(viewer, false), look(viewer, true)], [10_000, 0]);
   assert.deepEqual([look(stranger, false), look(stranger, true)], [0, 0]);
+  assert.equal(look(stranger, false, false), 0, 'no key tells of it as a lease');
 });

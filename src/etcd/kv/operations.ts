@@ -91,9 +91,10 @@ function translateRange(request: Message<'RangeRequest'>): Translated {
       }),
     };
   }
+  // The registry may also cut a range for its size. At earlier revisions, a count is a long scan.
+  const countsForFree = request.range_end.length > 0 && query.revision === 0;
   return {
-    // The registry may also cut a range for its size.
-    ops: leavesOut(query) || request.range_end.length > 0 ? [query, count] : [query],
+    ops: leavesOut(query) || countsForFree ? [query, count] : [query],
     answer: ([found, counted], { leases, header }) => {
       const { views, more } = resultOf('range', found);
       const kvs = recordsIn(views).map((record) => keyValue(record, leases));

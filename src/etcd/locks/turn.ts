@@ -56,7 +56,7 @@ async function awaitWith(
 ): Promise<Turn> {
   if (gone.aborted) throw lost;
   // The answer is needed even if the connection ends. Without one, the place ends with its lease.
-  const taken = await client.tidyUp((own) => takePlace(own, name, lease, value));
+  const taken = await client.calls.holding(() => takePlace(client, name, lease, value));
   try {
     const { key, created, isFirst } = taken;
     const header = isFirst ? taken.header : await awaitFirst(client, name, taken, lost, gone);

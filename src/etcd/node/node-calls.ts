@@ -101,6 +101,9 @@ export class NodeCalls {
   #channel: Channel | undefined = undefined;
   #lastId = 0;
   #isClosed = false;
+  /** Work for which `close` waits, and whether it does. */
+  #holds = 0;
+  #isLeaving = false;
 
   /** @param node the id of the node, which the registry notes with each write */
   constructor(open: OpenChannel, node: string, caller: Caller = NODE_ITSELF) {
@@ -111,7 +114,7 @@ export class NodeCalls {
 
   /** Nothing is under way. */
   get isIdle(): boolean {
-    return this.#waiting.size === 0;
+    return this.#waiting.size === 0 && this.#holds === 0;
   }
 
   /** Rejects with the registry's refusal, if there is one. */
@@ -220,8 +223,21 @@ export class NodeCalls {
     };
   }
 
+  /** Does work whose answers are needed even if the client goes meanwhile. */
+  async holding<T>(work: () => Promise<T>): Promise<T> {
+    this.#holds++;
+    try {
+      return await work();
+    } finally {
+      this.#holds--;
+      if (this.#isLeaving) this.close();
+    }
+  }
+
   /** Further calls are refused. */
   close(): void {
+    this.#isLeaving = true;
+    if (this.#holds > 0) return;
     this.#isClosed = true;
     this.#channel?.close();
     this.#closed(GONE);

@@ -37,11 +37,17 @@ export function later<T>(
   ready: Promise<T>,
   begin: (value: T) => CallHandler,
 ): CallHandler {
-  const begun = ready.then(begin).catch((error: unknown) => refuse(call, statusOf(error)));
+  let isGivenUp = false;
+  const begun = ready
+    .then((value) => (isGivenUp ? DEAF : begin(value)))
+    .catch((error: unknown) => refuse(call, statusOf(error)));
   return {
     message: async (message) => (await begun).message(message),
     halfClosed: () => void begun.then((handler) => handler.halfClosed()),
-    closed: () => void begun.then((handler) => handler.closed()),
+    closed: () => {
+      isGivenUp = true;
+      void begun.then((handler) => handler.closed());
+    },
   };
 }
 

@@ -25,7 +25,7 @@ export interface WatchOwner {
 /**
  * One watch of etcd, over one of the registry. A change passes through each of its watches, which
  * have left the processor's cache since the last one. So a watch is few objects, and no closures:
- * with those, 1,000 watchers had their event after 14 ms, not 8.
+ * with those, the median delay of 1,000 watchers was 14 ms, not 8.
  */
 export class KeyWatch implements WatchReceiver {
   readonly #owner: WatchOwner;

@@ -107,7 +107,7 @@ export class SessionLeases {
   /**
    * Answers an encoded lease query, which may renew sessions from `time` on. For other bytes the
    * answer is empty. Sessions of others than the user who asks look as if they had ended, but for
-   * their time left by a lease id. A login that has ended gets a refusal, which is encoded like
+   * the time left of leases. A login that has ended gets a refusal, which is encoded like
    * that of a command.
    */
   query(request: Uint8Array, time: number): Uint8Array {
@@ -123,13 +123,16 @@ export class SessionLeases {
       return encodeLeaseAnswer({ type: 'keepAlive', ttlMs });
     }
     const { sessions } = store;
-    // Whoever reads a key knows its lease, and must not take it for ended.
-    const seesAll =
-      !query.renew &&
-      (!query.areSessions || rights.may(login, { type: 'power', power: 'sessions' }));
+    const seesAll = rights.may(login, { type: 'power', power: 'sessions' });
+    // Whoever reads a key knows its lease, and must not take that for ended.
+    const isKnown = (id: SessionId): boolean => {
+      const open = query.areSessions ? undefined : sessions.get(id);
+      return open !== undefined && (open.lease !== undefined || open.keys.length > 0);
+    };
     const leases = query.leases.map((id): LeaseState => {
       const session = query.areSessions ? sessionIn(id) : sessions.withLease(id)?.id;
-      if (session === undefined || !(seesAll || isOwn(session))) return NO_TIME;
+      if (session === undefined) return NO_TIME;
+      if (!isOwn(session) && (query.renew || !(seesAll || isKnown(session)))) return NO_TIME;
       const ttlMs = query.renew ? this.#renew(session, time) : (this.#live(session)?.ttlMs ?? 0);
       return ttlMs === 0 ? NO_TIME : { ttlMs, remainingMs: this.remainingMs(session) ?? 0 };
     });

@@ -35,7 +35,7 @@ import { readKey, readRange } from './raw-keys.ts';
 export function needsOf(command: RegistryCommand, now: Circumstances): Requirements {
   switch (command.type) {
     case 'put':
-      // The right to write includes the lock.
+      // The right to write includes the lock. `apply.ts` has a shortcut for this case.
       return [named('keys', 'write', command.key)];
     case 'delete':
     case 'persist':

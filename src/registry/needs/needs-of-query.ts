@@ -22,6 +22,7 @@ import type { Circumstances } from './circumstances.ts';
 export function needsOfQuery(query: RegistryQuery, now: Circumstances): Requirements {
   switch (query.type) {
     case 'get':
+      // `query.ts` has a shortcut for the keys of clients.
       return readKey(query.key, now);
     case 'range':
       return readRange(query, now);

@@ -131,8 +131,9 @@ class TxnNames {
   }
 
   #addRange(range: KeyRange): void {
+    const last = this.#ranges.at(-1);
     if (range.end === `${range.start}\0`) this.#keys.add(range.start);
-    else this.#ranges.push(range);
+    else if (last?.start !== range.start || last.end !== range.end) this.#ranges.push(range);
   }
 }
 
