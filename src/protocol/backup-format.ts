@@ -18,6 +18,7 @@ import {
   MalformedBytesError,
   throwIfNewer,
 } from '../base/index.ts';
+import { etcdSnapshotRemedy } from './etcd-snapshot.ts';
 import type { BackupOrigin } from './requests.ts';
 
 const FORMAT_VERSION = 1;
@@ -39,17 +40,6 @@ export interface BackupMetadata extends BackupOrigin {
 /** Clients of etcd expect the length of a snapshot to be a multiple of this, and then its hash. */
 const SECTOR_BYTES = 512;
 const HASH_BYTES = 32;
-
-/** A database of etcd has this number behind the header of its first page. */
-const OF_ETCD = { at: 16, magic: Buffer.from('edda0ced', 'hex') } as const;
-
-/** What to do with a file that begins with these 20 or more bytes, if etcd has written it. */
-export function etcdSnapshotRemedy(bytes: Uint8Array): string | undefined {
-  const { at, magic } = OF_ETCD;
-  if (!magic.equals(bytes.subarray(at, at + magic.length))) return undefined;
-  const remedy = 'restore it with `etcdctl snapshot restore`, and start etcd on it';
-  return `this is a snapshot of etcd: ${remedy}; then copy its keys with \`etcdctl make-mirror\``;
-}
 
 /** Converts the chunks of a snapshot to the bytes of a backup. */
 export async function* encodeBackup(

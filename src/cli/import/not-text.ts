@@ -1,5 +1,5 @@
 /** Recognises files that are no text, whatever encoding is named for them. */
-import { etcdSnapshotRemedy } from '../../protocol/index.ts';
+import { etcdSnapshotRemedy } from '../../protocol/etcd-snapshot.ts';
 import { usageError, type ExitError } from '../exit.ts';
 
 const UNPACK = 'the input is compressed: unpack it first';
