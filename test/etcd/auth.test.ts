@@ -137,7 +137,9 @@ test('[ETCD-32] access closes once there is a user root with the role root', asy
 test('[ETCD-31] nobody gets an empty password, as by one that its client has hashed', async () => {
   const { node, etcd } = both();
   const empty = { code: 3, message: /must not be empty/ };
-  await assert.rejects(etcd.call('UserAdd', { name: 'anybody' }), empty);
+  await assert.rejects(etcd.call('UserAdd', { name: 'anybody', hashedPassword: 'h' }), empty);
+  await etcd.call('UserAdd', { name: 'anybody' });
+  assert.deepEqual(waysOf((await node.registry.access.users()).at(-1)), ['anybody']);
   await node.registry.access.addUser('kim', { password: 'k' });
   await assert.rejects(etcd.call('UserChangePassword', { name: 'kim' }), empty);
   await assert.rejects(node.registry.access.setPassword('kim', ''), { code: 'invalid-argument' });

@@ -165,7 +165,12 @@ const MESSAGES = {
   AuthStatusResponse: { header: '1 ResponseHeader', enabled: '2 bool', authRevision: '3 int' },
   AuthenticateRequest: { name: '1 string', password: '2 string' },
   AuthenticateResponse: { header: '1 ResponseHeader', token: '2 string' },
-  AuthUserAddRequest: { name: '1 string', password: '2 string', options: '3 UserAddOptions' },
+  AuthUserAddRequest: {
+    name: '1 string',
+    password: '2 string',
+    options: '3 UserAddOptions',
+    hashedPassword: '4 string',
+  },
   UserAddOptions: { no_password: '1 bool' },
   AuthUserNameRequest: { name: '1 string' },
   AuthUserGetResponse: { header: '1 ResponseHeader', roles: '2 string*' },

@@ -40,14 +40,16 @@ export const USERS: Service = {
 /** As with etcd, the name in a client's certificate is that of its user. */
 async function add(
   client: Client,
-  { name, password, options }: Message<'AuthUserAddRequest'>,
+  { name, password, options, hashedPassword }: Message<'AuthUserAddRequest'>,
   timeoutMs: number,
 ): Promise<Draft<'HeaderResponse'>> {
   if (name === '') throw etcdError('userEmpty');
   const { rights } = await readRights(client, true, timeoutMs);
   if (findUser(rights, name) !== undefined) throw etcdError('userExists');
   const ways: LoginWay[] = [];
-  if (options?.no_password !== true) ways.push(await passwordLogin(client, password));
+  // Users who log in by their certificates are also added with an empty password.
+  const hasPassword = options?.no_password !== true && password + hashedPassword !== '';
+  if (hasPassword) ways.push(await passwordLogin(client, password));
   const certificate = { type: 'certificate', name: utf8ToByteString(name) } as const;
   if (!isTaken(certificate.name, rights)) ways.push(certificate);
   const user = { id: 0, name: certificate.name, roles: [], maxSessions: 0, writesPerSecond: 0 };

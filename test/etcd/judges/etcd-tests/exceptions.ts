@@ -11,6 +11,10 @@ export const NOT_MEANT: readonly { readonly tests: RegExp; readonly reason: stri
     tests: /^TestCtlV3Alarm$/,
     reason: 'fills a database of 52 KiB: the quota of the program etcd',
   },
+  {
+    tests: /^TestCtlV3MemberRemoveClientAutoTLS$/,
+    reason: 'three nodes with self-signed certificates: peers use that port, too, and refuse them',
+  },
   { tests: /^TestIssue6361$/, reason: 'restores a snapshot into a data directory of etcd' },
 ];
 
