@@ -19,6 +19,7 @@ import {
 setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
 const CLIENTS = 10;
+const SETTLING_TRIES = 20;
 /** What the server may keep as long as the client stays, buffers for answers included. */
 const MOST_BYTES = 64 * 1024;
 
@@ -70,7 +71,13 @@ for (const [what, bytes] of Object.entries(ATTACKS)) {
     for (const socket of others) socket.write(bytes);
     await all(CLIENTS * (opening.length + bytes.length));
     server.streams.length = 0;
-    const keptBytes = (usedBytes() - before) / others.length;
+    const kept = (): number => (usedBytes() - before) / others.length;
+    let keptBytes = kept();
+    // The clients are in this process, so answers count until they have read them.
+    for (let i = 0; i < SETTLING_TRIES && keptBytes >= MOST_BYTES; i++) {
+      await sleep(50);
+      keptBytes = kept();
+    }
     assert.ok(keptBytes < MOST_BYTES, `${Math.round(keptBytes)} B of each connection`);
     for (const socket of sockets) socket.destroy();
   });
