@@ -360,3 +360,13 @@ export interface LeaderNotice {
   /** The cluster's level; absent at the first one, and from releases before 0.3.0. */
   readonly level?: number | undefined;
 }
+
+/** Whether this is the last response to its request. */
+export function finishes({ type }: Response): boolean {
+  return (
+    type !== 'watchEvents' &&
+    type !== 'watchStarted' &&
+    type !== 'backupStarted' &&
+    type !== 'backupChunk'
+  );
+}

@@ -1,5 +1,5 @@
 import { IdTable } from '../../base/index.ts';
-import type { Channel, Request, Response } from '../../protocol/index.ts';
+import { finishes, type Channel, type Request, type Response } from '../../protocol/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import type { OpenEndpoint, RefusalCode } from './link.ts';
 
@@ -258,16 +258,4 @@ export class Connection {
     this.#options.events.closed(this, reason, code);
     for (const [, exchange] of exchanges) exchange.lost(reason);
   }
-}
-
-const UNFINISHED: ReadonlySet<Response['type']> = new Set([
-  'watchStarted',
-  'watchEvents',
-  'backupStarted',
-  'backupChunk',
-]);
-
-/** Whether this is the last response of its exchange. */
-export function finishes(response: Response): boolean {
-  return !UNFINISHED.has(response.type);
 }

@@ -1,8 +1,8 @@
 import type { HoldfastError } from '../../base/index.ts';
-import type { Request, Response } from '../../protocol/index.ts';
+import { finishes, type Request, type Response } from '../../protocol/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { backoffMs } from '../time/waiting.ts';
-import { finishes, type Connection, type Exchange } from './connection.ts';
+import type { Connection, Exchange } from './connection.ts';
 import { errorFromWire, PASSING } from './errors.ts';
 import type { WatchAttachment, WatchSubscriber } from './link.ts';
 

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { IdTable, MalformedBytesError, messageOf } from '../../base/index.ts';
 import {
   decodeLoginAnswer,
+  finishes,
   type Channel,
   type LoginAnswer,
   type LoginStep,
@@ -15,7 +16,6 @@ import {
   type LoginKeys,
   type ProofTerms,
 } from '../../wire/index.ts';
-import { finishes } from '../link/connection.ts';
 import type { EndpointEvents, OpenEndpoint, RefusalCode } from '../link/link.ts';
 import type { ActsFor, Credentials } from './credentials.ts';
 

@@ -24,6 +24,7 @@ import {
   type SessionId,
 } from '../../registry/language/index.ts';
 import {
+  finishes,
   toldWaitMs,
   type Channel,
   type OpenChannel,
@@ -292,7 +293,7 @@ export class NodeCalls {
     // Notices of a new leader belong to no request.
     const to = response.id === 0 ? undefined : this.#waiting.get(response.id);
     if (to === undefined) return;
-    if (!isFollowed(response)) this.#waiting.delete(response.id);
+    if (finishes(response)) this.#waiting.delete(response.id);
     if (response.type === 'error') to.failed(this.#errorIn(response));
     else if ('news' in to) to.news(response as never);
     else to.response(response);
@@ -313,16 +314,6 @@ export class NodeCalls {
     if (code === 'not-logged-in') return etcdError('invalidToken');
     return new HoldfastError(knownErrorCode(code) ?? 'internal', message, { outcome });
   }
-}
-
-/** Whether further responses to the same request follow. */
-function isFollowed({ type }: Response): boolean {
-  return (
-    type === 'watchEvents' ||
-    type === 'watchStarted' ||
-    type === 'backupStarted' ||
-    type === 'backupChunk'
-  );
 }
 
 /** Throws the refusal if there is one. */

@@ -124,7 +124,7 @@ export class SessionLeases {
     }
     const { sessions } = store;
     const seesAll = rights.may(login, { type: 'power', power: 'sessions' });
-    // Whoever reads a key knows its lease, and must not take that for ended.
+    // A key shows its lease to its readers, who must not take a live lease for ended.
     const isKnown = (id: SessionId): boolean => {
       const open = query.areSessions ? undefined : sessions.get(id);
       return open !== undefined && (open.lease !== undefined || open.keys.length > 0);

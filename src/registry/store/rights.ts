@@ -23,7 +23,7 @@ interface Size {
   readonly crc: number;
 }
 
-/** Who has a login. */
+/** The user of a login, with that user's rights. */
 interface Holder {
   readonly login: number;
   readonly user: number;
