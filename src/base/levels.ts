@@ -5,7 +5,7 @@
  */
 
 /** This release; the same as `version` in package.json. */
-export const RELEASE = '0.3.0';
+export const RELEASE = '0.4.0';
 
 export interface Level {
   readonly level: number;
@@ -40,6 +40,15 @@ export const LEVELS: readonly Level[] = [
       'dates of changes that stay the same after restarts and restores',
       'sessions that last for years without a renewal',
       'one election timeout for all nodes, which can be changed while lease reads go on',
+    ],
+  },
+  {
+    level: 4,
+    release: '0.4.0',
+    brings: [
+      'limits of commands are checked before anything else',
+      'the memory limit holds after each entry',
+      'errors of the registry have fields',
     ],
   },
 ];

@@ -84,7 +84,10 @@ export class ClusterLevel {
   tick(): void {
     const { environment, settings } = this.#runtime;
     const level = levelOf(this.#raft.membership);
-    if (level > this.#toldLevel) environment.log('info', `the cluster is at level ${level}`);
+    if (level > this.#toldLevel) {
+      const excluded = `releases that know only level ${level - 1} can no longer be members`;
+      environment.log('info', `the cluster is at level ${level}: ${excluded}`);
+    }
     this.#toldLevel = level;
     const version = machineVersionOf(this.#raft.membership);
     if (version > this.#toldVersion) {
