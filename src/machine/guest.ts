@@ -53,6 +53,10 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     return this.#state.bytes;
   }
 
+  get heapBytes(): number {
+    return Math.ceil(2.5 * this.#state.bytes);
+  }
+
   get effects(): number {
     return this.#state.effects.size;
   }

@@ -63,6 +63,11 @@ export interface Guest {
   readonly version: number;
   /** The approximate size of its part of a snapshot. It depends on the state alone. */
   readonly bytes: number;
+  /**
+   * An upper estimate of the heap that its state takes, open changes included. It is a whole number
+   * that depends on the state alone, so `apply` may decide by it.
+   */
+  readonly heapBytes: number;
   /** How many effects wait until a handler on the leader has succeeded. */
   readonly effects: number;
   /** The id of the oldest one that waits, while this process has no handler for any. */
@@ -212,6 +217,12 @@ export class Guests {
   get bytes(): number {
     let bytes = 0;
     for (const [, guest] of this.#used) bytes += guest.bytes;
+    return bytes;
+  }
+
+  get heapBytes(): number {
+    let bytes = 0;
+    for (const [, guest] of this.#used) bytes += guest.heapBytes;
     return bytes;
   }
 
