@@ -144,6 +144,8 @@ export class ByteWriter {
 export class ByteReader {
   readonly #bytes: Uint8Array;
   #offset: number;
+  /** How many more items the lists that are read may have. Their decoders count it down. */
+  itemsLeft: number = 2 ** 30 - 1;
 
   constructor(bytes: Uint8Array, offset = 0) {
     this.#bytes = bytes;

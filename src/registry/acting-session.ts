@@ -2,15 +2,12 @@ import type { Session } from './store/session-table.ts';
 import { GUEST, NODE, type Rights } from './store/rights.ts';
 import { refuseGuest } from './needs/judge.ts';
 import { refuse } from './refusal.ts';
-import type { DecodedCommand } from './language/codec/command.ts';
+import type { ReadCommand } from './read-command.ts';
 import type { RegistryRefusal } from './language/types.ts';
 
 /** Refuses joined commands together, so that their client logs in again and repeats them. */
-export function refuseJoined(
-  rights: Rights,
-  read: DecodedCommand | RegistryRefusal,
-): DecodedCommand | RegistryRefusal {
-  if ('code' in read || read.command.type !== 'joined') return read;
+export function refuseJoined(rights: Rights, read: ReadCommand): ReadCommand {
+  if ('code' in read || read.command?.type !== 'joined') return read;
   return refuseGuest(rights, read.header.login ?? GUEST) ?? read;
 }
 

@@ -1,6 +1,5 @@
 import {
   HoldfastError,
-  MalformedBytesError,
   messageOf,
   NewerFormatError,
   unreachable,
@@ -8,15 +7,7 @@ import {
 } from '../base/index.ts';
 import type { Act, CommandOf } from './act.ts';
 import { refuseLogin } from './acting-session.ts';
-import {
-  decodeCommand,
-  type DecodedCommand,
-  decodePart,
-  hasHeader,
-  isJoinable,
-  isReservedForLeader,
-  levelForCommand,
-} from './language/codec/command.ts';
+import { type DecodedCommand, isReservedForLeader } from './language/codec/command.ts';
 import { expireDue } from './commands/expiry.ts';
 import { persist, put, remove } from './commands/keys.ts';
 import { breakLock, lock, unlock } from './commands/locks.ts';
@@ -37,6 +28,7 @@ import { PresentCircumstances } from './needs/circumstances.ts';
 import { judge } from './needs/judge.ts';
 import { needsOf } from './needs/needs-of-command.ts';
 import { changeRights } from './commands/rights.ts';
+import type { ReadCommand, RejectedCommand } from './read-command.ts';
 import type { RegistryState } from './state.ts';
 import { after, type Progress, type Steps } from './steps.ts';
 import type { Compaction } from './store/compaction.ts';
@@ -46,12 +38,7 @@ import type { Session } from './store/session-table.ts';
 import { changeTable } from './commands/tables.ts';
 import { changeTree } from './commands/trees.ts';
 import { transact } from './commands/transactions.ts';
-import type {
-  CommandHeader,
-  RegistryCommand,
-  RegistryRefusal,
-  RegistryResult,
-} from './language/types.ts';
+import type { CommandHeader, RegistryCommand, RegistryResult } from './language/types.ts';
 import { NO_SESSION, type Revision } from './language/basics.ts';
 
 /**
@@ -63,7 +50,7 @@ import { NO_SESSION, type Revision } from './language/basics.ts';
  */
 export function beginCommand(
   state: RegistryState,
-  decoded: DecodedCommand | RegistryRefusal,
+  decoded: ReadCommand,
   index: number,
   time: number,
 ): Progress {
@@ -77,11 +64,7 @@ export function beginCommand(
   return after(expireDue(state, command, fireTimer), () => carryOut(state, decoded, index));
 }
 
-function carryOut(
-  state: RegistryState,
-  decoded: DecodedCommand | RegistryRefusal,
-  index: number,
-): Progress {
+function carryOut(state: RegistryState, decoded: ReadCommand, index: number): Progress {
   const result = 'code' in decoded ? decoded : admit(state, decoded, index);
   if (result.type !== 'unfinished') return limitHistory(state, result);
   return after(result.steps, (done) => limitHistory(state, done));
@@ -96,53 +79,18 @@ function* limitInSteps({ compaction, limits }: RegistryState): Steps<void> {
   while (!compaction.enforceLimits(limits)) yield;
 }
 
-/**
- * Decodes a command, or returns the refusal of bytes that are none. At the first level, commands of
- * later levels get the refusal that release 0.1.0 gives, which carries on without them. Throws
- * `NewerFormatError` for a command that only a newer release can read: a replica that skipped it
- * would differ from replicas that carry it out.
- */
-export function readCommand(
-  bytes: Uint8Array,
-  level: number,
-  decode: (bytes: Uint8Array) => DecodedCommand = decodeCommand,
-): DecodedCommand | RegistryRefusal {
-  const needed = levelForCommand(bytes);
-  if (needed > level) {
-    const why = `it takes a cluster of level ${needed}, this one is at ${level}`;
-    return refuse('invalid-command', `the command cannot be carried out yet: ${why}`);
-  }
-  try {
-    return decode(bytes);
-  } catch (error) {
-    if (!(error instanceof MalformedBytesError)) throw error;
-    // Without a readable header it is not a newer release's command either.
-    if (error instanceof NewerFormatError && hasHeader(bytes)) throw error;
-    return refuse('invalid-command', `the command cannot be read: ${error.message}`);
-  }
-}
-
-/** Like `readCommand`, for a part of a joined command, which has the login of the whole. */
-export function readPart(
-  bytes: Uint8Array,
-  level: number,
-  login: number,
-): DecodedCommand | RegistryRefusal {
-  const read = readCommand(bytes, level, (part) => decodePart(part, login));
-  if ('code' in read || isJoinable(read.command)) return read;
-  return refuse(
-    'invalid-command',
-    `a command of type ${read.command.type} is not joined to others`,
-  );
-}
-
 /** Checks the header, and answers a retry with the answer kept from the first time. */
-function admit(state: RegistryState, decoded: DecodedCommand, index: number): Progress {
+function admit(
+  state: RegistryState,
+  decoded: DecodedCommand | RejectedCommand,
+  index: number,
+): Progress {
   const { header, command } = decoded;
   const { login = GUEST } = header;
   const { rights } = state;
   // Nobody asks for what the leader does by itself.
-  const isJudged = !rights.isOpen && login !== NODE && !isReservedForLeader(command);
+  const isJudged =
+    !rights.isOpen && login !== NODE && (command === undefined || !isReservedForLeader(command));
   const session = state.store.sessions.get(header.session);
   const refusal =
     checkHeader(state, header, session) ??
@@ -156,7 +104,7 @@ function admit(state: RegistryState, decoded: DecodedCommand, index: number): Pr
     index,
   };
   state.store.actor = header.session === NO_SESSION ? userActing(rights, login) : header.session;
-  if (session === undefined || header.sequence === 0) return permitted(act, command, isJudged);
+  if (session === undefined || header.sequence === 0) return permitted(act, decoded, isJudged);
   const { memory } = state.store;
   const window = session.writableWindow();
   const before = window.bytes;
@@ -165,7 +113,7 @@ function admit(state: RegistryState, decoded: DecodedCommand, index: number): Pr
   const verdict = session.window.judge(header.sequence, state.limits);
   if (verdict.type === 'answered') return verdict.result;
   if (verdict.type === 'refused') return refuse(verdict.code, verdict.message);
-  const result = permitted(act, command, isJudged);
+  const result = permitted(act, decoded, isJudged);
   if (result.type !== 'unfinished') return keepAnswer(state, session, header, result);
   return after(result.steps, (done) => keepAnswer(state, session, header, done));
 }
@@ -175,7 +123,13 @@ function userActing(rights: Rights, login: number): Actor {
 }
 
 /** Judges by the request and the rights alone, so a refusal tells nothing of what is stored. */
-function permitted(act: Act, command: RegistryCommand, isJudged: boolean): Progress {
+function permitted(
+  act: Act,
+  decoded: DecodedCommand | RejectedCommand,
+  isJudged: boolean,
+): Progress {
+  if (decoded.command === undefined) return decoded.rejection;
+  const { command } = decoded;
   if (!isJudged) return execute(act, command);
   const { state, login = GUEST } = act;
   const isAllowedPut =

@@ -1,16 +1,11 @@
 import { finish, FIRST_LEVEL, type StateEntry } from '../base/index.ts';
-import type { CommandOf } from './act.ts';
-import { refuseJoined } from './acting-session.ts';
-import { beginCommand, notApplied, readCommand, readPart } from './apply.ts';
+import { EntryApplier } from './entry-applier.ts';
 import { checkBounds, checkLockName } from './queries/bounds.ts';
 import { type Guest, Guests, type GuestSize, type GuestVersions } from './guest.ts';
-import { applyEach } from './joined.ts';
 import { raiseLevel } from './level.ts';
 import { writeAnswer } from './language/codec/answer.ts';
-import { type DecodedCommand, joinedIn } from './language/codec/command.ts';
+import { joinedIn } from './language/codec/command.ts';
 import { withoutLogin } from './language/codec/login.ts';
-import { writeResults } from './language/codec/joined.ts';
-import { writePutResult, writeResult } from './language/codec/result.ts';
 import type { EventsSince } from './store/history.ts';
 import type { Session } from './store/session-table.ts';
 import { RegistryLeaderSide } from './leader/leader-side.ts';
@@ -19,6 +14,7 @@ import { placeInKey } from './language/place-keys.ts';
 import { INITIAL_LIMITS } from './language/initial-limits.ts';
 import { limitsAt, limitsText, resolveLimits } from './language/limits.ts';
 import { answerQuery } from './query.ts';
+import { checkItems } from './read-command.ts';
 import { beginningAt } from './snapshot/seed.ts';
 import { drain, SnapshotReader } from './snapshot/snapshot-reader.ts';
 import { SnapshotCuts } from './snapshot/snapshot-cuts.ts';
@@ -29,22 +25,19 @@ import type { LimitedUse } from './store/quota-tallies.ts';
 import { NODE, type Rights } from './store/rights.ts';
 import { RegistryState, type WallClock } from './state.ts';
 import type { LargeRevision, RegistryContext, RegistryCounts, RegistryOptions } from './replica.ts';
-import { begun, type Steps, valueOf } from './steps.ts';
+import type { Steps } from './steps.ts';
 import type { RegistryAnswer } from './language/query-types.ts';
 import type {
-  CommandHeader,
   FencingToken,
   KeyRange,
   LockPlaceRef,
   LockStanding,
   RegistryRefusal,
-  RegistryResult,
   RevisionEvents,
 } from './language/types.ts';
 import { NO_SESSION, type ByteString, type Revision, type SessionId } from './language/basics.ts';
 import type { RegistryLimits } from './language/limit-types.ts';
 
-const NO_RESULT = new Uint8Array(0);
 /** Bytes that a hash tree hashes in one slice. */
 const TREE_SLICE_BYTES = 128 * 1024;
 /** Changes cleaned at each call while there is little room. */
@@ -76,8 +69,7 @@ export class RegistryStateMachine {
   #placeListener: (token: FencingToken | undefined) => void = () => undefined;
   /** The last revision whose events were taken. */
   #taken: Revision;
-  /** What others see while a command is unfinished; undefined when none is. */
-  #before: { readonly revision: Revision; readonly counts: RegistryCounts } | undefined;
+  #entries: EntryApplier;
 
   /** Throws a `RangeError` when a limit is invalid. */
   constructor({ limits = {}, machines, observer }: RegistryOptions = {}) {
@@ -89,6 +81,7 @@ export class RegistryStateMachine {
     this.#taken = this.#state.store.revision;
     this.#keepUntaken(this.#state);
     this.leaderSide = new RegistryLeaderSide(() => this.#state, limits);
+    this.#entries = new EntryApplier(this.#state, this.#pool, this.leaderSide.leases);
   }
 
   /**
@@ -110,12 +103,12 @@ export class RegistryStateMachine {
    * or take a snapshot.
    */
   get isWhole(): boolean {
-    return this.#before === undefined;
+    return this.#entries.isWhole;
   }
 
   /** The latest revision. */
   get revision(): Revision {
-    return this.#before?.revision ?? this.#state.store.revision;
+    return this.#entries.revision;
   }
 
   /** Cluster time in ms of the last applied entry. */
@@ -160,14 +153,7 @@ export class RegistryStateMachine {
 
   /** How much the registry holds now, for monitoring. `lockWaiters`: places that wait. */
   get counts(): RegistryCounts {
-    if (this.#before !== undefined) return this.#before.counts;
-    const { liveKeys, sessions, locks } = this.#state.store;
-    return {
-      keys: liveKeys,
-      sessions: sessions.size,
-      locksHeld: locks.held,
-      lockWaiters: locks.waiting,
-    };
+    return this.#entries.counts;
   }
 
   /** What the state machines of users hold. */
@@ -224,76 +210,7 @@ export class RegistryStateMachine {
     context: RegistryContext,
     isNeeded: boolean,
   ): Uint8Array | Steps<Uint8Array> {
-    try {
-      const decoded = refuseJoined(this.#state.rights, readCommand(command, this.level));
-      const applied =
-        'command' in decoded && decoded.command.type === 'joined'
-          ? begun(this.#applyEach(decoded.command, decoded.header, context, isNeeded))
-          : this.#applyOne(decoded, context, isNeeded);
-      if (!(applied instanceof Uint8Array)) return this.#goOn(applied);
-      this.#before = undefined;
-      return applied;
-    } catch (error) {
-      throw notApplied(error);
-    }
-  }
-
-  *#goOn(steps: Steps<Uint8Array>): Steps<Uint8Array> {
-    try {
-      const result = yield* steps;
-      this.#before = undefined;
-      return result;
-    } catch (error) {
-      throw notApplied(error);
-    }
-  }
-
-  *#applyEach(
-    { commands }: CommandOf<'joined'>,
-    { login = 0 }: CommandHeader,
-    context: RegistryContext,
-    isNeeded: boolean,
-  ): Steps<Uint8Array> {
-    this.#before = { revision: this.revision, counts: this.counts };
-    const apply = (command: Uint8Array, hasRoom: boolean): Uint8Array | Steps<Uint8Array> =>
-      this.#applyOne(readPart(command, this.level, login), context, isNeeded, hasRoom);
-    const results = yield* applyEach(commands, apply);
-    return isNeeded ? this.#pool.encode(writeResults, results) : NO_RESULT;
-  }
-
-  #applyOne(
-    decoded: DecodedCommand | RegistryRefusal,
-    context: RegistryContext,
-    isNeeded: boolean,
-    hasRoom = true,
-  ): Uint8Array | Steps<Uint8Array> {
-    const { revision } = this.#state.store;
-    this.#state.term = context.term;
-    const result = beginCommand(this.#state, decoded, context.index, context.time);
-    // A refusal may not be kept, so its client could not ask for it again.
-    const answer = (done: RegistryResult): Uint8Array =>
-      this.#applied(decoded, revision, done, isNeeded && (hasRoom || done.type === 'error'));
-    if (result.type !== 'unfinished') return answer(result);
-    this.#before ??= { revision, counts: this.counts };
-    return valueOf(result.steps, answer);
-  }
-
-  /** `before`: the revision before the command. */
-  #applied(
-    decoded: DecodedCommand | RegistryRefusal,
-    before: Revision,
-    result: RegistryResult,
-    isNeeded: boolean,
-  ): Uint8Array {
-    if (result.type === 'session') {
-      this.leaderSide.leases.opened(result.session, result.ttlMs, this.#state.store.time);
-    }
-    if (!isNeeded) return NO_RESULT;
-    const isPut = 'command' in decoded && decoded.command.type === 'put';
-    // A kept answer is written in full, because its number may have belonged to another command.
-    const isNew = result.type === 'key' && result.revision > before;
-    const write = isPut && isNew ? writePutResult : writeResult;
-    return this.#pool.encode<RegistryResult>(write, result);
+    return this.#entries.apply(command, context, isNeeded);
   }
 
   /** Answers about earlier moments carry dates by this clock. */
@@ -352,6 +269,11 @@ export class RegistryStateMachine {
   /** Returns a refusal when no key is as long as the range's bounds: it cannot be watched. */
   refuseRange(range: KeyRange): RegistryRefusal | undefined {
     return checkBounds(this.#state, range);
+  }
+
+  /** Returns a rejection for a command whose lists are too long for the log. */
+  checkItems(command: Uint8Array): RegistryRefusal | undefined {
+    return checkItems(this.#state, command);
   }
 
   /** Returns a refusal when no lock can have this name. */
@@ -487,7 +409,7 @@ export class RegistryStateMachine {
     state.guests.observer = this.#state.guests.observer;
     state.ended.knownAfter = state.store.revision;
     this.#state = state;
-    this.#before = undefined;
+    this.#entries = new EntryApplier(state, this.#pool, this.leaderSide.leases);
     state.tree.onWork = this.#treeListener;
     this.#taken = state.store.revision;
     this.#keepUntaken(state);

@@ -9,6 +9,7 @@ import { Rights } from './store/rights.ts';
 import type { Revision } from './language/basics.ts';
 import type { ClockStep } from './language/clock-steps.ts';
 import type { RegistryLimits } from './language/limit-types.ts';
+import type { CommandHeader } from './language/types.ts';
 
 /**
  * Knows the dates of cluster times; see `ClockStep`. `now` is the present cluster time as far as
@@ -103,6 +104,12 @@ export class RegistryState {
     if (guests.known.size === 0 && rights.at === 0) return store.memory;
     const { heapBytes, valueBytes } = store.memory;
     return { heapBytes: heapBytes + HEAP_PER_BYTE * (guests.bytes + rights.bytes), valueBytes };
+  }
+
+  /** Whether the command with this header was carried out, and its result is still kept. */
+  hasResultFor({ session, sequence }: CommandHeader): boolean {
+    const window = sequence === 0 ? undefined : this.store.sessions.get(session)?.window;
+    return window?.judge(sequence, this.limits).type === 'answered';
   }
 
   /** Gives the changes since the last commit a new revision. Without changes the revision stays. */

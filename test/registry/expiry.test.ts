@@ -123,6 +123,7 @@ test('[REG-7] a command finds none of the keys that it names if they are due', (
 
 test('[REG-7] very many due keys that a transaction names take several revisions', () => {
   const rig = crowded();
+  rig.do({ type: 'changeLimits', limits: { maxTxnOps: 2000 } });
   const { revision } = rig.machine;
   const success = Array.from(
     { length: 2000 },

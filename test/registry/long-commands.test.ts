@@ -157,9 +157,9 @@ test('[SRV-52] an error after a pause is no refusal either', () => {
   const steps = registry.applyInSteps(encodeJoined(puts), context, true);
   assert.ok(!(steps instanceof Uint8Array));
   // Stands for any: a command meets a state that cannot be.
-  Object.defineProperty(registry, 'level', {
+  Object.defineProperty(context, 'term', {
     get: () => {
-      throw new TypeError('level of undefined');
+      throw new TypeError('term of undefined');
     },
   });
   assert.throws(() => steps.next(), { name: 'HoldfastError', code: 'internal' });

@@ -70,13 +70,13 @@ test('[SRV-52] no replica continues without a key for which it lacked memory', a
 
 test('[SRV-52] an error in the registry itself is no refusal either', () => {
   const registry = new RegistryStateMachine();
+  const context = { index: 1, term: 1, time: 1 };
   // Stands for any: a command meets a state that cannot be.
-  Object.defineProperty(registry, 'level', {
+  Object.defineProperty(context, 'term', {
     get: () => {
-      throw new TypeError('level of undefined');
+      throw new TypeError('term of undefined');
     },
   });
-  const context = { index: 1, term: 1, time: 1 };
   const reasonToStop = { name: 'HoldfastError', code: 'internal', outcome: 'unknown' };
   assert.throws(() => registry.apply(put('k', 'v'), context), reasonToStop);
   assert.throws(() => registry.applyInSteps(put('k', 'v'), context, false), reasonToStop);

@@ -34,7 +34,7 @@ export function growthWithin(
   const growth = growthOf(state, command, bytes.length);
   const opens = command.type === 'openSession' || command.type === 'openLease';
   const reserve = opens ? SESSION_RESERVE * limit : 0;
-  if (growth <= Math.max(0, left + reserve) || wasAnswered(state, decoded)) return growth;
+  if (growth <= Math.max(0, left + reserve) || state.hasResultFor(decoded.header)) return growth;
   return undefined;
 }
 
@@ -61,13 +61,6 @@ function decode(bytes: Uint8Array): DecodedCommand | undefined {
     if (error instanceof MalformedBytesError || error instanceof NewerFormatError) return undefined;
     throw error;
   }
-}
-
-/** The command was applied already, and its client only asks for the answer again. */
-function wasAnswered({ store, limits }: RegistryState, { header }: DecodedCommand): boolean {
-  if (header.sequence === 0) return false;
-  const window = store.sessions.get(header.session)?.window;
-  return window?.judge(header.sequence, limits).type === 'answered';
 }
 
 function growthOf(state: RegistryState, command: SingleCommand, length: number): number {

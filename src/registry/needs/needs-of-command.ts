@@ -170,11 +170,12 @@ function needsOfTable(command: TableCommand): Requirements {
 }
 
 /** Both branches count at all depths, so that the refusal does not tell which one would run. */
-function needsOfTxn(txn: TxnCommand, now: Circumstances): Requirements {
-  const all: Requirement[] = [];
+function needsOfTxn(txn: TxnCommand, now: Circumstances, all: Requirement[] = []): Requirements {
   for (const compare of txn.compares) all.push(...needsOfCompare(compare, now));
-  for (const op of txn.success) all.push(...needsOfOp(op, now));
-  for (const op of txn.failure) all.push(...needsOfOp(op, now));
+  for (const op of [...txn.success, ...txn.failure]) {
+    if (op.type === 'txn') needsOfTxn(op, now, all);
+    else all.push(...needsOfOp(op, now));
+  }
   return all;
 }
 
@@ -200,7 +201,7 @@ function needsOfLeasePut(put: LeasePut, now: Circumstances): Requirements {
   return session === undefined || !now.isOpen(session) ? needs : [...needs, own(session)];
 }
 
-function needsOfOp(op: TxnOp, now: Circumstances): Requirements {
+function needsOfOp(op: Exclude<TxnOp, TxnCommand>, now: Circumstances): Requirements {
   switch (op.type) {
     case 'put':
       return [named('keys', 'write', op.key)];
@@ -217,8 +218,6 @@ function needsOfOp(op: TxnOp, now: Circumstances): Requirements {
       return readRange(op, now);
     case 'machine':
       return [named('machines', 'write', op.machine)];
-    case 'txn':
-      return needsOfTxn(op, now);
     default:
       return unreachable(op);
   }

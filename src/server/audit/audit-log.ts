@@ -5,9 +5,11 @@ import type { Request, Response } from '../../protocol/index.ts';
 import {
   decodeResult,
   isRefusal,
+  joinedIn,
   revisionIn,
   splitResults,
-  type DecodedCommand,
+  useOfCommand,
+  withoutLogin,
   type KeyRange,
 } from '../../registry/index.ts';
 import type { ConnectedClient } from '../requests/connected-client.ts';
@@ -87,31 +89,31 @@ export class AuditLog {
     action: string | undefined,
     client: ConnectedClient,
   ): void {
-    const sent = readCommand(bytes);
-    if (sent === undefined) {
-      this.#write(client, 'unreadable', '', ',"result":"invalid-command"');
+    // A batch that the node rejected may be anything, such as batches within batches.
+    const parts = useOfCommand(withoutLogin(bytes)) === 'refused' ? undefined : joinedIn(bytes);
+    if (parts === undefined) {
+      this.#commanded(bytes, answer, action, client);
       return;
     }
-    const { command } = sent;
-    if (command.type !== 'joined') {
-      this.#commanded(sent, answer, action, client);
-      return;
-    }
-    const { commands } = command;
-    const answers = answer instanceof Uint8Array ? splitResults(answer, commands.length) : [];
-    for (const [i, part] of commands.entries()) {
-      this.#proposed(part, answers[i] ?? answer, undefined, client);
+    const answers = answer instanceof Uint8Array ? splitResults(answer, parts.length) : [];
+    for (const [i, part] of parts.entries()) {
+      this.#commanded(part, answers[i] ?? answer, undefined, client);
     }
   }
 
   #commanded(
-    sent: DecodedCommand,
+    bytes: Uint8Array,
     answer: Uint8Array | ErrorResponse | undefined,
     action: string | undefined,
     client: ConnectedClient,
   ): void {
-    const { command, header } = sent;
     const isResult = answer instanceof Uint8Array && answer.length > 0 && !isRefusal(answer);
+    const sent = readCommand(bytes, isResult);
+    if (sent === undefined || sent.command.type === 'joined') {
+      this.#write(client, 'unreadable', '', answerJson(answer));
+      return;
+    }
+    const { command, header } = sent;
     // Most commands are puts, whose names do not depend on the result.
     const result =
       isResult && command.type !== 'put'

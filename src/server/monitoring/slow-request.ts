@@ -1,34 +1,21 @@
 /** Describes slow requests for the log. */
-import { MalformedBytesError } from '../../base/index.ts';
 import type { CallClock } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
-import {
-  decodeCommand,
-  decodeQuery,
-  type ByteString,
-  type RegistryCommand,
-  type RegistryQuery,
-} from '../../registry/index.ts';
+import type { ByteString, RegistryCommand, RegistryQuery } from '../../registry/index.ts';
 import type { OpenCall } from '../requests/open-request.ts';
+import { readCommand, readQuery } from '../requests/read-command.ts';
 import { shownBytes } from '../requests/shown-bytes.ts';
 
 /** For example `put 'config/rate'`, or `12 commands from put 'config/rate' on`. */
 export function describeRequest(request: Request): string {
   if (request.type === 'leaderQuery') return 'renewal of sessions';
   if (request.type !== 'propose' && request.type !== 'query') return request.type;
-  try {
-    const asked =
-      request.type === 'propose'
-        ? decodeCommand(request.command).command
-        : decodeQuery(request.query);
-    if (asked.type !== 'joined') return describe(asked);
-    const { commands } = asked;
-    const first = commands.slice(0, 1).map((command) => describe(decodeCommand(command).command));
-    return `${commands.length} commands from ${first.join()} on`;
-  } catch (error) {
-    if (error instanceof MalformedBytesError) return `unreadable ${request.type}`;
-    throw error;
-  }
+  const asked =
+    request.type === 'propose' ? readCommand(request.command)?.command : readQuery(request.query);
+  if (asked?.type !== 'joined') return asked ? describe(asked) : `unreadable ${request.type}`;
+  const { commands } = asked;
+  const first = commands[0] && readCommand(commands[0])?.command;
+  return `${commands.length} commands${first ? ` from ${describe(first)} on` : ''}`;
 }
 
 function describe(asked: RegistryCommand | RegistryQuery): string {

@@ -1,7 +1,12 @@
 /** Decides which commands a node accepts from its clients. */
 import { FIRST_LEVEL, HoldfastError } from '../../base/index.ts';
-import { defaultLimits, levelForCommand } from '../../registry/index.ts';
-import type { RegistryLimits, useOfCommand } from '../../registry/index.ts';
+import {
+  defaultLimits,
+  levelForCommand,
+  MAX_BATCH_BYTES,
+  MAX_PART_BYTES,
+} from '../../registry/index.ts';
+import type { RegistryLimits, RegistryStateMachine, useOfCommand } from '../../registry/index.ts';
 import { readCommand } from './read-command.ts';
 import { tooLarge } from './request-rules.ts';
 
@@ -19,8 +24,9 @@ export function commandRefusal(
 }
 
 export function notForClients(): HoldfastError {
-  const message = 'clients cannot send this command: it is malformed, or reserved for the leader';
-  return new HoldfastError('invalid-command', message);
+  const batch = `a batch above ${MAX_BATCH_BYTES} bytes or with a part above ${MAX_PART_BYTES}`;
+  const why = `it is malformed, or reserved for the leader, or ${batch}`;
+  return new HoldfastError('invalid-command', `clients cannot send this command: ${why}`);
 }
 
 /** Room in a command beside its key and value. */
@@ -50,7 +56,21 @@ function changedLimits(bytes: Uint8Array): Partial<RegistryLimits> | undefined {
   return command?.type === 'changeLimits' ? command.limits : undefined;
 }
 
-export function tooEarly(needed: number, level: number): HoldfastError {
+/**
+ * Checks a command against the level and the limits of the cluster, before it enters the log. The
+ * lists of a short command cost little, so they are left to `apply`.
+ */
+export function checkForLog(
+  registry: RegistryStateMachine,
+  bytes: Uint8Array,
+): HoldfastError | undefined {
+  const needed = levelForCommand(bytes);
+  if (needed > registry.level) return tooEarly(needed, registry.level);
+  const rejection = bytes.length <= MAX_PART_BYTES ? undefined : registry.checkItems(bytes);
+  return rejection && new HoldfastError(rejection.code, rejection.message);
+}
+
+function tooEarly(needed: number, level: number): HoldfastError {
   const remedy = '`holdfast level` shows what it waits for';
   const message = `this needs level ${needed}, and the cluster is at level ${level}; ${remedy}`;
   return new HoldfastError('invalid-command', message);

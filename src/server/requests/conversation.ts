@@ -15,7 +15,6 @@ import { checkRequest, type Request, type Response } from '../../protocol/index.
 import {
   denialIn,
   hasLeaseLogin,
-  levelForCommand,
   RIGHTS_LEVEL,
   useOfCommand,
   withLeaseLogin,
@@ -23,7 +22,7 @@ import {
 } from '../../registry/index.ts';
 import { ClientLogin, type Visitor } from '../logins/client-login.ts';
 import { ClientShare } from './client-share.ts';
-import { commandRefusal, notForClients, tooEarly } from './command-rules.ts';
+import { checkForLog, commandRefusal, notForClients } from './command-rules.ts';
 import { describeClient, type ConnectedClient } from './connected-client.ts';
 import type { ConversationContext, Outlet } from './conversation-context.ts';
 import { LongRequests, type RequestEnds } from './long-requests.ts';
@@ -253,13 +252,13 @@ export class Conversation implements RequestEnds {
   }
 
   #propose(request: RequestOf<'propose'>, open: OpenRequest): void {
-    const isTooEarly = levelForCommand(request.command) > this.#context.registry.level;
-    if (!isTooEarly && !this.#login.isUncertain) return this.#proposeNow(request, open);
+    const check = (): HoldfastError | undefined =>
+      checkForLog(this.#context.registry, request.command);
+    if (!this.#login.isUncertain && check() === undefined) return this.#proposeNow(request, open);
     this.#onceCurrent(request, open, () => {
-      const { level } = this.#context.registry;
-      const needed = levelForCommand(request.command);
-      if (needed > level) this.fail(request.id, tooEarly(needed, level));
-      else this.#proposeNow(request, open);
+      const rejection = check();
+      if (rejection === undefined) this.#proposeNow(request, open);
+      else this.fail(request.id, rejection);
     });
   }
 
@@ -289,8 +288,8 @@ export class Conversation implements RequestEnds {
   }
 
   /**
-   * Goes on once this node has caught up with the cluster. A command must not enter the log before
-   * the level that it needs does, nor without the login of its client.
+   * Goes on once this node has caught up with the cluster. Until then it may not know the
+   * level, the limits, or the login of the client.
    */
   #onceCurrent(
     { id, timeoutMs }: RequestOf<'propose' | 'leaderQuery'>,

@@ -1,14 +1,22 @@
 import { MalformedBytesError } from '../../base/index.ts';
 import {
-  decodeCommand,
   decodeQuery,
+  decodeWithin,
+  defaultLimits,
+  MAX_COMMAND_ITEMS,
   type DecodedCommand,
   type RegistryQuery,
 } from '../../registry/index.ts';
 
-/** Undefined for bytes that are no command. `apply` refuses them. */
-export function readCommand(bytes: Uint8Array): DecodedCommand | undefined {
-  return unlessMalformed(() => decodeCommand(bytes));
+const UNCHECKED = { ...defaultLimits, maxTxnOps: MAX_COMMAND_ITEMS };
+
+/**
+ * Undefined for bytes that are no command, which `apply` refuses. Also for a command with very long
+ * lists, unless it `wasApplied`: a log line must not cost the work that the rejection saved.
+ */
+export function readCommand(bytes: Uint8Array, wasApplied = false): DecodedCommand | undefined {
+  const read = unlessMalformed(() => decodeWithin(bytes, wasApplied ? undefined : UNCHECKED));
+  return read !== undefined && 'command' in read ? read : undefined;
 }
 
 /** Undefined for bytes that are no query. */

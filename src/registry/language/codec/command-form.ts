@@ -1,5 +1,6 @@
 /** How the commands of each type are encoded. */
 import type { ByteReader, ByteWriter } from '../../../base/index.ts';
+import type { RegistryLimits } from '../limit-types.ts';
 
 /** How commands of one type are encoded, after the header that all commands have. */
 export interface CommandForm<Command> {
@@ -23,6 +24,8 @@ export interface CommandForm<Command> {
    * out.
    */
   bytesOf?(command: Command): number;
+  /** How many items all its lists may have together; `MAX_COMMAND_ITEMS` if left out. */
+  maxItems?(limits: RegistryLimits): number;
   write(writer: ByteWriter, command: Command): void;
   /**
    * Byte arrays in the command are views of the reader's bytes. Parts that a later level than

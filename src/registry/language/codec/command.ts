@@ -9,6 +9,7 @@ import {
 import type { CommandHeader, FencingToken, RegistryCommand, SessionRequest } from '../types.ts';
 import type { ByteString, Revision, SessionId } from '../basics.ts';
 import { LEASES_LEVEL, readLease, writeLease } from '../lease-id.ts';
+import type { RegistryLimits } from '../limit-types.ts';
 import { bareForm, type CommandForm, type CommandForms } from './command-form.ts';
 import {
   FIRST_VERSION,
@@ -18,6 +19,7 @@ import {
   writeNumbers,
   writeVersion,
 } from './format.ts';
+import { MAX_COMMAND_ITEMS, type OversizedCommand, TooManyItemsError } from './item-limit.ts';
 import {
   levelOfLimits,
   levelOfSomeLimits,
@@ -27,7 +29,7 @@ import {
   writeSomeLimits,
 } from './limits.ts';
 import { readTerms, writeTerms } from './lock.ts';
-import { joinedForm, JOINING_LEVEL, readParts } from './joined.ts';
+import { joinedForm, JOINING_LEVEL, MAX_BATCH_BYTES, MAX_PART_BYTES, readParts } from './joined.ts';
 import { machineForms } from './machine.ts';
 import { mapForms } from './map.ts';
 import { behindLogin, LOGIN_TAG, loginBefore, withLogin } from './login.ts';
@@ -185,7 +187,14 @@ const forms: CommandForms<RegistryCommand> = {
     },
     read: (reader) => ({ type: 'compact', revision: reader.varint() as Revision }),
   },
-  txn: { number: 12, mayJoin: true, levelOf: levelOfTxn, write: writeTxn, read: readTxn },
+  txn: {
+    number: 12,
+    mayJoin: true,
+    levelOf: levelOfTxn,
+    maxItems: ({ maxTxnOps }) => maxTxnOps,
+    write: writeTxn,
+    read: readTxn,
+  },
   ...tableForms,
   ...mapForms,
   ...treeForms,
@@ -266,16 +275,20 @@ let lastNode: ByteString = '';
  * made. Byte arrays in the command are views.
  */
 export function decodeCommand(bytes: Uint8Array): DecodedCommand {
-  const start = behindLogin(bytes);
-  return decodeAt(bytes, start, loginBefore(bytes, start));
+  return decodeWithin(bytes, undefined) as DecodedCommand;
 }
 
-/** Decodes a part of a joined command, which has the login of the whole. */
-export function decodePart(bytes: Uint8Array, login: number): DecodedCommand {
-  return decodeAt(bytes, 0, login);
-}
-
-function decodeAt(bytes: Uint8Array, start: number, login: number): DecodedCommand {
+/**
+ * Like `decodeCommand`, but stops at the first list that takes the command beyond its limit. A part
+ * of a joined command has no login in front, but that of the whole: `loginOfBatch`.
+ */
+export function decodeWithin(
+  bytes: Uint8Array,
+  limits: RegistryLimits | undefined,
+  loginOfBatch?: number,
+): DecodedCommand | OversizedCommand {
+  const start = loginOfBatch === undefined ? behindLogin(bytes) : 0;
+  const login = loginOfBatch ?? loginBefore(bytes, start);
   const reader = openReader(bytes, 'command', NEWEST_VERSION, start);
   const header: CommandHeader = {
     session: reader.varint() as SessionId,
@@ -288,7 +301,15 @@ function decodeAt(bytes: Uint8Array, start: number, login: number): DecodedComma
   const tag = reader.u8();
   const form = formsByNumber[tag] ?? unknown(tag);
   const version = bytes[start]!;
-  const command = form.read(reader, levelOfVersion(version));
+  if (limits !== undefined) reader.itemsLeft = form.maxItems?.(limits) ?? MAX_COMMAND_ITEMS;
+  const maxItems = reader.itemsLeft;
+  let command: RegistryCommand;
+  try {
+    command = form.read(reader, levelOfVersion(version));
+  } catch (error) {
+    if (!(error instanceof TooManyItemsError)) throw error;
+    return { header, isTxn: form === forms.txn, items: maxItems - reader.itemsLeft, maxItems };
+  }
   // A release that does not know the command refuses it under an earlier version, so all must.
   if (version < versionOf(form, command)) unknown(tag);
   reader.end();
@@ -321,14 +342,20 @@ export function useOfCommand(bytes: Uint8Array): 'refused' | 'passed' | 'logged'
   if (tag === undefined || tag === LOGIN_TAG || bytes[0]! > NEWEST_VERSION) return 'refused';
   const form = formsByNumber[tag];
   if (form?.leaderOnly === true) return 'refused';
-  if (form === forms.joined && joinedIn(bytes)?.every(mayJoin) !== true) return 'refused';
+  if (form === forms.joined && !isSoundBatch(bytes)) return 'refused';
   return form?.isLogged === true ? 'logged' : 'passed';
 }
 
-/** Whether an encoded command may be a part of a joined one. */
-function mayJoin(bytes: Uint8Array): boolean {
-  const tag = ownTagOf(bytes);
-  return tag !== undefined && formsByNumber[tag]?.mayJoin === true && bytes[0]! <= NEWEST_VERSION;
+/**
+ * Whether a joined command keeps to the rules of batches. Nodes check the level of the whole only,
+ * so a part of a later level would stop the members that do not know it.
+ */
+function isSoundBatch(bytes: Uint8Array): boolean {
+  const mayJoin = (part: Uint8Array): boolean =>
+    part.length <= MAX_PART_BYTES &&
+    formsByNumber[ownTagOf(part) ?? 0]?.mayJoin === true &&
+    part[0]! <= bytes[0]!;
+  return bytes.length <= MAX_BATCH_BYTES && joinedIn(bytes)?.every(mayJoin) === true;
 }
 
 /** Whether a command may be a part of a joined one. */

@@ -6,6 +6,7 @@ import {
   type ByteWriter,
 } from '../../../base/index.ts';
 import type { ByteString } from '../basics.ts';
+import { TooManyItemsError } from './item-limit.ts';
 
 /** The first byte of every encoded command, result, query, answer and batch of events. */
 export const FIRST_VERSION = 5;
@@ -53,13 +54,15 @@ export function readOptional(reader: ByteReader): ByteString | undefined {
 
 /**
  * Reads the length of a list. `minBytes` is the smallest size of an item: a length that cannot fit
- * into the remaining bytes is refused before anything is allocated for it.
+ * into the remaining bytes, or exceeds `itemsLeft`, is refused before anything is allocated for it.
  */
 export function readCount(reader: ByteReader, minBytes: number): number {
   const count = reader.varint();
   if (count * minBytes > reader.remaining) {
     throw new MalformedBytesError(`${count} items cannot fit in ${reader.remaining} bytes`);
   }
+  reader.itemsLeft -= count;
+  if (reader.itemsLeft < 0) throw new TooManyItemsError();
   return count;
 }
 

@@ -1,6 +1,7 @@
 export { decodeAnswer, encodeAnswer } from './answer.ts';
 export {
   decodeCommand,
+  decodeWithin,
   encodeCommand,
   encodeJoined,
   isJoinable,
@@ -9,6 +10,8 @@ export {
   useOfCommand,
   type DecodedCommand,
 } from './command.ts';
+export { MAX_COMMAND_ITEMS } from './item-limit.ts';
+export { MAX_BATCH_BYTES, MAX_PART_BYTES } from './joined.ts';
 export { causeNumber, causeOf, decodeEvents, encodeEvents, encodeEventsInSteps } from './events.ts';
 export {
   decodeLeaseAnswer,
@@ -21,7 +24,7 @@ export {
 export { denialIn } from './error.ts';
 export { decodeQuery, encodeQuery, isQuickQuery, isTreeQuery } from './query.ts';
 export { JOINING_LEVEL, resultsIn, splitResults } from './joined.ts';
-export { withLogin } from './login.ts';
+export { withLogin, withoutLogin } from './login.ts';
 export { decodeNotice } from './notice.ts';
 export { EDGE_TYPES } from './table.ts';
 export { decodeResult, encodeResult, isRefusal, revisionIn, type SentCommand } from './result.ts';

@@ -2,7 +2,7 @@
  * Commands that a client sends together: one request, one entry of the log and one answer for all
  * of them. Each has its own header, so it is checked, repeated and answered like one sent alone.
  */
-import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../../base/index.ts';
+import { KIB, MalformedBytesError, type ByteReader, type ByteWriter } from '../../../base/index.ts';
 import type { RegistryCommand } from '../types.ts';
 import type { CommandForm } from './command-form.ts';
 import { FIRST_VERSION, openReader, readCount, writeVersion } from './format.ts';
@@ -11,6 +11,10 @@ type JoinedCommand = Extract<RegistryCommand, { type: 'joined' }>;
 
 /** The level from which on the log may hold joined commands. */
 export const JOINING_LEVEL = 3;
+/** Commands above this length are not batched, and nodes reject a batch that has one. */
+export const MAX_PART_BYTES: number = 4 * KIB;
+/** Nodes reject longer batches. Clients put at most 60 KiB of commands into one. */
+export const MAX_BATCH_BYTES: number = 128 * KIB;
 /** The length of a result that was left out. */
 const MIN_PART_BYTES = 1;
 /** The tag of an answer to joined commands. A refusal of all of them has that of an error. */

@@ -13,6 +13,7 @@ import type {
 } from '../table-types.ts';
 import type { ByteString, Revision, SessionId } from '../basics.ts';
 import { readCount } from './format.ts';
+import { MAX_COMMAND_ITEMS } from './item-limit.ts';
 import { readRecord, writeRecord } from './record.ts';
 import type { CommandForms } from './command-form.ts';
 
@@ -113,6 +114,7 @@ export const tableForms: CommandForms<TableCommand> = {
     },
   },
   acknowledgeNotices: {
+    maxItems: ({ maxSessionEdges }) => Math.max(MAX_COMMAND_ITEMS, maxSessionEdges),
     number: 20,
     bytesOf: ({ connections }) => connections.length * 8,
     write(writer, { session, connections }) {

@@ -1,0 +1,125 @@
+/** Applies the entries of the log to a state: one command, or each command of a batch. */
+import type { CommandOf } from './act.ts';
+import { refuseJoined } from './acting-session.ts';
+import { beginCommand, notApplied } from './apply.ts';
+import { applyEach } from './joined.ts';
+import type { Revision } from './language/basics.ts';
+import { writeResults } from './language/codec/joined.ts';
+import { writePutResult, writeResult } from './language/codec/result.ts';
+import type { CommandHeader, RegistryResult } from './language/types.ts';
+import type { SessionLeases } from './leader/leases.ts';
+import { readCommand, type ReadCommand, readPart } from './read-command.ts';
+import type { RegistryContext, RegistryCounts } from './replica.ts';
+import type { ResultPool } from './result-pool.ts';
+import type { RegistryState } from './state.ts';
+import { begun, type Steps, valueOf } from './steps.ts';
+
+const NO_RESULT = new Uint8Array(0);
+
+export class EntryApplier {
+  readonly #state: RegistryState;
+  readonly #pool: ResultPool;
+  readonly #leases: SessionLeases;
+  /** What readers see while an entry is unfinished; undefined when none is. */
+  #before: { readonly revision: Revision; readonly counts: RegistryCounts } | undefined;
+
+  constructor(state: RegistryState, pool: ResultPool, leases: SessionLeases) {
+    this.#state = state;
+    this.#pool = pool;
+    this.#leases = leases;
+  }
+
+  get isWhole(): boolean {
+    return this.#before === undefined;
+  }
+
+  /** The revision of the last finished entry. */
+  get revision(): Revision {
+    return this.#before?.revision ?? this.#state.store.revision;
+  }
+
+  /** The counts after the last finished entry. */
+  get counts(): RegistryCounts {
+    if (this.#before !== undefined) return this.#before.counts;
+    const { liveKeys: keys, sessions, locks } = this.#state.store;
+    return { keys, sessions: sessions.size, locksHeld: locks.held, lockWaiters: locks.waiting };
+  }
+
+  /** See `RegistryStateMachine.applyInSteps`. */
+  apply(
+    command: Uint8Array,
+    context: RegistryContext,
+    isNeeded: boolean,
+  ): Uint8Array | Steps<Uint8Array> {
+    try {
+      const decoded = refuseJoined(this.#state.rights, readCommand(this.#state, command));
+      const applied =
+        'command' in decoded && decoded.command?.type === 'joined'
+          ? begun(this.#applyEach(decoded.command, decoded.header, context, isNeeded))
+          : this.#applyOne(decoded, context, isNeeded);
+      if (!(applied instanceof Uint8Array)) return this.#goOn(applied);
+      this.#before = undefined;
+      return applied;
+    } catch (error) {
+      throw notApplied(error);
+    }
+  }
+
+  *#goOn(steps: Steps<Uint8Array>): Steps<Uint8Array> {
+    try {
+      const result = yield* steps;
+      this.#before = undefined;
+      return result;
+    } catch (error) {
+      throw notApplied(error);
+    }
+  }
+
+  *#applyEach(
+    { commands }: CommandOf<'joined'>,
+    { login = 0 }: CommandHeader,
+    context: RegistryContext,
+    isNeeded: boolean,
+  ): Steps<Uint8Array> {
+    this.#before = { revision: this.revision, counts: this.counts };
+    const apply = (command: Uint8Array, hasRoom: boolean): Uint8Array | Steps<Uint8Array> =>
+      this.#applyOne(readPart(this.#state, command, login), context, isNeeded, hasRoom);
+    const results = yield* applyEach(commands, apply);
+    return isNeeded ? this.#pool.encode(writeResults, results) : NO_RESULT;
+  }
+
+  #applyOne(
+    decoded: ReadCommand,
+    context: RegistryContext,
+    isNeeded: boolean,
+    hasRoom = true,
+  ): Uint8Array | Steps<Uint8Array> {
+    const { revision } = this.#state.store;
+    this.#state.term = context.term;
+    const result = beginCommand(this.#state, decoded, context.index, context.time);
+    // A refusal may not be kept, so its client could not ask for it again.
+    const answer = (done: RegistryResult): Uint8Array =>
+      this.#applied(decoded, revision, done, isNeeded && (hasRoom || done.type === 'error'));
+    if (result.type !== 'unfinished') return answer(result);
+    this.#before ??= { revision, counts: this.counts };
+    return valueOf(result.steps, answer);
+  }
+
+  /** `before`: the revision before the command. */
+  #applied(
+    decoded: ReadCommand,
+    before: Revision,
+    result: RegistryResult,
+    isNeeded: boolean,
+  ): Uint8Array {
+    if (result.type === 'session') {
+      this.#leases.opened(result.session, result.ttlMs, this.#state.store.time);
+    }
+    if (!isNeeded) return NO_RESULT;
+    const isPut = 'command' in decoded && decoded.command?.type === 'put';
+    // A kept answer is written in full, because its number may have belonged to another command.
+    const isNew = result.type === 'key' && result.revision > before;
+    const write = isPut && isNew ? writePutResult : writeResult;
+    return this.#pool.encode<RegistryResult>(write, result);
+  }
+}
