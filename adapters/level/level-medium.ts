@@ -39,8 +39,11 @@ const TABLE_BYTES = 16 * 1024 * 1024;
 const CACHE_BYTES = 4 * 1024 * 1024;
 const TIDY_AFTER_BYTES = 256 * 1024 * 1024;
 
-/** LevelDB passes on only the system's text. On Windows it is in the system's language. */
-const FULL_DISK = /no space left|quota exceeded|not enough space/i;
+/**
+ * LevelDB passes on only the system's text, behind a path that may contain the same words. On
+ * Windows the text is in the system's language.
+ */
+const FULL_DISK = /: [\w ]*(?:no space left|quota exceeded|not enough space)[\w ]*\.?\s*$/i;
 
 type Batch =
   | { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }

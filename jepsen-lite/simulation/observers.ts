@@ -5,7 +5,7 @@ import { decodeMembership, type Membership } from '../../src/raft/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
 import type { Acknowledgements } from './acknowledgements.ts';
 import type { Configuration } from './configuration.ts';
-import { checkMemory } from './state-budget.ts';
+import { checkMemory, runOutOfMemory } from './state-budget.ts';
 import type { LevelSafety } from './level-safety.ts';
 import type { LogSafety } from './log-safety.ts';
 import type { MessageLog } from './message-log.ts';
@@ -158,7 +158,7 @@ export class ClusterObservers {
         checkMemory(place, this.#cluster.configuration);
         if (place.applying !== 'fails') return;
         place.applying = 'failed';
-        throw new RangeError('Array buffer allocation failed');
+        runOutOfMemory();
       },
       applied: (command, { index, term }, result) => {
         place.isStill = false;

@@ -23,5 +23,10 @@ export function checkMemory({ node }: Place, configuration: Configuration): void
   const memory = node?.application.stateMachine.memory;
   if (limit === undefined || memory === undefined) return;
   const usedBytes = memory.heapBytes + memory.valueBytes;
-  if (usedBytes > DEADLY_FACTOR * limit) throw new RangeError('Array buffer allocation failed');
+  if (usedBytes > DEADLY_FACTOR * limit) runOutOfMemory();
+}
+
+/** Fails an allocation. A `RangeError` that a program builds would only refuse the command. */
+export function runOutOfMemory(): void {
+  void new ArrayBuffer(Number.MAX_SAFE_INTEGER);
 }

@@ -116,8 +116,3 @@ export class HoldfastError extends Error {
     if (issues !== undefined) this.issues = issues;
   }
 }
-
-/** The message of any thrown value, for a log line or another error. */
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}

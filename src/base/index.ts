@@ -20,6 +20,7 @@ export { isPromise } from './is-promise.ts';
 export * from './levels.ts';
 export * from './log-level.ts';
 export * from './malformed-bytes.ts';
+export { messageOf } from './message-of.ts';
 export * from './newer-format.ts';
 export * from './one-line.ts';
 export * from './options.ts';

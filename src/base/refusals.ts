@@ -1,26 +1,39 @@
 /** Decides what an exception from `apply` means: the command is refused, or this node stops. */
+import { isMadeByPlatform } from './error-origin.ts';
 import { HoldfastError } from './errors.ts';
-
-/** Errors of these classes are thrown by JavaScript itself when memory or stack run out. */
-const PLATFORM_CLASSES: ReadonlySet<unknown> = new Set([
-  'RangeError',
-  'SyntaxError',
-  'DOMException',
-]);
-/** The error codes of Node.js, SQLite and zlib begin like this. */
-const PLATFORM_CODE = /^(ERR|SQLITE|Z)_/;
-/** Messages for a lack of memory or stack, which has no class or code of its own. */
-const LACKING = /allocation failed|allocate memory|out of memory|call stack size|stack overflow$/i;
 
 /** The properties that show where an exception comes from. Any value can be thrown. */
 interface Thrown {
-  readonly constructor?: { readonly name?: unknown };
+  readonly name?: unknown;
   readonly message?: unknown;
   readonly code?: unknown;
-  /** Only errors of the operating system have it. */
+  /** Errors of the operating system have these two. */
   readonly syscall?: unknown;
+  readonly errno?: unknown;
+  /** The result code of SQLite, in errors of `node:sqlite`. */
+  readonly errcode?: unknown;
   readonly cause?: unknown;
 }
+
+const SQLITE_NOMEM = 7;
+/** The codes of Node.js for a lack of memory, with their messages. */
+const MEMORY_CODES: ReadonlyMap<unknown, string> = new Map([
+  ['ERR_MEMORY_ALLOCATION_FAILED', 'Failed to allocate memory'],
+  ['Z_MEM_ERROR', 'Out of memory'],
+]);
+
+/**
+ * The whole messages of JavaScript for a lack of memory or stack, which has no class or code of its
+ * own. Its other messages quote data, so these patterns are anchored at both ends.
+ */
+const RANGE_MESSAGES = [
+  /^Array buffer allocation failed$/,
+  /^Maximum call stack size exceeded$/,
+  /^[\w.]+(?:\(\))?: (?:out of memory(?:: .*)?|could not allocate memory)$/i,
+];
+const REGEXP_MESSAGE =
+  /^Invalid regular expression: \/.*: (?:Stack overflow|Maximum call stack size exceeded)$/s;
+const CLONE_MESSAGE = 'Data cannot be cloned, out of memory.';
 
 /**
  * Whether an exception of `apply` refuses the command, as it then does on every replica.
@@ -44,27 +57,54 @@ export function isRefusal(error: unknown): boolean {
   return !isReported && !comesFromProcess(error);
 }
 
-/** Whether the process lacked memory, stack, or a system call. */
+/**
+ * Whether the process lacked memory or stack, or a system call failed. Users' data can appear in
+ * every message and property of an exception, so its class and its origin have to fit as well.
+ */
 export function comesFromProcess(error: unknown): boolean {
-  return causes(error).some((one) => typeof one.syscall === 'string' || lacksMemory(one));
+  return causes(error).some(
+    (one) => sqliteLacksMemory(one) || (describesProcess(one) && isMadeByPlatform(one)),
+  );
 }
 
 /** The exception and its causes, since machines wrap the exceptions they catch. */
 function causes(error: unknown): Thrown[] {
-  const found: Thrown[] = [];
+  const found = new Set<Thrown>();
   // The chain of causes may be circular.
-  for (let next = error; isObject(next) && !found.includes(next); next = next.cause) {
-    found.push(next);
-  }
-  return found;
+  for (let next = error; isObject(next) && !found.has(next); next = next.cause) found.add(next);
+  return [...found];
 }
 
-/** A machine may use the same words for something it models, so class or code must fit, too. */
-function lacksMemory({ constructor, code, message }: Thrown): boolean {
-  const isOfPlatform =
-    PLATFORM_CLASSES.has(constructor?.name) ||
-    (typeof code === 'string' && PLATFORM_CODE.test(code));
-  return isOfPlatform && LACKING.test(String(message));
+function describesProcess(error: Thrown): boolean {
+  const { name, message, code, syscall, errno } = error;
+  if (typeof message !== 'string') return false;
+  if (typeof syscall === 'string' && errno !== undefined) return true;
+  if (MEMORY_CODES.get(code) === message) return true;
+  switch (classOf(error)) {
+    case 'RangeError':
+      return RANGE_MESSAGES.some((pattern) => pattern.test(message));
+    case 'SyntaxError':
+      return REGEXP_MESSAGE.test(message);
+    case 'DOMException':
+      return name === 'DataCloneError' && message === CLONE_MESSAGE;
+    default:
+      return false;
+  }
+}
+
+/** The drivers of SQLite are native code, which leaves no frame in a stack trace. */
+function sqliteLacksMemory(error: Thrown): boolean {
+  const { message, code, errcode } = error;
+  if (message !== 'out of memory') return false;
+  if (classOf(error) === 'SqliteError') return code === 'SQLITE_NOMEM';
+  return classOf(error) === 'Error' && code === 'ERR_SQLITE_ERROR' && errcode === SQLITE_NOMEM;
+}
+
+/** The name of the class, or ''. Parsed data cannot imitate it, since it contains no functions. */
+function classOf(value: object): string {
+  if (Object.hasOwn(value, 'constructor')) return '';
+  const prototype: { readonly constructor?: unknown } | null = Object.getPrototypeOf(value);
+  return typeof prototype?.constructor === 'function' ? prototype.constructor.name : '';
 }
 
 function isObject(value: unknown): value is Thrown {

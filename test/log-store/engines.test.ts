@@ -8,6 +8,7 @@ import { test, type TestContext } from 'node:test';
 import Database from 'better-sqlite3';
 import { ClassicLevel } from 'classic-level';
 import { NewFiles } from '../../adapters/level/new-files.ts';
+import { lacksDescriptors } from '../../src/base/index.ts';
 import {
   assertLog,
   assertRejects,
@@ -146,6 +147,18 @@ test('[LOG-503] a system that cannot sync directories, as Windows, has stores', 
       await assertLog(await rig.open(join(directory, 'new')), entries(1, 5));
     });
   }
+});
+
+test('[LOG-504] words in a path do not turn a failed disk into a shortage', async (t) => {
+  await withRig(createLevel, async (rig, directory) => {
+    const store = await rig.open(directory);
+    const path = '/data: no space left: too many open files/000005.log';
+    const failure = new Error(`IO error: ${path}: Input/output error`);
+    t.mock.method(ClassicLevel.prototype, 'batch', () => Promise.reject(failure));
+    await assertRejects('disk-failed', store.storeEntries(entries(1, 5)));
+    assert.equal(lacksDescriptors(failure), false);
+    assert.equal(lacksDescriptors(new Error(`IO error: ${path}: Too many open files`)), true);
+  });
 });
 
 test('[LOG-504] a full quota is reported as a full disk, for which a node waits', async (t) => {

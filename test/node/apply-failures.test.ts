@@ -41,6 +41,8 @@ test('[NODE-79] errors of the process are distinguished from refusals of a comma
     'memory of a buffer': () => new ArrayBuffer(Number.MAX_SAFE_INTEGER),
     stack: outgrowStack,
     'stack within a built-in function': () => structuredClone(nested(100_000)),
+    'stack for arguments': () => Math.max(...Array.from({ length: 1_000_000 }, () => 0)),
+    'stack of a regular expression': () => RegExp('['.repeat(100_000), 'v'),
     'a file': () => readFileSync('/no/such/file'),
   };
   for (const [what, work] of Object.entries(lacking)) {

@@ -1,5 +1,5 @@
 /** What one node counts and logs of users' state machines. */
-import { byteStringToUtf8, oneLine } from '../../base/index.ts';
+import { byteStringToUtf8, messageOf, oneLine } from '../../base/index.ts';
 import { gauge, LabelledCounter, type Metric } from '../../metrics/index.ts';
 import type { Environment } from '../../node/index.ts';
 import type { GuestObserver, GuestSize } from '../../registry/index.ts';
@@ -84,10 +84,16 @@ export class MachineActivity implements GuestObserver {
 /** The error and where it was thrown: the stack as far as `apply`, in one line. */
 function placeOf(error: Error): string {
   // A change of a frozen object is explained by an error that has JavaScript's own as its cause.
-  const { stack = '' } = error.cause instanceof Error ? error.cause : error;
-  const frames = stack.split('\n').filter((line) => /^\s+at /.test(line));
+  const { stack } = error.cause instanceof Error ? error.cause : error;
+  // A machine may have assigned any data to the properties of its error.
+  const frames = messageOf(stack)
+    .split('\n')
+    .filter((line) => /^\s+at /.test(line));
   const end = frames.findIndex((line) => /\bapply\]? \(/.test(line)) + 1;
   const shown = end === 0 ? frames : frames.slice(0, end);
   const theirs = shown.filter((line) => !OWN_FRAME.test(line)).map((line) => line.trim());
-  return oneLine([String(error), ...theirs].join(' '), MAX_STACK_CHARS);
+  return oneLine(
+    [`${messageOf(error.name)}: ${messageOf(error)}`, ...theirs].join(' '),
+    MAX_STACK_CHARS,
+  );
 }

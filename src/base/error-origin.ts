@@ -1,0 +1,73 @@
+/** Distinguishes errors that JavaScript or Node.js created from equal ones that a program built. */
+
+declare const WebAssembly: {
+  readonly Module: new (bytes: Uint8Array) => object;
+  readonly Instance: new (module: object, imports: object) => { exports: { run(): void } };
+};
+
+const ERROR_TAGS: ReadonlySet<string> = new Set(['[object Error]', '[object DOMException]']);
+const STACK_OVERFLOW = 'Maximum call stack size exceeded';
+const FRAME = /\n +at (.*)/;
+/** Frames of built-in functions have no position, and those of Node.js are in `node:` modules. */
+const POSITION = /:\d+:\d+\)?$/;
+const NODE_MODULE = /(?:^|[ (])node:[\w/]+:\d+:\d+\)?$/;
+
+/**
+ * Returns false only with proof that the program built the value. An error without a stack trace
+ * counts as the platform's: a replica that stops by mistake loses nothing, while one that goes on
+ * by mistake differs from the others.
+ */
+export function isMadeByPlatform(value: object): boolean {
+  if (!ERROR_TAGS.has(Object.prototype.toString.call(value))) return false;
+  // Only an assignment makes the message enumerable.
+  if (Object.prototype.propertyIsEnumerable.call(value, 'message')) return false;
+  const { stack, message } = value as { stack?: unknown; message?: unknown };
+  if (typeof stack !== 'string' || typeof message !== 'string') return true;
+  // The stack trace begins with the message, whose lines may look like frames.
+  const at = stack.indexOf(message);
+  const frame = FRAME.exec(at === -1 ? stack : stack.slice(at + message.length))?.[1];
+  // A text with neither message nor frames was assigned.
+  if (frame === undefined) return at !== -1;
+  if (!POSITION.test(frame) || NODE_MODULE.test(frame)) return true;
+  return message === STACK_OVERFLOW && mayBeStackOverflow(value);
+}
+
+/**
+ * A stack overflow has the program's own frame on top, like `new RangeError(text)`. V8 marks it
+ * with a private symbol, whose only visible effect is that WebAssembly cannot catch the error.
+ */
+function mayBeStackOverflow(error: object): boolean {
+  // An engine without this mark gives no proof.
+  marksOverflows ??= !isCaughtByWebAssembly(overflow());
+  return !marksOverflows || !isCaughtByWebAssembly(error);
+}
+
+let marksOverflows: boolean | undefined;
+
+/** Returns the error of a real stack overflow. */
+function overflow(): unknown {
+  try {
+    return overflow();
+  } catch (error) {
+    return error;
+  }
+}
+
+/** `(module (import "m" "f" (func)) (func (export "run") try call 0 catch_all end))` */
+const CATCH_ALL = Uint8Array.from([
+  0, 97, 115, 109, 1, 0, 0, 0, 1, 4, 1, 96, 0, 0, 2, 7, 1, 1, 109, 1, 102, 0, 0, 3, 2, 1, 0, 7, 7,
+  1, 3, 114, 117, 110, 0, 1, 10, 10, 1, 8, 0, 6, 64, 16, 0, 25, 11, 11,
+]);
+
+/** Also returns false if WebAssembly is not available. */
+function isCaughtByWebAssembly(error: unknown): boolean {
+  const f = (): never => {
+    throw error;
+  };
+  try {
+    new WebAssembly.Instance(new WebAssembly.Module(CATCH_ALL), { m: { f } }).exports.run();
+    return true;
+  } catch {
+    return false;
+  }
+}
