@@ -9,6 +9,12 @@ import type { FollowerRole, LeaderRole, ReadOrigin } from './roles.ts';
 import { shortestPromise } from './told-promises.ts';
 import type { LogIndex, NodeId, ReadIndexRequest, ReadIndexResponse } from './types.ts';
 
+/**
+ * Limits memory while the leader is heard but sends no responses. New reads are refused and old
+ * ones kept, so that a late response always finds its read.
+ */
+const MAX_FORWARDED_READS = 4096;
+
 /** A read that a caller of this node needs. */
 export function requestRead(core: Core, context: number): void {
   const { role } = core;
@@ -17,7 +23,7 @@ export function requestRead(core: Core, context: number): void {
       acceptRead(core, role, { from: undefined, context });
       return;
     case 'follower':
-      if (role.leader === undefined) break;
+      if (role.leader === undefined || role.forwardedReads.size >= MAX_FORWARDED_READS) break;
       forwardRead(core, role, role.leader, context);
       return;
     case 'preCandidate':
@@ -153,25 +159,40 @@ export function refuseForwardedReads(core: Core, role: FollowerRole): void {
   role.forwardedReads.clear();
 }
 
-/** The request or its answer was lost. */
-export function expireForwardedReads(core: Core, role: FollowerRole): void {
-  for (const [context, sentTick] of role.forwardedReads) {
-    if (core.tickCount - sentTick < core.options.electionTicks) return;
-    role.forwardedReads.delete(context);
-    core.out.reads.push({ type: 'refused', context });
-  }
+/**
+ * Requests and responses can be lost, so a request is repeated after an election timeout. It keeps
+ * its context, and a late response to the first copy counts. Only the newest is repeated, since its
+ * response serves all reads.
+ */
+export function repeatForwardedRead(core: Core, role: FollowerRole): void {
+  const { leader, forwardedReads } = role;
+  if (leader === undefined || forwardedReads.size === 0) return;
+  const [context, sentTick] = [...forwardedReads].at(-1)!;
+  if (core.tickCount - sentTick < core.options.electionTicks) return;
+  forwardRead(core, role, leader, context);
 }
 
+/**
+ * A response is valid however late it arrives. The leader took its commit index, and had a majority
+ * confirm its leadership, after it received the request, and so after the read began. The index
+ * therefore covers every write that was acknowledged before the read. The same holds for all reads
+ * that began earlier, so the response serves them too.
+ */
 export function handleReadIndexResponse(
   core: Core,
   role: FollowerRole,
   message: ReadIndexResponse,
 ): void {
-  const { context, index } = message;
-  if (message.from !== role.leader || !role.forwardedReads.delete(context)) return;
-  core.out.reads.push(
-    index === undefined ? { type: 'refused', context } : { type: 'ready', context, index },
-  );
+  const { forwardedReads } = role;
+  const { index } = message;
+  if (message.from !== role.leader || !forwardedReads.has(message.context)) return;
+  for (const context of forwardedReads.keys()) {
+    forwardedReads.delete(context);
+    core.out.reads.push(
+      index === undefined ? { type: 'refused', context } : { type: 'ready', context, index },
+    );
+    if (context === message.context) return;
+  }
 }
 
 /**

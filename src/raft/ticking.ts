@@ -2,7 +2,7 @@
 import type { Core } from './core.ts';
 import { startPreVote } from './elections.ts';
 import { leaderTicksUntilDue, tickLeader } from './leading.ts';
-import { expireForwardedReads } from './reads.ts';
+import { repeatForwardedRead } from './reads.ts';
 import { isBoundByFormerSettings } from './told-promises.ts';
 import { expireHandover } from './transfer.ts';
 import { becomeFollower } from './transitions.ts';
@@ -21,7 +21,7 @@ export function tick(core: Core): void {
       return;
     case 'follower':
       role.untoldTicks++;
-      expireForwardedReads(core, role);
+      repeatForwardedRead(core, role);
       break;
     case 'preCandidate':
     case 'candidate':

@@ -1,34 +1,46 @@
-/** Reads whose request to the leader, or its answer, is lost. */
+/** Reads whose request to the leader, or its response, is lost or late. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Life } from '../../jepsen-lite/simulation/life.ts';
-import { World } from '../../jepsen-lite/simulation/world.ts';
-import { CallClock, defaultSettings } from '../../src/node/index.ts';
-import { Instruments } from '../../src/node/runtime/instruments.ts';
-import { Reads } from '../../src/node/calls/reads.ts';
-import { failure } from '../../src/node/runtime/waiter.ts';
-import type { LogIndex, NodeId, Raft } from '../../src/raft/index.ts';
+import { Cluster, resultOf, type Instance } from './support/cluster.ts';
 
-test('[NODE-15] a read that stays without an answer is asked for again', () => {
-  const asked: number[] = [];
-  const raft = { leader: 'b', read: (context: number) => void asked.push(context) };
-  const runtime = {
-    id: 'a' as NodeId,
-    settings: defaultSettings,
-    environment: new Life(new World(), 'a'),
-    instruments: new Instruments(),
-    clock: new CallClock(),
-    post: (completion: () => void) => completion(),
-    schedule: () => undefined,
+/** Delays all messages of a node from now on, in their order. */
+function delayMessages({ world }: Cluster, { transport }: Instance, delayMs: number): void {
+  const send = transport.send.bind(transport);
+  transport.send = (message) => {
+    world.after(delayMs, () => {
+      send(message);
+      transport.flush();
+    });
   };
-  const reads = new Reads(runtime, raft as unknown as Raft, () => failure('timeout', 'late'));
-  const answers: unknown[] = [];
-  reads.add('linearizable', (error) => void answers.push(error), Infinity);
-  const applied = 7 as LogIndex;
-  const patienceMs = defaultSettings.electionTimeoutMs;
-  for (const now of [0, patienceMs - 1, patienceMs]) reads.submit(now, applied);
-  assert.equal(asked.length, 2);
-  reads.answered({ type: 'ready', context: asked[1]!, index: applied });
-  reads.applied(applied);
-  assert.deepEqual(answers, [undefined]);
+}
+
+for (const type of ['readIndexRequest', 'readIndexResponse']) {
+  test(`[NODE-540] a read finishes although its first ${type} is lost`, async () => {
+    const cluster = new Cluster(['a', 'b', 'c']);
+    await cluster.write(await cluster.startAll(), 'x');
+    let seen = 0;
+    for (const { transport } of cluster.running()) {
+      const send = transport.send.bind(transport);
+      transport.send = (message) => {
+        if (message.type !== type || seen++ > 0) send(message);
+      };
+    }
+    const read = cluster.read(cluster.follower(), 'x', 'linearizable');
+    await cluster.answered(read);
+    assert.deepEqual([resultOf(read), seen], ['1', 2]);
+  });
+}
+
+test('[NODE-540] reads finish when a round trip takes three election timeouts', async () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  const leader = await cluster.startAll();
+  // The delay grows in steps, since a sudden gap between heartbeats would cause an election.
+  for (let step = 0; step < 6; step++) {
+    for (const one of cluster.running()) delayMessages(cluster, one, 100);
+    await cluster.world.run(1_500);
+  }
+  await cluster.write(leader, 'x');
+  const reads = cluster.running().map((one) => cluster.read(one, 'x', 'linearizable'));
+  await cluster.answered(...reads);
+  assert.deepEqual(reads.map(resultOf), ['1', '1', '1']);
 });

@@ -43,7 +43,6 @@ interface Reader {
 /** Readers that share one read index. */
 interface Barrier {
   readonly context: number;
-  readonly askedAt: number;
   /** When it was asked for and when it was confirmed, in ticks of `CallClock`. */
   readonly takenAt: number;
   decidedAt: number;
@@ -55,7 +54,8 @@ interface Barrier {
 /**
  * All linearizable reads of one turn share one ReadIndex (thesis 6.4), on the leader and on
  * followers. Contexts begin at a random number at each start, so that a late confirmation for a
- * read before the restart does not confirm a new one.
+ * read before the restart does not confirm a new one. Raft confirms or refuses every context, and
+ * repeats lost requests itself.
  */
 export class Reads {
   readonly #runtime: Runtime;
@@ -118,7 +118,6 @@ export class Reads {
     this.#quickUntil = undefined;
     this.#isQuickOver = false;
     if (this.#refused.length > 0) this.#answerRefused();
-    this.#askAgain(now);
     if (this.#queue.length === 0) return;
     this.#serveCheap(now, applied);
     if (this.#queue.length === 0 || now < this.#notBefore) return;
@@ -128,7 +127,6 @@ export class Reads {
     const { ticks } = this.#clock;
     this.#barriers.push({
       context,
-      askedAt: now,
       takenAt: ticks,
       decidedAt: ticks,
       index: undefined,
@@ -167,7 +165,7 @@ export class Reads {
   #confirm(index: LogIndex | undefined, readers: Reader[]): void {
     if (readers.length === 0) return;
     const { ticks } = this.#clock;
-    const asked = { askedAt: 0, takenAt: ticks, decidedAt: ticks };
+    const asked = { takenAt: ticks, decidedAt: ticks };
     this.#barriers.push({ context: -1, ...asked, index, readers });
   }
 
@@ -181,19 +179,6 @@ export class Reads {
     return now - leaptAtMs <= settings.electionTimeoutMs;
   }
 
-  /** Requests and answers can be lost, so a read index that takes too long is asked for again. */
-  #askAgain(now: number): void {
-    const repeatAfterMs = this.#runtime.settings.electionTimeoutMs;
-    for (const barrier of this.#barriers) {
-      if (barrier.index !== undefined || now - barrier.askedAt < repeatAfterMs) continue;
-      this.#queue.push(...barrier.readers);
-      barrier.readers = [];
-    }
-    if (this.#barriers.some(({ readers }) => readers.length === 0)) {
-      this.#barriers = this.#barriers.filter(({ readers }) => readers.length > 0);
-    }
-  }
-
   answered(result: ReadResult): void {
     const at = this.#barriers.findIndex(({ context }) => context === result.context);
     if (at === -1) return;
@@ -204,7 +189,7 @@ export class Reads {
       return;
     }
     this.#barriers.splice(at, 1);
-    this.#queue.push(...barrier.readers);
+    for (const reader of barrier.readers) this.#queue.push(reader);
     const { environment, settings } = this.#runtime;
     this.#notBefore = environment.now() + settings.tickMs;
   }

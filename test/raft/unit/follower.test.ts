@@ -151,7 +151,7 @@ test('[RAFT-23] a log that holds the end of the snapshot keeps what follows it',
   assert.deepEqual([raft.status().firstIndex, raft.status().lastIndex], [10, 11]);
 });
 
-test('[RAFT-81] a forwarded read is answered once, and refused without an answer', () => {
+test('[RAFT-81] a forwarded read is answered once', () => {
   const raft = follower();
   raft.step(beat);
   drain(raft);
@@ -171,15 +171,43 @@ test('[RAFT-81] a forwarded read is answered once, and refused without an answer
     drain(raft).flatMap(({ reads }) => reads),
     [{ type: 'ready', context: 1, index: 3 }],
   );
-  tickTimes(raft, ELECTION_TICKS);
+});
+
+/** Lets election timeouts pass with heartbeats. Returns the contexts that were sent. */
+function readRequestsDuring(raft: ReturnType<typeof follower>, timeouts: number): number[] {
+  const outputs = Array.from({ length: timeouts * ELECTION_TICKS }, () => {
+    raft.step(beat);
+    raft.tick();
+    return drain(raft);
+  }).flat();
   assert.deepEqual(
-    drain(raft).flatMap(({ reads }) => reads),
-    [{ type: 'refused', context: 2 }],
-  );
-  raft.step({ ...answer, context: 2 });
-  assert.deepEqual(
-    drain(raft).flatMap(({ reads }) => reads),
+    outputs.flatMap(({ reads }) => reads),
     [],
+  );
+  return sentBy(outputs).flatMap((sent) => (sent.type === 'readIndexRequest' ? sent.context : []));
+}
+
+test('[RAFT-130] the newest read is repeated, and a late response serves earlier ones too', () => {
+  const raft = follower();
+  raft.step(beat);
+  for (const context of [1, 2, 3]) raft.read(context);
+  drain(raft);
+  assert.deepEqual(readRequestsDuring(raft, 3), [3, 3, 3]);
+  raft.step({ type: 'readIndexResponse', ...fromB, context: 2, index: at(3) });
+  assert.deepEqual(
+    drain(raft).flatMap(({ reads }) => reads),
+    [1, 2].map((context) => ({ type: 'ready', context, index: 3 })),
+  );
+  assert.deepEqual(readRequestsDuring(raft, 1), [3]);
+});
+
+test('[RAFT-130] a follower whose reads get no response refuses new ones at a limit', () => {
+  const raft = follower();
+  raft.step(beat);
+  for (let context = 1; context <= 4097; context++) raft.read(context);
+  assert.deepEqual(
+    drain(raft).flatMap(({ reads }) => reads),
+    [{ type: 'refused', context: 4097 }],
   );
 });
 
