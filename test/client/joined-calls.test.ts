@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeCommand } from '../../src/registry/index.ts';
+import { decodeCommand, encodeCommand } from '../../src/registry/index.ts';
+import { NO_SESSION } from '../../src/registry/language/basics.ts';
 import type { FakeCluster } from './support/fake-cluster.ts';
 import { failure, harness, type Harness, type HarnessOptions } from './support/harness.ts';
 
@@ -176,4 +177,38 @@ test('[API-20] writes that still wait to be sent fail with the client', async ()
       ['closed', 'not-applied'],
     ],
   );
+});
+
+test('[API-540] a write keeps its result when an earlier one aborts its signal', async () => {
+  const { time, registry, another } = await joining();
+  const session = await time.until(registry.openSession({ ttl: '60s' }));
+  await time.until(another().closeSession(session.id));
+  const refused = failure(registry.put('progress', 'paying', { session }));
+  const sum = registry.increment('balance', 40, { signal: session.signal });
+  assert.equal(await time.until(sum), 40);
+  assert.equal((await refused).code, 'session-expired');
+  assert.ok(session.signal.aborted);
+});
+
+test('[API-540] a result that aborts a signal does not hide that a write was sent', async () => {
+  const { time, cluster, link } = await joining();
+  cluster.fateOf = () => ({ type: 'held' });
+  const controller = new AbortController();
+  const outcomes: string[] = [];
+  const header = { session: NO_SESSION, sequence: 0, acknowledged: 0, node: '' };
+  const request = { type: 'propose', command: encodeCommand(header, { type: 'tick' }) } as const;
+  for (const signal of [undefined, controller.signal]) {
+    link.begin(
+      { request, repeatable: true, joins: true, timeoutMs: 100, signal },
+      {
+        answered: () => assert.fail('the response is held back'),
+        failed: ({ outcome }) => {
+          outcomes.push(outcome);
+          controller.abort();
+        },
+      },
+    );
+  }
+  await time.advance(200);
+  assert.deepEqual(outcomes, ['unknown', 'unknown']);
 });

@@ -33,6 +33,7 @@ import type {
 import type { CallOptions, Key } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import { answerOf, type QueryAnswer } from '../calls/answers.ts';
+import { throwAsUnknown } from '../link/errors.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { explainUnknown } from '../history/past-reads.ts';
 import { passwordLogin, tokenLogin } from '../logins/new-login.ts';
@@ -110,7 +111,7 @@ export class ClientAccess implements ClusterAccess {
         user: { ...user, roles: roles.map((role) => rights.role(role).id) },
       };
     });
-    for (const way of ways) await this.#addLogin(deadline, id, way);
+    for (const way of ways) await this.#addLogin(deadline, id, way).catch(throwAsUnknown);
   }
 
   async ownersOf(

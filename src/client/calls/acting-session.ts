@@ -14,6 +14,11 @@ export interface ActingSession {
   readonly sequencer: Sequencer | undefined;
   /** Called when the cluster answers that the session has ended. */
   gone(): void;
+  /**
+   * Asks the leader whether the session is open, and calls `gone` if it is not. Never rejects.
+   * Absent for a session that this client did not open.
+   */
+  verify?(deadline: CallDeadline): Promise<void>;
 }
 
 export const NO_SESSION: ActingSession = {

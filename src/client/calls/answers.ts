@@ -1,13 +1,13 @@
 /** Types of successful results and answers, and checks that an answer fits its request. */
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, type Outcome } from '../../base/index.ts';
 import type { RegistryAnswer, RegistryResult } from '../../registry/language/index.ts';
 
 export type CommandResult = Exclude<RegistryResult, { type: 'error' }>;
 export type QueryAnswer = Exclude<RegistryAnswer, { type: 'error' }>;
 
 /** The error for an answer of a type that the request cannot have. */
-export function unexpectedAnswer(type: string): HoldfastError {
-  return new HoldfastError('internal', `a registry call was answered with ${type}`);
+export function unexpectedAnswer(type: string, outcome: Outcome = 'not-applied'): HoldfastError {
+  return new HoldfastError('internal', `a registry call was answered with ${type}`, { outcome });
 }
 
 /** Narrows a result or an answer to the one type that its request has. */

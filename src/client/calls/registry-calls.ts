@@ -26,6 +26,7 @@ import type { ActingSession, ClientSessions } from './acting-session.ts';
 import { answerOf, type CommandResult, type QueryAnswer, unexpectedAnswer } from './answers.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { withCaller } from './caller-trace.ts';
+import { dependsOnOtherSession } from './other-sessions.ts';
 
 /**
  * Refusals that the registry does not store as the answer to a numbered write. After such a refusal
@@ -219,15 +220,18 @@ export class RegistryCalls {
    * Returns the result in the answer to a command. Throws the error when the command was refused.
    */
   appliedBy(prepared: Prepared, { response, sentAtMs, doubted }: LinkAnswer): Applied {
-    if (response.type !== 'ok') throw unexpectedAnswer(response.type);
+    if (response.type !== 'ok') throw unexpectedAnswer(response.type, 'unknown');
     const result = readAnswer(decodeResult, response.payload, 'unknown', prepared);
     if (result.type !== 'error') {
       this.#noteRevision(result.revision);
       return { result, sentAtMs };
     }
     const { code, message } = result;
-    const outcome = doubted && NOT_KEPT.has(code) ? 'unknown' : 'not-applied';
-    if (code === 'session-expired') prepared.session.gone();
+    // Only a stored answer is also that of all earlier attempts.
+    const isKept = prepared.sequence > 0 && !NOT_KEPT.has(code);
+    const outcome = doubted && !isKept ? 'unknown' : 'not-applied';
+    const isOwnEnd = code === 'session-expired' && !dependsOnOtherSession(prepared.command);
+    if (isOwnEnd) prepared.session.gone();
     const text = textOf(message);
     // Before the last limit there may be names that users chose.
     const isFull = code === 'overloaded' && WINDOW_LIMITS.has(limitsIn(text).at(-1));
@@ -409,7 +413,7 @@ class ProposalCall<T> implements CallOutcome {
   }
 
   failed(reason: unknown): void {
-    const { deadline, doubted } = this.#proposal;
+    const { command, deadline, doubted } = this.#proposal;
     if (doubted !== undefined && reason instanceof HoldfastError && reason.outcome === 'unknown') {
       doubted(this.#prepared!);
       this.#reject(reason);
@@ -421,8 +425,16 @@ class ProposalCall<T> implements CallOutcome {
       this.#beginAfterPause().catch(this.#reject);
       return;
     }
+    const isEnd = reason instanceof HoldfastError && reason.code === 'session-expired';
+    const mayBeOther = isEnd && dependsOnOtherSession(command);
+    const verified = mayBeOther ? this.#session.verify?.(deadline) : undefined;
+    if (verified === undefined) this.#moveOrReject(reason);
+    else verified.then(() => this.#moveOrReject(reason)).catch(this.#reject);
+  }
+
+  #moveOrReject(reason: unknown): void {
     const next = this.#mayMove
-      ? this.#calls.sessions.sessionAfter(reason, this.#session, deadline)
+      ? this.#calls.sessions.sessionAfter(reason, this.#session, this.#proposal.deadline)
       : undefined;
     if (next === undefined) this.#reject(reason);
     else next.then((session) => this.#moveTo(session)).catch(this.#reject);

@@ -122,8 +122,9 @@ export class ClusterLink implements Link {
   }
 
   #send(call: LinkCall, outcome: CallOutcome): PendingCall | undefined {
-    if (this.#closed) {
-      outcome.failed(this.#closedError());
+    const ended = this.#endedError(call);
+    if (ended !== undefined) {
+      outcome.failed(ended);
       return undefined;
     }
     const deadlineMs = this.#options.environment.now() + call.timeoutMs;
@@ -164,12 +165,17 @@ export class ClusterLink implements Link {
     this.#aside?.close();
   }
 
-  #refuse(call: LinkCall): HoldfastError | undefined {
+  /** Returns an error if the link is closed, or the call's signal is aborted. */
+  #endedError({ signal }: LinkCall): HoldfastError | undefined {
     if (this.#closed) return this.#closedError();
-    if (call.signal?.aborted === true) {
-      const cause: unknown = call.signal.reason;
-      return new HoldfastError('aborted', 'the signal was aborted before the call', { cause });
-    }
+    if (signal?.aborted !== true) return undefined;
+    const cause: unknown = signal.reason;
+    return new HoldfastError('aborted', 'the signal was aborted before the call', { cause });
+  }
+
+  #refuse(call: LinkCall): HoldfastError | undefined {
+    const ended = this.#endedError(call);
+    if (ended !== undefined) return ended;
     const inFlight = this.#deadlines.size + this.#joined.size;
     if (inFlight < this.#options.maxInFlight) return undefined;
     // Renewals of sessions are always sent, so that a busy client does not lose its sessions.

@@ -45,6 +45,15 @@ export function copyOf(error: HoldfastError, outcome: Outcome = error.outcome): 
 }
 
 /**
+ * Rethrows the error of a step that follows an applied write of the same call. The step itself may
+ * have had no effect, but the call has.
+ */
+export function throwAsUnknown(error: unknown): never {
+  const isUntrue = error instanceof HoldfastError && error.outcome === 'not-applied';
+  throw isUntrue ? copyOf(error, 'unknown') : error;
+}
+
+/**
  * Decodes an answer of a node. An unreadable answer throws `wrong-version`.
  * @param outcome the outcome of the call if its answer is unreadable
  */

@@ -25,7 +25,7 @@ interface SentCall {
 type Send = (call: LinkCall, outcome: CallOutcome) => SentCall | undefined;
 
 /** One write among others. Its signal ends its own waiting only. */
-class Part implements CallOutcome {
+class Part {
   readonly call: JoiningCall;
   readonly #outcome: CallOutcome;
   readonly #abort: (() => void) | undefined;
@@ -40,30 +40,26 @@ class Part implements CallOutcome {
     if (signal === undefined) return;
     this.#abort = () => {
       const isInDoubt = this.sentWith?.inDoubt === true;
-      this.failed(abortedBy(signal, isInDoubt ? 'unknown' : 'not-applied'));
+      this.leave()?.failed(abortedBy(signal, isInDoubt ? 'unknown' : 'not-applied'));
     };
     addAbortListener(signal, this.#abort);
   }
 
-  answered(answer: LinkAnswer): void {
-    if (this.#ends()) this.#outcome.answered(answer);
-  }
-
-  failed(error: HoldfastError): void {
-    if (this.#ends()) this.#outcome.failed(error);
-  }
-
-  /** The write goes on by itself, and reports to the returned outcome. */
+  /** Ignores the signal from now on. Returns undefined if the write has ended already. */
   leave(): CallOutcome | undefined {
-    return this.#ends() ? this.#outcome : undefined;
-  }
-
-  #ends(): boolean {
-    if (this.isOver) return false;
+    if (this.isOver) return undefined;
     this.isOver = true;
     if (this.#abort !== undefined) removeAbortListener(this.call.signal, this.#abort);
-    return true;
+    return this.#outcome;
   }
+}
+
+/**
+ * Lets all parts leave before the first gets its result. That result may abort the signal of a
+ * later part, whose own result is known already.
+ */
+function leaveAll(joined: readonly Part[]): (CallOutcome | undefined)[] {
+  return joined.map((one) => one.leave());
 }
 
 /** Whether a call may be sent with others, to a cluster of this level. */
@@ -128,7 +124,7 @@ export class JoinedCalls {
     this.#waiting = [];
     this.#waitingBytes = 0;
     if (joined.length > 1) this.#sendTogether(joined);
-    else for (const one of joined) this.#sendAlone(one, one.call);
+    else for (const one of joined) this.#send(one.call, one.leave()!);
   }
 
   #sendTogether(joined: readonly Part[]): void {
@@ -165,11 +161,12 @@ export class JoinedCalls {
   /** A refusal may be meant for one of them: each of them asks by itself then. */
   #failEach(joined: readonly Part[], error: HoldfastError, tookMs: number): void {
     const mayDiffer = error.outcome === 'not-applied' && !PASSING.has(error.code);
-    for (const one of joined) {
-      if (mayDiffer) this.#sendAlone(one, shortened(one.call, tookMs));
+    leaveAll(joined).forEach((outcome, i) => {
+      if (outcome === undefined) return;
+      if (mayDiffer) this.#send(shortened(joined[i]!.call, tookMs), outcome);
       // Each caller adds its own lines to the stack of its error.
-      else one.failed(copyOf(error));
-    }
+      else outcome.failed(copyOf(error));
+    });
   }
 
   #answerEach(joined: readonly Part[], answer: LinkAnswer, tookMs: number): void {
@@ -178,27 +175,23 @@ export class JoinedCalls {
     try {
       const split = (payload: Uint8Array): readonly Uint8Array[] =>
         splitResults(payload, joined.length);
-      results = response.type === 'ok' ? readAnswer(split, response.payload, 'unknown') : [];
+      // Any other response counts as one without results.
+      const payload = response.type === 'ok' ? response.payload : new Uint8Array(0);
+      results = readAnswer(split, payload, 'unknown');
     } catch (error) {
-      for (const one of joined) one.failed(copyOf(error as HoldfastError));
+      this.#failEach(joined, error as HoldfastError, tookMs);
       return;
     }
-    for (let i = 0; i < joined.length; i++) {
+    leaveAll(joined).forEach((outcome, i) => {
+      if (outcome === undefined) return;
       const payload = results[i]!;
-      const one = joined[i]!;
       if (payload.length > 0) {
-        one.answered({ ...answer, response: { type: 'ok', id: response.id, payload } });
-        continue;
+        outcome.answered({ ...answer, response: { type: 'ok', id: response.id, payload } });
+        return;
       }
       // The result was left out. The registry has kept it for a repetition.
-      const outcome = one.leave();
-      if (outcome !== undefined) this.#send(shortened(one.call, tookMs), afterAttempt(outcome));
-    }
-  }
-
-  #sendAlone(one: Part, call: LinkCall): void {
-    const outcome = one.leave();
-    if (outcome !== undefined) this.#send(call, outcome);
+      this.#send(shortened(joined[i]!.call, tookMs), afterAttempt(outcome));
+    });
   }
 }
 

@@ -49,8 +49,11 @@ export class PendingCall implements Exchange, Expiring {
   #sentAtMs = 0;
   /** Number of attempts that were refused or lost. */
   failures = 0;
-  /** Whether an attempt with an unknown outcome may have been applied. */
-  #doubted = false;
+  /**
+   * Attempts that may have been applied. An attempt counts from when it is sent, and only an error
+   * with the outcome `not-applied` takes it back. So the count is right whenever the call ends.
+   */
+  #possibleAttempts = 0;
   /** The last refusal, which becomes the cause of the call's error. */
   lastRefusal: HoldfastError | undefined = undefined;
   #cancelPause: (() => void) | undefined = undefined;
@@ -66,12 +69,13 @@ export class PendingCall implements Exchange, Expiring {
 
   /** Whether the call may have been applied, or may be applied later, if it is given up now. */
   get inDoubt(): boolean {
-    return HAS_EFFECT[this.call.request.type] && (this.#doubted || this.#connection !== undefined);
+    return HAS_EFFECT[this.call.request.type] && this.#possibleAttempts > 0;
   }
 
   request(connection: Connection, id: number): Request {
     this.#connection = connection;
     this.#id = id;
+    this.#possibleAttempts++;
     this.#sentAtMs = this.#host.now();
     const request = this.call.renewed?.() ?? this.call.request;
     return attemptOf(request, id, this.#host.attemptTimeoutMs(this));
@@ -98,7 +102,8 @@ export class PendingCall implements Exchange, Expiring {
     this.#connection = undefined;
     if (response.type === 'ok' || response.type === 'status') {
       this.#end();
-      this.#outcome.answered({ response, sentAtMs: this.#sentAtMs, doubted: this.#doubted });
+      const doubted = HAS_EFFECT[this.call.request.type] && this.#possibleAttempts > 1;
+      this.#outcome.answered({ response, sentAtMs: this.#sentAtMs, doubted });
       return;
     }
     if (response.type !== 'error') {
@@ -106,6 +111,7 @@ export class PendingCall implements Exchange, Expiring {
       return;
     }
     const error = errorFromWire(response);
+    if (error.outcome === 'not-applied') this.#possibleAttempts--;
     if (connection !== undefined) this.#host.refused(connection, error);
     this.#refused(error);
   }
@@ -141,7 +147,6 @@ export class PendingCall implements Exchange, Expiring {
     if (this.#done) return;
     this.failures++;
     this.lastRefusal = error;
-    if (error.outcome === 'unknown') this.#doubted = true;
     const waitMs = toldWaitMs(error);
     if (waitMs !== undefined && this.#host.now() + waitMs < this.deadlineMs) {
       this.#host.again(this, true, waitMs);

@@ -26,6 +26,7 @@ import type { Registry } from '../api/registry.ts';
 import type { Session } from '../api/sessions.ts';
 import type { Comparison } from '../api/transactions.ts';
 import type { WatchEvent } from '../api/watches.ts';
+import { throwAsUnknown } from '../link/errors.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 export class RegistryElection implements Election {
@@ -258,7 +259,7 @@ class LeadershipHandle implements Leadership {
       const { session } = this;
       const resigning = this.#registry.txn().if(this.#holds()).then(op.delete(this.#key));
       await resigning.commit({ ...options, session });
-      await this.#lock.unlock(options);
+      await this.#lock.unlock(options).catch(throwAsUnknown);
     }
   }
 

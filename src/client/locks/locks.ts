@@ -1,6 +1,7 @@
 import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
 import type { ByteString, FencingToken, LockMode } from '../../registry/language/index.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
+import { throwAsUnknown } from '../link/errors.ts';
 import { textOf } from '../values/records.ts';
 import { type Claim, LockClaims } from './lock-claims.ts';
 import { wholeQueue } from '../calls/reads.ts';
@@ -78,6 +79,10 @@ export class Locks {
         throw error;
       }
     } catch (error) {
+      const isInDoubt = error instanceof HoldfastError && error.outcome === 'unknown';
+      // Until it is removed, the place may exist and hold the lock. The outcome of `lock-timeout`
+      // never changes, since that code promises only that the place is given up.
+      if (isInDoubt && end.error?.code !== 'lock-timeout') throwAsUnknown(end.error ?? error);
       throw end.error ?? error;
     } finally {
       end.dispose();

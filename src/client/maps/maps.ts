@@ -7,6 +7,7 @@ import { encodeMapName } from './map-changes.ts';
 import { MapOpening } from './map-opening.ts';
 import { RawMapClient } from './map-raw.ts';
 import { MapValues } from './map-values.ts';
+import { throwAsUnknown } from '../link/errors.ts';
 import { recordsUnder } from '../calls/reads.ts';
 import { abortError, sharedController, WaitEnd } from '../time/waiting.ts';
 import type { AnyMapOptions, ValueRules } from '../api/any-map-options.ts';
@@ -148,7 +149,8 @@ export class Maps {
     } catch (error) {
       // The map is not open here. If detaching fails, the end of the session does it.
       opening.detach(undefined).catch(() => undefined);
-      throw error;
+      // The call may have created the map.
+      return throwAsUnknown(error);
     }
   }
 

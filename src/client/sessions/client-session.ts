@@ -8,7 +8,9 @@ import type { Session } from '../api/sessions.ts';
 import { NO_SESSION } from '../calls/acting-session.ts';
 import type { ActingSession } from '../calls/acting-session.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
-import { renewLeases, type Renewable, type RenewalRequest, type Renewals } from './renewals.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
+import { renewLeases, timeLeft } from './renewals.ts';
+import type { Renewable, RenewalRequest, Renewals } from './renewals.ts';
 
 export interface OpenedSession {
   readonly id: SessionId;
@@ -104,10 +106,13 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
 
   async keepAlive(options?: CallOptions): Promise<void> {
     if (!this.isLive) throw this.#goneError();
-    const deadline = this.#calls.deadline(options);
+    await this.#renew(this.#calls.deadline(options));
+    if (!this.isLive) throw this.#goneError();
+  }
+
+  async #renew(deadline: CallDeadline): Promise<void> {
     const { areOpen, sentAtMs } = await renewLeases(this.#calls, [this.id], deadline);
     this.#answered(areOpen[0] === true, sentAtMs);
-    if (!this.isLive) throw this.#goneError();
   }
 
   close(options?: CallOptions): Promise<void> {
@@ -147,6 +152,17 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     const why = this.#trapsExits ? '' : ', or ended by an exit notice, which it does not trap';
     const message = `session ${this.id} was closed on the cluster${why}`;
     this.#lose(new HoldfastError('session-expired', message));
+  }
+
+  async verify(deadline: CallDeadline): Promise<void> {
+    if (!this.isLive) return;
+    try {
+      // A session that its user renews must not be extended here.
+      if (this.#keepsAlive) await this.#renew(deadline);
+      else if ((await timeLeft(this.#calls, this.id, deadline)) === undefined) this.gone();
+    } catch {
+      // The next renewal or the deadline decides.
+    }
   }
 
   /** Ends the session here and stops renewing it. On the cluster it expires after its TTL. */

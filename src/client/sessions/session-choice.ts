@@ -4,6 +4,7 @@ import {
   type RegistryCommand,
   type SessionId,
 } from '../../registry/language/index.ts';
+import { throwAsUnknown } from '../link/errors.ts';
 import { SessionClock } from '../time/session-clock.ts';
 import { parseTtl, wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
@@ -124,8 +125,10 @@ export class SessionChoice implements ClientSessions {
     deadline: CallDeadline,
   ): Promise<ActingSession> | undefined {
     if (!(error instanceof HoldfastError) || !(failed instanceof ClientSession)) return undefined;
-    const hasEnded = error.code === 'session-expired' && error.outcome === 'not-applied';
-    return hasEnded && this.#own.isReplaceable(failed) ? this.#ownOrNone(deadline) : undefined;
+    if (error.code !== 'session-expired' || error.outcome !== 'not-applied') return undefined;
+    return !failed.isLive && this.#own.isReplaceable(failed)
+      ? this.#ownOrNone(deadline)
+      : undefined;
   }
 
   async open(options: SessionOptions): Promise<ClientSession> {
@@ -165,7 +168,7 @@ export class SessionChoice implements ClientSessions {
     // The command may have waited for a leader. The session's time is counted from when it was
     // sent, so little of it would be left.
     if (this.#calls.environment.now() - sentAtMs > ttlMs / RENEWALS_PER_TTL) {
-      ({ sentAtMs } = await renewLeases(this.#calls, [id], deadline));
+      ({ sentAtMs } = await renewLeases(this.#calls, [id], deadline).catch(throwAsUnknown));
     }
     return new ClientSession(this.#calls, this.#clock, this.#renewals, {
       id,

@@ -1,0 +1,11 @@
+/** Finds out whether a `session-expired` can be about another session than the acting one. */
+import type { RegistryCommand, TxnOp } from '../../registry/language/index.ts';
+
+/**
+ * Whether the registry rejects this command with `session-expired` when a session that it names has
+ * ended. Such an error does not show that the acting session has ended.
+ */
+export function dependsOnOtherSession(command: RegistryCommand | TxnOp): boolean {
+  if (command.type !== 'txn') return command.type === 'leasePut' || command.type === 'closeSession';
+  return command.success.some(dependsOnOtherSession) || command.failure.some(dependsOnOtherSession);
+}
