@@ -1,3 +1,4 @@
+import type { ErrorFields } from './error-fields.ts';
 import { oneLine } from './one-line.ts';
 
 /**
@@ -88,6 +89,8 @@ export interface HoldfastErrorOptions {
   readonly resumeFrom?: number;
   /** Every rule that a value breaks, after `invalid-value`. */
   readonly issues?: readonly ValueIssue[];
+  /** Facts for programs, such as the limit that rejected the call. */
+  readonly fields?: ErrorFields | undefined;
   readonly cause?: unknown;
 }
 
@@ -103,6 +106,8 @@ export class HoldfastError extends Error {
   declare readonly resumeFrom: number | undefined;
   /** Every rule that a value breaks, after `invalid-value`. */
   declare readonly issues: readonly ValueIssue[] | undefined;
+  /** Facts for programs, such as the limit that rejected the call. Undefined if there are none. */
+  declare readonly fields: ErrorFields | undefined;
 
   constructor(code: ErrorCode, message: string, options: HoldfastErrorOptions = {}) {
     super(oneLine(message), options.cause === undefined ? undefined : { cause: options.cause });
@@ -110,9 +115,10 @@ export class HoldfastError extends Error {
     this.code = code;
     this.outcome = options.outcome ?? 'not-applied';
     // Node.js prints every field that an uncaught error has, also those without a value.
-    const { leader, resumeFrom, issues } = options;
+    const { leader, resumeFrom, issues, fields } = options;
     if (leader !== undefined) this.leader = oneLine(leader);
     if (resumeFrom !== undefined) this.resumeFrom = resumeFrom;
     if (issues !== undefined) this.issues = issues;
+    if (fields !== undefined && Object.keys(fields).length > 0) this.fields = fields;
   }
 }

@@ -11,6 +11,7 @@ export type { Consistency } from './consistency.ts';
 export { crc32 } from './crc32.ts';
 export { lacksDescriptors } from './descriptors.ts';
 export { lacksDirectorySync } from './directory-sync.ts';
+export * from './error-fields.ts';
 export * from './errors.ts';
 export { FieldReader, FieldWriter } from './fields.ts';
 export { finish } from './finish.ts';

@@ -56,6 +56,8 @@ export {
   type Outcome,
   type StateDifference,
   type StateGroup,
+  type ErrorFields,
+  type ErrorReason,
   type ValueIssue,
 } from '../base/index.ts';
 export type {

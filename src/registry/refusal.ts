@@ -1,4 +1,9 @@
-import { byteStringToUtf8, FIRST_LEVEL, MalformedBytesError } from '../base/index.ts';
+import {
+  byteStringToUtf8,
+  FIRST_LEVEL,
+  MalformedBytesError,
+  type ErrorFields,
+} from '../base/index.ts';
 import { hasQueueShape } from './language/place-keys.ts';
 import { isReserved, MAX_NAME_BYTES } from './language/reserved-keys.ts';
 import type { LockTerms, RegistryErrorCode, RegistryRefusal } from './language/types.ts';
@@ -12,8 +17,15 @@ const PRINTABLE_TO = 0x7e;
 /** Says how clients log in. */
 export const LOG_IN = 'log in, with --user NAME or connect({ user, password })';
 
-export function refuse(code: RegistryErrorCode, message: string): RegistryRefusal {
-  return { type: 'error', code, message };
+/** A message that names a limit comes with `limitFields`: programs never parse messages. */
+export function refuse(
+  code: RegistryErrorCode,
+  message: string,
+  fields?: ErrorFields,
+): RegistryRefusal {
+  return fields === undefined
+    ? { type: 'error', code, message }
+    : { type: 'error', code, message, fields };
 }
 
 /**

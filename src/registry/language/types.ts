@@ -3,7 +3,7 @@
  * labels are byte strings (one char for each byte; see `base/bytes.ts`), because those can be
  * hashed and compare in the order of bytes.
  */
-import type { Brand } from '../../base/index.ts';
+import type { Brand, ErrorFields } from '../../base/index.ts';
 import type { ByteString, KeyRecord, LeaseId, Revision, SessionId } from './basics.ts';
 import type { RegistryLimits } from './limit-types.ts';
 import type {
@@ -272,6 +272,8 @@ export interface RegistryRefusal {
   readonly type: 'error';
   readonly code: RegistryErrorCode;
   readonly message: ByteString;
+  /** Absent below level 4, where they follow from the message. */
+  readonly fields?: ErrorFields;
 }
 
 /** The result of a command. It is deterministic: every replica computes the same one. */

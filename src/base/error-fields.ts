@@ -1,0 +1,68 @@
+/** The facts of an error that programs decide by, and their bytes. */
+import type { ByteReader, ByteWriter } from './bytes.ts';
+import { FieldReader, FieldWriter } from './fields.ts';
+import { oneLine } from './one-line.ts';
+
+const REASONS = ['anonymous', 'certificate-expired', 'duplicate-key', 'unknown-query'] as const;
+
+/**
+ * Distinguishes causes that share an error code. Later releases may add more.
+ * - `anonymous`: `denied` for a client that has not logged in.
+ * - `certificate-expired`: `wrong-certificate` for a certificate or authority that has expired.
+ * - `duplicate-key`: `invalid-argument` for a transaction that changes a key twice.
+ * - `unknown-query`: `invalid-command` from a node whose release does not know the query.
+ */
+export type ErrorReason = (typeof REASONS)[number];
+
+/** The facts of an error, for programs. Each field is absent where it does not apply. */
+export interface ErrorFields {
+  /** The name of the limit that rejected the call, such as `maxValueBytes`. */
+  readonly limit?: string;
+  /** The value of that limit. */
+  readonly limitValue?: number;
+  /** After `overloaded`: the node accepts the call again after this many milliseconds. */
+  readonly retryAfterMs?: number;
+  /** After `locked`: the session that holds the lock; the first one if there are several. */
+  readonly holder?: number;
+  /** After `session-expired`: the session that is not open. */
+  readonly session?: number;
+  readonly reason?: ErrorReason;
+}
+
+/** The fields of an error that a limit causes. */
+export function limitFields(limit: string, limitValue: number): ErrorFields {
+  return { limit, limitValue };
+}
+
+/** These numbers go on the wire and into snapshots: add new ones, never change one. */
+const Field = { limit: 1, limitValue: 2, retryAfterMs: 3, holder: 4, session: 5, reason: 6 };
+const NUMBERS = ['limitValue', 'retryAfterMs', 'holder', 'session'] as const;
+const MAX_NAME_CHARS = 100;
+
+/** Writes equal bytes for equal fields, in whichever order they were set. */
+export function writeErrorFields(writer: ByteWriter, fields: ErrorFields): void {
+  const record = new FieldWriter();
+  if (fields.limit !== undefined) record.text(Field.limit, fields.limit);
+  for (const name of NUMBERS) {
+    const value = fields[name];
+    // A limit of a node may be infinite, which has no encoding.
+    if (value !== undefined && Number.isSafeInteger(value) && value >= 0) {
+      record.number(Field[name], value);
+    }
+  }
+  if (fields.reason !== undefined) record.text(Field.reason, fields.reason);
+  writer.bytes(record.finish());
+}
+
+/** Skips the fields and reasons of later releases. Throws `MalformedBytesError`. */
+export function readErrorFields(reader: ByteReader): ErrorFields {
+  const record = new FieldReader(reader.bytes());
+  const fields: { -readonly [Name in keyof ErrorFields]: ErrorFields[Name] } = {};
+  if (record.has(Field.limit)) fields.limit = oneLine(record.text(Field.limit), MAX_NAME_CHARS);
+  for (const name of NUMBERS) {
+    if (record.has(Field[name])) fields[name] = record.number(Field[name]);
+  }
+  const reason = REASONS.find((known) => known === record.text(Field.reason));
+  if (reason !== undefined) fields.reason = reason;
+  return fields;
+}
