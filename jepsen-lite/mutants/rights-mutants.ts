@@ -8,8 +8,8 @@ export const rightsMutants: readonly Mutant[] = [
     id: 'rights-nested',
     breaks: 'the branches of nested transactions take no rights',
     file: 'src/registry/needs/needs-of-command.js',
-    text: 'return needsOfTxn(op, now);',
-    replacement: 'return NOTHING;',
+    text: 'needsOfTxn(op, now, all);',
+    replacement: ';',
     workload: RIGHTS,
   },
   {

@@ -296,6 +296,7 @@ export class Engine {
       machines: () => this.machines.ready(),
       isAgreed: () => this.peers.agree,
       stateShare: () => this.room.share,
+      memoryLimit: () => this.room.limit,
       isReadable: () => this.applier.isReadable,
     });
   }

@@ -20,8 +20,10 @@ export interface Act {
   readonly login?: number;
   /** The command's log index. */
   readonly index: number;
-  /** Whether a machine's timer runs the command. */
-  readonly isTimer?: boolean;
+  /** Whether the session keeps the result for retries. */
+  readonly keepsResult?: boolean;
+  /** The memory that a machine's timer took, if one runs the command. */
+  readonly timerBytes?: number;
 }
 
 /** Returns a refusal when the lock of `name` keeps the acting session from writing that key. */

@@ -9,9 +9,10 @@ import type { Act, CommandOf } from './act.ts';
 import { refuseLogin } from './acting-session.ts';
 import { type DecodedCommand, isReservedForLeader } from './language/codec/command.ts';
 import { expireDue } from './commands/expiry.ts';
+import { checkGrowth } from './commands/growth.ts';
 import { persist, put, remove } from './commands/keys.ts';
 import { breakLock, lock, unlock } from './commands/locks.ts';
-import { changeLimits, setLimits } from './commands/limits.ts';
+import { changeLimits, setLimits, setMemoryLimit } from './commands/limits.ts';
 import { checkLabel, refuse } from './refusal.ts';
 import {
   closeSession,
@@ -41,6 +42,9 @@ import { transact } from './commands/transactions.ts';
 import type { CommandHeader, RegistryCommand, RegistryResult } from './language/types.ts';
 import { NO_SESSION, type Revision } from './language/basics.ts';
 
+/** More than the changes of one command with the default limits, so that cleaning catches up. */
+const CLEANED_WHEN_SHORT = 4096;
+
 /**
  * Applies one command. First it cleans up some compacted history, then it removes the keys that are
  * due at `time` (cluster time in ms), then it carries out the command. It never throws because of
@@ -58,7 +62,7 @@ export function beginCommand(
   // Time is kept in whole ms, because it is written as a varint, and it never goes back.
   store.time = Math.max(store.time, Math.floor(time));
   store.index = index;
-  compaction.clean();
+  compaction.clean(state.budget.hasMuchGarbage ? CLEANED_WHEN_SHORT : undefined);
   if (store.expiry.due(store.time) === undefined) return carryOut(state, decoded, index);
   const command = 'code' in decoded ? undefined : decoded.command;
   return after(expireDue(state, command, fireTimer), () => carryOut(state, decoded, index));
@@ -71,12 +75,12 @@ function carryOut(state: RegistryState, decoded: ReadCommand, index: number): Pr
 }
 
 function limitHistory(state: RegistryState, result: RegistryResult): Progress {
-  if (state.compaction.enforceLimits(state.limits)) return result;
+  if (state.compaction.enforceLimits(state.limits, state.budget)) return result;
   return after(limitInSteps(state), () => result);
 }
 
-function* limitInSteps({ compaction, limits }: RegistryState): Steps<void> {
-  while (!compaction.enforceLimits(limits)) yield;
+function* limitInSteps({ compaction, limits, budget }: RegistryState): Steps<void> {
+  while (!compaction.enforceLimits(limits, budget)) yield;
 }
 
 /** Checks the header, and answers a retry with the answer kept from the first time. */
@@ -102,17 +106,22 @@ function admit(
     node: state.store.nodeNames.shared(header.node),
     login,
     index,
+    keepsResult: header.sequence !== 0,
   };
   state.store.actor = header.session === NO_SESSION ? userActing(rights, login) : header.session;
   if (session === undefined || header.sequence === 0) return permitted(act, decoded, isJudged);
   const { memory } = state.store;
   const window = session.writableWindow();
-  const before = window.bytes;
+  const before = window.heapBytes;
   window.acknowledge(header.acknowledged);
-  memory.answers(window.bytes - before);
+  memory.answers(window.heapBytes - before);
   const verdict = session.window.judge(header.sequence, state.limits);
   if (verdict.type === 'answered') return verdict.result;
   if (verdict.type === 'refused') return refuse(verdict.code, verdict.message);
+  if (header.sequence > window.floor + 1 && state.budget.freeResultBytes <= 0) {
+    const rule = 'a session has one unacknowledged write at a time (maxWindowBytes)';
+    return refuse('overloaded', `the nodes are short of memory for results, so ${rule}`);
+  }
   const result = permitted(act, decoded, isJudged);
   if (result.type !== 'unfinished') return keepAnswer(state, session, header, result);
   return after(result.steps, (done) => keepAnswer(state, session, header, done));
@@ -122,7 +131,6 @@ function userActing(rights: Rights, login: number): Actor {
   return login <= NODE ? 0 : 0 - (rights.userOf(login) ?? GUEST);
 }
 
-/** Judges by the request and the rights alone, so a refusal tells nothing of what is stored. */
 function permitted(
   act: Act,
   decoded: DecodedCommand | RejectedCommand,
@@ -130,13 +138,20 @@ function permitted(
 ): Progress {
   if (decoded.command === undefined) return decoded.rejection;
   const { command } = decoded;
-  if (!isJudged) return execute(act, command);
-  const { state, login = GUEST } = act;
+  const denial = isJudged ? authorize(act, command) : undefined;
+  return denial ?? checkGrowth(act.state, command) ?? execute(act, command);
+}
+
+/** Judges by the request and the rights alone, so a refusal tells nothing of what is stored. */
+function authorize(
+  { state, login = GUEST }: Act,
+  command: RegistryCommand,
+): RegistryResult | undefined {
   const isAllowedPut =
     command.type === 'put' && state.rights.mayUseKey(login, 'write', command.key);
-  if (isAllowedPut) return execute(act, command);
+  if (isAllowedPut) return undefined;
   const needs = needsOf(command, new PresentCircumstances(state));
-  return judge(state.rights, login, needs) ?? execute(act, command);
+  return judge(state.rights, login, needs);
 }
 
 function keepAnswer(
@@ -145,11 +160,11 @@ function keepAnswer(
   { sequence }: CommandHeader,
   result: RegistryResult,
 ): RegistryResult {
-  const kept = session.window.bytes;
+  const kept = session.window.heapBytes;
   session.window.record(sequence, result);
   // A command that ended its own session has taken the answers with it.
   if (store.sessions.get(session.id) === session) {
-    store.memory.answers(session.window.bytes - kept);
+    store.memory.answers(session.window.heapBytes - kept);
   }
   return result;
 }
@@ -200,6 +215,8 @@ function execute(act: Act, command: RegistryCommand): Progress {
       return { type: 'done', revision: act.state.commit() };
     case 'setLimits':
       return setLimits(act, command);
+    case 'setMemoryLimit':
+      return setMemoryLimit(act, command);
     case 'changeLimits':
       return changeLimits(act, command);
     case 'compact':

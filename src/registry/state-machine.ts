@@ -86,11 +86,13 @@ export class RegistryStateMachine {
 
   /**
    * Keeps compacted events until they were taken, so that a watch that keeps up misses none. If
-   * they are never taken, `historyRevisions` still limits them.
+   * they are never taken, `historyRevisions` and the memory limit still bound them.
    */
   #keepUntaken(state: RegistryState): void {
     const kept = (): Revision =>
-      Math.max(this.#taken, state.store.revision - state.limits.historyRevisions) as Revision;
+      state.budget.hasMuchGarbage
+        ? state.store.revision
+        : (Math.max(this.#taken, state.store.revision - state.limits.historyRevisions) as Revision);
     state.compaction.pin({
       get compactRevision(): Revision {
         return kept();

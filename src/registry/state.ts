@@ -1,5 +1,6 @@
 import { FIRST_LEVEL } from '../base/index.ts';
 import { Guests } from './guest.ts';
+import { MemoryBudget } from './memory-budget.ts';
 import { Compaction } from './store/compaction.ts';
 import { EndedSessions } from './store/ended-sessions.ts';
 import { HashTree } from './tree/hash-tree.ts';
@@ -21,8 +22,8 @@ export interface WallClock {
   present(now: number): number;
 }
 
-/** Objects take about so many times the size of their JSON. */
-const HEAP_PER_BYTE = 2.5;
+/** Users, roles and logins take about so many times their size in a snapshot. */
+const HEAP_PER_BYTE = 8;
 const UNDATED: WallClock = { steps: () => [], present: (now) => now };
 
 /** The whole replicated state, including the limits in force. */
@@ -38,6 +39,7 @@ export class RegistryState {
   dates: NotedDates = new NotedDates();
   readonly store: MvccStore;
   readonly compaction: Compaction;
+  readonly budget: MemoryBudget = new MemoryBudget(this);
   #rights: Rights;
   /** Not part of the replicated state: each replica has its own tree, or none yet. */
   readonly tree: HashTree;
@@ -100,10 +102,16 @@ export class RegistryState {
 
   /** What it takes in memory, about; see `StateMachine.memory`. */
   get memory(): { readonly heapBytes: number; readonly valueBytes: number } {
-    const { store, guests, rights } = this;
-    if (guests.known.size === 0 && rights.at === 0) return store.memory;
+    const { store, heapBesideStore } = this;
+    if (heapBesideStore === 0) return store.memory;
     const { heapBytes, valueBytes } = store.memory;
-    return { heapBytes: heapBytes + HEAP_PER_BYTE * (guests.bytes + rights.bytes), valueBytes };
+    return { heapBytes: heapBytes + heapBesideStore, valueBytes };
+  }
+
+  /** The heap that machines and permissions take. It depends on the state alone. */
+  get heapBesideStore(): number {
+    const { guests, rights } = this;
+    return guests.heapBytes + (rights.at === 0 ? 0 : HEAP_PER_BYTE * rights.bytes);
   }
 
   /** Whether the command with this header was carried out, and its result is still kept. */

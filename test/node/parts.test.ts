@@ -412,6 +412,7 @@ test('[NODE-19] entries of earlier terms do not yet make a leader of the leader 
     raiseLevel: () => {},
     isAgreed: () => true,
     stateShare: () => 0,
+    memoryLimit: () => undefined,
     machines: () => new Map(),
     isReadable: () => true,
   });

@@ -231,6 +231,7 @@ export const COMMANDS: Table<RegistryCommand> = {
   expireSessions: [[{ type: 'expireSessions', sessions: [] }, LEADER_ONLY]],
   tick: [[{ type: 'tick' }, LEADER_ONLY]],
   setLimits: [[{ type: 'setLimits', limits: defaultLimits }, LEADER_ONLY]],
+  setMemoryLimit: [[{ type: 'setMemoryLimit', limit: undefined }, LEADER_ONLY]],
   setMachines: [[{ type: 'setMachines', versions: new Map(), mayGrow: true }, LEADER_ONLY]],
 };
 

@@ -22,7 +22,14 @@ import { idOf, RightsRig } from './rights-rig.ts';
 import { NONE, resultOf } from './rig.ts';
 
 /** Nodes refuse these from clients, and `apply` carries them out for nobody but the leader. */
-const LEADERS: readonly string[] = ['expireSessions', 'tick', 'setLimits', 'setMachines', 'joined'];
+const LEADERS: readonly string[] = [
+  'expireSessions',
+  'tick',
+  'setLimits',
+  'setMemoryLimit',
+  'setMachines',
+  'joined',
+];
 const ANY = 0 as Revision;
 
 /** A closed registry in the state that `NOW` describes. */

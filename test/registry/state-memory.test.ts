@@ -54,7 +54,9 @@ test('[SRV-60] the count of memory ends where it began, however keys and session
   rig.do({ type: 'compact', revision: rig.machine.revision });
   rig.machine.skipEvents();
   for (let i = 0; i < 10; i++) rig.do({ type: 'tick' });
-  assert.deepEqual({ ...memory }, { heapBytes: 0, valueBytes: 0 });
+  const none = { heapBytes: 0, valueBytes: 0 };
+  const counts = { ...none, live: none, history: none, resultBytes: 0 };
+  assert.deepEqual(structuredClone(memory), counts);
 });
 
 test('[SRV-60] keys deleted in one step make room, though no write follows', () => {

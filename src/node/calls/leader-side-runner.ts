@@ -26,6 +26,8 @@ export interface LeaderSideRunnerOptions {
   /** See `ClusterView`. */
   readonly stateShare: () => number;
   /** See `ClusterView`. */
+  readonly memoryLimit: () => ClusterView['memoryLimit'];
+  /** See `ClusterView`. */
   readonly machines: () => ReadonlyMap<string, number>;
   /** See `Applier`. */
   readonly isReadable: () => boolean;
@@ -56,6 +58,9 @@ export class LeaderSideRunner implements LeaderService {
       },
       get stateShare(): number {
         return options.stateShare();
+      },
+      get memoryLimit(): ClusterView['memoryLimit'] {
+        return options.memoryLimit();
       },
       get machines(): ReadonlyMap<string, number> {
         return options.machines();

@@ -1,7 +1,8 @@
 /**
  * Keeps the replicated state within the memory of the smallest member. All replicas hold the same
  * state, so a member that runs out of memory would do so again at every start. The leader refuses
- * commands before they enter its log, so `apply` stays the same everywhere.
+ * commands before they enter its log. It can only estimate their growth, so the state machine also
+ * gets the limit through the log, and enforces it as it applies each command.
  */
 import { HoldfastError, MIB } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
@@ -62,6 +63,11 @@ export class StateRoom {
     return heapBytes / limit.heapBytes >= totalBytes / limit.totalBytes
       ? { usedBytes: heapBytes, limitBytes: limit.heapBytes, smallest: limit.heapOf }
       : { usedBytes: totalBytes, limitBytes: limit.totalBytes, smallest: limit.totalOf };
+  }
+
+  /** What the smallest member has; undefined when no member has a limit. */
+  get limit(): Pick<Limit, 'heapBytes' | 'totalBytes'> | undefined {
+    return this.#limit;
   }
 
   /** Use divided by limit; 0 when there is no limit. */

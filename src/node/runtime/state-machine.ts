@@ -47,6 +47,8 @@ export interface ClusterView {
   readonly level: number;
   /** Memory that the state takes, divided by its limit; 0 or absent without a limit. */
   readonly stateShare?: number;
+  /** The memory that the smallest member has for the state; see `StateMachine.memory`. */
+  readonly memoryLimit?: { readonly heapBytes: number; readonly totalBytes: number } | undefined;
   /**
    * The machines of `StateMachine.machines` that may come in force now, each in the highest version
    * that every member has. Empty while something speaks against it.

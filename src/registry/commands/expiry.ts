@@ -32,6 +32,7 @@ const NAMELESS: ReadonlySet<RegistryCommand['type']> = new Set([
   'closeSession',
   'expireSessions',
   'setLimits',
+  'setMemoryLimit',
   'changeLimits',
   'setMachines',
   'dropMachine',

@@ -4,7 +4,7 @@ import type { Act } from '../act.ts';
 import { RefusedCall } from '../guest.ts';
 import { checkEntryKey, refuse } from '../refusal.ts';
 import { RECORD_OVERHEAD_BYTES } from '../store/mvcc-store.ts';
-import { mayGrow, refuseGrowth } from './guest-growth.ts';
+import { bytesOfRecord, mayGrow, refuseGrowth } from './guest-growth.ts';
 import { eventsKey } from '../language/reserved-keys.ts';
 import { NO_SESSION, type ByteString } from '../language/basics.ts';
 import type { RegistryRefusal } from '../language/types.ts';
@@ -40,6 +40,16 @@ export class GuestEvents {
     }
     this.#bytes = bytes;
     this.#lists.set(key, before === undefined ? event : `${before},${event}`);
+  }
+
+  /** By how much the records of the topics grow in memory. */
+  get addedBytes(): number {
+    let bytes = 0;
+    for (const [key, list] of this.#lists) {
+      const before = this.#act.state.store.find(key)?.live?.valueLength;
+      bytes += bytesOfRecord(key, list.length + 2) - bytesOfRecord(key, before);
+    }
+    return bytes;
   }
 
   /** The record of a topic that is known is replaced, and history makes room by itself. */

@@ -1,14 +1,27 @@
 /** What machines may do while the nodes are short of memory for the state. */
 import type { Act } from '../act.ts';
+import type { ByteString } from '../language/basics.ts';
+import { MACHINES_SHARE } from '../memory-budget.ts';
+import { RECORD_BYTES } from './growth.ts';
 import { refuse } from '../refusal.ts';
 import type { RegistryRefusal } from '../language/types.ts';
 
+/** Whether the leader lets the command grow the state. It does not hold timers back. */
+export function mayGrow({ state, timerBytes }: Act): boolean {
+  return timerBytes !== undefined || state.guests.inForce.mayGrow;
+}
+
 /**
- * Whether the command may let the state grow. That of a timer always may, since nobody would try it
- * again. Meanwhile no timers are added.
+ * Whether the state keeps to the memory limit with the open changes of its machines, and with
+ * records of `addedBytes`. Timers may use all of the limit, so that they can make room.
  */
-export function mayGrow({ state, isTimer = false }: Act): boolean {
-  return isTimer || state.guests.inForce.mayGrow;
+export function fitsInMemory({ state, timerBytes }: Act, addedBytes: number): boolean {
+  return addedBytes <= state.budget.freeBytes(timerBytes === undefined ? MACHINES_SHARE : 1);
+}
+
+/** The memory of a record, about; 0 for none. */
+export function bytesOfRecord(key: ByteString, valueLength: number | undefined): number {
+  return valueLength === undefined ? 0 : RECORD_BYTES + key.length + valueLength;
 }
 
 export function refuseGrowth(what: string): RegistryRefusal {

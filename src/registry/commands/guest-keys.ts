@@ -5,7 +5,7 @@ import { checkKnownKey, refuse, show } from '../refusal.ts';
 import { NO_SESSION, type ByteString, type KeyRecord, type Revision } from '../language/basics.ts';
 import type { FencingToken, KeyView, RegistryRefusal } from '../language/types.ts';
 import { expireNamed } from './expiry.ts';
-import { mayGrow, refuseGrowth } from './guest-growth.ts';
+import { bytesOfRecord, mayGrow, refuseGrowth } from './guest-growth.ts';
 import { checkPut, putKey } from './keys.ts';
 import { refuseUnlessHeld } from './locks.ts';
 
@@ -25,6 +25,8 @@ export class GuestKeys {
   #kept = 0;
   /** Bytes of the keys and values in `#changes`. */
   #bytes = 0;
+  /** By how much the changes let the keys grow in memory. */
+  addedBytes = 0;
 
   constructor(act: Act) {
     this.#act = act;
@@ -91,8 +93,8 @@ export class GuestKeys {
     const { state } = this.#act;
     expireNamed(state, key);
     const earlier = this.#changes.get(key);
-    const isThere =
-      earlier === undefined ? this.recordBefore(key) !== undefined : earlier.type === 'put';
+    const before = earlier === undefined ? this.recordBefore(key)?.value.length : lengthOf(earlier);
+    const isThere = before !== undefined;
     const wrong =
       change.type === 'put'
         ? checkPut(this.#act, change, false)
@@ -104,6 +106,7 @@ export class GuestKeys {
     const bytes = this.#bytes + sizeOf(change) - sizeOf(earlier);
     refuseFor(this.#checkSize(this.count + (earlier === undefined ? 1 : 0), bytes));
     this.#bytes = bytes;
+    this.addedBytes += bytesOfRecord(key, lengthOf(change)) - bytesOfRecord(key, before);
     this.#changes.set(key, change);
   }
 
@@ -157,9 +160,14 @@ export class GuestKeys {
   }
 }
 
+/** The length of the new value; undefined for a delete. */
+export function lengthOf(change: KeyChange): number | undefined {
+  return change.type === 'put' ? change.value.length : undefined;
+}
+
 function sizeOf(change: KeyChange | undefined): number {
   if (change === undefined) return 0;
-  return change.key.length + (change.type === 'put' ? change.value.length : 0);
+  return change.key.length + (lengthOf(change) ?? 0);
 }
 
 function refuseFor(refusal: RegistryRefusal | undefined): void {

@@ -2,7 +2,7 @@
 import type { Act } from '../act.ts';
 import { RefusedCall } from '../guest.ts';
 import { checkTtl, checkValue, refuse } from '../refusal.ts';
-import { mayGrow, refuseGrowth } from './guest-growth.ts';
+import { bytesOfRecord, fitsInMemory, mayGrow, refuseGrowth } from './guest-growth.ts';
 import { timerId, timerKey } from '../language/reserved-keys.ts';
 import { NO_SESSION, type ByteString } from '../language/basics.ts';
 
@@ -20,6 +20,8 @@ export class GuestTimers {
   readonly #set = new Map<ByteString, NewTimer>();
   readonly #cancelled = new Set<ByteString>();
   #count = 0;
+  /** By how much the changes let the timers grow in memory. */
+  addedBytes = 0;
   /** By how many the command changes the number of each machine's timers. */
   readonly #changed = new Map<ByteString, number>();
 
@@ -45,7 +47,14 @@ export class GuestTimers {
     }
     this.#checkCount();
     const id = timerId(index, this.#count++);
-    this.#set.set(timerKey(machine, id), { body, expiresAt: store.time + ms });
+    const key = timerKey(machine, id);
+    const addedBytes = this.addedBytes + bytesOfRecord(key, body.length);
+    // The timers of one command could take more than all memory before the command ends.
+    if (addedBytes > limits.maxValueBytes && !fitsInMemory(this.#act, addedBytes)) {
+      throw new RefusedCall(refuseGrowth('the number of its timers'));
+    }
+    this.addedBytes = addedBytes;
+    this.#set.set(key, { body, expiresAt: store.time + ms });
     this.#changed.set(machine, changed + 1);
     return id;
   }
@@ -53,12 +62,14 @@ export class GuestTimers {
   /** Returns false if the timer has fired or was cancelled before. */
   cancel(machine: ByteString, id: ByteString): boolean {
     const key = timerKey(machine, id);
+    const length =
+      this.#set.get(key)?.body.length ?? this.#act.state.store.find(key)?.live?.valueLength;
     if (!this.#set.delete(key)) {
-      const isThere = this.#act.state.store.find(key)?.live !== undefined;
-      if (!isThere || this.#cancelled.has(key)) return false;
+      if (length === undefined || this.#cancelled.has(key)) return false;
       this.#checkCount();
       this.#cancelled.add(key);
     }
+    this.addedBytes -= bytesOfRecord(key, length);
     this.#changed.set(machine, (this.#changed.get(machine) ?? 0) - 1);
     return true;
   }

@@ -24,6 +24,15 @@ function changesBetween(before: RegistryLimits, after: RegistryLimits): Partial<
   return Object.fromEntries(changed.map((name) => [name, after[name]]));
 }
 
+/** What is stored beyond a lowered limit stays. */
+export function setMemoryLimit(
+  { state }: Act,
+  { limit }: CommandOf<'setMemoryLimit'>,
+): RegistryResult {
+  state.budget.limit = limit;
+  return { type: 'done', revision: state.store.revision };
+}
+
 export function changeLimits(act: Act, command: CommandOf<'changeLimits'>): RegistryResult {
   const { state } = act;
   const limits = { ...state.limits, ...command.limits };

@@ -11,20 +11,25 @@ import {
 import type { Act } from '../act.ts';
 import { type Guest, type GuestCall, type KeyChange, RefusedCall } from '../guest.ts';
 import { refuse, show } from '../refusal.ts';
+import { MEMORY_LIMIT_LEVEL } from '../language/codec/memory-limit.ts';
 import { nameIn } from '../language/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
+import { heapOfResults } from '../store/dedup-window.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import { NO_SESSION, type ByteString, type SessionId } from '../language/basics.ts';
 import type { MachineCommand, MachineQuery, MachineReply } from '../language/machine-types.ts';
 import type { FencingToken, KeyView, RegistryRefusal } from '../language/types.ts';
 import { GuestEvents } from './guest-events.ts';
-import { mayGrow, refuseGrowth } from './guest-growth.ts';
-import { GuestKeys } from './guest-keys.ts';
+import { bytesOfRecord, fitsInMemory, mayGrow, refuseGrowth } from './guest-growth.ts';
+import { GuestKeys, lengthOf } from './guest-keys.ts';
 import { type LengthChange, refuseBeyondQuota } from './quotas.ts';
 import { GuestTimers } from './guest-timers.ts';
 
 /** Refusals are kept for repetitions, so what a machine throws is cut to this length. */
 const MAX_MESSAGE_CHARS = 1000;
+
+/** A timer whose command finds the state full is due again after this long. */
+const TIMER_RETRY_MS = 1000;
 
 const SEE_STATUS = '`holdfast status` shows what the cluster waits for';
 
@@ -126,6 +131,8 @@ export class OpenMachines {
   readonly #guests: Guest[] = [];
   #keys: GuestKeys | undefined;
   #lastIndex: number;
+  /** The heap of all machines before the command. */
+  readonly #heapBefore: number;
   #events: GuestEvents | undefined;
   #timers: GuestTimers | undefined;
 
@@ -133,6 +140,7 @@ export class OpenMachines {
     this.#act = act;
     this.#keys = keys;
     this.#lastIndex = act.state.guests.lastIndex;
+    this.#heapBefore = act.state.guests.heapBytes;
   }
 
   /** The log index. Commands that share an entry, and some after them, get the next numbers. */
@@ -175,7 +183,11 @@ export class OpenMachines {
       const call = new OpenCall(this.#act, this, command.machine, version);
       const payload = guest.run(command.body, call);
       const growth = { from: bytes, to: guest.bytes };
-      return sizeFault(this.#act, command.machine, growth, payload) ?? payload;
+      return (
+        sizeFault(this.#act, command.machine, growth, payload) ??
+        this.#checkMemory(command.machine) ??
+        payload
+      );
     } catch (error) {
       const refusal = refusalOf(command.machine, error);
       this.#act.state.guests.observer?.threw(command.machine, error);
@@ -183,10 +195,22 @@ export class OpenMachines {
     }
   }
 
+  /** Returns a rejection if the command lets the state grow beyond its limit, in any way. */
+  #checkMemory(machine: ByteString): RegistryRefusal | undefined {
+    const { state, timerBytes = 0 } = this.#act;
+    const added =
+      (this.#keys?.addedBytes ?? 0) +
+      (this.#timers?.addedBytes ?? 0) +
+      (this.#events?.addedBytes ?? 0);
+    const growth = state.guests.heapBytes - this.#heapBefore + added - timerBytes;
+    if (growth <= 0 || fitsInMemory(this.#act, added)) return undefined;
+    return refuseGrowth(`machine ${show(machine)}`);
+  }
+
   /** The keys that machines have changed, with the lengths of their new values. */
   *lengthChanges(): Generator<LengthChange> {
     for (const [key, change] of this.#keys?.changed() ?? []) {
-      yield { key, length: change.type === 'put' ? change.value.length : undefined };
+      yield { key, length: lengthOf(change) };
     }
   }
 
@@ -235,16 +259,23 @@ function refusalOf(machine: ByteString, error: unknown): RegistryRefusal {
   return refuse('invalid-command', `${show(machine)} threw: ${shown(error)}`);
 }
 
-/** That of a timer is never refused, since nobody would try it again. */
-function refuseKeys(act: Act, open: OpenMachines): RegistryRefusal | undefined {
-  if (act.isTimer === true) return undefined;
-  return finish(refuseBeyondQuota(act.state.store, () => open.lengthChanges()));
+/** Checks quotas and the memory for the result. Neither holds for the command of a timer. */
+function checkOutcome(
+  act: Act,
+  open: OpenMachines,
+  payload: Uint8Array,
+): RegistryRefusal | undefined {
+  const { state, timerBytes, keepsResult } = act;
+  if (timerBytes !== undefined) return undefined;
+  const rejection = finish(refuseBeyondQuota(state.store, () => open.lengthChanges()));
+  if (rejection !== undefined || keepsResult !== true) return rejection;
+  return state.budget.checkResult(heapOfResults(payload.length, 0));
 }
 
 export function callMachine(act: Act, command: MachineCommand): MachineReply | RegistryRefusal {
   const open = new OpenMachines(act);
   const payload = open.run(command);
-  const result = 'code' in payload ? payload : (refuseKeys(act, open) ?? payload);
+  const result = 'code' in payload ? payload : (checkOutcome(act, open, payload) ?? payload);
   if ('code' in result) {
     open.takeBack();
     return result;
@@ -253,17 +284,28 @@ export function callMachine(act: Act, command: MachineCommand): MachineReply | R
   return { type: 'machine', revision: act.state.commit(), payload: result };
 }
 
-/** Removes a timer whose time has come, and carries out its command. */
+/**
+ * Removes a timer whose time has come, and carries out its command. If the state is too full for
+ * the command, the timer is set again.
+ */
 export function fireTimer(state: RegistryState, timer: KeyEntry): void {
   const { store } = state;
   const { key, latest } = timer;
   // The machine may keep the bytes, and the store uses their memory again.
   const body = new Uint8Array(latest.value);
   store.remove(timer, 'expired', '');
-  const act = { state, session: NO_SESSION, node: '', index: store.index, isTimer: true };
+  const timerBytes = bytesOfRecord(key, body.length);
+  const act = { state, session: NO_SESSION, node: '', index: store.index, timerBytes };
   const machine = nameIn(key);
   const result = callMachine(act, { type: 'machine', machine, needs: 1, body });
-  if (result.type === 'error') state.guests.observer?.timerFailed(machine, result.message);
+  state.commit();
+  if (result.type !== 'error') return;
+  if (result.code !== 'state-full' || state.level < MEMORY_LIMIT_LEVEL) {
+    state.guests.observer?.timerFailed(machine, result.message);
+    return;
+  }
+  const expiresAt = store.time + TIMER_RETRY_MS;
+  store.put({ key, stored: store.values.store(body), session: NO_SESSION, expiresAt, node: '' });
   state.commit();
 }
 

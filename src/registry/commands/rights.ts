@@ -1,6 +1,7 @@
-import { unreachable } from '../../base/index.ts';
+import { KIB, MIB, unreachable } from '../../base/index.ts';
 import type { Act, CommandOf } from '../act.ts';
 import { NO_SESSION } from '../language/basics.ts';
+import { SIZES_FIRST_LEVEL } from '../language/codec/item-limit.ts';
 import type { RegistryLimits } from '../language/limit-types.ts';
 import { RIGHTS_KEY } from '../language/reserved-keys.ts';
 import type {
@@ -25,6 +26,14 @@ const MAX_USERS = 10_000;
 /** Users make logins of their own without an admin. */
 const MAX_LOGINS = 100;
 const MAX_QUOTAS = 1_000;
+/**
+ * From the fourth level on, all permissions together may take so many bytes, or this share of the
+ * memory limit if that is less. They have room of their own, so that admins can log in to a full
+ * cluster.
+ */
+const MAX_BYTES = 4 * MIB;
+const MEMORY_SHARE = 0.01;
+const MIN_BYTES = 64 * KIB;
 /** Of what proofs are checked by. */
 const HASH_BYTES = 32;
 const MAX_SALT_BYTES = 64;
@@ -58,6 +67,8 @@ export function changeRights(act: Act, command: RightsCommand): Progress {
     command.type !== 'putQuota' || store.quotas.get(command.quota.prefix) !== undefined;
   const lastId = Math.max(rights.records.lastId, change.id);
   const changed = rights.with({ lastId, ...change.records, at: store.nextRevision });
+  const tooLarge = checkSize(act, changed);
+  if (tooLarge !== undefined) return tooLarge;
   if (!changed.canChange) {
     const remedy =
       '`holdfast user add NAME --role root` adds an admin with a login that has no end';
@@ -69,6 +80,17 @@ export function changeRights(act: Act, command: RightsCommand): Progress {
   const result: RegistryResult = { type: 'rights', revision: state.commit(), id: change.id };
   if (isOldQuota) return result;
   return after(countKeys(store, command.quota.prefix), () => result);
+}
+
+/** A change that makes the permissions no larger is allowed beyond the limit. */
+function checkSize({ state }: Act, changed: Rights): RegistryRefusal | undefined {
+  const share = MEMORY_SHARE * (state.budget.limit?.heapBytes ?? Infinity);
+  const most = Math.floor(Math.max(MIN_BYTES, Math.min(MAX_BYTES, share)));
+  const { bytes } = changed;
+  if (state.level < SIZES_FIRST_LEVEL || bytes <= Math.max(most, state.rights.bytes))
+    return undefined;
+  const rule = `the limit is ${most}; remove those that are not needed`;
+  return refuse('too-large', `users, roles, logins and quotas of ${bytes} bytes: ${rule}`);
 }
 
 function changeOf(act: Act, command: RightsCommand): Change | RegistryRefusal {

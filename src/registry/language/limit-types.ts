@@ -75,3 +75,11 @@ export interface RegistryLimits {
   /** Timers that such a machine may have set. One more is refused with `overloaded`. */
   readonly maxMachineTimers: number;
 }
+
+/** The memory that the smallest member has for the state. */
+export interface MemoryLimit {
+  /** In the heap of JavaScript. */
+  readonly heapBytes: number;
+  /** Together with the values that lie outside of the heap. */
+  readonly totalBytes: number;
+}

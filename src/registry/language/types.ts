@@ -5,7 +5,7 @@
  */
 import type { Brand, ErrorFields } from '../../base/index.ts';
 import type { ByteString, KeyRecord, LeaseId, Revision, SessionId } from './basics.ts';
-import type { RegistryLimits } from './limit-types.ts';
+import type { MemoryLimit, RegistryLimits } from './limit-types.ts';
 import type {
   DropMachineCommand,
   MachineCommand,
@@ -155,6 +155,8 @@ export type RegistryCommand =
   | { readonly type: 'tick' }
   /** Proposed by the leader: the limits that the nodes were started with. */
   | { readonly type: 'setLimits'; readonly limits: RegistryLimits }
+  /** Proposed by the leader: what the smallest member has. Needs the fourth level. */
+  | { readonly type: 'setMemoryLimit'; readonly limit: MemoryLimit | undefined }
   /** An operator's change of some limits; the others stay. Needs the second level. */
   | { readonly type: 'changeLimits'; readonly limits: Partial<RegistryLimits> }
   | { readonly type: 'compact'; readonly revision: Revision }

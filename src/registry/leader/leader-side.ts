@@ -1,38 +1,35 @@
 import { encodeCommand, BARE_HEADER } from '../language/codec/command.ts';
-import { growthWithin } from './growth.ts';
+import { growthWithin } from './admission.ts';
 import { PROPOSE_AGAIN_MS, SessionLeases } from './leases.ts';
 import { limitsAt, sameLimits } from '../language/limits.ts';
 import type { RegistryState } from '../state.ts';
 import { MACHINES_LEVEL } from '../language/codec/machine.ts';
+import { MEMORY_LIMIT_LEVEL } from '../language/codec/memory-limit.ts';
+import { MACHINES_SHARE, SMALL_HISTORY_SHARE } from '../memory-budget.ts';
 import { RIGHTS_LEVEL } from '../language/codec/rights.ts';
 import { NODE } from '../store/rights.ts';
 import type { RegistryCommand } from '../language/types.ts';
 import type { ByteString, Revision } from '../language/basics.ts';
-import type { RegistryLimits } from '../language/limit-types.ts';
+import type { MemoryLimit, RegistryLimits } from '../language/limit-types.ts';
 
 /** Fits the node's contract by shape. */
 interface ClusterView {
   readonly isAgreed: boolean;
   readonly level: number;
   readonly stateShare?: number;
+  readonly memoryLimit?: MemoryLimit | undefined;
   readonly machines?: ReadonlyMap<ByteString, number>;
 }
 
 /**
  * From this share of the memory for the state on, history makes room for keys: before the node
- * warns, so that a warning means that there are many keys ...
+ * warns, so that a warning means that there are many keys.
  */
 const SHORT_OF_ROOM = 0.75;
-/** ... until it takes no more than this share. */
-const SMALL_HISTORY = 0.05;
 const COMPACT_AGAIN_MS = 200;
 const NONE_ENDED = { id: 0, at: -Infinity };
 
-/**
- * From this share of the memory for the state on, machines may not grow, until less than the other
- * share is used. Keys may still use the rest, so that clients can go on to delete.
- */
-const MACHINES_FULL = 0.9;
+/** Once the state has reached `MACHINES_SHARE`, machines may not grow until it is below this. */
 const MACHINES_ROOMY = 0.8;
 /** During an upgrade it takes some time to see what all members have. */
 const LOOK_AGAIN_MS = 100;
@@ -72,7 +69,7 @@ export class RegistryLeaderSide {
    * the new limits, and a new one has its machines from the beginning.
    */
   opening(cluster: ClusterView = this.#alone): readonly Uint8Array[] {
-    const commands = [this.#limits(cluster), this.#machines(cluster)];
+    const commands = [this.#limits(cluster), this.#memoryLimit(cluster), this.#machines(cluster)];
     return commands.filter((command) => command !== undefined);
   }
 
@@ -82,6 +79,15 @@ export class RegistryLeaderSide {
     const wanted = limitsAt(Math.max(cluster.level, level), this.#configured);
     if (sameLimits(wanted, configuredLimits) || !cluster.isAgreed) return undefined;
     return encodeCommand(BARE_HEADER, { type: 'setLimits', limits: wanted });
+  }
+
+  /** The command that sets the memory of the smallest member; undefined if that is in force. */
+  #memoryLimit({ level, memoryLimit }: ClusterView): Uint8Array | undefined {
+    const { limit } = this.#state().budget;
+    if (level < MEMORY_LIMIT_LEVEL || memoryLimit === undefined) return undefined;
+    const { heapBytes, totalBytes } = memoryLimit;
+    if (heapBytes === limit?.heapBytes && totalBytes === limit.totalBytes) return undefined;
+    return encodeCommand(BARE_HEADER, { type: 'setMemoryLimit', limit: memoryLimit });
   }
 
   /**
@@ -98,7 +104,7 @@ export class RegistryLeaderSide {
       ([name, version]) => version > (versions.get(name) ?? 0) && !guests.dropped.has(name),
     );
     const share = versions.size === 0 ? 0 : (cluster.stateShare ?? 0);
-    const hasRoom = share < (mayGrow ? MACHINES_FULL : MACHINES_ROOMY);
+    const hasRoom = share < (mayGrow ? MACHINES_SHARE : MACHINES_ROOMY);
     if (rising.length === 0 && hasRoom === mayGrow) return undefined;
     const command = { type: 'setMachines', versions: new Map(rising), mayGrow: hasRoom } as const;
     return encodeCommand(BARE_HEADER, command);
@@ -159,7 +165,7 @@ export class RegistryLeaderSide {
     if (time < this.#compactedAt + COMPACT_AGAIN_MS) return undefined;
     const { heapBytes, valueBytes } = store.memory;
     const limit = (heapBytes + valueBytes) / stateShare;
-    if (!compaction.holdsMoreThan(SMALL_HISTORY * limit)) return undefined;
+    if (!compaction.holdsMoreThan(SMALL_HISTORY_SHARE * limit)) return undefined;
     this.#compactedAt = time;
     const { compactRevision } = compaction;
     // The newest revision goes, too, if it is the only one: it may have deleted all keys at once.
@@ -191,7 +197,7 @@ export class RegistryLeaderSide {
    */
   #limitsDue(time: number, cluster: ClusterView): Uint8Array | undefined {
     if (!this.#leading || time < this.#proposedAt + PROPOSE_AGAIN_MS) return undefined;
-    const command = this.#limits(cluster);
+    const command = this.#limits(cluster) ?? this.#memoryLimit(cluster);
     if (command !== undefined) this.#proposedAt = time;
     return command;
   }

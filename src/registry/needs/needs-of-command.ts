@@ -95,6 +95,7 @@ export function needsOf(command: RegistryCommand, now: Circumstances): Requireme
     case 'expireSessions':
     case 'tick':
     case 'setLimits':
+    case 'setMemoryLimit':
     case 'setMachines':
       return ADMIN;
     default:

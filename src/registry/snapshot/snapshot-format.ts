@@ -14,8 +14,10 @@ export const SnapshotVersion = {
   withoutLevel: 5,
   /** Written at the second level. */
   withLevel: 6,
-  /** Written from the third level on; the newest version that this release reads. */
+  /** Written at the third level. */
   withMachines: 7,
+  /** Written from the fourth level on; the newest version that this release reads. */
+  withMemoryLimit: 8,
 } as const;
 
 /** The beginning of each block, by which bytes that are no snapshot are noticed at once. */
@@ -32,7 +34,8 @@ export const ItemTag = {
    * Format version, revision, compact revision, cluster time, the limits in force. From version 6
    * on also: the level, the revision up to which places in lock queues stand among clients' keys,
    * and the limits that the nodes were started with. From the third level on also: the dates that
-   * leaders have noted, the index of the last command of a machine, and all rights.
+   * leaders have noted, the index of the last command of a machine, and all rights. From version 8
+   * on also the memory limit.
    */
   meta: 1,
   /**

@@ -8,6 +8,7 @@ import {
 } from '../../base/index.ts';
 import { causeOf } from '../language/codec/events.ts';
 import { readLimits } from '../language/codec/limits.ts';
+import { readMemoryLimit } from '../language/codec/memory-limit.ts';
 import { readRights, RIGHTS_LEVEL } from '../language/codec/rights.ts';
 import { readRecord } from '../language/codec/record.ts';
 import { decodeResult } from '../language/codec/result.ts';
@@ -174,7 +175,12 @@ export class SnapshotReader {
   #readMeta(reader: ByteReader): void {
     if (this.#state !== undefined) this.#damaged('the snapshot begins twice');
     const version = reader.varint();
-    const { withoutLevel: oldest, withLevel, withMachines: newest } = SnapshotVersion;
+    const {
+      withoutLevel: oldest,
+      withLevel,
+      withMachines,
+      withMemoryLimit: newest,
+    } = SnapshotVersion;
     if (version > newest) throw new NewerFormatError('snapshot of format version', version, newest);
     if (version < oldest) this.#damaged(`no release wrote format version ${version}`);
     this.#revision = reader.varint();
@@ -189,9 +195,10 @@ export class SnapshotReader {
       this.#machines.guests,
     );
     if (version >= withLevel) this.#readLevel(reader, this.#state);
-    if (version < newest) return;
+    if (version < withMachines) return;
     this.#machines.guests.lastIndex = reader.varint();
     this.#state.rights = this.#state.rights.with(readRights(reader));
+    if (version > withMachines) this.#state.budget.limit = readMemoryLimit(reader);
   }
 
   #readLevel(reader: ByteReader, state: RegistryState): void {
@@ -237,9 +244,9 @@ export class SnapshotReader {
     if (this.#session === undefined) this.#damaged('an answer without a session');
     const sequence = reader.varint();
     const { window } = this.#session;
-    const before = window.bytes;
+    const before = window.heapBytes;
     window.record(sequence, detached(state, decodeResult(reader.bytes())));
-    state.store.memory.answers(window.bytes - before);
+    state.store.memory.answers(window.heapBytes - before);
   }
 
   #readKey(reader: ByteReader, { store }: RegistryState): void {

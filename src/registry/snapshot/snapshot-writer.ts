@@ -1,6 +1,7 @@
 import { ByteWriter, crc32, FIRST_LEVEL } from '../../base/index.ts';
 import { causeNumber } from '../language/codec/events.ts';
 import { writeLimits } from '../language/codec/limits.ts';
+import { MEMORY_LIMIT_LEVEL, writeMemoryLimit } from '../language/codec/memory-limit.ts';
 import { writeRecord } from '../language/codec/record.ts';
 import { encodeResult } from '../language/codec/result.ts';
 import { RIGHTS_LEVEL, writeRights } from '../language/codec/rights.ts';
@@ -22,7 +23,7 @@ import type { GuestParts } from '../guest.ts';
 import { MACHINES_LEVEL } from '../language/codec/machine.ts';
 import { LEASES_LEVEL, writeLease } from '../language/lease-id.ts';
 import type { RegistryState } from '../state.ts';
-import type { RegistryLimits } from '../language/limit-types.ts';
+import type { MemoryLimit, RegistryLimits } from '../language/limit-types.ts';
 import type { RightsRecords } from '../language/rights-types.ts';
 import type { ByteString, Revision } from '../language/basics.ts';
 
@@ -53,6 +54,7 @@ export class SnapshotCut {
   readonly time: number;
   readonly limits: RegistryLimits;
   readonly configuredLimits: RegistryLimits;
+  readonly memoryLimit: MemoryLimit | undefined;
   readonly level: number;
   readonly dates: readonly DatedSpan[];
   readonly placesMovedAt: number;
@@ -72,6 +74,7 @@ export class SnapshotCut {
     this.time = state.store.time;
     this.limits = state.limits;
     this.configuredLimits = state.configuredLimits;
+    this.memoryLimit = state.budget.limit;
     this.level = state.level;
     this.dates = state.dates.spans;
     this.placesMovedAt = state.store.locks.movedAt;
@@ -158,6 +161,7 @@ function writeMeta(items: ByteWriter, cut: SnapshotCut): void {
   if (cut.level >= DATED_LEVEL) writeDates(items, cut.dates);
   if (cut.level >= MACHINES_LEVEL) items.varint(cut.lastMachineIndex);
   if (cut.level >= RIGHTS_LEVEL) writeRights(items, cut.rights);
+  if (cut.level >= MEMORY_LIMIT_LEVEL) writeMemoryLimit(items, cut.memoryLimit);
 }
 
 function writeDates(items: ByteWriter, dates: readonly DatedSpan[]): void {
@@ -167,7 +171,10 @@ function writeDates(items: ByteWriter, dates: readonly DatedSpan[]): void {
 
 function versionAt(level: number): number {
   if (level === FIRST_LEVEL) return SnapshotVersion.withoutLevel;
-  return level < MACHINES_LEVEL ? SnapshotVersion.withLevel : SnapshotVersion.withMachines;
+  if (level < MACHINES_LEVEL) return SnapshotVersion.withLevel;
+  return level < MEMORY_LIMIT_LEVEL
+    ? SnapshotVersion.withMachines
+    : SnapshotVersion.withMemoryLimit;
 }
 
 function writeSession(

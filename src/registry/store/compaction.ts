@@ -120,17 +120,22 @@ export class Compaction {
   }
 
   /**
-   * Raises `compactRevision` towards what the limits on history require. To be repeated until it
-   * returns true.
+   * Raises `compactRevision` towards what the limits on history and on memory require. To be
+   * repeated until it returns true.
    */
-  enforceLimits({ historyRevisions, historyMs, historyBytes }: RegistryLimits): boolean {
+  enforceLimits(
+    { historyRevisions, historyMs, historyBytes }: RegistryLimits,
+    memory: { readonly hasExcessHistory: boolean },
+  ): boolean {
     const { history, time } = this.#store;
     const end = history.last - (this.keepsNewest ? 1 : 0);
     const pauseAt = this.#compactRevision + REVISIONS_PER_STEP;
     while (this.#compactRevision < end) {
       if (this.#compactRevision === pauseAt) return false;
       const isTooMuch =
-        history.last - this.#compactRevision > historyRevisions || this.#bytes > historyBytes;
+        history.last - this.#compactRevision > historyRevisions ||
+        this.#bytes > historyBytes ||
+        memory.hasExcessHistory;
       const madeAt = isTooMuch ? UNKNOWN : changeAt(history.at(this.#compactRevision + 1)!, 0).time;
       if (madeAt > time - historyMs) return true;
       this.#compactNext();
@@ -200,6 +205,9 @@ export class Compaction {
     const changes = this.#store.history.at(next);
     invariant(changes !== undefined, 'compaction stays within history', next);
     this.#bytes -= bytesOf(changes);
+    for (let i = changeCount(changes) - 1; i >= 0; i--) {
+      this.#store.memory.compacted(changeAt(changes, i));
+    }
     if (next <= this.#heldThrough) this.#heldBytes -= heldBytesOf(changes);
     this.#compactRevision = next;
   }

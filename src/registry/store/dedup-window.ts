@@ -14,6 +14,17 @@ const FIRST_CAPACITY = 8;
 const ANSWER_BYTES = 96;
 /** The assumed size of a lock holder in an answer, or of the result of one operation. */
 const PART_BYTES = 16;
+/** A larger ring is replaced once it is mostly empty. */
+const IDLE_CAPACITY = 64;
+/** The heap for each sequence number above the floor, with the ring's spare places. */
+const PLACE_HEAP_BYTES = 64;
+/** The heap for the objects of one operation's result, or of one record that a range returned. */
+const PART_HEAP_BYTES = 200;
+
+/** The heap of kept results that `maxWindowBytes` counts as `bytes`, with so many parts. */
+export function heapOfResults(bytes: number, parts: number): number {
+  return 2 * bytes + PART_HEAP_BYTES * parts;
+}
 
 /** Whether a sequence number is new, has a kept answer, or is refused. */
 export type Verdict =
@@ -36,6 +47,8 @@ export class DedupWindow {
   /** The highest sequence number answered or acknowledged. */
   #highest = 0;
   #bytes = 0;
+  /** The parts of transactions in all answers; see `countKept`. */
+  #parts = 0;
   /** A snapshot reads this window, so the next change must be made to a copy. */
   shared = false;
 
@@ -48,6 +61,13 @@ export class DedupWindow {
     return this.#bytes;
   }
 
+  /** What the window takes of the heap. It is the same on a replica that restored it. */
+  get heapBytes(): number {
+    return (
+      heapOfResults(this.#bytes, this.#parts) + PLACE_HEAP_BYTES * (this.#highest - this.#floor)
+    );
+  }
+
   /** The window to change: this one, or a copy while a snapshot reads this one. */
   writable(): DedupWindow {
     if (!this.shared) return this;
@@ -57,6 +77,7 @@ export class DedupWindow {
     copy.#floor = this.#floor;
     copy.#highest = this.#highest;
     copy.#bytes = this.#bytes;
+    copy.#parts = this.#parts;
     // Counted again and never taken back, because this window does not report when the snapshot
     // is done with the answers.
     for (const [, result] of this.answers()) countKept(result, 1);
@@ -72,11 +93,13 @@ export class DedupWindow {
       this.#bytes -= this.#costs[place]!;
       this.#costs[place] = 0;
       const forgotten = this.#ring[place];
-      if (forgotten !== undefined) countKept(forgotten, -1);
+      if (forgotten !== undefined) this.#parts -= countKept(forgotten, -1);
       this.#ring[place] = undefined;
     }
     this.#floor = acknowledged;
     this.#highest = Math.max(this.#highest, acknowledged);
+    const used = Math.max(this.#highest - acknowledged, IDLE_CAPACITY / 4);
+    if (this.#ring.length > 4 * used) this.#resize(acknowledged + used);
   }
 
   /** Clients recognize a full window by the limits that these messages name. */
@@ -104,11 +127,11 @@ export class DedupWindow {
 
   /** Keeps the answer to a number that `judge` found new. */
   record(sequence: number, result: RegistryResult): void {
-    if (sequence > this.#floor + this.#ring.length) this.#grow(sequence);
+    if (sequence > this.#floor + this.#ring.length) this.#resize(sequence);
     const place = sequence % this.#ring.length;
     const cost = costOf(result);
     this.#ring[place] = result;
-    countKept(result, 1);
+    this.#parts += countKept(result, 1);
     this.#costs[place] = cost;
     this.#bytes += cost;
     if (sequence > this.#highest) this.#highest = sequence;
@@ -127,13 +150,14 @@ export class DedupWindow {
     return sequence > this.#floor + capacity ? undefined : this.#ring[sequence % capacity];
   }
 
-  #grow(sequence: number): void {
-    let capacity = Math.max(this.#ring.length, FIRST_CAPACITY);
+  /** Makes the smallest ring that has a place for `sequence`, which is not below the highest. */
+  #resize(sequence: number): void {
+    let capacity = FIRST_CAPACITY;
     while (sequence > this.#floor + capacity) capacity *= 2;
-    const ring = Array.from<RegistryResult | undefined>({ length: capacity });
-    const costs = Array.from({ length: capacity }, () => 0);
-    for (const [kept, result] of this.answers()) {
-      ring[kept % capacity] = result;
+    const ring = Array<RegistryResult | undefined>(capacity).fill(undefined);
+    const costs = Array<number>(capacity).fill(0);
+    for (let kept = this.#floor + 1; kept <= this.#highest; kept++) {
+      ring[kept % capacity] = this.#get(kept);
       costs[kept % capacity] = this.#costs[kept % this.#ring.length]!;
     }
     this.#ring = ring;
@@ -141,18 +165,20 @@ export class DedupWindow {
   }
 }
 
-/** Adds `by` to the count of kept answers in every version that the result contains. */
-function countKept(result: RegistryResult, by: 1 | -1): void {
+/**
+ * Adds `by` to the count of kept answers in every version that the result contains. Returns the
+ * number of its parts: the results of a transaction's operations, and the records in its ranges.
+ */
+function countKept(result: RegistryResult, by: 1 | -1): number {
   switch (result.type) {
     case 'key':
       count(result.view.record, by);
-      return;
+      return 0;
     case 'txn':
-      countBranch(result, by);
-      return;
+      return countBranch(result, by);
     case 'stored':
       count(result.record, by);
-      return;
+      return 0;
     case 'error':
     case 'connections':
     case 'lock':
@@ -164,18 +190,23 @@ function countKept(result: RegistryResult, by: 1 | -1): void {
     case 'treeRefused':
     case 'machine':
     case 'rights':
-      return;
+      return 0;
     default:
-      unreachable(result);
+      return unreachable(result);
   }
 }
 
-function countBranch({ results }: TxnBranchResult, by: 1 | -1): void {
+function countBranch({ results }: TxnBranchResult, by: 1 | -1): number {
+  let parts = results.length;
   for (const result of results) {
-    if (result.type === 'txn') countBranch(result, by);
+    if (result.type === 'txn') parts += countBranch(result, by);
     else if ('view' in result) count(result.view.record, by);
-    else if ('views' in result) for (const { record } of result.views) count(record, by);
+    else if ('views' in result) {
+      for (const { record } of result.views) count(record, by);
+      parts += result.views.length;
+    }
   }
+  return parts;
 }
 
 function count(record: KeyRecord | undefined, by: 1 | -1): void {

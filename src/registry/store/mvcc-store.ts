@@ -268,8 +268,10 @@ export class MvccStore {
     this.#table.load(key, packed);
     this.#index.appendPacked(key, packed);
     // Counted like an entry, since any use makes one.
-    this.memory.version({ key, valueLength: value.length }, 1);
-    this.memory.entry(1);
+    for (const usage of [this.memory, this.memory.live]) {
+      usage.version({ key, valueLength: value.length }, 1);
+      usage.entry(1);
+    }
     this.#liveKeys++;
     this.#liveBytes += RECORD_OVERHEAD_BYTES + key.length + value.length;
     if (!this.quotas.isEmpty) this.quotas.changed(key, undefined, value.length);
@@ -309,7 +311,7 @@ export class MvccStore {
     const before = known?.live;
     const entry = known ?? this.#insert(version);
     entry.latest = version;
-    this.memory.version(version, 1);
+    this.memory.replaced(before, version);
     this.#liveBytes += weightOf(version) - (before === undefined ? 0 : weightOf(before));
     if (!this.quotas.isEmpty) {
       const length = version.deleted ? undefined : version.valueLength;
@@ -340,7 +342,9 @@ export class MvccStore {
 
   #cameOrWent(entry: KeyEntry, went: boolean): void {
     this.#liveKeys += went ? -1 : 1;
+    this.memory.live.entry(went ? -1 : 1);
     if (this.locks.isPlace(entry.latest)) {
+      this.memory.live.place(went ? -1 : 1);
       if (went) this.locks.left(entry);
       else this.locks.joined(entry);
     } else if (isReserved(entry.key)) {

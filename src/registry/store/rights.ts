@@ -164,9 +164,14 @@ export class Rights {
 
   /** Whether guests or a login without an end may change rights. Otherwise nobody ever could. */
   get canChange(): boolean {
-    if (this.accessOf(GUEST).powers.has('admin')) return true;
-    for (const { user, endsAt } of this.records.logins.values()) {
-      if (endsAt === 0 && this.accessOf(user).powers.has('admin')) return true;
+    const { guest, logins, users } = this.records;
+    const isAdmin = (role: number): boolean => this.role(role)!.powers.includes('admin');
+    if (guest.some(isAdmin)) return true;
+    const unchecked = new Map(users);
+    for (const { user, endsAt } of logins.values()) {
+      if (endsAt !== 0) continue;
+      if (unchecked.get(user)?.roles.some(isAdmin) === true) return true;
+      unchecked.delete(user);
     }
     return false;
   }

@@ -171,7 +171,7 @@ export class SessionTable {
     if (session !== undefined) {
       this.#owns(session.owner, -1);
       this.#memory.session(session.ownBytes, -1);
-      this.#memory.answers(-session.window.bytes);
+      this.#memory.answers(-session.window.heapBytes);
       if (session.lease !== undefined) this.#byLease.delete(session.lease);
     }
     this.#sessions.delete(id);

@@ -15,18 +15,17 @@ const LONG_VALUE_BYTES = 180;
 const SESSION_BYTES = 900;
 /** A place in the queue of a lock, beside its key. */
 const PLACE_BYTES = 700;
-/** An answer kept for a session takes about so many times what `maxWindowBytes` counts. */
-const ANSWER_FACTOR = 2;
 
-/** Counts what the state holds now, history that waits to be cleaned included. */
-export class StateMemory {
+type Sized = Pick<KeyVersion, 'key' | 'valueLength'>;
+
+class Usage {
   /** Bytes in the heap of JavaScript. */
   heapBytes = 0;
   /** Bytes of values, in the heap or not. */
   valueBytes = 0;
 
   /** A version is there from now on, or (`by` is -1) no more. */
-  version({ key, valueLength }: Pick<KeyVersion, 'key' | 'valueLength'>, by: 1 | -1): void {
+  version({ key, valueLength }: Sized, by: 1 | -1): void {
     const value = valueLength <= MAX_HEAP_VALUE ? valueLength : LONG_VALUE_BYTES;
     this.heapBytes += by * (VERSION_BYTES + key.length + value);
     this.valueBytes += by * valueLength;
@@ -39,13 +38,50 @@ export class StateMemory {
   place(by: 1 | -1): void {
     this.heapBytes += by * PLACE_BYTES;
   }
+}
+
+/**
+ * Counts what the state holds now, history that waits to be cleaned included. Each replica cleans
+ * at its own pace, but `live`, `history` and `resultBytes` are the same on all, and `apply` decides
+ * by them. So a change of the figures in this file needs a new level.
+ */
+export class StateMemory extends Usage {
+  /** The keys that exist, and the sessions. */
+  readonly live: Usage = new Usage();
+  /** Replaced and deleted versions that are not compacted, and the records of their deletion. */
+  readonly history: Usage = new Usage();
+  /** The heap of the results that sessions keep for retries. */
+  resultBytes = 0;
+
+  /** `version` is the latest of its key now. `before` was live until then. */
+  replaced(before: KeyVersion | undefined, version: KeyVersion): void {
+    this.version(version, 1);
+    if (before !== undefined) this.live.version(before, -1);
+    if (!version.deleted) this.live.version(version, 1);
+    this.#inHistory(before, version, 1);
+  }
+
+  /** The change that made this version has left the readable history. */
+  compacted(version: KeyVersion): void {
+    const { previous } = version;
+    this.#inHistory(previous?.deleted === false ? previous : undefined, version, -1);
+  }
+
+  #inHistory(before: KeyVersion | undefined, version: KeyVersion, by: 1 | -1): void {
+    if (before !== undefined) this.history.version(before, by);
+    if (!version.deleted) return;
+    this.history.version(version, by);
+    this.history.entry(by);
+  }
 
   session(ownBytes: number, by: 1 | -1): void {
     this.heapBytes += by * (SESSION_BYTES + ownBytes);
+    this.live.heapBytes += by * (SESSION_BYTES + ownBytes);
   }
 
-  /** The answers kept for sessions have grown by so many bytes, or shrunk. */
-  answers(bytes: number): void {
-    this.heapBytes += ANSWER_FACTOR * bytes;
+  /** The results kept for sessions take so many more bytes of the heap, or fewer. */
+  answers(heapBytes: number): void {
+    this.heapBytes += heapBytes;
+    this.resultBytes += heapBytes;
   }
 }

@@ -32,6 +32,7 @@ import { readTerms, writeTerms } from './lock.ts';
 import { joinedForm, JOINING_LEVEL, MAX_BATCH_BYTES, MAX_PART_BYTES, readParts } from './joined.ts';
 import { machineForms } from './machine.ts';
 import { mapForms } from './map.ts';
+import { memoryLimitForm } from './memory-limit.ts';
 import { behindLogin, LOGIN_TAG, loginBefore, withLogin } from './login.ts';
 import { RIGHTS_LEVEL, rightsForms } from './rights.ts';
 import { tableForms } from './table.ts';
@@ -219,6 +220,7 @@ const forms: CommandForms<RegistryCommand> = {
     },
     read: (reader) => ({ type: 'changeLimits', limits: readSomeLimits(reader) }),
   },
+  setMemoryLimit: memoryLimitForm,
   ...rightsForms,
   ...machineForms,
   joined: joinedForm,
@@ -242,7 +244,7 @@ export const BARE_HEADER: CommandHeader = {
 export function encodeCommand(header: CommandHeader, command: RegistryCommand): Uint8Array {
   const form: CommandForm<RegistryCommand> = forms[command.type];
   const { node } = header;
-  const capacity = FIXED_BYTES + node.length + (form.bytesOf?.(command) ?? 0);
+  const capacity = FIXED_BYTES + node.length + contentBytes(command);
   const writer = new ByteWriter(capacity, brieflyUsedBytes(capacity));
   writeVersion(writer, versionOf(form, command));
   writer.varint(header.session).varint(header.sequence).varint(header.acknowledged);
@@ -254,6 +256,12 @@ export function encodeCommand(header: CommandHeader, command: RegistryCommand): 
 /** Encodes commands that are sent together; their answer is for `splitResults`. */
 export function encodeJoined(commands: readonly Uint8Array[]): Uint8Array {
   return encodeCommand(BARE_HEADER, { type: 'joined', commands });
+}
+
+/** The length of a command's names, keys and values; 0 for a transaction. */
+export function contentBytes(command: RegistryCommand): number {
+  const form: CommandForm<RegistryCommand> = forms[command.type];
+  return form.bytesOf?.(command) ?? 0;
 }
 
 function versionOf(form: CommandForm<RegistryCommand>, command: RegistryCommand): number {

@@ -1,0 +1,51 @@
+/** Decides which commands may enter the log while the state is nearly full. */
+import { MalformedBytesError } from '../../base/index.ts';
+import { growthOf, shareFor } from '../commands/growth.ts';
+import { decodeWithin, type DecodedCommand } from '../language/codec/command.ts';
+import type { RegistryState } from '../state.ts';
+
+/**
+ * Returns by how many bytes a command may let the state grow, 0 for one that goes on in a full
+ * state; undefined when there is no room for it. `left` bytes of `limit` are left, fewer than 0
+ * when the state has outgrown its limit.
+ */
+export function growthWithin(
+  state: RegistryState,
+  bytes: Uint8Array,
+  left: number,
+  limit: number,
+): number | undefined {
+  const decoded = decode(state, bytes);
+  if (decoded === undefined) return 0;
+  const { command, header } = decoded;
+  if (command.type === 'joined') return growthOfAll(state, command.commands, left, limit);
+  const growth = growthOf(state, command);
+  const reserve = (shareFor(command) - 1) * limit;
+  return growth <= Math.max(0, left + reserve) || state.hasResultFor(header) ? growth : undefined;
+}
+
+function growthOfAll(
+  state: RegistryState,
+  commands: readonly Uint8Array[],
+  left: number,
+  limit: number,
+): number | undefined {
+  let sum = 0;
+  for (const command of commands) {
+    const growth = growthWithin(state, command, left - sum, limit);
+    if (growth === undefined) return undefined;
+    sum += growth;
+  }
+  return sum;
+}
+
+/** Bytes that cannot be read and oversized commands are rejected by `apply`, and change nothing. */
+function decode({ limits }: RegistryState, bytes: Uint8Array): DecodedCommand | undefined {
+  try {
+    const read = decodeWithin(bytes, limits);
+    return 'command' in read ? read : undefined;
+  } catch (error) {
+    if (error instanceof MalformedBytesError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * Compares what the state retains with the memory limit in the log. Both are the same on every
+ * replica, so `apply` can keep the limit after each command. Without a limit everything fits.
+ */
+import { KIB, MIB } from '../base/index.ts';
+import type { MemoryLimit } from './language/limit-types.ts';
+import type { RegistryRefusal } from './language/types.ts';
+import { refuse } from './refusal.ts';
+import type { StateMemory } from './store/state-memory.ts';
+
+/** Machines stop growing at this share of the limit. Keys and timers may use the rest. */
+export const MACHINES_SHARE = 0.9;
+/** Sessions may exceed the limit, because a client needs one before it can delete anything. */
+export const SESSIONS_SHARE = 1.1;
+/** History that takes at most this share of the limit is never compacted for lack of memory. */
+export const SMALL_HISTORY_SHARE = 0.05;
+/** Kept results get this share of the limit even in a full state, so that deletes go on. */
+const RESULTS_SHARE = 0.1;
+/** A result of this size is kept whatever the memory. */
+const SMALL_RESULT_BYTES = 2 * KIB;
+/** Above this share of the limit, compacted history is cleaned up without waiting for watches. */
+const GARBAGE_SHARE = 0.1;
+
+interface MeasuredState {
+  readonly store: { readonly memory: StateMemory };
+  readonly heapBesideStore: number;
+}
+
+export class MemoryBudget {
+  /** Part of the replicated state. Undefined until a leader has set one. */
+  limit: MemoryLimit | undefined = undefined;
+  readonly #state: MeasuredState;
+
+  constructor(state: MeasuredState) {
+    this.#state = state;
+  }
+
+  /** The bytes that are left of this share of the limit; negative when the state takes more. */
+  freeBytes(share = 1): number {
+    const { limit } = this;
+    if (limit === undefined) return Infinity;
+    const { live, history, resultBytes } = this.#state.store.memory;
+    const heap = live.heapBytes + history.heapBytes + resultBytes + this.#state.heapBesideStore;
+    const total = heap + live.valueBytes + history.valueBytes;
+    return Math.min(share * limit.heapBytes - heap, share * limit.totalBytes - total);
+  }
+
+  /** The heap that further results may take while they are kept for retries. */
+  get freeResultBytes(): number {
+    if (this.limit === undefined) return Infinity;
+    const reserve = RESULTS_SHARE * Math.min(this.limit.heapBytes, this.limit.totalBytes);
+    return Math.max(this.freeBytes(), reserve - this.#state.store.memory.resultBytes);
+  }
+
+  /** Returns a rejection if a result that takes so much of the heap cannot be kept. */
+  checkResult(heapBytes: number): RegistryRefusal | undefined {
+    if (heapBytes <= SMALL_RESULT_BYTES || heapBytes <= this.freeResultBytes) return undefined;
+    return this.rejection('a result of this size, which is kept for retries', 'read less at once');
+  }
+
+  /** Whether the oldest revision has to be compacted, so that the state keeps to the limit. */
+  get hasExcessHistory(): boolean {
+    if (this.freeBytes() >= 0) return false;
+    const { heapBytes, valueBytes } = this.#state.store.memory.history;
+    return this.#exceeds(SMALL_HISTORY_SHARE, heapBytes, valueBytes);
+  }
+
+  /**
+   * Whether much compacted history is not cleaned up yet. That differs between replicas, so no
+   * result may depend on it.
+   */
+  get hasMuchGarbage(): boolean {
+    const { memory } = this.#state.store;
+    const { live, history } = memory;
+    const heap = memory.heapBytes - live.heapBytes - history.heapBytes - memory.resultBytes;
+    const values = memory.valueBytes - live.valueBytes - history.valueBytes;
+    return this.#exceeds(GARBAGE_SHARE, heap, values);
+  }
+
+  #exceeds(share: number, heapBytes: number, valueBytes: number): boolean {
+    const { limit } = this;
+    if (limit === undefined) return false;
+    return heapBytes > share * limit.heapBytes || heapBytes + valueBytes > share * limit.totalBytes;
+  }
+
+  rejection(what: string, remedy = 'delete data'): RegistryRefusal {
+    const { heapBytes, totalBytes } = this.limit!;
+    const limit = (Math.min(heapBytes, totalBytes) / MIB).toFixed(1);
+    const why = `the smallest node has ${limit} MiB for the state`;
+    const more = 'start the nodes with more memory (--max-old-space-size) or another maxStateBytes';
+    return refuse('state-full', `there is no room for ${what}: ${why}; ${remedy}, or ${more}`);
+  }
+}
