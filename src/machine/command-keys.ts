@@ -10,6 +10,7 @@ import {
 import type { Duration, Key, RegistryRecord, Value } from '../client/index.ts';
 import type { ByteString, FencingToken, GuestCall } from '../registry/index.ts';
 import type { OpenCommand } from './open-command.ts';
+import { noteSource } from './state/strings.ts';
 
 /** Options of `put` within `apply`. */
 export interface CommandPutOptions {
@@ -60,7 +61,9 @@ export class OpenKeys implements CommandKeys {
 
   get(key: Key): RegistryRecord | undefined {
     const registry = this.#registry;
-    return viewToReadRecord(registry.find(encodeKey(key)), registry.time);
+    const record = viewToReadRecord(registry.find(encodeKey(key)), registry.time);
+    if (record !== undefined) noteSource(record.value.length);
+    return record;
   }
 
   put(key: Key, value: Value, options: CommandPutOptions = {}): void {

@@ -3,7 +3,7 @@ import type { ApplyContext } from '../node/index.ts';
 import type { Guest, GuestCall, GuestReader } from '../registry/index.ts';
 import { OpenKeys } from './command-keys.ts';
 import { OpenTimers } from './command-timers.ts';
-import { effectId, pendingEffect, type PendingEffect } from './effects/effect.ts';
+import { effectId, pendingEffect, storedEffect, type PendingEffect } from './effects/effect.ts';
 import {
   CommandKind,
   decodeMessage,
@@ -15,7 +15,9 @@ import {
 import { OpenCommand } from './open-command.ts';
 import type { CommandContext, StateMachineOptions, StateOf } from './options.ts';
 import { lastSize, notKept, sealed } from './state/json.ts';
+import { keepDecoded, QUERY_KEPT_BYTES } from './state/off-heap.ts';
 import { State, type StateReader } from './state/state.ts';
+import { resetSources } from './state/strings.ts';
 import type { CutPage, Table } from './state/table.ts';
 
 /** Holds where the context names none. */
@@ -54,7 +56,7 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
   }
 
   get heapBytes(): number {
-    return Math.ceil(2.5 * this.#state.bytes);
+    return this.#state.heapBytes;
   }
 
   get effects(): number {
@@ -63,14 +65,15 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
 
   get unhandled(): string | undefined {
     if (this.#listener !== undefined) return undefined;
-    const [oldest] = this.#pending(1);
-    return oldest?.id;
+    const [oldest] = this.#state.effects.keys();
+    return oldest as string | undefined;
   }
 
   /** Unless `isAwaited`, the encoding of the result is saved. The state comes out the same. */
   run(command: Uint8Array, context: ApplyContext | GuestCall, isAwaited = true): Uint8Array {
     const state = this.#state;
     this.#command.context = context;
+    resetSources(command.length);
     state.begin();
     this.#isOpen = true;
     try {
@@ -140,10 +143,10 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     } catch (cause) {
       throw notKept('the effect', cause);
     }
-    this.#state.effects.set(id, kept, lastSize() + id.length);
+    const stored = this.#state.effects.set(id, kept, lastSize() + id.length);
     // Release 0.2.0 does not count those that it refuses either.
     this.#effects += 1;
-    this.#made.push({ id, index, number, effect: kept });
+    this.#made.push(storedEffect(id, index, number, stored));
   };
 
   #tellMade(): void {
@@ -174,7 +177,7 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     const pending: PendingEffect<E>[] = [];
     if (limit <= 0) return pending;
     for (const [id, effect] of this.#state.effects.entries()) {
-      if (pending.push(pendingEffect(String(id), effect as E)) >= limit) break;
+      if (pending.push(pendingEffect(String(id), effect)) >= limit) break;
     }
     return pending;
   }
@@ -192,9 +195,14 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     if (query === undefined) {
       throw new HoldfastError('invalid-argument', 'this state machine defines no `query`');
     }
-    const found = query.call(this.options, this.#fields, request);
-    if (isPromise(found)) refuseAsync(found, 'query');
-    return found;
+    keepDecoded(QUERY_KEPT_BYTES);
+    try {
+      const found = query.call(this.options, this.#fields, request);
+      if (isPromise(found)) refuseAsync(found, 'query');
+      return found;
+    } finally {
+      keepDecoded(0);
+    }
   }
 
   cut(): Iterable<Uint8Array> {
@@ -224,7 +232,9 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
 const FROZEN = /read only property|object is not extensible|^Cannot delete property/;
 
 function isFrozen(error: unknown): error is TypeError {
-  return error instanceof TypeError && FROZEN.test(error.message);
+  return (
+    error instanceof TypeError && typeof error.message === 'string' && FROZEN.test(error.message)
+  );
 }
 
 function frozen(cause: TypeError): TypeError {
@@ -261,7 +271,7 @@ function* readEffects<E>(
     for (let i = 0; i < keys.length; i++) {
       const id = keys[i];
       if (id === undefined || !table.has(id) || others.has(String(id))) continue;
-      yield pendingEffect(String(id), values[i] as E);
+      yield pendingEffect(String(id), values[i]);
     }
   }
 }

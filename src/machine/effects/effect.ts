@@ -1,3 +1,5 @@
+import { OffHeapValue } from '../state/off-heap.ts';
+
 /** Something that a command asked for and that is not acknowledged yet. */
 export interface PendingEffect<E> {
   /**
@@ -16,7 +18,25 @@ export function effectId(index: number, number: number): string {
   return `${index}/${number}`;
 }
 
-export function pendingEffect<E>(id: string, effect: E): PendingEffect<E> {
+export function pendingEffect<E>(id: string, stored: unknown): PendingEffect<E> {
   const [index, number] = id.split('/').map(Number);
-  return { id, index: index!, number: number!, effect };
+  return storedEffect(id, index!, number!, stored);
+}
+
+/** An effect that is stored outside of the heap stays there while it waits for a handler. */
+export function storedEffect<E>(
+  id: string,
+  index: number,
+  number: number,
+  stored: unknown,
+): PendingEffect<E> {
+  if (!(stored instanceof OffHeapValue)) return { id, index, number, effect: stored as E };
+  return {
+    id,
+    index,
+    number,
+    get effect() {
+      return stored.read() as E;
+    },
+  };
 }

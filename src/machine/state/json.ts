@@ -1,17 +1,22 @@
 /** Values of JSON, checked and frozen, so that all replicas keep the same. */
 import { messageOf, MIB } from '../../base/index.ts';
+import { compactString } from './strings.ts';
 
 /**
  * Longer values are refused on every replica. JavaScript refuses to encode a text of 512 MiB, but
  * only the replica that answers a command encodes its result. JSON can make six characters of one.
  */
 const MAX_MIB = 64;
+/** The strings in so many bytes of a value are made compact, which may copy them. */
+const COMPACTED_BYTES = 8 * MIB;
 /** Deeper values are refused. A value that contains itself would otherwise exhaust the stack. */
-const MAX_DEPTH = 100;
+export const MAX_DEPTH = 100;
 /** The size in JSON of a number, a boolean or null, roughly. */
 const SCALAR_BYTES = 5;
 /** The size in JSON of the quotes and the comma around a text. */
 const QUOTE_BYTES = 3;
+/** An object that has had this index keeps its indexed properties in a hash table. */
+const FAR_INDEX = 2 ** 30;
 
 let size = 0;
 
@@ -68,7 +73,7 @@ function visit(value: unknown, name: string | number, depth: number, purpose: Pu
   isUnaltered = true;
   if (typeof value === 'string') {
     size += value.length + QUOTE_BYTES;
-    return value;
+    return purpose === 'copy' && size <= COMPACTED_BYTES ? compactString(value) : value;
   }
   size += SCALAR_BYTES;
   if (typeof value === 'number') {
@@ -97,7 +102,8 @@ function visitArray(array: readonly unknown[], depth: number, purpose: Purpose):
     if (purpose === 'copy') copy.push(kept);
     isSame &&= isUnaltered;
   }
-  return finished(array, copy, isSame, purpose);
+  // `push` leaves spare capacity, which `slice` drops.
+  return finished(array, copy.length > 0 ? copy.slice() : copy, isSame, purpose);
 }
 
 function visitObject(
@@ -116,6 +122,7 @@ function visitObject(
   const fields = object as Readonly<Record<string, unknown>>;
   const copy: Record<string, unknown> = {};
   let isSame = isOrdinary;
+  let isFirst = true;
   for (const key in fields) {
     if (!isOrdinary && !Object.hasOwn(fields, key)) continue;
     const item = fields[key];
@@ -127,10 +134,26 @@ function visitObject(
     const kept = visit(item, key, depth, purpose);
     isSame &&= isUnaltered;
     if (purpose !== 'copy') continue;
+    // Indexes come before all other names.
+    if (isFirst && mayBeIndex(key)) hashIndexes(copy);
+    isFirst = false;
     if (key === '__proto__') define(copy, key, kept);
     else copy[key] = kept;
   }
   return finished(object, copy, isSame, purpose);
+}
+
+/** Whether V8 may take the name of a property for the index of an array. */
+export function mayBeIndex(name: string): boolean {
+  if (name.length > 10 || name === '') return false;
+  const first = name.charCodeAt(0);
+  return first >= 0x30 && first <= 0x39;
+}
+
+/** Otherwise `{ 1000: true }` gets an array of 12 kB. */
+function hashIndexes(object: Record<number, unknown>): void {
+  object[FAR_INDEX] = 0;
+  delete object[FAR_INDEX];
 }
 
 /** An assignment to `__proto__` would change the prototype. */

@@ -1,4 +1,5 @@
 /** The keys of a `SortedMap`, and their order: numbers, then text, then tuples of both. */
+import { compactString } from './strings.ts';
 import type { StateKey } from './table.ts';
 
 /** A number, text, or a tuple of both. */
@@ -58,10 +59,15 @@ function checkPart(part: unknown): void {
 
 /** A copy that the user's program cannot change, without -0, which JSON lacks. */
 export function ownKey(key: SortedKey): SortedKey {
-  if (typeof key !== 'object') return key === 0 ? 0 : key;
+  if (typeof key !== 'object') return ownPart(key);
   const own = copyOf(key);
-  for (let i = 0; i < own.length; i++) if (own[i] === 0) own[i] = 0;
+  for (let i = 0; i < own.length; i++) own[i] = ownPart(own[i]!);
   return own;
+}
+
+function ownPart(part: StateKey): StateKey {
+  if (typeof part === 'string') return compactString(part);
+  return part === 0 ? 0 : part;
 }
 
 /** What the user's program gets of a key in the map. */

@@ -9,7 +9,7 @@ import {
   type Bound,
   type SortedKey,
 } from './sorted-key.ts';
-import { pairOf, SortedTable } from './sorted-table.ts';
+import { pairOf, SortedTable, valueOf } from './sorted-table.ts';
 import type { Immutable } from './state-map.ts';
 import type { StateKey } from './table.ts';
 
@@ -80,7 +80,7 @@ export class SortedMap<K extends SortedKey, V> {
 
   get(key: Readonly<K>): Immutable<V> | undefined {
     checkKey(key);
-    return this.#table.get(key)?.value as Immutable<V> | undefined;
+    return valueOf(this.#table.get(key)) as Immutable<V> | undefined;
   }
 
   /**

@@ -1,4 +1,6 @@
+import { ENTRY_BYTES, HeapMeter } from './heap-meter.ts';
 import type { Change, Journal } from './journal.ts';
+import { LONG_ENTRY_BYTES, peekValue, readValue, storedValue } from './off-heap.ts';
 import type { CutPage } from './table.ts';
 import { compareKeys, givenKey, type Bound, type SortedKey } from './sorted-key.ts';
 
@@ -11,6 +13,7 @@ const MERGED = (PAGE * 3) / 4;
 /** Never changed: a new value makes a new entry. */
 interface SortedEntry {
   readonly key: SortedKey;
+  /** As it is stored: see `valueOf`. */
   readonly value: unknown;
   /** That of key and value in a snapshot. */
   readonly size: number;
@@ -32,6 +35,7 @@ interface Contents {
   readonly pages: Page[];
   readonly size: number;
   readonly bytes: number;
+  readonly heap: HeapMeter;
 }
 
 /**
@@ -44,6 +48,7 @@ export class SortedTable {
   #pages: Page[] = [];
   #size = 0;
   #bytes = 0;
+  #heap = new HeapMeter();
   #cuts = 0;
   /** Grows whenever an entry may have another place than before. */
   #moves = 0;
@@ -62,6 +67,11 @@ export class SortedTable {
   /** About how large the entries are in a snapshot. */
   get bytes(): number {
     return this.#bytes;
+  }
+
+  /** An upper estimate, also of values that are outside of the heap in this process. */
+  get heapBytes(): number {
+    return this.#heap.bytes + ENTRY_BYTES * this.#size;
   }
 
   get(key: SortedKey): SortedEntry | undefined {
@@ -85,7 +95,7 @@ export class SortedTable {
   /** The table keeps `key` as it is. `size` is that of key and value in a snapshot. */
   set(key: SortedKey, value: unknown, size: number): void {
     this.#journal?.assertOpen();
-    const before = this.put({ key, value, size });
+    const before = this.put({ key, value: storedValue(value, size, this), size });
     this.#journal?.add(new EntryChange(this, key, before));
   }
 
@@ -98,21 +108,22 @@ export class SortedTable {
   }
 
   clear(): void {
-    const { pages, size, bytes } = { pages: this.#pages, size: this.#size, bytes: this.#bytes };
-    this.#journal?.add({ undo: () => this.#replace({ pages, size, bytes }) });
-    this.#replace({ pages: [], size: 0, bytes: 0 });
+    const before = { pages: this.#pages, size: this.#size, bytes: this.#bytes, heap: this.#heap };
+    this.#journal?.add({ undo: () => this.#replace(before) });
+    this.#replace({ pages: [], size: 0, bytes: 0, heap: new HeapMeter() });
   }
 
-  #replace({ pages, size, bytes }: Contents): void {
+  #replace({ pages, size, bytes, heap }: Contents): void {
     this.#pages = pages;
     this.#size = size;
     this.#bytes = bytes;
+    this.#heap = heap;
     this.#moves += 1;
   }
 
   /** Without a record in the journal. Returns the entry that had this key. */
   put(entry: SortedEntry): SortedEntry | undefined {
-    this.#bytes += entry.size;
+    this.#count(entry, 1);
     const pageAt = this.#pageOf(entry.key);
     const page = this.#pages[pageAt];
     if (page === undefined) {
@@ -124,12 +135,18 @@ export class SortedTable {
     const present = page.entries[at];
     if (present !== undefined && compareKeys(present.key, entry.key) === 0) {
       this.#own(page)[at] = entry;
-      this.#bytes -= present.size;
+      this.#count(present, -1);
       return present;
     }
     this.#size += 1;
     this.#insert(pageAt, at, entry);
     return undefined;
+  }
+
+  #count({ key, value, size }: SortedEntry, sign: 1 | -1): void {
+    this.#bytes += sign * size;
+    this.#heap.count(key, sign);
+    this.#heap.count(peekValue(value), sign);
   }
 
   #insert(pageAt: number, at: number, entry: SortedEntry): void {
@@ -170,8 +187,10 @@ export class SortedTable {
     const entries = this.#own(page);
     if (at === 0) entries.shift();
     else entries.splice(at, 1);
+    // The page must not keep a long key alive that is no longer counted.
+    if (present.size > LONG_ENTRY_BYTES && entries.length > 0) page.from = entries[0]!.key;
     this.#size -= 1;
-    this.#bytes -= present.size;
+    this.#count(present, -1);
     this.#moves += 1;
     if (entries.length === 0) this.#pages.splice(pageAt, 1);
     else if (entries.length < SPARSE && !this.#merge(pageAt)) this.#merge(pageAt - 1);
@@ -229,7 +248,7 @@ export class SortedTable {
       }
       if (to !== undefined && compareKeys(entry.key, to) >= 0) return;
       const moves = this.#moves;
-      yield [givenKey(entry.key), entry.value];
+      yield pairOf(entry)!;
       at += 1;
       if (moves === this.#moves) continue;
       pageAt = this.#pageOf(entry.key);
@@ -252,7 +271,7 @@ export class SortedTable {
       const entry = this.#pages[pageAt]!.entries[at]!;
       if (from !== undefined && compareKeys(entry.key, from) < 0) return;
       const moves = this.#moves;
-      yield [givenKey(entry.key), entry.value];
+      yield pairOf(entry)!;
       at -= 1;
       if (moves === this.#moves) continue;
       pageAt = this.#pageOf(entry.key);
@@ -274,7 +293,11 @@ export class SortedTable {
 }
 
 export function pairOf(entry: SortedEntry | undefined): Pair | undefined {
-  return entry === undefined ? undefined : [givenKey(entry.key), entry.value];
+  return entry === undefined ? undefined : [givenKey(entry.key), valueOf(entry)];
+}
+
+export function valueOf(entry: SortedEntry | undefined): unknown {
+  return entry === undefined ? undefined : readValue(entry.value, entry.size);
 }
 
 function* cutPages(

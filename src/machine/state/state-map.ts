@@ -74,8 +74,8 @@ export class StateMap<K extends StateKey, V> {
     return this.#table.entries() as IterableIterator<[K, Immutable<V>]>;
   }
 
-  *keys(): IterableIterator<K> {
-    for (const [key] of this.entries()) yield key;
+  keys(): IterableIterator<K> {
+    return this.#table.keys() as IterableIterator<K>;
   }
 
   *values(): IterableIterator<Immutable<V>> {

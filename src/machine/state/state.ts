@@ -1,8 +1,10 @@
 import { HoldfastError, messageOf, type StateEntry } from '../../base/index.ts';
 import { entriesIn } from './entries.ts';
 import { firstState, type Fields } from './first-state.ts';
+import { heapBytesOf } from './heap-meter.ts';
 import { lastSize, sealed } from './json.ts';
 import { Journal } from './journal.ts';
+import { keepDecoded } from './off-heap.ts';
 import { SnapshotReader, writeSnapshot, type MapKind, type StateCut } from './snapshot.ts';
 import { SortedMap, sortedTableOf } from './sorted-map.ts';
 import type { SortedTable } from './sorted-table.ts';
@@ -15,9 +17,11 @@ interface Value {
   /** As of the end of the last command. */
   value: unknown;
   size: number;
+  heapBytes: number;
   /** What the present command has assigned, and then what is kept of it; else `value`. */
   next: unknown;
   nextSize: number;
+  nextHeapBytes: number;
   /** The JSON of the first value, which snapshots leave out; null if `state` does not name it. */
   readonly first: string | undefined | null;
 }
@@ -40,6 +44,7 @@ interface Contents {
   readonly effects: Table;
   /** The size of what `state` first returns. */
   readonly firstBytes: number;
+  readonly firstHeapBytes: number;
 }
 
 /** Reads a snapshot, while the state stays as it is. */
@@ -88,14 +93,25 @@ export class State<S extends object> {
     return Math.max(0, bytes);
   }
 
+  /** An upper estimate of the heap that the state takes. It counts the same parts as `bytes`. */
+  get heapBytes(): number {
+    const { effects, values, maps, firstHeapBytes } = this.#contents;
+    let bytes = effects.heapBytes - firstHeapBytes;
+    for (const { nextHeapBytes } of values) bytes += nextHeapBytes;
+    for (const { table } of maps) bytes += table.heapBytes;
+    return Math.max(0, bytes);
+  }
+
   /** A command begins. */
   begin(): void {
     this.#journal.begin();
+    keepDecoded(Infinity);
   }
 
   /** It has ended. Until `commit` or `takeBack`, only further commands may change the state. */
   end(): void {
     this.#journal.end();
+    keepDecoded(0);
   }
 
   /**
@@ -107,10 +123,12 @@ export class State<S extends object> {
       if (Object.is(one.next, one.value)) {
         // An earlier command of the same transaction may have assigned another value.
         one.nextSize = one.size;
+        one.nextHeapBytes = one.heapBytes;
         continue;
       }
       one.next = this.#sealedField(one.name, one.next);
       one.nextSize = sizeOf(one.next);
+      one.nextHeapBytes = heapBytesOf(one.next);
     }
   }
 
@@ -119,6 +137,7 @@ export class State<S extends object> {
     for (const one of this.#contents.values) {
       one.value = one.next;
       one.size = one.nextSize;
+      one.heapBytes = one.nextHeapBytes;
     }
     this.#journal.commit();
   }
@@ -128,6 +147,7 @@ export class State<S extends object> {
     for (const one of this.#contents.values) {
       one.next = one.value;
       one.nextSize = one.size;
+      one.nextHeapBytes = one.heapBytes;
     }
     this.#journal.takeBack();
   }
@@ -205,6 +225,7 @@ export class State<S extends object> {
     const values: Value[] = [];
     const maps: MapField[] = [];
     let firstBytes = 0;
+    let firstHeapBytes = 0;
     effects.bind(this.#journal);
     // Sorted, so that the order in which `state` names them does not matter.
     for (const name of Object.keys(fields).toSorted()) {
@@ -215,23 +236,27 @@ export class State<S extends object> {
         map.table.bind(this.#journal);
         const atFirst = mapIn(first[name])?.table;
         firstBytes += atFirst?.bytes ?? 0;
+        firstHeapBytes += atFirst?.heapBytes ?? 0;
         const isEmptyAtFirst = (atFirst?.size ?? 0) === 0;
         maps.push({ ...map, name, isEmptyAtFirst });
         Object.defineProperty(fields, name, { writable: false });
         continue;
       }
-      firstBytes += sizeOf(this.#sealedField(name, first[name]));
+      const firstValue = this.#sealedField(name, first[name]);
+      firstBytes += sizeOf(firstValue);
+      firstHeapBytes += heapBytesOf(firstValue);
       const value = this.#sealedField(name, field);
       fields[name] = value;
-      const size = sizeOf(value);
+      const [size, heapBytes] = [sizeOf(value), heapBytesOf(value)];
       const firstJson = Object.hasOwn(first, name) ? JSON.stringify(first[name]) : null;
-      const one = { name, value, size, next: value, nextSize: size, first: firstJson };
+      const next = { next: value, nextSize: size, nextHeapBytes: heapBytes };
+      const one = { name, value, size, heapBytes, ...next, first: firstJson };
       values.push(one);
       this.#define(fields, one);
     }
     // What snapshots leave out, such as properties named by symbols, cannot change.
     Object.freeze(fields);
-    return { fields, values, maps, effects, firstBytes };
+    return { fields, values, maps, effects, firstBytes, firstHeapBytes };
   }
 
   /**

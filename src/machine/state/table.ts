@@ -1,4 +1,7 @@
+import { ENTRY_BYTES, HeapMeter } from './heap-meter.ts';
 import type { Change, Journal } from './journal.ts';
+import { peekValue, readValue, storedValue } from './off-heap.ts';
+import { compactString, noteSource } from './strings.ts';
 
 export type StateKey = string | number;
 
@@ -33,6 +36,7 @@ interface Page {
 export interface CutPage<K = StateKey> {
   /** Undefined where an entry was removed. */
   readonly keys: readonly (K | undefined)[];
+  /** As they are stored: for `JSON.stringify` or `readValue`. */
   readonly values: readonly unknown[];
   readonly sizes: readonly number[];
 }
@@ -56,6 +60,7 @@ export class Table {
   #order: Page[] = [];
   #size = 0;
   #bytes = 0;
+  #heap = new HeapMeter();
   #cuts = 0;
   #sparse: Page[] = [];
   /** Absent for a map outside of a state machine, as in a unit test of `apply`. */
@@ -75,37 +80,44 @@ export class Table {
     return this.#bytes;
   }
 
+  /** An upper estimate, also of values that are outside of the heap in this process. */
+  get heapBytes(): number {
+    return this.#heap.bytes + ENTRY_BYTES * this.#size;
+  }
+
   has(key: StateKey): boolean {
     return this.#placesOf(key).has(key);
   }
 
   get(key: StateKey): unknown {
     const place = this.#placesOf(key).get(key);
-    return place === undefined ? undefined : this.#pageAt(place).values[place & (PAGE - 1)];
+    return place === undefined ? undefined : valueAt(this.#pageAt(place), place & (PAGE - 1));
   }
 
-  /** `size` is that of key and value in a snapshot. */
-  set(key: StateKey, value: unknown, size: number): void {
+  /** `size` is that of key and value in a snapshot. Returns the value as it is stored. */
+  set(key: StateKey, given: unknown, size: number): unknown {
+    const value = storedValue(given, size, this);
     const place = this.#placesOf(key).get(key);
     if (place === undefined) {
       const page = this.#lastPage();
       const added = page.id * PAGE + page.keys.length;
       this.#journal?.add(new EntryChange(this, added, undefined, undefined, 0));
-      this.#put(added, key, value, size);
-      return;
+      this.#put(added, typeof key === 'string' ? compactString(key) : key, value, size);
+      return value;
     }
-    const { values, sizes } = this.#pageAt(place);
+    const { keys, values, sizes } = this.#pageAt(place);
     const at = place & (PAGE - 1);
-    this.#journal?.add(new EntryChange(this, place, key, values[at], sizes[at]!));
-    this.#put(place, key, value, size);
+    this.#journal?.add(new EntryChange(this, place, keys[at], values[at], sizes[at]!));
+    this.#put(place, keys[at], value, size);
+    return value;
   }
 
   delete(key: StateKey): boolean {
     const place = this.#placesOf(key).get(key);
     if (place === undefined) return false;
-    const { values, sizes } = this.#pageAt(place);
+    const { keys, values, sizes } = this.#pageAt(place);
     const at = place & (PAGE - 1);
-    this.#journal?.add(new EntryChange(this, place, key, values[at], sizes[at]!));
+    this.#journal?.add(new EntryChange(this, place, keys[at], values[at], sizes[at]!));
     this.#put(place, undefined, undefined, 0);
     return true;
   }
@@ -113,20 +125,25 @@ export class Table {
   clear(): void {
     const before = new Clearing(this, this.#contents());
     this.#journal?.add(before);
-    this.replace({ places: [new Map()], pages: [], freeIds: [], order: [], size: 0, bytes: 0 });
+    this.replace(new Table().#contents());
   }
 
-  /**
-   * Calls `visit` with each key and value, in order. Entries that are added meanwhile follow, as in
-   * a `Map`.
-   */
-  *entries(): Generator<[StateKey, unknown], undefined> {
+  /** Each key with its value, in order. Entries that are added meanwhile follow, as in a `Map`. */
+  entries(): Generator<[StateKey, unknown], undefined> {
+    return this.#each(entryAt);
+  }
+
+  /** Like `entries`, without reading the values. */
+  keys(): Generator<StateKey, undefined> {
+    return this.#each(keyAt);
+  }
+
+  *#each<T>(read: (page: Page, at: number) => T): Generator<T, undefined> {
     let order = this.#order;
     for (let i = 0; i < order.length; i++) {
       const page = order[i]!;
       for (let at = 0; at < page.keys.length; at++) {
-        const key = page.keys[at];
-        if (key !== undefined) yield [key, page.values[at]];
+        if (page.keys[at] !== undefined) yield read(page, at);
         if (order !== this.#order) break;
       }
       if (order === this.#order) continue;
@@ -148,13 +165,17 @@ export class Table {
     if (page.cuts !== this.#cuts) this.#copy(page);
     const at = place & (PAGE - 1);
     const before = page.keys[at];
+    if (key !== undefined) this.#heap.count(peekValue(value), 1);
+    if (before !== undefined) this.#heap.count(peekValue(page.values[at]), -1);
     if (before !== key) {
       if (before !== undefined) {
+        this.#heap.count(before, -1);
         this.#placesOf(before).delete(before);
         this.#size -= 1;
         page.entries -= 1;
       }
       if (key !== undefined) {
+        this.#heap.count(key, 1);
         this.#placesOf(key).set(key, place);
         this.#size += 1;
         page.entries += 1;
@@ -274,17 +295,33 @@ export class Table {
       order: this.#order,
       size: this.#size,
       bytes: this.#bytes,
+      heap: this.#heap,
     };
   }
 
-  replace({ places, pages, freeIds, order, size, bytes }: Contents): void {
+  replace({ places, pages, freeIds, order, size, bytes, heap }: Contents): void {
     this.#places = places;
     this.#pages = pages;
     this.#freeIds = freeIds;
     this.#order = order;
     this.#size = size;
     this.#bytes = bytes;
+    this.#heap = heap;
   }
+}
+
+function keyAt({ keys }: Page, at: number): StateKey {
+  const key = keys[at]!;
+  if (typeof key === 'string') noteSource(key.length);
+  return key;
+}
+
+function valueAt({ values, sizes }: Page, at: number): unknown {
+  return readValue(values[at], sizes[at]!);
+}
+
+function entryAt(page: Page, at: number): [StateKey, unknown] {
+  return [page.keys[at]!, valueAt(page, at)];
 }
 
 interface Contents {
@@ -294,6 +331,7 @@ interface Contents {
   readonly order: Page[];
   readonly size: number;
   readonly bytes: number;
+  readonly heap: HeapMeter;
 }
 
 /** One entry was added, replaced or removed. */

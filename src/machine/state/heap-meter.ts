@@ -1,0 +1,136 @@
+/**
+ * Estimates the heap that values of a state take. `apply` decides by the result, so it depends on
+ * the values alone, and other figures need a new level. They were measured on Node.js 20 and
+ * rounded up, for the costlier of two cases: values that commands have set, and restored ones.
+ */
+import { mayBeIndex } from './json.ts';
+
+/** An entry's share of the pages and the index of its map. */
+export const ENTRY_BYTES = 112;
+const SLOT_BYTES = 8;
+/** A number that is no small integer is an object of its own. */
+const NUMBER_BYTES = 16;
+const STRING_BYTES = 24;
+/** V8 may keep any string in two bytes a character, depending on where it came from. */
+const CHARACTER_BYTES = 2;
+const ARRAY_BYTES = 56;
+const OBJECT_BYTES = 64;
+const PROPERTY_BYTES = 16;
+/** Objects with more properties become hash tables. */
+const FAST_PROPERTIES = 16;
+const HASHED_PROPERTY_BYTES = 72;
+/** Properties with integer names lie in a table of their own, which may be mostly holes. */
+const INDEXED_PROPERTY_BYTES = 256;
+
+/** One step of a hidden class in V8, with its `Shape` here. */
+const SHAPE_BYTES = 160;
+/** V8 has no hidden classes for further properties. */
+const SHAPE_PROPERTIES = 1024;
+/**
+ * V8 stops sharing hidden classes once one of them has 1,536 successors. So the price of a class of
+ * its own is added to each object: in part at first, and in full from this number of shapes on.
+ */
+const MANY_SHAPES = 1024;
+const UNSHARED_OBJECT_BYTES = 160;
+const UNSHARED_PROPERTY_BYTES = 80;
+
+/** The names of the first properties of some objects, in order: a node of a trie. */
+interface Shape {
+  /** The last of these names. */
+  readonly name: string;
+  objects: number;
+  /** Most shapes have a single successor, which needs no `Map`. */
+  next: Shape | undefined;
+  others: Map<string, Shape> | undefined;
+}
+
+/** 1 for a value that is added, and -1 for one that is removed. */
+type Sign = 1 | -1;
+
+/** Counts a set of JSON values. The order in which they came and went does not matter. */
+export class HeapMeter {
+  #bytes = 0;
+  /** What the objects take in addition if none shares its hidden class. */
+  #unsharedBytes = 0;
+  #shapes = 0;
+  readonly #root = newShape('');
+
+  get bytes(): number {
+    const share = Math.min(this.#shapes, MANY_SHAPES) / MANY_SHAPES;
+    return this.#bytes + Math.ceil(share * this.#unsharedBytes);
+  }
+
+  count(value: unknown, sign: Sign): void {
+    const bytes = this.#bytesOf(value, sign);
+    this.#bytes += sign * bytes;
+  }
+
+  #bytesOf(value: unknown, sign: Sign): number {
+    if (typeof value !== 'object' || value === null) return scalarBytes(value);
+    if (!Array.isArray(value)) return this.#objectBytes(value as Record<string, unknown>, sign);
+    let bytes = ARRAY_BYTES + SLOT_BYTES * value.length;
+    for (let i = 0; i < value.length; i++) bytes += this.#bytesOf(value[i], sign);
+    return bytes;
+  }
+
+  #objectBytes(object: Readonly<Record<string, unknown>>, sign: Sign): number {
+    let bytes = OBJECT_BYTES;
+    let properties = 0;
+    let shape = this.#root;
+    let isIndexed = true;
+    for (const name in object) {
+      properties += 1;
+      if (properties > SHAPE_PROPERTIES) bytes += scalarBytes(name);
+      else shape = this.#step(shape, name, sign);
+      // Indexes come before all other names.
+      isIndexed &&= mayBeIndex(name);
+      if (isIndexed) bytes += INDEXED_PROPERTY_BYTES;
+      const value = object[name];
+      bytes += typeof value === 'object' ? this.#bytesOf(value, sign) : scalarBytes(value);
+    }
+    if (properties === 0) return bytes;
+    const inClass = Math.min(properties, SHAPE_PROPERTIES);
+    this.#unsharedBytes += sign * (UNSHARED_OBJECT_BYTES + UNSHARED_PROPERTY_BYTES * inClass);
+    const each = properties > FAST_PROPERTIES ? HASHED_PROPERTY_BYTES : PROPERTY_BYTES;
+    return bytes + each * properties;
+  }
+
+  /** Counts an object in the successor of a shape. A shape exists while it has objects. */
+  #step(from: Shape, name: string, sign: Sign): Shape {
+    let shape = from.next?.name === name ? from.next : from.others?.get(name);
+    if (shape === undefined) {
+      shape = newShape(name);
+      if (from.next === undefined) from.next = shape;
+      else (from.others ??= new Map()).set(name, shape);
+      this.#countShape(name, 1);
+    }
+    shape.objects += sign;
+    if (shape.objects > 0) return shape;
+    if (from.next === shape) from.next = undefined;
+    else if (from.others!.delete(name) && from.others!.size === 0) from.others = undefined;
+    this.#countShape(name, -1);
+    return shape;
+  }
+
+  #countShape(name: string, sign: Sign): void {
+    this.#shapes += sign;
+    this.#bytes += sign * (SHAPE_BYTES + scalarBytes(name));
+  }
+}
+
+/** The estimate for a value on its own. */
+export function heapBytesOf(value: unknown): number {
+  if (typeof value !== 'object' || value === null) return scalarBytes(value);
+  const meter = new HeapMeter();
+  meter.count(value, 1);
+  return meter.bytes;
+}
+
+function scalarBytes(value: unknown): number {
+  if (typeof value === 'string') return STRING_BYTES + CHARACTER_BYTES * value.length;
+  return typeof value === 'number' && (value | 0) !== value ? NUMBER_BYTES : 0;
+}
+
+function newShape(name: string): Shape {
+  return { name, objects: 0, next: undefined, others: undefined };
+}

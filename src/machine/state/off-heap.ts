@@ -1,0 +1,105 @@
+/**
+ * Keeps long values outside of the heap while that is nearly full. Below level 4 a log may hold
+ * commands that let a state outgrow the heap. No replica may reject them, so they have to fit.
+ * Each process decides by its own heap, and `apply` sees no difference.
+ */
+import { KIB, MIB } from '../../base/index.ts';
+import { processMemory, usedHeapBytes } from '../../system/index.ts';
+import { noteSource } from './strings.ts';
+
+/** A shorter entry takes no more heap than the objects that would refer to its bytes. */
+export const LONG_ENTRY_BYTES = 256;
+/** A state within its budget takes less than half of the heap. */
+const FULL_SHARE = 0.6;
+/** A smaller map stays in the heap, since something else has filled that. */
+const MAP_SHARE = 1 / 32;
+/** The heap is measured again after so many bytes of long entries. */
+const MEASURE_BYTES = 64 * KIB;
+/** A query that reads all values must not bring them all into the heap. */
+export const QUERY_KEPT_BYTES: number = MIB;
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+/** A value as the bytes of its JSON. */
+export class OffHeapValue {
+  readonly bytes: Uint8Array;
+
+  constructor(value: unknown) {
+    this.bytes = encoder.encode(JSON.stringify(value));
+  }
+
+  /** Returns a new, frozen copy. */
+  read(): unknown {
+    return frozen(this.toJSON());
+  }
+
+  /** Returns a new copy, also to `JSON.stringify`. */
+  toJSON(): unknown {
+    return JSON.parse(decoder.decode(this.bytes));
+  }
+}
+
+/** Tells whether the heap is too full for further long values. */
+class HeapGauge {
+  #limitBytes: number | undefined = undefined;
+  #unmeasuredBytes = Infinity;
+  #isFull = false;
+
+  /** `size` is that of the new entry, and `mapBytes` the heap of its map. */
+  isFull(size: number, mapBytes: number): boolean {
+    const limitBytes = (this.#limitBytes ??= processMemory().heapBytes);
+    if (mapBytes < MAP_SHARE * limitBytes) return false;
+    this.#unmeasuredBytes += size;
+    if (this.#unmeasuredBytes >= MEASURE_BYTES) {
+      this.#unmeasuredBytes = 0;
+      this.#isFull = usedHeapBytes() > FULL_SHARE * limitBytes;
+    }
+    return this.#isFull;
+  }
+}
+
+export const heapGauge: HeapGauge = new HeapGauge();
+
+/** Returns what a map stores for a sealed value. `size` is that of the entry in a snapshot. */
+export function storedValue(value: unknown, size: number, map: { heapBytes: number }): unknown {
+  if (size < LONG_ENTRY_BYTES || !heapGauge.isFull(size, map.heapBytes)) return value;
+  return new OffHeapValue(value);
+}
+
+/** The objects that the present command or query has read, so that each keeps its identity. */
+let decoded: Map<OffHeapValue, unknown> | undefined;
+let keptBytesLeft = 0;
+
+/** Forgets the objects that were read, and keeps up to so many bytes of the next ones. */
+export function keepDecoded(bytes: number): void {
+  decoded = undefined;
+  keptBytesLeft = bytes;
+}
+
+/** Returns the value that the user's code gets for a stored one. */
+export function readValue(stored: unknown, size: number): unknown {
+  if (size < LONG_ENTRY_BYTES) return stored;
+  noteSource(size);
+  if (!(stored instanceof OffHeapValue)) return stored;
+  const known = decoded?.get(stored);
+  if (known !== undefined) return known;
+  const value = stored.read();
+  if (typeof value === 'object' && keptBytesLeft > 0) {
+    keptBytesLeft -= size;
+    (decoded ??= new Map()).set(stored, value);
+  }
+  return value;
+}
+
+/** Unlike `sealedJson`, it leaves `lastSize` alone: a getter may read a map during `sealed`. */
+function frozen(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  for (const part of Object.values(value)) frozen(part);
+  return Object.freeze(value);
+}
+
+/** Returns a value that equals the stored one, to be measured. */
+export function peekValue(stored: unknown): unknown {
+  return stored instanceof OffHeapValue ? stored.toJSON() : stored;
+}
