@@ -20,6 +20,7 @@ import type {
   NodeStatus,
   RaftNode,
 } from '../node/index.ts';
+import type { ConnectionTracker } from '../connections/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import { processMetrics } from './process-metrics.ts';
 import { membersOf, type ServerTls } from '../server/index.ts';
@@ -116,6 +117,7 @@ export interface NodeSurroundings {
   readonly leaderships: Leaderships;
   readonly tls: RenewableTls | undefined;
   readonly log: KeptLog;
+  readonly connections: ConnectionTracker;
 }
 
 /** The part of an embedded node that does not depend on the state machine. */
@@ -126,15 +128,17 @@ export abstract class NodeControls implements AsyncDisposable {
   readonly #leaderships: Leaderships;
   readonly #tls: RenewableTls | undefined;
   readonly #log: KeptLog;
+  readonly #connections: ConnectionTracker;
   #stopping: Promise<void> | undefined = undefined;
 
   /** `current` returns the present node. Re-installing a node replaces it. */
-  constructor(current: () => RaftNode, { leaderships, tls, log }: NodeSurroundings) {
+  constructor(current: () => RaftNode, { leaderships, tls, log, connections }: NodeSurroundings) {
     this.id = current().id;
     this.#current = current;
     this.#leaderships = leaderships;
     this.#tls = tls;
     this.#log = log;
+    this.#connections = connections;
   }
 
   get #node(): RaftNode {
@@ -146,7 +150,11 @@ export abstract class NodeControls implements AsyncDisposable {
   }
 
   metrics(): readonly Metric[] {
-    return [...this.#node.metrics(), ...processMetrics(this.certificateExpiresAt)];
+    return [
+      ...this.#node.metrics(),
+      ...this.#connections.metrics(),
+      ...processMetrics(this.certificateExpiresAt),
+    ];
   }
 
   get logLevel(): LogLevel {

@@ -1,8 +1,9 @@
 /** Lets etcd's clients in at the node's own port, beside HTTP/1.1. */
 import type { Socket } from 'node:net';
 import { HoldfastError } from '../base/index.ts';
+import { connectionOf } from '../connections/index.ts';
 import { EtcdDoor, type EtcdNode } from '../etcd/index.ts';
-import { clientOn, type RunningServer } from '../server/index.ts';
+import { clientOn, VisitorBacklog, type RunningServer } from '../server/index.ts';
 import { speaksHttp2 } from '../wire/index.ts';
 
 /**
@@ -26,7 +27,7 @@ export function byVersion(
   return (socket) => {
     if (speaksHttp2(socket)) door.serve(socket);
     else if (onHttp !== undefined) onHttp(socket);
-    else socket.on('error', () => undefined).destroy();
+    else connectionOf(socket).cut('protocol', 'this port does not serve HTTP/1.1');
   };
 }
 
@@ -45,14 +46,13 @@ export function etcdView(server: RunningServer, usesTls: boolean): EtcdNode {
     },
     openChannel: (events) => server.service.openChannel(events),
     admit: (socket) => {
-      const left = server.service.admitVisitor(socket);
-      if (typeof left === 'string') return left;
+      const connection = connectionOf(socket);
+      const refusal = connection.admit();
+      if (refusal !== undefined) return refusal;
       // The socket forgets its address when it is closed.
       const client = clientOn(socket);
-      const backlog = server.service.newVisitorBacklog();
+      const backlog = new VisitorBacklog(connection, server.service.limits);
       return {
-        left,
-        backlog,
         get isGuest() {
           return server.service.webLogins.isGuest(socket);
         },

@@ -1,5 +1,6 @@
 /** Opens HTTP for a node, where its options ask for it. */
 import type { Socket } from 'node:net';
+import type { ConnectionTracker } from '../connections/index.ts';
 import { hostOf } from '../wire/index.ts';
 import {
   HttpDoor,
@@ -12,17 +13,20 @@ import {
   type OwnPort,
 } from '../http/index.ts';
 import type { KeptLog, RaftNode } from '../node/index.ts';
-import type { ServerTls } from '../server/index.ts';
+import { trackConnections, type ServerTls, type ServiceLimits } from '../server/index.ts';
 
 export interface FrontOptions {
   readonly http?: boolean | Partial<HttpOptions>;
   readonly listen: string;
   readonly advertise?: string;
   readonly tls?: ServerTls;
+  readonly serviceLimits?: Partial<ServiceLimits>;
 }
 
 /** Answers HTTP from before the node's start, which may wait for other nodes, until its end. */
 export interface HttpFront {
+  /** For the node's own port, too: all ports share their limits. */
+  readonly connections: ConnectionTracker;
   /** Receives the requests to the node's own port; undefined when they are not wanted. */
   readonly onHttp: ((socket: Socket) => void) | undefined;
   /** The node takes up its work; `unhealthy` in its status says how far it is. */
@@ -44,6 +48,7 @@ export async function openFront(
   const { listen, advertise = listen } = options;
   const place = httpPlace(options.http, listen);
   const names = [listen, advertise].flatMap((address) => hostOf(address) ?? []);
+  const connections = trackConnections(log, options.serviceLimits);
   const doors: HttpDoor[] = [];
   const openDoor = (more: Partial<DoorOptions>): ((socket: Socket) => void) => {
     const door = new HttpDoor({ names, log, ...more });
@@ -57,10 +62,11 @@ export async function openFront(
   let port: OwnPort | undefined;
   if (place.type === 'own') {
     const tls = place.tls === false ? undefined : options.tls;
-    port = await openPort(place.listen, tls, openDoor({ shown }));
+    port = await openPort(place.listen, tls, connections, openDoor({ shown }));
     log('info', `answers HTTP on ${port.address}${tls === undefined ? '' : ' with TLS'}`);
   }
   return {
+    connections,
     onHttp,
     starting: (node) => {
       for (const door of doors) door.starting(() => node.status().unhealthy);
@@ -71,6 +77,7 @@ export async function openFront(
     close: () => {
       port?.close();
       for (const door of doors) door.close();
+      connections.flushLog();
     },
   };
 }

@@ -74,8 +74,10 @@ export async function startRegistryNode(
   const front = await openFront(options, log, etcd?.json);
   /** Both are there once the node takes part in its cluster. */
   let started: { readonly node: RegistryNode; readonly server: RunningServer } | undefined;
+  const { connections } = front;
   const hooks: ServerHooks = {
     log,
+    connections,
     examine: examinationOf({
       log,
       metrics: () => started?.node.metrics() ?? processMetrics(tls?.expiresAt),
@@ -110,7 +112,7 @@ export async function startRegistryNode(
   const openChannel: OpenChannel = (events) => server.service.openChannel(events);
   const nodeKeys = (): LoginKeys | undefined => server.service.nodeKeys;
   const parts = embeddedRegistry({ ...common, openChannel, nodeKeys });
-  const node = new RegistryNode(server, parts, { leaderships, tls, log }, etcd);
+  const node = new RegistryNode(server, parts, { leaderships, tls, log, connections }, etcd);
   started = { node, server };
   const pages = new PageRegistries(server, common);
   etcd?.started(etcdView(server, tls !== undefined));

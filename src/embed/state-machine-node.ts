@@ -105,7 +105,8 @@ export async function startStateMachineNode(given: Options): Promise<StateMachin
   const front = await openFront(options, log);
   const startLog = new StartLog(resolved.id, log, options);
   const leaderships = new Leaderships(resolved.id);
-  const node = new MachineNode(options, resolved, front.onHttp, { leaderships, tls, log });
+  const around = { leaderships, tls, log, connections: front.connections };
+  const node = new MachineNode(options, resolved, front.onHttp, around);
   void node.stopped.then(() => front.close());
   const abort = (): void => void node.stop();
   addAbortListener(signal, abort);
@@ -139,9 +140,9 @@ class MachineNode extends NodeControls implements StateMachineNode {
     onHttp: HttpFront['onHttp'],
     around: NodeSurroundings,
   ) {
-    const { leaderships, tls, log } = around;
+    const { leaderships, tls, log, connections } = around;
     const environment = options.environment ?? systemEnvironment(log);
-    const transport = { onHttp, ...(tls && { tls }) };
+    const transport = { onHttp, connections, ...(tls && { tls }) };
     const node = assemble(options, resolved, environment, transport, {
       onFatal: (why) => this.#over(why),
       onLeadership: (term) => leaderships.changed(term),
@@ -220,12 +221,12 @@ function assemble(
   options: Options,
   resolved: ResolvedOptions,
   environment: Environment,
-  connections: Pick<TcpTransportOptions, 'onHttp' | 'tls'>,
+  port: Pick<TcpTransportOptions, 'onHttp' | 'tls' | 'connections'>,
   hooks: Pick<NodeOptions, 'onFatal' | 'onLeadership'>,
 ): RaftNode {
   const { store, stateMachine } = options;
   const { id, clusterName, address, peers, routes, settings, listen } = resolved;
-  const transport = new TcpTransport({ ...listen, environment, routes, ...connections });
+  const transport = new TcpTransport({ ...listen, environment, routes, ...port });
   return createNode({
     id,
     clusterName,

@@ -135,7 +135,6 @@ export class EtcdDoor {
     }
     const callers = new Callers(visit, socket, served);
     return {
-      backlog: visit.backlog,
       begin: (call) => {
         const start = (): CallHandler => begin(served, callers, { call, format });
         const founded = served.founding.wait();

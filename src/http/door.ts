@@ -3,7 +3,9 @@ import type { Socket } from 'node:net';
 import { HoldfastError, messageOf } from '../base/index.ts';
 import type { HttpNode } from './http-node.ts';
 import type { GuestApi } from './guest-api.ts';
-import { HttpError, readBody, SAFE_HEADERS, send, text, type Reply } from './reply.ts';
+import { HttpError, SAFE_HEADERS, send, text, type Reply } from './reply.ts';
+import { HttpConnection, KEEP_ALIVE_MS } from './http-connection.ts';
+import type { RequestBody } from './request-body.ts';
 import { loginError, type Visitor } from './logins/visitor.ts';
 import { demandRight, strangerError, type Right } from './rights.ts';
 import { routeOf, type Shown } from './routes.ts';
@@ -16,33 +18,14 @@ export interface DoorOptions {
   readonly shown?: Shown;
   readonly guest?: GuestApi | undefined;
   readonly log: (level: 'info' | 'warn' | 'error', line: string) => void;
-  readonly limits?: Partial<DoorLimits>;
 }
 
-export interface DoorLimits {
-  /**
-   * Beyond this number, idle connections are closed, and new ones if none is idle. Those that have
-   * called the guest API do not count.
-   */
-  readonly maxConnections: number;
-  /** A request that takes longer to arrive is answered with 408, and its connection closed. */
-  readonly headersMs: number;
-  readonly requestMs: number;
-  /** How often the two limits above are checked. */
-  readonly checkEveryMs: number;
-  /** A connection is closed when a client does not read its answer for this long. */
-  readonly silenceMs: number;
+interface Exchange {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly body: RequestBody;
+  readonly connection: HttpConnection;
 }
-
-const DEFAULT_LIMITS: DoorLimits = {
-  maxConnections: 256,
-  headersMs: 10_000,
-  requestMs: 30_000,
-  checkEveryMs: 5_000,
-  silenceMs: 60_000,
-};
-/** Longer than most scrapers and balancers wait, so that they close first. */
-const KEEP_ALIVE_MS = 65_000;
 
 /**
  * Answers HTTP requests about one node, from the moment the process listens. Connections come from
@@ -51,11 +34,7 @@ const KEEP_ALIVE_MS = 65_000;
 export class HttpDoor {
   readonly #options: DoorOptions;
   readonly #server: Server;
-  readonly #sockets = new Set<Socket>();
-  /** The guest API limits the number of these. */
-  readonly #ofGuest = new Set<Socket>();
-  readonly #arriving = { bytes: 0 };
-  readonly #maxConnections: number;
+  readonly #connections = new Map<Socket, HttpConnection>();
   #isClosed = false;
   /** Undefined until the node takes part in its cluster. */
   #node: HttpNode | undefined = undefined;
@@ -64,21 +43,21 @@ export class HttpDoor {
 
   constructor(options: DoorOptions) {
     this.#options = options;
-    const limits = { ...DEFAULT_LIMITS, ...options.limits };
-    this.#maxConnections = limits.maxConnections;
-    this.#server = createServer(
-      {
-        headersTimeout: limits.headersMs,
-        requestTimeout: limits.requestMs,
-        connectionsCheckingInterval: limits.checkEveryMs,
-        keepAliveTimeout: KEEP_ALIVE_MS,
-      },
-      (request, response) => void this.#answer(request, response),
-    );
-    this.#server.timeout = limits.silenceMs;
-    // This server never listens itself. On this event Node.js begins to check the limits for
-    // requests that arrive slowly.
-    this.#server.emit('listening');
+    // This server never listens itself, and keeps no deadline: the connection tracker does.
+    // `keepAliveTimeout` is for the header that tells it to clients.
+    this.#server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
+      const connection = this.#connections.get(request.socket);
+      connection?.begin(request, response, (body) => {
+        void this.#answer({ request, response, body, connection });
+      });
+    });
+    this.#server.on('timeout', () => undefined);
+    this.#server.on('clientError', (error, socket) => {
+      this.#connections.get(socket as Socket)?.failed(error);
+    });
+    this.#server.on('connect', ({ socket }: IncomingMessage) => {
+      this.#connections.get(socket)?.tracked.cut('protocol', 'this port is no proxy');
+    });
   }
 
   /** `preparing` says what the node does before it is `started`. */
@@ -92,17 +71,14 @@ export class HttpDoor {
     if ((this.#options.shown ?? 'page') === 'page') this.#live = new LiveData(node);
   }
 
-  /** Takes over an open connection, whose next bytes are a request. */
+  /** Takes over a tracked connection, whose next bytes are a request. */
   serve(socket: Socket): void {
-    if (this.#isClosed || this.#isFull()) {
-      socket.on('error', () => undefined).destroy();
+    if (this.#isClosed) {
+      socket.destroy();
       return;
     }
-    this.#sockets.add(socket);
-    socket.once('close', () => {
-      this.#sockets.delete(socket);
-      this.#ofGuest.delete(socket);
-    });
+    this.#connections.set(socket, new HttpConnection(socket));
+    socket.once('close', () => this.#connections.delete(socket));
     this.#server.emit('connection', socket);
     socket.resume();
   }
@@ -111,42 +87,32 @@ export class HttpDoor {
   close(): void {
     this.#isClosed = true;
     this.#live?.close();
-    this.#server.close();
-    for (const socket of [...this.#sockets, ...this.#ofGuest]) socket.destroySoon();
+    for (const socket of this.#connections.keys()) socket.destroySoon();
   }
 
-  /** Idle connections make room, so that probes are answered however many pages are open. */
-  #isFull(): boolean {
-    if (this.#sockets.size < this.#maxConnections) return false;
-    this.#server.closeIdleConnections();
-    for (const socket of this.#sockets) if (socket.destroyed) this.#sockets.delete(socket);
-    return this.#sockets.size >= this.#maxConnections;
-  }
-
-  #leaveToGuest(socket: Socket): void {
-    if (socket.destroyed) return;
-    this.#sockets.delete(socket);
-    this.#ofGuest.add(socket);
-  }
-
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #answer(exchange: Exchange): Promise<void> {
+    const { response, connection } = exchange;
     response.on('error', () => undefined);
-    const reply = await this.#reply(request, response);
-    if (reply !== undefined) send(response, reply);
+    const reply = await this.#reply(exchange);
+    if (reply === undefined) return;
+    send(response, reply);
+    connection.tracked.account();
   }
 
   /** Undefined if the guest API answers. */
-  async #reply(request: IncomingMessage, response: ServerResponse): Promise<Reply | undefined> {
+  async #reply({ request, response, body, connection }: Exchange): Promise<Reply | undefined> {
     let visitor: Visitor | undefined;
     try {
       const { path, query } = targetOf(request);
       const { guest, names, shown = 'page' } = this.#options;
       if (guest?.owns(path) === true) {
         demandRight(request, 'guest', names);
-        const body = await readBody(request, this.#arriving);
-        this.#leaveToGuest(request.socket);
+        connection.protocol = 'json';
+        // The guest API sends the rejection, if there is one, in its own form.
+        connection.tracked.admit();
+        const bytes = await body.bytes();
         for (const [name, value] of Object.entries(SAFE_HEADERS)) response.setHeader(name, value);
-        guest.answer(path, body, request, response);
+        guest.answer(path, bytes, request, response);
         return undefined;
       }
       const route = routeOf(request.method ?? '', path, shown);
@@ -156,7 +122,15 @@ export class HttpDoor {
       if (live === undefined && trust === 'stranger') throw strangerError();
       if (route.right === 'cluster' && visitor?.isKnown === false) throw loginError();
       const preparing = this.#preparing();
-      return await route.answer({ node: this.#node, preparing, live, visitor, query, request });
+      return await route.answer({
+        node: this.#node,
+        preparing,
+        live,
+        visitor,
+        query,
+        request,
+        body,
+      });
     } catch (error) {
       const status = statusOf(error, visitor);
       if (status === 500) this.#options.log('error', `HTTP request failed: ${messageOf(error)}`);

@@ -1,17 +1,7 @@
 /** Listens for HTTP on a port of its own, beside the node's. */
-import { createServer, type Server, type Socket } from 'node:net';
-import { createServer as createTlsServer } from 'node:tls';
-import { HoldfastError, messageOf } from '../base/index.ts';
-import { followRenewals, formatAddress, type HostAndPort } from '../wire/index.ts';
-
-/** PEM texts of the node. */
-export interface PortTls {
-  readonly key: string;
-  readonly cert: string;
-  readonly ca?: string;
-  /** Calls `listener` when other texts have taken the place of these. */
-  onRenewal?(listener: () => void): () => void;
-}
+import type { Socket } from 'node:net';
+import { Port, type ConnectionTracker, type PortTls } from '../connections/index.ts';
+import type { HostAndPort } from '../wire/index.ts';
 
 export interface OwnPort {
   /** `host:port`, with the port that the system chose for port 0. */
@@ -20,9 +10,6 @@ export interface OwnPort {
   close(): void;
 }
 
-/** Those that have not finished their TLS handshake included. Further ones are closed at once. */
-const MAX_CONNECTIONS = 512;
-const HANDSHAKE_MS = 10_000;
 const CLOSE_MS = 500;
 
 /**
@@ -34,60 +21,25 @@ const CLOSE_MS = 500;
 export async function openPort(
   where: HostAndPort,
   tls: PortTls | undefined,
+  tracker: ConnectionTracker,
   serve: (socket: Socket) => void,
 ): Promise<OwnPort> {
-  const server = tls === undefined ? createServer(serve) : secured(tls, serve);
-  server.maxConnections = MAX_CONNECTIONS;
-  const open = new Set<Socket>();
-  server.on('connection', (socket: Socket) => {
-    open.add(socket);
-    socket.once('close', () => open.delete(socket));
+  const port = new Port({
+    where,
+    tracker,
+    isHttp: true,
+    tls,
+    // Without an authority of its own, Node.js trusts the certificates of all public ones.
+    requestCert: tls?.ca !== undefined,
+    accepted: ({ socket }) => serve(socket),
   });
-  const port = await listen(server, where);
+  await port.listen();
   return {
-    address: formatAddress({ host: where.host, port }),
+    address: port.address,
     close: () => {
-      server.close();
+      void port.stop();
       // Open connections would keep the process alive.
-      setTimeout(() => {
-        for (const socket of open) socket.destroy();
-      }, CLOSE_MS).unref();
+      setTimeout(() => port.destroyAll(), CLOSE_MS).unref();
     },
   };
-}
-
-function secured(tls: PortTls, serve: (socket: Socket) => void): Server {
-  const { key, cert, ca } = tls;
-  const options = {
-    key,
-    cert,
-    ...(ca === undefined ? {} : { ca }),
-    // Without an authority of its own, Node.js trusts the certificates of all public ones.
-    requestCert: ca !== undefined,
-    rejectUnauthorized: false,
-    handshakeTimeout: HANDSHAKE_MS,
-  };
-  const server = createTlsServer(options, serve);
-  server.on('tlsClientError', (_error, socket) => socket.destroy());
-  followRenewals(server, tls);
-  return server;
-}
-
-function listen(server: Server, { host, port }: HostAndPort): Promise<number> {
-  const where = formatAddress({ host, port });
-  return new Promise((resolve, reject) => {
-    const failed = (error: NodeJS.ErrnoException): void => {
-      const taken = error.code === 'EADDRINUSE';
-      const reason = taken ? 'another process listens there' : messageOf(error);
-      const code = taken ? 'address-in-use' : 'invalid-argument';
-      const message = `cannot listen for HTTP on ${where}: ${reason}`;
-      reject(new HoldfastError(code, message, { cause: error }));
-    };
-    server.once('error', failed);
-    server.listen({ host, port, exclusive: true }, () => {
-      server.off('error', failed).on('error', () => undefined);
-      const bound = server.address();
-      resolve(typeof bound === 'object' && bound !== null ? bound.port : port);
-    });
-  });
 }

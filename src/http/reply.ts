@@ -1,5 +1,5 @@
 /** Answers to HTTP requests, and how they are written. */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { ServerResponse } from 'node:http';
 
 export interface Reply {
   readonly status: number;
@@ -26,61 +26,6 @@ export class HttpError extends Error {
     super(message);
     this.status = status;
     this.headers = headers;
-  }
-}
-
-/** Longest body of a request: a value of the greatest usual length in hexadecimal. */
-const MAX_BODY_BYTES = 4 * 1024 * 1024;
-
-/** Counts the bytes of bodies that are still arriving. */
-export interface ArrivingBodies {
-  bytes: number;
-}
-
-/** For all requests of a server together. */
-const MAX_ARRIVING_BYTES = 128 * 1024 * 1024;
-
-/**
- * Reads a request's body. Throws `HttpError` when it is too long or incomplete, or when too much
- * arrives at once.
- */
-export async function readBody(
-  request: IncomingMessage,
-  arriving: ArrivingBodies = { bytes: 0 },
-): Promise<Buffer> {
-  let pieces: Buffer[] | undefined = [];
-  let length = 0;
-  try {
-    await new Promise<void>((resolve, reject) => {
-      // A loop over the request would close the connection when it ends early, and lose the answer.
-      request.on('data', (piece: Buffer) => {
-        if (pieces === undefined) return;
-        length += piece.length;
-        arriving.bytes += piece.length;
-        pieces.push(piece);
-        if (length > MAX_BODY_BYTES) {
-          reject(new HttpError(413, `a body has at most ${MAX_BODY_BYTES} bytes`));
-        } else if (arriving.bytes > MAX_ARRIVING_BYTES) {
-          reject(new HttpError(503, 'too many large requests arrive at once'));
-        }
-      });
-      request.on('end', resolve);
-      request.on('error', () => reject(new HttpError(400, 'the body is not complete')));
-    });
-    return Buffer.concat(pieces);
-  } finally {
-    arriving.bytes -= length;
-    pieces = undefined;
-  }
-}
-
-/** Throws `HttpError` when the body is too long, incomplete, or no JSON. */
-export async function readJson({ request }: { request: IncomingMessage }): Promise<unknown> {
-  const body = await readBody(request);
-  try {
-    return JSON.parse(body.toString()) as unknown;
-  } catch {
-    throw new HttpError(400, 'the body is no JSON');
   }
 }
 

@@ -1,6 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { HttpNode } from './http-node.ts';
 import type { Reply } from './reply.ts';
+import type { RequestBody } from './request-body.ts';
 import type { Right } from './rights.ts';
 import type { Visitor } from './logins/visitor.ts';
 import type { LiveData } from './ui/live-data.ts';
@@ -16,6 +17,7 @@ export interface Call {
   readonly visitor: Visitor | undefined;
   readonly query: URLSearchParams;
   readonly request: IncomingMessage;
+  readonly body: RequestBody;
 }
 
 export interface Route {

@@ -2,7 +2,7 @@
 import { formatMetrics, METRICS_CONTENT_TYPE } from '../metrics/index.ts';
 import { health, livez, readyz } from './health.ts';
 import { livePage, type PageFile } from './live-page.ts';
-import { HttpError, readJson, text, type Reply } from './reply.ts';
+import { HttpError, text, type Reply } from './reply.ts';
 import type { Call, Route } from './route.ts';
 import { liveIn, UI_ROUTES } from './ui/routes.ts';
 import { version } from './version.ts';
@@ -25,7 +25,7 @@ export const ROUTES: Routes = new Map<string, Route>([
     'POST /login',
     {
       right: 'enter',
-      answer: async (call) => liveIn(call).visitors.enter(call.request, await readJson(call)),
+      answer: async (call) => liveIn(call).visitors.enter(call.request, await call.body.json()),
     },
   ],
   ['POST /logout', { right: 'enter', answer: (call) => liveIn(call).visitors.leave(call.request) }],

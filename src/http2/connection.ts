@@ -1,7 +1,13 @@
 import type { Socket } from 'node:net';
 import { messageOf } from '../base/index.ts';
-import { clearTimeout, setTimeout } from '../system/index.ts';
-import type { Backlog, BacklogOwner } from './backlog.ts';
+import {
+  connectionOf,
+  GROUP_SIZE,
+  type Activity,
+  type CutCause,
+  type ProtocolHandler,
+  type TrackedConnection,
+} from '../connections/index.ts';
 import { Incoming, type FrameReceiver } from './incoming.ts';
 import { uint32 } from './numbers.ts';
 import { Outflow } from './outflow.ts';
@@ -21,8 +27,6 @@ import { Stream, type StreamHandler, type StreamOwner } from './stream.ts';
 
 /** Answers the requests of one connection. */
 export interface ConnectionHandler {
-  /** Undefined: nobody counts. */
-  readonly backlog?: Backlog | undefined;
   stream(stream: Stream): StreamHandler;
   /** Called once, after all streams were closed. */
   closed(): void;
@@ -40,10 +44,12 @@ const NOTHING = new Uint8Array(0);
 const WINDOW_STEP_BYTES = 2 ** 30;
 /** While more waits in the socket, nothing is read: each frame of the client may cause another. */
 const PAUSE_BYTES = 1024 * 1024;
-/** With less, a connection is not counted in the backlog. */
-const COUNTED_BYTES = 64 * 1024;
-/** How long a client may take to read the last frames. */
-const LINGER_MS = 1_000;
+/** A client that sends nothing for this long, not even the reply to a ping, is gone. */
+const IDLE_MS = 50_000;
+/** The heap that a stream with its call, a piece of waiting data and a stream's number take. */
+const STREAM_HEAP_BYTES = 2048;
+const PIECE_HEAP_BYTES = 256;
+const NUMBER_HEAP_BYTES = 32;
 /** Why a stream is not served, and how the client is told. */
 const REFUSALS = {
   malformed: 'protocol',
@@ -55,7 +61,10 @@ const LAST_PING = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 1);
 const ALIVE_PING = new Uint8Array(8);
 
 /** The server's side of one connection. */
-export class Connection implements StreamOwner, FrameReceiver, BacklogOwner {
+export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
+  readonly protocol = 'grpc';
+  readonly idleMs: number = IDLE_MS;
+  readonly tracked: TrackedConnection;
   readonly outlet: Outlet;
   readonly outflow: Outflow;
   readonly #socket: Socket;
@@ -69,9 +78,14 @@ export class Connection implements StreamOwner, FrameReceiver, BacklogOwner {
   #received = 0;
   /** Parts of messages that the handlers of streams keep. */
   #keptBytes = 0;
-  #isCounted = false;
-  /** Since the client last sent something, or read something that it had to. */
-  #silentChecks = 0;
+  /** The size of the headers of all open streams. */
+  #headerBytes = 0;
+  /** All data that has arrived for open streams. */
+  #dataBytes = 0;
+  /** The cost of the frames that arrived together and were not counted yet. */
+  #uncounted = 0;
+  /** Further frames wait for a later turn. */
+  #waitsForTurn = false;
   /** `leaving`: no new streams are wanted. `last`: none are taken. */
   #state: 'open' | 'leaving' | 'last' | 'over' = 'open';
   #isHeld = false;
@@ -82,14 +96,15 @@ export class Connection implements StreamOwner, FrameReceiver, BacklogOwner {
     welcome: (connection: Connection) => ConnectionHandler,
   ) {
     this.#socket = socket;
+    this.tracked = connectionOf(socket);
     this.#limits = limits;
     this.#incoming = new Incoming(this, limits.maxHeaderBytes);
     this.outlet = new Outlet(socket, () => this.#drained());
     this.outflow = new Outflow(this.outlet);
     socket.setNoDelay(true);
-    socket.on('error', () => undefined);
     socket.on('close', () => this.#closed());
     socket.on('data', (chunk: Uint8Array) => this.#receive(chunk));
+    this.tracked.serve(this);
     this.#handler = welcome(this);
     const settings = encodeSettings([
       [Setting.maxStreams, limits.maxStreams],
@@ -100,31 +115,73 @@ export class Connection implements StreamOwner, FrameReceiver, BacklogOwner {
     socket.resume();
   }
 
-  /** Whether the client has sent what has to come first. */
-  get hasBegun(): boolean {
-    return this.#incoming.hasBegun;
+  get inputBytes(): number {
+    return this.#incoming.heldBytes + this.#headerBytes + this.#keptBytes;
   }
 
-  get waitingBytes(): number {
-    return this.outflow.waitingBytes + this.outlet.waitingBytes + this.#keptBytes;
+  get outputBytes(): number {
+    return this.outflow.waitingBytes + this.outlet.waitingBytes - this.#socket.writableLength;
+  }
+
+  get heapBytes(): number {
+    return (
+      this.#streams.size * STREAM_HEAP_BYTES +
+      this.outflow.waitingPieces * PIECE_HEAP_BYTES +
+      this.#cutShort.size * NUMBER_HEAP_BYTES +
+      this.#headerBytes +
+      this.#incoming.knownBytes
+    );
+  }
+
+  /**
+   * The oldest stream that waits for its client sets the deadline. Data of a stream that has not
+   * ended may wait for ever: that is how the consumer of a watch slows it down.
+   */
+  activity(): Activity {
+    const incoming = this.#incoming;
+    if (this.#isHeld || this.#waitsForTurn) return { phase: 'busy', step: 0 };
+    if (incoming.lacksHeaders) return { phase: 'headers', step: this.#lastStream };
+    for (const stream of this.#streams.values()) {
+      const step = stream.id;
+      if (stream.awaitsData) return { phase: 'body', step, progressBytes: this.#dataBytes };
+      if (stream.hasEnded) {
+        return { phase: 'response', step, progressBytes: this.outflow.releasedBytes };
+      }
+    }
+    // The steps of partial frames are negative, to differ from those of header blocks.
+    if (incoming.heldBytes > 0) return { phase: 'headers', step: -incoming.frameCount };
+    return { phase: 'idle', step: incoming.frameCount };
   }
 
   /** The number of waiting bytes has changed. */
   count(keptBytes = 0): void {
     this.#keptBytes += keptBytes;
-    const isMuch = this.waitingBytes >= COUNTED_BYTES;
-    if (isMuch) this.#handler.backlog?.update(this);
-    else if (this.#isCounted) this.#handler.backlog?.remove(this);
-    this.#isCounted = isMuch;
+    if (keptBytes < 0) this.tracked.measure();
+    else this.tracked.account();
   }
 
-  abandon(reason: string): void {
-    this.fail(new ConnectionError('enhanceYourCalm', reason));
+  onCut(cause: CutCause, reason: string): void {
+    if (this.#state === 'over') return;
+    const code = cause === 'idle' ? ErrorCode.none : ErrorCode.enhanceYourCalm;
+    this.#goAway(this.#lastStream, code, reason);
+    this.#end();
   }
 
-  /** To be called regularly. Returns how often the client has not been heard of since. */
-  countSilence(): number {
-    return ++this.#silentChecks;
+  worked(cost: number): boolean {
+    this.#uncounted += cost;
+    if (this.#uncounted < GROUP_SIZE) return true;
+    const { pace } = this.tracked;
+    const hasRoom = pace.hasRoomAfterGroup(this.#uncounted);
+    this.#uncounted = 0;
+    if (hasRoom) return true;
+    this.#waitsForTurn = true;
+    this.#socket.pause();
+    pace.wait(() => {
+      this.#waitsForTurn = false;
+      this.#receive(undefined);
+      this.#readOn();
+    });
+    return false;
   }
 
   /** Asks for a sign of life. */
@@ -156,18 +213,17 @@ export class Connection implements StreamOwner, FrameReceiver, BacklogOwner {
   }
 
   /** Ends the connection because of what the client has done. */
-  fail({ code, message }: ConnectionError): void {
+  #fail({ code, message }: ConnectionError): void {
     if (this.#state === 'over') return;
+    const { host } = this.tracked;
+    this.tracked.reject(`closed a connection from ${host} (grpc): ${message}`);
     this.#goAway(this.#lastStream, code, message);
     this.#end();
   }
 
-  destroy(): void {
-    this.#socket.destroy();
-  }
-
   closed(stream: Stream): void {
     this.#streams.delete(stream.id);
+    this.#headerBytes -= stream.request.headerBytes;
     if (!stream.isHalfClosed) this.#noteCut(stream.id);
     this.#endIfLast();
   }
@@ -186,6 +242,7 @@ export class Connection implements StreamOwner, FrameReceiver, BacklogOwner {
     const stream = new Stream(id, request, this);
     stream.isHalfClosed = isLast;
     this.#streams.set(id, stream);
+    this.#headerBytes += request.headerBytes;
     stream.begin(this.#handler.stream(stream));
   }
 
@@ -199,6 +256,7 @@ export class Connection implements StreamOwner, FrameReceiver, BacklogOwner {
     if (stream.window < 0) return stream.reset('flowControl');
     // Padding is read at once.
     if (size > bytes.length && !isLast) stream.allow(size - bytes.length);
+    this.#dataBytes += bytes.length;
     stream.take(bytes, isLast);
   }
 
@@ -246,25 +304,29 @@ export class Connection implements StreamOwner, FrameReceiver, BacklogOwner {
     else if (!this.outflow.allowOn(stream, bytes)) stream.reset('flowControl');
   }
 
-  #receive(chunk: Uint8Array): void {
-    // A client that does not read is none.
-    if (!this.outlet.isBlocked) this.#silentChecks = 0;
+  /** @param chunk undefined to go on with the frames that had to wait */
+  #receive(chunk: Uint8Array | undefined): void {
     try {
-      this.#incoming.push(chunk);
+      if (chunk === undefined) this.#incoming.resume();
+      else this.#incoming.push(chunk);
       this.outflow.resume();
-      // The client may have let data pass that had to wait.
-      if (this.#isCounted) this.count();
     } catch (error) {
       const isFault = error instanceof ConnectionError;
-      this.fail(isFault ? error : new ConnectionError('internal', messageOf(error)));
+      this.#fail(isFault ? error : new ConnectionError('internal', messageOf(error)));
     }
+    this.#uncounted = 0;
+    this.tracked.account();
     if (this.outlet.waitingBytes > PAUSE_BYTES) this.#socket.pause();
+  }
+
+  #readOn(): void {
+    if (this.#isHeld || this.#waitsForTurn || this.outlet.waitingBytes > PAUSE_BYTES) return;
+    this.#socket.resume();
   }
 
   /** The socket has taken what was written. */
   #drained(): void {
-    this.#silentChecks = 0;
-    if (!this.#isHeld) this.#socket.resume();
+    this.#readOn();
     this.outflow.resume();
     this.count();
   }
@@ -327,8 +389,6 @@ export class Connection implements StreamOwner, FrameReceiver, BacklogOwner {
     this.#closeStreams();
     this.outlet.end();
     this.#socket.resume();
-    const timer = setTimeout(() => this.#socket.destroy(), LINGER_MS);
-    this.#socket.once('close', () => clearTimeout(timer));
   }
 
   #closeStreams(): void {
@@ -339,7 +399,6 @@ export class Connection implements StreamOwner, FrameReceiver, BacklogOwner {
     this.#state = 'over';
     this.#incoming.end();
     this.#closeStreams();
-    this.#handler.backlog?.remove(this);
     this.#handler.closed();
   }
 }

@@ -20,6 +20,11 @@ export class FrameReader {
   #partial: Uint8Array | undefined = undefined;
   #filled = 0;
 
+  /** Memory that is kept for frames which were not read yet. */
+  get heldBytes(): number {
+    return this.#chunk.length + (this.#partial?.length ?? 0);
+  }
+
   /** All frames of the chunk before have to be read by now. */
   push(chunk: Uint8Array): void {
     this.#chunk = chunk;

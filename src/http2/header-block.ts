@@ -18,8 +18,13 @@ export class HeaderBlock {
     this.#maxBytes = maxBytes;
   }
 
+  get length(): number {
+    return this.#length;
+  }
+
   add(piece: Uint8Array): void {
-    this.#pieces.push(piece.slice());
+    // `slice` of a Buffer is a view, which would keep the whole chunk in memory.
+    this.#pieces.push(new Uint8Array(piece));
     this.#length += piece.length;
     if (this.#length > this.#maxBytes || this.#pieces.length > MAX_PIECES) {
       throw new ConnectionError('enhanceYourCalm', 'headers without end');

@@ -21,10 +21,14 @@ export interface FrameReceiver {
   goAway(): void;
   /** The client takes more data, on one stream or, for 0, on the connection. */
   allow(stream: number, bytes: number): void;
+  /** A frame has taken as much work as so many small ones. Returns whether to read the next. */
+  worked(cost: number): boolean;
 }
 
 const PING_BYTES = 8;
 const PRIORITY_BYTES = 5;
+/** Decoding so many bytes of headers or settings may take as long as handling a small frame. */
+const PARSED_BYTES_PER_COST = 128;
 
 /** Reads what a client sends, and checks the form and the order of the frames. */
 export class Incoming {
@@ -38,6 +42,8 @@ export class Incoming {
   /** Headers that go on in the next frame. */
   #block: HeaderBlock | undefined = undefined;
   #isOver = false;
+  /** Complete frames so far. */
+  frameCount = 0;
 
   constructor(receiver: FrameReceiver, maxHeaderBytes: number) {
     this.#receiver = receiver;
@@ -45,9 +51,19 @@ export class Incoming {
     this.#requests = new RequestReader(maxHeaderBytes);
   }
 
-  /** Whether the client has sent everything that must come first. */
-  get hasBegun(): boolean {
-    return this.#hasSettings;
+  /** Whether the client owes the beginning of the connection, or the rest of a header block. */
+  get lacksHeaders(): boolean {
+    return !this.#hasSettings || this.#block !== undefined;
+  }
+
+  /** Memory that incomplete frames and header blocks take. */
+  get heldBytes(): number {
+    return this.#frames.heldBytes + (this.#block?.length ?? 0);
+  }
+
+  /** The size of the headers that are kept to decode later requests. */
+  get knownBytes(): number {
+    return this.#requests.knownBytes;
   }
 
   /** @throws ConnectionError */
@@ -55,7 +71,23 @@ export class Incoming {
     if (this.#isOver) return;
     const skipped = this.#preface === '' ? 0 : this.#greet(chunk);
     this.#frames.push(skipped === 0 ? chunk : chunk.subarray(skipped));
-    while (!this.#isOver && this.#frames.next()) this.#take();
+    this.resume();
+  }
+
+  /**
+   * Reads frames until none is left, or until `worked` returns false. Then call it again before
+   * the next `push`.
+   *
+   * @throws ConnectionError
+   */
+  resume(): void {
+    while (!this.#isOver && this.#frames.next()) {
+      const { type, start, end } = this.#frames;
+      const parsedBytes = type === FrameType.data ? 0 : end - start;
+      this.frameCount += 1;
+      this.#take();
+      if (!this.#receiver.worked(1 + parsedBytes / PARSED_BYTES_PER_COST)) return;
+    }
   }
 
   /** Ignores what follows. */
@@ -156,7 +188,7 @@ export class Incoming {
   #ping(): void {
     this.#demand(PING_BYTES, 'connection');
     // It may leave in a later turn.
-    const payload = this.#payload().slice();
+    const payload = new Uint8Array(this.#payload());
     if ((this.#frames.flags & Flag.ack) === 0) this.#receiver.ping(payload);
     else this.#receiver.pong(payload);
   }

@@ -1,5 +1,4 @@
 /** HTTP/2 for servers (RFC 9113). Knows nothing of what the requests are about. */
-export type { Backlog, BacklogOwner } from './backlog.ts';
 export type { Connection, ConnectionHandler } from './connection.ts';
 export { Connections } from './connections.ts';
 export { encodeHeaders } from './hpack/index.ts';

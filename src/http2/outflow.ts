@@ -8,9 +8,6 @@ import {
   MAX_WINDOW,
 } from './protocol.ts';
 
-/** What each piece of waiting data takes beside its bytes, about. */
-const OVERHEAD_BYTES = 200;
-
 /** Data that has to wait. */
 interface Waiting {
   readonly bytes: Uint8Array;
@@ -44,8 +41,12 @@ export class Outflow {
   readonly #stalled = new Set<Sender>();
   /** The windows of all streams have changed. */
   #hasNewWindow = false;
-  /** The memory that waiting data of all streams takes. */
+  /** The data of all streams that waits. */
   waitingBytes = 0;
+  /** The number of pieces that wait. */
+  waitingPieces = 0;
+  /** Bytes that have left after they had to wait. */
+  releasedBytes = 0;
 
   constructor(outlet: Outlet) {
     this.#outlet = outlet;
@@ -68,7 +69,8 @@ export class Outflow {
       return;
     }
     stream.waiting.push({ bytes, at: 0, sent });
-    this.waitingBytes += length + OVERHEAD_BYTES;
+    this.waitingBytes += length;
+    this.waitingPieces += 1;
     if (stream.waiting.length > 1) return;
     this.#ready.add(stream);
     this.resume();
@@ -84,8 +86,9 @@ export class Outflow {
   drop(stream: Sender): void {
     if (stream.waiting.length === 0) return;
     for (const { bytes, at } of stream.waiting) {
-      this.waitingBytes -= bytes.length - at + OVERHEAD_BYTES;
+      this.waitingBytes -= bytes.length - at;
     }
+    this.waitingPieces -= stream.waiting.length;
     stream.waiting.length = 0;
     this.#ready.delete(stream);
     this.#stalled.delete(stream);
@@ -141,10 +144,11 @@ export class Outflow {
     this.#window -= end - at;
     stream.credit -= end - at;
     this.waitingBytes -= end - at;
+    this.releasedBytes += end - at;
     first.at = end;
     if (end < bytes.length) return;
     stream.waiting.shift();
-    this.waitingBytes -= OVERHEAD_BYTES;
+    this.waitingPieces -= 1;
     if (sent !== undefined) this.#outlet.whenSent(sent);
   }
 

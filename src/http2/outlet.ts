@@ -36,11 +36,6 @@ export class Outlet {
     });
   }
 
-  /** The client has not read yet what the socket was given. */
-  get isBlocked(): boolean {
-    return this.#isBlocked;
-  }
-
   /** Data has to wait. */
   get isFull(): boolean {
     return this.#isBlocked || this.#bytes >= FULL_BYTES;

@@ -12,6 +12,8 @@ export interface Request {
   readonly headers: Readonly<Record<string, string>>;
   /** The length of the body; undefined if the headers do not tell it. */
   readonly length: number | undefined;
+  /** The size of the headers, counted as in RFC 9113, 6.5.2. */
+  readonly headerBytes: number;
 }
 
 /** Why a stream is not served. */
@@ -28,6 +30,8 @@ export class RequestReader {
   /** By their blocks, which mean the same until the decoder's table changes. */
   readonly #known = new Map<string, Request>();
   #version = 0;
+  /** The size of the headers in `#known`: a short block can stand for long ones. */
+  knownBytes = 0;
 
   constructor(maxListBytes: number) {
     this.#decoder = new HeaderDecoder(maxListBytes);
@@ -43,12 +47,18 @@ export class RequestReader {
     const { version } = this.#decoder;
     if (version !== this.#version) {
       this.#version = version;
-      this.#known.clear();
+      this.#forget();
     } else if (typeof request === 'object' && key !== '') {
-      if (this.#known.size >= MAX_KNOWN) this.#known.clear();
+      if (this.#known.size >= MAX_KNOWN) this.#forget();
+      this.knownBytes += request.headerBytes;
       this.#known.set(key, request);
     }
     return request;
+  }
+
+  #forget(): void {
+    this.#known.clear();
+    this.knownBytes = 0;
   }
 }
 
@@ -62,7 +72,9 @@ function lengthIn({ 'content-length': length }: Request['headers']): number | un
 function requestOf(fields: readonly HeaderField[]): Request | 'malformed' {
   const headers: Record<string, string> = {};
   let hasCommon = false;
-  for (const { name, value, isLegal } of fields) {
+  let headerBytes = 0;
+  for (const { name, value, isLegal, size } of fields) {
+    headerBytes += size;
     const isPseudo = name.charCodeAt(0) === COLON;
     const before = Object.hasOwn(headers, name) ? headers[name] : undefined;
     if (!isLegal || (isPseudo && (hasCommon || before !== undefined || !PSEUDO.has(name)))) {
@@ -74,5 +86,5 @@ function requestOf(fields: readonly HeaderField[]): Request | 'malformed' {
   const { ':method': method, ':path': path, ':scheme': scheme } = headers;
   return method === undefined || scheme === undefined || path === undefined || path === ''
     ? 'malformed'
-    : { method, path, headers, length: lengthIn(headers) };
+    : { method, path, headers, length: lengthIn(headers), headerBytes };
 }

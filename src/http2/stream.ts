@@ -8,6 +8,8 @@ const NOTHING = new Uint8Array(0);
 
 /** What a stream brings. */
 export interface StreamHandler {
+  /** The client owes a request, or the rest of one. By default it does until it has sent all. */
+  readonly awaitsData?: boolean;
   /** `bytes` is a view, and valid during this call only. Nothing follows the last. */
   data(bytes: Uint8Array, isLast: boolean): void;
   /** Called once, however the stream ended. */
@@ -55,6 +57,10 @@ export class Stream implements Sender {
     return this.#isClosed || this.last !== undefined;
   }
 
+  get awaitsData(): boolean {
+    return !this.isHalfClosed && !this.hasEnded && this.handler?.awaitsData !== false;
+  }
+
   /** @param headers from `encodeHeaders` */
   respond(headers: Uint8Array): void {
     if (this.hasEnded) return;
@@ -93,8 +99,9 @@ export class Stream implements Sender {
   /** The handler keeps so many bytes until the rest of a message has come. */
   keep(bytes: number): void {
     if (bytes === this.#keptBytes || this.#isClosed) return;
-    this.#owner.count(bytes - this.#keptBytes);
+    const change = bytes - this.#keptBytes;
     this.#keptBytes = bytes;
+    this.#owner.count(change);
   }
 
   hasSentAll(): void {
@@ -124,9 +131,9 @@ export class Stream implements Sender {
   /** The stream is over on both sides. */
   close(): void {
     if (this.#isClosed) return;
-    this.keep(0);
     this.#isClosed = true;
     this.#owner.outflow.drop(this);
+    if (this.#keptBytes > 0) this.#owner.count(-this.#keptBytes);
     this.#owner.closed(this);
     this.handler?.closed();
   }

@@ -1,3 +1,4 @@
+export { endOfJsonString, parseBoundedJson } from './bounded-json.ts';
 export {
   decodeAnswer,
   decodeEvents,
@@ -20,7 +21,13 @@ export {
   type SecretType,
 } from './login-codec.ts';
 export { ETCD_VERSION } from './etcd-version.ts';
-export { decodeRequest, encodeRequest, isKnownIn, UnknownRequestError } from './request-codec.ts';
+export {
+  decodeRequest,
+  encodeRequest,
+  isKnownIn,
+  OversizedRequestError,
+  UnknownRequestError,
+} from './request-codec.ts';
 export * from './requests.ts';
 export { decodeResponse, encodeResponse } from './response-codec.ts';
 export { tellWait, toldWaitMs } from './told-wait.ts';

@@ -27,6 +27,9 @@ export function maxFrameBytesIn(version: number): number {
 /** The most bytes that a request adds to a command or query. */
 export const REQUEST_OVERHEAD_BYTES = 64;
 
+/** The longest request that carries no command or query. Valid ones are far shorter. */
+export const MAX_PLAIN_REQUEST_BYTES: number = MIB;
+
 export const MAX_NODE_ID_BYTES = 64;
 export const MAX_ADDRESS_BYTES = 320;
 /** The longest name of a user in a login. The registry allows no longer ones. */

@@ -20,7 +20,11 @@ import {
 } from '../registry/language/index.ts';
 import { CLIENT_PROTOCOL_VERSION } from '../wire/index.ts';
 import { readLoginStep, writeLoginStep } from './login-codec.ts';
-import { MAX_REQUEST_TIMEOUT_MS, REQUEST_OVERHEAD_BYTES } from './limits.ts';
+import {
+  MAX_PLAIN_REQUEST_BYTES,
+  MAX_REQUEST_TIMEOUT_MS,
+  REQUEST_OVERHEAD_BYTES,
+} from './limits.ts';
 import {
   isFirstVersion,
   mayHoldMore,
@@ -213,16 +217,32 @@ export class UnknownRequestError extends MalformedBytesError {
   }
 }
 
+/** A request is longer than any valid one of its type; its sender gets an error response. */
+export class OversizedRequestError extends MalformedBytesError {
+  readonly id: number;
+
+  constructor(bytes: number, id: number) {
+    super(`request of ${bytes} bytes: the limit for its type is ${MAX_PLAIN_REQUEST_BYTES}`);
+    this.name = 'OversizedRequestError';
+    this.id = id;
+  }
+}
+
 /**
  * Decodes one message. The registry's bytes in the result are views of `bytes`. Throws
- * `UnknownRequestError` for a request of a later release, and `MalformedBytesError` for anything
- * else that no client sends.
+ * `UnknownRequestError` for a request of a later release, `OversizedRequestError`, and
+ * `MalformedBytesError` for anything else that no client sends.
  */
 export function decodeRequest(bytes: Uint8Array): Request {
   const reader = new ByteReader(bytes);
   const { version, tag } = readHeader(reader);
   const id = reader.varint();
   if (id === 0) throw new MalformedBytesError('request id 0 is reserved');
+  // The texts of these requests are copied into the heap before any rule is checked.
+  const isPlain = tag !== PROPOSE && tag !== QUERY && tag !== LEADER_QUERY;
+  if (isPlain && bytes.length > MAX_PLAIN_REQUEST_BYTES) {
+    throw new OversizedRequestError(bytes.length, id);
+  }
   const request = decodeFields(reader, version, tag, id);
   if (!mayHoldMore(version)) reader.end();
   return request;

@@ -30,10 +30,15 @@ export interface ServiceLimits {
   /** When more bytes of answers wait for a client, it has at most 5 s to read some of them. */
   readonly maxOutputBytes: number;
   /**
-   * A client that reads none of its waiting answers for this long is disconnected, and so is one
-   * that has sent only part of a request. It may take up to twice as long.
+   * A client that reads none of its waiting responses for this long is disconnected, and so is one
+   * that has sent only part of a request. Headers may take 10 s at most.
    */
   readonly clientStallMs: number;
+  /**
+   * A connection without a request or watch is closed after this long. With HTTP/1.1 the limit is
+   * 65 s at most. A gRPC client stays while it answers pings, and has 50 s at most for that.
+   */
+  readonly clientIdleMs: number;
   /**
    * Bytes of unread answers and of incomplete requests, for all clients together. Above it, the
    * clients are disconnected that have made no progress for longest.
@@ -77,6 +82,7 @@ export const DEFAULT_SERVICE_LIMITS: ServiceLimits = {
   pauseOutputBytes: 4 * MIB,
   maxOutputBytes: 64 * MIB,
   clientStallMs: 30_000,
+  clientIdleMs: 600_000,
   maxBacklogBytes: 256 * MIB,
   watchWindowBytes: WATCH_WINDOW_BYTES,
   watchSliceBytes: 262_144,

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { FIRST_LEVEL, type HoldfastError } from '../base/index.ts';
+import { connectionOf, type ConnectionTracker } from '../connections/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import { defaultSettings, type Environment, type RaftNode } from '../node/index.ts';
 import { FIRST_MAX_FRAME_BYTES } from '../protocol/index.ts';
@@ -13,9 +14,7 @@ import type {
 import { NODE, type RegistryStateMachine } from '../registry/index.ts';
 import type { ClientConnection, PeerCertificates, RenewableTls } from '../transport/index.ts';
 import type { AuditLog } from './audit/audit-log.ts';
-import { Backlog } from './connections/backlog.ts';
 import { Backups } from './requests/backups.ts';
-import { ClientCount } from './connections/client-count.ts';
 import { ClientUsers } from './requests/client-users.ts';
 import { describeClient, type ConnectedClient } from './requests/connected-client.ts';
 import type { ClientEnd } from './requests/conversation.ts';
@@ -29,14 +28,13 @@ import { LocalChannel, type LocalChannelHooks } from './connections/local-channe
 import { MemberConnections } from './connections/member-connections.ts';
 import { isMember, openDoor, refuseOwnMember } from './connections/member-rules.ts';
 import { limitTexts, mayName, nearLimits, nearLimitsMetric } from './monitoring/near-limits.ts';
-import { PacedRequests } from './connections/paced-requests.ts';
 import { PacedWrites } from './connections/paced-writes.ts';
 import type { MachineActivity } from './monitoring/machine-activity.ts';
 import type { UnhandledEffects } from './monitoring/unhandled-effects.ts';
 import { registryMetrics } from './monitoring/registry-metrics.ts';
 import { RequestLog } from './monitoring/request-log.ts';
 import { SocketClient, type MemberRequest } from './connections/socket-client.ts';
-import { VisitorBacklog } from './connections/visitor-backlog.ts';
+import type { VisitorBacklog } from './connections/visitor-backlog.ts';
 import { reportOf } from './monitoring/status-report.ts';
 import { type NodeRoom, UserShares } from './requests/user-shares.ts';
 import { WatchHub } from './watches/watch-hub.ts';
@@ -51,6 +49,8 @@ export interface RegistryServiceOptions {
     'now' | 'date' | 'defer' | 'setTimer' | 'log' | 'logsDebug'
   >;
   readonly limits?: Partial<ServiceLimits>;
+  /** For metrics; undefined without a network. */
+  readonly connections?: Pick<ConnectionTracker, 'clients' | 'refused'>;
   /** What the node has room for; its defaults if it is left out. */
   readonly room?: NodeRoom;
   readonly maintain: Maintain;
@@ -68,8 +68,6 @@ export interface RegistryServiceOptions {
 
 /** How long clients have to read their last answers when the service closes. */
 const CLOSE_TIMEOUT_MS = 1000;
-/** So many times `pauseOutputBytes` may wait for a visitor, who reads some watches later. */
-const VISITOR_PAUSES = 4;
 /** Clients are told of changes for about so long in a turn. */
 const TELLING_MS = 5;
 /** Room for what surrounds the payload in a message of events. */
@@ -84,18 +82,11 @@ export class RegistryService {
   /** Logs in those who send their secrets: clients of HTTP and of etcd. */
   readonly webLogins: WebLogins;
   readonly #options: RegistryServiceOptions;
-  /** Of all clients, whatever their protocol. */
-  readonly #backlog: Backlog;
   readonly #context: ConversationContext;
-  readonly #requestPace = new PacedRequests();
   readonly #writes: PacedWrites;
-  readonly #count: ClientCount;
   readonly #requests: RequestLog;
   readonly #shares: UserShares;
   readonly #refusals = new LimitRefusals();
-  /** The last client that connected was refused. */
-  #refusing = false;
-  #refused = 0;
   readonly #clients = new Set<ClientEnd>();
   readonly #ofMembers: MemberConnections;
   #leaderAddress: string;
@@ -120,9 +111,7 @@ export class RegistryService {
         Math.min(limits.maxFrameBytes, FIRST_MAX_FRAME_BYTES) - MESSAGE_OVERHEAD_BYTES,
       markEveryRevisions: limits.watchMarkRevisions,
     });
-    this.#count = new ClientCount(limits);
     this.#requests = new RequestLog(options.environment, options.node.clock, limits);
-    this.#backlog = new Backlog(limits.maxBacklogBytes);
     this.#writes = new PacedWrites(() => options.environment.now());
     this.#leaderAddress = options.node.status().leaderAddress ?? '';
     const users = new ClientUsers(options.registry);
@@ -193,8 +182,7 @@ export class RegistryService {
   }
 
   /**
-   * Opens a channel for a client that came over the network with another protocol. See
-   * `admitVisitor`.
+   * Opens a channel for a client that came over the network with another protocol.
    *
    * @param backlog counts what the client has not read yet
    * @param login undefined for the login of its certificate, or that of guests
@@ -208,54 +196,29 @@ export class RegistryService {
     return this.#openLocal(events, login, client, backlog);
   }
 
-  /** For one client with another protocol, whatever its number of channels. */
-  newVisitorBacklog(): VisitorBacklog {
-    return new VisitorBacklog(this.#backlog, VISITOR_PAUSES * this.limits.pauseOutputBytes);
-  }
-
-  /**
-   * Counts a client with another protocol, and returns a function to be called when it is gone; or
-   * why this node takes no more clients.
-   */
-  admitVisitor({ remoteAddress: address = 'unknown' }: Socket): (() => void) | string {
-    const refusal = this.#count.refusal(address);
-    if (refusal !== undefined) {
-      this.#noteRefusal(address, refusal);
-      return refusal;
-    }
-    this.#count.addClient(address);
-    this.#refusing = false;
-    return () => this.#count.removeClient(address);
-  }
-
   /** Answers a client's hello and serves the client until either side closes. */
   serveClient(client: ClientConnection): void {
     if (this.#state === 'closed') {
       client.socket.on('error', () => undefined).destroy();
       return;
     }
-    const { remoteAddress: address = 'unknown' } = client.socket;
-    const refusal = this.#count.refusal(address);
-    if (refusal !== undefined) {
-      this.#refuse(client, address, refusal);
+    const reason = connectionOf(client.socket).admit();
+    if (reason !== undefined) {
+      const hello = { streamKind: 'client', version: client.version } as const;
+      refuseHello(client.socket, hello, { code: 'overloaded', reason });
       return;
     }
-    this.#count.addClient(address);
-    this.#refusing = false;
     const { environment } = this.#options;
     const isNode = this.#isMember(client.socket);
     const connection = new SocketClient(this.#context, client, {
       isMember: isNode,
-      backlog: this.#backlog,
-      requests: this.#requestPace,
       writes: this.#writes,
       now: () => environment.now(),
       refuseChange: (request) => this.#refuseChange(request, connection, client),
-      onClosed: (end, fault, isAbandoned) => {
+      onClosed: (end, fault) => {
         this.#clients.delete(end);
         this.#ofMembers.delete(end);
-        this.#count.removeClient(address);
-        this.#logEnd(connection, fault, isAbandoned);
+        this.#logEnd(connection, fault);
       },
     });
     if (environment.logsDebug === true) {
@@ -296,31 +259,14 @@ export class RegistryService {
     return refusal;
   }
 
-  /** `fault` names what was wrong with the client or its connection. */
-  #logEnd({ client }: SocketClient, fault: string | undefined, isAbandoned: boolean): void {
+  /** `fault` names what was wrong with the connection. The tracker logs clients that it cuts. */
+  #logEnd({ client }: SocketClient, fault: string | undefined): void {
     const { environment } = this.#options;
     if (fault !== undefined) {
-      const level = isAbandoned ? 'warn' : 'info';
-      environment.log(level, `${describeClient(client)} disconnected: ${fault}`);
+      environment.log('info', `${describeClient(client)} disconnected: ${fault}`);
     } else if (environment.logsDebug === true) {
       environment.log('debug', `${describeClient(client)} disconnected`);
     }
-  }
-
-  /** Logs one line until a client is accepted again, since many may be refused. */
-  #noteRefusal(address: string, reason: string): void {
-    const { environment } = this.#options;
-    if (!this.#refusing) environment.log('warn', `refused a client from ${address}: ${reason}`);
-    this.#refusing = true;
-    this.#refused += 1;
-  }
-
-  #refuse({ socket, version }: ClientConnection, address: string, reason: string): void {
-    const { environment } = this.#options;
-    this.#noteRefusal(address, reason);
-    const refusal = { code: 'overloaded', reason };
-    const hello = { streamKind: 'client', version } as const;
-    refuseHello(socket, hello, refusal, environment.setTimer.bind(environment));
   }
 
   /** Why clients are refused; undefined when they are not. */
@@ -344,8 +290,8 @@ export class RegistryService {
   /** What the registry holds and which clients use it, for monitoring. */
   metrics(): readonly Metric[] {
     const served = registryMetrics(this.#options.registry, {
-      connected: this.#count.size,
-      refused: this.#refused,
+      connected: this.#options.connections?.clients ?? 0,
+      refused: this.#options.connections?.refused ?? 0,
       watches: this.#context.hub.size,
       lastBackupAt: this.#context.backups.lastAt,
     });

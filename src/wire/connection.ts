@@ -15,16 +15,10 @@ import {
   type Refusal,
 } from './hello.ts';
 
-/** How long the other side may take to read a refusal before the connection is closed. */
-const LINGER_MS = 1000;
-
 /** Calls `callback` once, not before `delayMs` has passed; returns a function that cancels it. */
 export type SetTimer = (delayMs: number, callback: () => void) => () => void;
 
-export interface HandshakeOptions {
-  /** For the whole exchange. */
-  readonly timeoutMs: number;
-  readonly setTimer: SetTimer;
+export interface HelloOptions {
   /** Longest opening frame; `MAX_HELLO_BYTES` by default. */
   readonly maxHelloBytes?: number;
   /**
@@ -34,10 +28,16 @@ export interface HandshakeOptions {
   readonly http?: (() => void) | undefined;
 }
 
+export interface HandshakeOptions extends HelloOptions {
+  /** For the whole exchange. */
+  readonly timeoutMs: number;
+  readonly setTimer: SetTimer;
+}
+
 export type AcceptResult =
   /** Answer with `acceptHello` or `refuseHello`, then `receiveFrames`. */
   | { readonly type: 'hello'; readonly hello: Hello; readonly decoder: FrameDecoder }
-  /** The socket is closed already. `silent`: the other side has sent nothing. */
+  /** The caller closes the socket. `silent`: the other side has sent nothing. */
   | { readonly type: 'failed'; readonly error: WireError; readonly silent: boolean };
 
 export type OfferResult =
@@ -59,11 +59,11 @@ type ReadResult =
 function readOpening(
   socket: Socket,
   reader: HelloReader,
-  options: HandshakeOptions,
+  options: HelloOptions & Partial<HandshakeOptions>,
   done: (result: ReadResult) => void,
 ): void {
   const release = (): void => {
-    cancelTimer();
+    cancelTimer?.();
     socket.off('data', onData).off('error', onError).off('close', onClose);
   };
   const finish = (result: ReadResult): void => {
@@ -95,7 +95,7 @@ function readOpening(
   };
   const onError = (error: Error): void => fail(new WireError('closed', error.message));
   const onClose = (): void => fail(new WireError('closed', 'connection closed during the hello'));
-  const cancelTimer = options.setTimer(options.timeoutMs, () => {
+  const cancelTimer = options.setTimer?.(options.timeoutMs ?? 0, () => {
     const message = `no complete hello within ${options.timeoutMs} ms`;
     fail(new WireError('handshake-timeout', message));
   });
@@ -131,12 +131,12 @@ export function speaksHttp2(socket: Socket): boolean {
 }
 
 /**
- * Reads the hello of a new connection. `done` is called once, after this function has returned. On
- * failure the socket is closed, and the other side is told the reason if it can read it.
+ * Reads the hello of a new connection. `done` is called once, after this function has returned.
+ * The deadline is the caller's: a node's port has that of its connection tracker.
  */
 export function readHello(
   socket: Socket,
-  options: HandshakeOptions,
+  options: HelloOptions,
   done: (result: AcceptResult) => void,
 ): void {
   const reader = new HelloReader('hello', options.maxHelloBytes);
@@ -146,14 +146,7 @@ export function readHello(
       done({ type: 'hello', hello: { streamKind, version, payload: frame.head }, decoder });
       return;
     }
-    const { error } = result;
-    if (error.rule === 'wrong-version') {
-      const refusal = { code: 'wrong-version', reason: error.message };
-      refuseHello(socket, UNKNOWN_HELLO, refusal, options.setTimer);
-    } else {
-      socket.destroy();
-    }
-    done({ type: 'failed', error, silent: reader.filled === 0 });
+    done({ ...result, silent: reader.filled === 0 });
   });
 }
 
@@ -168,13 +161,8 @@ export function acceptHello(socket: Socket, hello: Answered, payload: Uint8Array
   socket.write(encodeHelloReply(hello, { type: 'accepted', payload }));
 }
 
-/** Refuses the dialer with a reason, and closes the connection. */
-export function refuseHello(
-  socket: Socket,
-  hello: Answered,
-  refusal: Refusal,
-  setTimer: SetTimer,
-): void {
+/** Refuses the dialer with a reason, and ends this side of the connection. */
+export function refuseHello(socket: Socket, hello: Answered, refusal: Refusal): void {
   const reply: HelloReply = { type: 'refused', code: refusal.code, reason: refusal.reason };
   // Reads what still arrives: with unread bytes, closing would reset the connection, and the reason
   // could be lost.
@@ -183,8 +171,6 @@ export function refuseHello(
     .on('error', () => undefined)
     .resume();
   socket.end(encodeHelloReply(hello, reply));
-  const cancelTimer = setTimer(LINGER_MS, () => socket.destroy());
-  socket.once('close', cancelTimer);
 }
 
 /**
@@ -236,6 +222,8 @@ export interface FrameHandlers {
    * frames.
    */
   closed(reason: string | undefined): void;
+  /** Called before the socket is closed because the other side has broken a rule. */
+  violated?(reason: string): void;
   /**
    * While this returns true, no frame is delivered; call `resume` afterwards. When the connection
    * ends, the frames that wait are delivered all the same.
@@ -274,6 +262,7 @@ export function receiveFrames(
       work();
     } catch (error) {
       if (!(error instanceof WireError || error instanceof MalformedBytesError)) throw error;
+      if (open) handlers.violated?.(error.message);
       close(error.message);
     }
   };

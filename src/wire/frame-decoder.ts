@@ -12,6 +12,8 @@ import {
 const NOTHING = new Uint8Array(0);
 /** The smallest buffer for a frame that spans several chunks, unless the frame is smaller. */
 const FIRST_BODY_BYTES = 64 * 1024;
+/** Ten times what a writer puts into a series, whose frames may all be handled in one turn. */
+const MAX_SERIES_FRAMES = 16_384;
 
 export interface FrameDecoderOptions {
   /** Longest frame accepted, header included. */
@@ -38,6 +40,7 @@ export class FrameDecoder {
   /** The verified rest of a series, still to be returned. */
   #joined: Uint8Array = NOTHING;
   #joinedAt = 0;
+  #joinedCount = 0;
 
   constructor(options: FrameDecoderOptions) {
     this.maxFrameBytes = options.maxFrameBytes;
@@ -46,6 +49,16 @@ export class FrameDecoder {
   /** Memory reserved for an incomplete frame. */
   get reservedBytes(): number {
     return this.#body.length;
+  }
+
+  /** Whether the beginning of a frame has arrived, and its rest is missing. */
+  get isInsideFrame(): boolean {
+    return this.#header !== undefined || this.#headerFilled > 0;
+  }
+
+  /** All memory that is kept for frames which were not returned yet. */
+  get heldBytes(): number {
+    return this.#body.length + this.#chunk.length + this.#joined.length;
   }
 
   /** Adds a chunk. The decoder keeps views of it, so the chunk must not be reused. */
@@ -149,10 +162,14 @@ export class FrameDecoder {
     if (!isSeries) return { kind, head, tail: rest };
     this.#joined = rest;
     this.#joinedAt = 0;
+    this.#joinedCount = 0;
     return { kind, head, tail: NOTHING };
   }
 
   #nextJoined(): Frame {
+    if (++this.#joinedCount > MAX_SERIES_FRAMES) {
+      throw new WireError('too-large', `a series of more than ${MAX_SERIES_FRAMES} frames`);
+    }
     const frame = readJoinedFrame(this.#joined, this.#joinedAt);
     this.#joinedAt += JOINED_HEADER_BYTES + frame.head.length;
     if (this.#joinedAt === this.#joined.length) this.#joined = NOTHING;

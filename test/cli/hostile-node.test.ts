@@ -39,10 +39,6 @@ const STATUS: StatusReport = {
   unhealthy: EVIL,
   members: [{ id: EVIL, address: EVIL, role: 'voter' }],
 };
-const setTimer = (delayMs: number, callback: () => void): (() => void) => {
-  const timer = setTimeout(callback, delayMs);
-  return () => clearTimeout(timer);
-};
 
 const servers: Server[] = [];
 let welcoming = '';
@@ -58,7 +54,7 @@ async function listen(greeted: (socket: Socket) => void): Promise<string> {
 }
 
 function welcome(socket: Socket): void {
-  readHello(socket, { timeoutMs: 2_000, setTimer }, (result) => {
+  readHello(socket, {}, (result) => {
     if (result.type !== 'hello') return;
     const names = { nodeId: EVIL, clusterName: EVIL, clusterId: EVIL, leaderAddress: '' };
     const clientProtocolVersion = CLIENT_PROTOCOL_VERSION;
@@ -82,9 +78,9 @@ function welcome(socket: Socket): void {
 before(async () => {
   welcoming = await listen(welcome);
   refusing = await listen((socket) => {
-    readHello(socket, { timeoutMs: 2_000, setTimer }, (result) => {
+    readHello(socket, {}, (result) => {
       if (result.type !== 'hello') return;
-      refuseHello(socket, result.hello, { code: 'wrong-cluster', reason: EVIL }, setTimer);
+      refuseHello(socket, result.hello, { code: 'wrong-cluster', reason: EVIL });
     });
   });
 });

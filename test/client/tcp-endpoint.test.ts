@@ -24,7 +24,6 @@ import {
 } from '../../src/wire/index.ts';
 import { VirtualTime } from './support/virtual-time.ts';
 
-const setTimer = systemClientEnvironment.setTimer.bind(systemClientEnvironment);
 const options = {
   clusterName: 'mine',
   connectTimeoutMs: 5_000,
@@ -64,7 +63,7 @@ function node(
   leaderAddress = 'n2:1',
 ): (socket: Socket) => void {
   return (socket: Socket): void => {
-    readHello(socket, { timeoutMs: 5_000, setTimer }, (result) => {
+    readHello(socket, {}, (result) => {
       if (result.type !== 'hello') return;
       const clientProtocolVersion = CLIENT_PROTOCOL_VERSION;
       const names = { nodeId: 'n1', clusterName: 'mine', clusterId, leaderAddress };
@@ -184,9 +183,9 @@ test('[API-128] a client stays with the first cluster it reaches', async () => {
 
 test('[API-72] a refusal, unreadable data and a loss end a channel with a reason', async () => {
   await using refusing = await listen((socket) => {
-    readHello(socket, { timeoutMs: 5_000, setTimer }, () => {
+    readHello(socket, {}, () => {
       const refusal = { code: 'wrong-cluster', reason: "this is cluster 'other'" };
-      refuseHello(socket, UNKNOWN_HELLO, refusal, setTimer);
+      refuseHello(socket, UNKNOWN_HELLO, refusal);
     });
   });
   const refused = await connectTo(refusing.address).closed;
@@ -260,7 +259,7 @@ test('[API-140] a damaged welcome ends the connection', async () => {
   const names = { nodeId: 'n1', clusterName: 'mine', clusterId: '', leaderAddress: 'n2:1' };
   const welcome = encodeClientWelcome({ ...names, clientProtocolVersion: CLIENT_PROTOCOL_VERSION });
   await using server = await listen((socket) => {
-    readHello(socket, { timeoutMs: 5_000, setTimer }, (result) => {
+    readHello(socket, {}, (result) => {
       if (result.type !== 'hello') return;
       const garbled = Uint8Array.from(welcome);
       garbled[Math.floor(dice.random() * garbled.length)] = Math.floor(dice.random() * 256);

@@ -5,8 +5,8 @@ import { readFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { afterEach, test } from 'node:test';
 import { connect as connectTls, TLSSocket } from 'node:tls';
+import { ConnectionTracker, type ConnectionLimits } from '../../src/connections/index.ts';
 import { HttpDoor, openPort, type GuestApi, type OwnPort } from '../../src/http/index.ts';
-import type { DoorLimits } from '../../src/http/door.ts';
 
 const PROBE = 'GET /livez HTTP/1.1\r\nhost: here\r\n\r\n';
 const OK = /^HTTP\/1\.1 200 OK\r\n[^]*ok\n$/;
@@ -22,9 +22,16 @@ afterEach(() => {
 });
 
 /** A door on a port, and a function that connects to it. */
-async function open(limits: Partial<DoorLimits>, guest?: GuestApi): Promise<() => Promise<Socket>> {
-  const door = new HttpDoor({ names: [], log: () => undefined, limits, guest });
-  const server: Server = createServer((socket) => door.serve(socket)).listen(0, '127.0.0.1');
+async function open(
+  limits: Partial<ConnectionLimits>,
+  guest?: GuestApi,
+): Promise<() => Promise<Socket>> {
+  const door = new HttpDoor({ names: [], log: () => undefined, guest });
+  const tracker = new ConnectionTracker(() => undefined, limits);
+  const server: Server = createServer((socket) => door.serve(tracker.accept(socket).socket)).listen(
+    0,
+    '127.0.0.1',
+  );
   await once(server, 'listening');
   closing.push(() => {
     server.close();
@@ -46,17 +53,17 @@ async function answer(socket: Socket, request: string): Promise<string> {
 }
 
 test('[HTTP-5] idle connections make room for new ones', async () => {
-  const dial = await open({ maxConnections: 2 });
+  const dial = await open({ maxPendingConnections: 2 });
   const idle = [await dial(), await dial()];
   for (const socket of idle) assert.match(await answer(socket, PROBE), OK);
   const closed = idle.map((socket) => once(socket, 'close'));
-  assert.match(await answer(await dial(), PROBE), OK);
+  for (const socket of [await dial(), await dial()]) assert.match(await answer(socket, PROBE), OK);
   await Promise.all(closed);
 });
 
 test('[HTTP-5] connections of another API take no room, however long they last', async () => {
   const dial = await open(
-    { maxConnections: 1 },
+    { maxPendingConnections: 1 },
     {
       owns: (path) => path === '/endless',
       answer: (_path, _body, _request, response) => void response.write('begun'),
@@ -73,7 +80,7 @@ test('[HTTP-5] connections of another API take no room, however long they last',
 });
 
 test('[HTTP-5] a request that does not arrive in time ends its connection', async () => {
-  const dial = await open({ headersMs: 50, checkEveryMs: 20 });
+  const dial = await open({ clientStallMs: 50 });
   const [silent, slow] = [await dial(), await dial()];
   const closed = [silent, slow].map((socket) => once(socket, 'close'));
   assert.match(await answer(slow, PROBE.slice(0, 20)), /^HTTP\/1\.1 408 /);
@@ -82,7 +89,9 @@ test('[HTTP-5] a request that does not arrive in time ends its connection', asyn
 
 /** A port with TLS and no authority. */
 async function openSecure(serve: (socket: Socket) => void): Promise<[OwnPort, number]> {
-  const port = await openPort({ host: '127.0.0.1', port: 0 }, { key: pem, cert: pem }, serve);
+  const tracker = new ConnectionTracker(() => undefined);
+  const tls = { key: pem, cert: pem };
+  const port = await openPort({ host: '127.0.0.1', port: 0 }, tls, tracker, serve);
   closing.push(() => port.close());
   return [port, Number(port.address.split(':')[1])];
 }

@@ -4,6 +4,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { after, test } from 'node:test';
 import * as fc from 'fast-check';
+import { ConnectionTracker } from '../../src/connections/index.ts';
 import { Http2Door, OK, type Call, type CallHandler } from '../../src/etcd/grpc/index.ts';
 import { frameMessage, MessageReader } from '../../src/etcd/grpc/messages.ts';
 import { statusOf } from './support/client.ts';
@@ -19,7 +20,8 @@ async function serve(begin: (call: Call) => Partial<CallHandler>): Promise<Clien
     closed: () => undefined,
   };
   const door = new Http2Door(() => peer, MAX_MESSAGE_BYTES);
-  const server = createServer((socket) => door.serve(socket));
+  const tracker = new ConnectionTracker(() => undefined);
+  const server = createServer((socket) => door.serve(tracker.accept(socket).socket));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, {
     maxSessionMemory: 100,

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { test } from 'node:test';
+import { ConnectionTracker } from '../../src/connections/index.ts';
 import { jsonCodec, JsonGateway } from '../../src/etcd/json/index.ts';
 import { until } from '../embed/support/cluster.ts';
 
@@ -18,6 +19,8 @@ test('[ETCD-23] streams that wait behind another one end with their connection',
   const server = createServer((request, response) => {
     gateway.answer('/v3/watch', Buffer.alloc(0), request, response);
   });
+  const tracker = new ConnectionTracker(() => undefined);
+  server.on('connection', (socket) => void tracker.accept(socket));
   t.after(() => server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');

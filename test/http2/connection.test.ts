@@ -210,7 +210,9 @@ test('[HTTP2-6] pings and settings are acknowledged at once', async () => {
 });
 
 test('[HTTP2-6] a silent client is asked for a sign, and given up without one', async () => {
-  const { port, ended } = await serve(undefined, { checkMs: 10 });
+  const { port, ended } = await serve(undefined, {
+    tracked: { clientIdleMs: 150, clientStallMs: 150 },
+  });
   const silent = new RawClient(port);
   const alive = new RawClient(port);
   const mute = new RawClient(port, Buffer.from('PRI '));

@@ -26,6 +26,7 @@ function recorder(events: string[]): FrameReceiver {
     settings: note('settings'),
     ping: note('ping'),
     pong: note('pong'),
+    worked: () => true,
     goAway: note('goAway'),
     allow: note('allow'),
   };

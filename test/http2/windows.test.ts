@@ -133,7 +133,7 @@ test('[HTTP2-4] a window that is too large ends its stream', async () => {
 });
 
 test('[HTTP2-6] a client that sends, but does not read its answers, is given up', async () => {
-  const { port, ended } = await serve(sendMuch, { checkMs: 20 });
+  const { port, ended } = await serve(sendMuch, { tracked: { clientStallMs: 100 } });
   const client = new RawClient(port, RawClient.opening(`0004${uint32(2 ** 30)}`));
   client.socket.pause();
   client.send(allow(0, 2 ** 30), ask(1));

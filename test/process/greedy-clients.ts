@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect as connectTcp, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { connect, type HoldfastClient } from '../../src/client/index.ts';
+import { connect, type ConnectOptions, type HoldfastClient } from '../../src/client/index.ts';
 import {
   decodeResponse,
   frameRequest,
@@ -20,6 +20,7 @@ import {
   PROTOCOL_VERSION,
   receiveFrames,
 } from '../../src/wire/index.ts';
+import type { Report, SmallOptions } from './small-node.ts';
 
 const PATIENCE_MS = 30_000;
 /** On a busy machine calls may take long; only the answers matter. */
@@ -39,27 +40,29 @@ export async function until(holds: () => boolean, what: string): Promise<void> {
   }
 }
 
-type Told = Partial<{ address: string; line: string; memory: NodeJS.MemoryUsage }>;
+type Told = Partial<{ address: string; line: string; report: Report }>;
 
 /** The node's process, as its parent controls it. */
 export class SmallNode implements AsyncDisposable {
   readonly #process: ChildProcess;
   readonly log: string[] = [];
   address = '';
-  #memory: NodeJS.MemoryUsage | undefined = undefined;
+  #report: Report | undefined = undefined;
 
-  private constructor(heapMiB: number) {
+  private constructor(heapMiB: number, options: readonly SmallOptions[]) {
     const file = fileURLToPath(new URL('small-node.js', import.meta.url));
-    this.#process = fork(file, { execArgv: [`--max-old-space-size=${heapMiB}`] });
-    this.#process.on('message', ({ address, line, memory }: Told) => {
+    this.#process = fork(file, [JSON.stringify(options)], {
+      execArgv: [`--max-old-space-size=${heapMiB}`],
+    });
+    this.#process.on('message', ({ address, line, report }: Told) => {
       this.address = address ?? this.address;
-      this.#memory = memory ?? this.#memory;
+      this.#report = report ?? this.#report;
       if (line !== undefined) this.log.push(line);
     });
   }
 
-  static async start(heapMiB: number): Promise<SmallNode> {
-    const node = new SmallNode(heapMiB);
+  static async start(heapMiB: number, options: readonly SmallOptions[] = [{}]): Promise<SmallNode> {
+    const node = new SmallNode(heapMiB, options);
     try {
       await until(() => node.address !== '' || !node.lives, 'the node to start');
     } catch (error) {
@@ -75,11 +78,16 @@ export class SmallNode implements AsyncDisposable {
   }
 
   async memory(): Promise<NodeJS.MemoryUsage> {
-    this.#memory = undefined;
-    this.#process.send('memory?');
-    await until(() => this.#memory !== undefined || !this.lives, 'an answer of the node');
-    if (this.#memory === undefined) throw new Error('the node is dead');
-    return this.#memory;
+    return (await this.report()).memory;
+  }
+
+  /** With `lead`, the node also asks for leadership. */
+  async report(wish: 'report' | 'lead' = 'report'): Promise<Report> {
+    this.#report = undefined;
+    if (this.lives) this.#process.send(wish);
+    await until(() => this.#report !== undefined || !this.lives, 'an answer of the node');
+    if (this.#report === undefined) throw new Error('the node is dead');
+    return this.#report;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -150,8 +158,8 @@ export class Bystander {
     this.#done.catch(() => undefined);
   }
 
-  static async connect(address: string): Promise<Bystander> {
-    return new Bystander(await connect({ endpoints: [address] }));
+  static async connect(address: string, more: Partial<ConnectOptions> = {}): Promise<Bystander> {
+    return new Bystander(await connect({ endpoints: [address], ...more }));
   }
 
   /** Rejects when one of its calls failed. */

@@ -1,12 +1,52 @@
-/** A node in a separate process, which is forked with a small heap. It ends with its parent. */
-import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+/**
+ * Nodes in a separate process, which is forked with a small heap. It ends with its parent. The
+ * argument is a list of their options in JSON. Logs and reports are those of the first node.
+ */
+import { Holdfast, MemoryLogStore, type RegistryNodeOptions } from '../../src/index.ts';
 
-const node = await Holdfast.start({
-  id: 'a',
-  listen: '127.0.0.1:0',
-  store: new MemoryLogStore(),
-  log: (_level, line) => void process.send?.({ line }),
-});
-process.on('message', () => void process.send?.({ memory: process.memoryUsage() }));
+export type SmallOptions = Partial<Omit<RegistryNodeOptions, 'store' | 'log'>>;
+
+export interface Report {
+  readonly memory: NodeJS.MemoryUsage;
+  readonly role: string;
+  readonly term: number;
+  /** The highest value of each sample of the connection metrics, by its name and label values. */
+  readonly peaks: Readonly<Record<string, number>>;
+}
+
+const SAMPLE_MS = 50;
+
+const all = JSON.parse(process.argv[2]!) as readonly SmallOptions[];
 process.once('disconnect', () => process.exit());
+const nodes = await Promise.all(
+  all.map((options, i) =>
+    Holdfast.start({
+      id: 'a',
+      listen: '127.0.0.1:0',
+      ...options,
+      store: new MemoryLogStore(),
+      log: (_level, line) => void (i === 0 && process.send?.({ line })),
+    }),
+  ),
+);
+const node = nodes[0]!;
+const peaks: Record<string, number> = {};
+
+function sample(): void {
+  for (const { name, samples } of node.metrics()) {
+    if (!name.startsWith('holdfast_connection')) continue;
+    for (const { labels = {}, value } of samples) {
+      const key = [name, ...Object.values(labels)].join(' ');
+      peaks[key] = Math.max(peaks[key] ?? 0, value);
+    }
+  }
+}
+
+setInterval(sample, SAMPLE_MS);
+process.on('message', (message) => {
+  if (message === 'lead') node.transfer(node.id).catch(() => undefined);
+  sample();
+  const { role, term } = node.status();
+  process.send?.({ report: { memory: process.memoryUsage(), role, term, peaks } satisfies Report });
+});
 process.send?.({ address: node.address });

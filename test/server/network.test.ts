@@ -16,7 +16,7 @@ import {
   encodeFrame,
   FIRST_CLIENT_PROTOCOL_VERSION,
 } from '../../src/wire/index.ts';
-import { PacedRequests } from '../../src/server/connections/paced-requests.ts';
+import { PacedRequests } from '../../src/connections/paced-requests.ts';
 import { NetworkClient, NetworkService, until } from './support/network.ts';
 import { put } from './support/registry.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { PacedRequests } from '../../src/server/connections/paced-requests.ts';
+import { PacedRequests } from '../../src/connections/paced-requests.ts';
 
 const GROUPS_PER_TURN = 32;
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { afterEach, beforeEach, test } from 'node:test';
+import { ConnectionTracker } from '../../src/connections/index.ts';
 import type { ClientConnection } from '../../src/transport/index.ts';
 import {
   acceptHello,
@@ -199,13 +200,14 @@ test('[NET-16] a peer that reconnects replaces its old connection', async () => 
 });
 
 test('[NET-24] silent unknown connections are limited in number and in time', async () => {
-  const limits = { maxPendingHandshakes: 3, handshakeTimeoutMs: 300 };
-  b = await network.start('c', {}, '127.0.0.1:0', { limits });
+  const limits = { maxPendingConnections: 3, handshakeTimeoutMs: 300 };
+  const connections = new ConnectionTracker((_level, line) => b.recorder.notice(line), limits);
+  b = await network.start('c', {}, '127.0.0.1:0', { connections });
   const silent = Array.from({ length: 6 }, () => newRogue());
   await eventually('those over the limit are closed', () => {
     return silent.filter((one) => one.closed).length >= 3;
   });
-  assert.ok(b.recorder.noticed(/more than 3 connections without a hello/) === 1);
+  assert.ok(b.recorder.noticed(/more than 3 connections are neither clients nor peers/) === 1);
   await eventually('the rest is closed in time', () => silent.every((one) => one.closed));
   const welcome = newRogue().greet(identityOf('x'));
   await eventually('there is room again', () => b.recorder.hasSeen('x'));
@@ -263,8 +265,9 @@ test('[NET-23] a node that serves no clients says so', async () => {
 });
 
 test('[NET-24] connections with a valid hello do not count as unknown', async () => {
-  const limits = { maxPendingHandshakes: 1 };
-  b = await network.start('c', {}, '127.0.0.1:0', { limits });
+  const limits = { maxPendingConnections: 1 };
+  const connections = new ConnectionTracker((_level, line) => b.recorder.notice(line), limits);
+  b = await network.start('c', {}, '127.0.0.1:0', { connections });
   for (const name of ['x', 'y', 'z']) {
     newRogue().greet(identityOf(name));
     await eventually('it is let in', () => b.recorder.hasSeen(name));

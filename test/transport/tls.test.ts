@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { afterEach, test } from 'node:test';
+import { ConnectionTracker } from '../../src/connections/index.ts';
 import { connect as connectTls } from 'node:tls';
 import type { TlsOptions } from '../../src/transport/index.ts';
 import { openSocket, parseAddress } from '../../src/wire/index.ts';
@@ -88,8 +89,9 @@ test('[NET-26] plain speech to a port with TLS is refused, and the other way rou
 });
 
 test('[NET-24] connections that never finish TLS count as strangers too', async () => {
-  const limits = { maxPendingHandshakes: 2, handshakeTimeoutMs: 200 };
-  const a = await network.start('a', {}, '127.0.0.1:0', { tls: mutual, limits });
+  const limits = { maxPendingConnections: 2, handshakeTimeoutMs: 200 };
+  const connections = new ConnectionTracker((_level, line) => a.recorder.notice(line), limits);
+  const a = await network.start('a', {}, '127.0.0.1:0', { tls: mutual, connections });
   const rogues = Array.from({ length: 4 }, () => new Rogue(a.address));
   await eventually('too many are noticed', () => a.recorder.noticed(/more than 2/) === 1);
   await eventually('all are closed in time', () => rogues.every((rogue) => rogue.closed));

@@ -2,7 +2,7 @@ import { ItemCount } from '../protobuf/index.ts';
 import { codec, type MessageName } from './messages.ts';
 
 /** Twice as many values as the largest transaction has that the registry takes. */
-const MAX_REQUEST_ITEMS = 32_768;
+export const MAX_REQUEST_ITEMS = 32_768;
 
 /** One way to write the messages. */
 export interface MessageFormat {

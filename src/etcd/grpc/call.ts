@@ -1,6 +1,5 @@
 /** The seam between the transport and the services: what one call is, whatever carries it. */
 import type { Socket } from 'node:net';
-import type { Backlog } from '../../http2/index.ts';
 import type { Status } from './status.ts';
 
 /** A call, as whoever answers it sees it. Nothing here throws, even if the client is gone. */
@@ -11,6 +10,15 @@ export interface Call {
   readonly metadata: Readonly<Record<string, string>>;
   /** How long the client waits; undefined if it does not say it. */
   readonly timeoutMs: number | undefined;
+  /**
+   * Runs the parsing of a message of this length, now or in a later turn of the event loop. It is
+   * dropped if the connection ends before.
+   */
+  pace<T>(bytes: number, work: () => T | Promise<T>): T | Promise<T>;
+  /** The client may send any number of messages, so no deadline runs between them. */
+  allowSilence(): void;
+  /** Counts memory that stays in use until the call ends. */
+  retain(bytes: number): void;
   /** Sends a message. `sent` is called once the client's windows have let all of it pass. */
   send(message: Uint8Array, sent?: () => void): void;
   /** Ends the call. Nothing can be sent afterwards. */
@@ -31,8 +39,6 @@ export interface CallHandler {
 export interface Peer {
   /** All calls of this connection are refused, so it is closed after the first. */
   readonly isRefused?: true;
-  /** Counts what waits for this client. */
-  readonly backlog?: Backlog;
   begin(call: Call): CallHandler;
   /** The connection is gone. All its calls have ended before. */
   closed(): void;

@@ -1,14 +1,13 @@
 import type { Socket } from 'node:net';
+import type { TrackedConnection } from '../../connections/index.ts';
 import {
   Connections,
-  type Backlog,
   type Connection,
   type ConnectionHandler,
   type Request,
   type Stream,
   type StreamHandler,
 } from '../../http2/index.ts';
-import { alarms } from '../../system/index.ts';
 import type { Peer, Welcome } from './call.ts';
 import { NOT_GRPC } from './headers.ts';
 import { LargeMessages } from './large-messages.ts';
@@ -21,8 +20,6 @@ const LIMITS = {
 } as const;
 /** Cancelled calls of one connection that still make work. Beyond, it is not read. */
 const MAX_ORPHANS = 1000;
-/** How long a refused client may take to make a call, and to read why it was refused. */
-const REFUSED_MS = 2_000;
 
 /** All connections of one node. */
 export class Http2Door {
@@ -52,20 +49,18 @@ export class Http2Door {
 /** The calls of one connection. */
 class Calls implements ConnectionHandler, CallOwner {
   readonly peer: Peer;
-  readonly backlog: Backlog | undefined;
+  readonly tracked: TrackedConnection;
   readonly maxMessageBytes: number;
   readonly largeMessages: LargeMessages = new LargeMessages();
   readonly #connection: Connection;
-  readonly #cancelTimer: (() => void) | undefined;
   #orphans = 0;
 
   constructor(connection: Connection, peer: Peer, maxMessageBytes: number) {
     this.#connection = connection;
     this.peer = peer;
-    this.backlog = peer.backlog;
+    this.tracked = connection.tracked;
     this.maxMessageBytes = maxMessageBytes;
-    const isRefused = peer.isRefused === true;
-    this.#cancelTimer = isRefused ? alarms.set(REFUSED_MS, () => connection.destroy()) : undefined;
+    if (peer.isRefused === true) this.tracked.reject();
   }
 
   stream(stream: Stream): StreamHandler {
@@ -85,7 +80,6 @@ class Calls implements ConnectionHandler, CallOwner {
   }
 
   closed(): void {
-    this.#cancelTimer?.();
     this.peer.closed();
   }
 }

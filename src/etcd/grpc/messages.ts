@@ -33,6 +33,11 @@ export class MessageReader {
     return this.#end - this.#start;
   }
 
+  /** The memory that the waiting bytes keep in use. */
+  get heldBytes(): number {
+    return this.#bytes.length;
+  }
+
   /** Part of a message is there, and its length is known. */
   get hasBegun(): boolean {
     return this.waitingBytes >= HEADER_BYTES;
@@ -66,8 +71,11 @@ export class MessageReader {
       if (!this.#isOwn && this.#start < this.#end) this.#move(0);
       return undefined;
     }
+    const message = this.#bytes.subarray(from, to);
     this.#start = to;
-    return this.#bytes.subarray(from, to);
+    // A stream that stays open would keep its last message in memory.
+    if (to === this.#end) this.push(NOTHING);
+    return message;
   }
 
   /** How many bytes of the message that has begun are still to come. */

@@ -1,4 +1,5 @@
 import { messageOf } from '../../base/index.ts';
+import type { TrackedConnection } from '../../connections/index.ts';
 import type { Stream, StreamHandler } from '../../http2/index.ts';
 import type { Call, CallHandler, Peer } from './call.ts';
 import { lastHeaders, RESPONSE, timeoutOf } from './headers.ts';
@@ -12,6 +13,7 @@ const WINDOW_BYTES = 65_535;
 /** What all calls of a connection share. */
 export interface CallOwner {
   readonly peer: Peer;
+  readonly tracked: TrackedConnection;
   readonly maxMessageBytes: number;
   readonly largeMessages: LargeMessages;
   /** Calls that their clients have cancelled, and that still make work. */
@@ -33,6 +35,9 @@ export class StreamCall implements Call, StreamHandler {
   /** A message is with the handler. */
   #isBusy = false;
   #isOrphan = false;
+  /** The call cannot begin without a message. */
+  #needsMessage = true;
+  #retainedBytes = 0;
   /** Ends the turn of a large message. */
   #endTurn: (() => void) | undefined = undefined;
 
@@ -45,6 +50,27 @@ export class StreamCall implements Call, StreamHandler {
     this.#owner = owner;
     this.#reader = new MessageReader(owner.maxMessageBytes);
     this.#handler = owner.peer.begin(this);
+  }
+
+  get awaitsData(): boolean {
+    return !this.#isBusy && (this.#needsMessage || this.#reader.waitingBytes > 0);
+  }
+
+  pace<T>(bytes: number, work: () => T | Promise<T>): T | Promise<T> {
+    return this.#owner.tracked.work.run(bytes, work);
+  }
+
+  allowSilence(): void {
+    this.#needsMessage = false;
+  }
+
+  retain(bytes: number): void {
+    this.#retainedBytes += bytes;
+    this.#count();
+  }
+
+  #count(): void {
+    this.#stream.keep(this.#reader.heldBytes + this.#retainedBytes);
   }
 
   send(message: Uint8Array, sent?: () => void): void {
@@ -65,7 +91,7 @@ export class StreamCall implements Call, StreamHandler {
     if (bytes.length > 0) this.#reader.push(bytes);
     this.#isHalfClosed = isLast;
     this.#deliver();
-    this.#stream.keep(this.#reader.waitingBytes);
+    this.#count();
   }
 
   closed(): void {
@@ -83,6 +109,7 @@ export class StreamCall implements Call, StreamHandler {
       if (message === undefined) break;
       this.#endTurn?.();
       this.#endTurn = undefined;
+      this.#needsMessage = false;
       const done = this.#handler.message(message);
       if (done === undefined) continue;
       this.#isBusy = true;
@@ -98,7 +125,7 @@ export class StreamCall implements Call, StreamHandler {
     this.#isBusy = false;
     if (this.#isOrphan) this.#owner.orphans(-1);
     else this.#deliver();
-    this.#stream.keep(this.#reader.waitingBytes);
+    this.#count();
   }
 
   /** Lets the client go on if the rest of its window does not suffice for that. */

@@ -1,15 +1,12 @@
 /** etcd's gateway for clients that speak JSON over HTTP/1.1. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { setImmediate } from '../../system/index.ts';
 import { StatusCode, type Peer, type Welcome } from '../grpc/index.ts';
 import { errorBody } from './http-status.ts';
 import { JsonCall } from './json-call.ts';
 import { JsonConnection } from './json-connection.ts';
 import { isJsonPath, jsonMethodAt, type JsonMethod } from './paths.ts';
 import { objectsIn } from './values.ts';
-
-const MESSAGES_A_TURN = 100;
 
 /** Makes calls of gRPC from requests, whose connections belong to another server. */
 export class JsonGateway {
@@ -35,17 +32,16 @@ export class JsonGateway {
     }
     const connection = this.#connectionOf(request.socket);
     if (connection.peer.isRefused === true) response.setHeader('connection', 'close');
-    const call = new JsonCall(method, { request, response, connection });
+    const call = new JsonCall(method, request, response);
     const handler = connection.peer.begin(call);
     response.once('close', connection.add(handler));
-    const messages = method.isStream && body.length > 0 ? objectsIn(body) : [body];
-    void deliver(messages, call, handler);
+    void deliver(method.isStream && body.length > 0 ? objectsIn(body) : [body], call, handler);
   }
 
   #connectionOf(socket: Socket): JsonConnection {
     const known = this.#connections.get(socket);
     if (known !== undefined) return known;
-    const connection = new JsonConnection(this.#welcome(socket), socket);
+    const connection = new JsonConnection(this.#welcome(socket));
     if (connection.peer.isRefused === true) return connection;
     this.#connections.set(socket, connection);
     socket.once('close', () => {
@@ -61,12 +57,9 @@ async function deliver(
   call: JsonCall,
   handler: ReturnType<Peer['begin']>,
 ): Promise<void> {
-  let delivered = 0;
   for (const message of messages) {
     if (call.hasEnded) return;
     await handler.message(message);
-    // One body can hold very many, and promises let nothing else come between.
-    if (++delivered % MESSAGES_A_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
   }
   handler.halfClosed();
 }

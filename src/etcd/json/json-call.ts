@@ -1,20 +1,12 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { connectionOf, type TrackedConnection } from '../../connections/index.ts';
 import type { Call, Status } from '../grpc/index.ts';
 import { errorBody, httpStatusOf, streamError } from './http-status.ts';
-import type { JsonConnection } from './json-connection.ts';
 import type { JsonMethod } from './paths.ts';
 
 const HEADERS = { 'content-type': 'application/json' } as const;
-/** A client that does not read a whole answer for this long is gone. */
-const UNREAD_MS = 60_000;
 const BEFORE_MESSAGE = Buffer.from('{"result":');
 const AFTER_MESSAGE = Buffer.from('}\n');
-
-export interface Exchange {
-  readonly request: IncomingMessage;
-  readonly response: ServerResponse;
-  readonly connection: JsonConnection;
-}
 
 /** A request of HTTP/1.1 as a call of gRPC. Messages are JSON. */
 export class JsonCall implements Call {
@@ -23,22 +15,30 @@ export class JsonCall implements Call {
   /** Clients close the connection when they have waited enough. */
   readonly timeoutMs: undefined;
   readonly #response: ServerResponse;
-  readonly #connection: JsonConnection;
+  readonly #connection: TrackedConnection;
   readonly #isStream: boolean;
 
-  constructor(method: JsonMethod, { request, response, connection }: Exchange) {
+  constructor(method: JsonMethod, request: IncomingMessage, response: ServerResponse) {
     this.path = method.path;
     this.metadata = metadataIn(request.headers);
     this.#response = response;
-    this.#connection = connection;
+    this.#connection = connectionOf(request.socket);
     this.#isStream = method.isStream;
-    // The answer may come after any time.
-    response.socket?.setTimeout(0);
   }
 
   get hasEnded(): boolean {
     return this.#response.writableEnded || this.#response.destroyed;
   }
+
+  pace<T>(bytes: number, work: () => T | Promise<T>): T | Promise<T> {
+    return this.#connection.work.run(bytes, work);
+  }
+
+  /** All messages of the call have arrived with its body. */
+  allowSilence(): void {}
+
+  /** The connection counts the body until the response has ended. */
+  retain(): void {}
 
   send(message: Uint8Array, sent?: () => void): void {
     if (this.hasEnded) return;
@@ -46,11 +46,8 @@ export class JsonCall implements Call {
     if (!this.#response.headersSent) this.#response.writeHead(200, HEADERS);
     // In one piece, since some clients take each piece for a message.
     const line = Buffer.concat([BEFORE_MESSAGE, message, AFTER_MESSAGE]);
-    const left = this.#connection.wrote(line.length);
-    this.#response.write(line, () => {
-      left();
-      sent?.();
-    });
+    this.#response.write(line, () => this.#left(sent));
+    this.#connection.account();
   }
 
   end(status: Status): void {
@@ -65,14 +62,15 @@ export class JsonCall implements Call {
   }
 
   #answer(status: number, body: Uint8Array | string, sent?: () => void): void {
-    this.#response.socket?.setTimeout(UNREAD_MS);
     const length = Buffer.byteLength(body);
-    const left = this.#connection.wrote(length);
     this.#response.writeHead(status, { ...HEADERS, 'content-length': length });
-    this.#response.end(body, () => {
-      left();
-      sent?.();
-    });
+    this.#response.end(body, () => this.#left(sent));
+    this.#connection.account();
+  }
+
+  #left(sent: (() => void) | undefined): void {
+    this.#connection.measure();
+    sent?.();
   }
 }
 

@@ -1,6 +1,13 @@
 /** Writes the messages of the API as JSON, in the way in which protobuf defines it. */
 import { messageOf } from '../../base/index.ts';
-import { codec, requestItems, type MessageFormat, type MessageName } from '../api/index.ts';
+import { parseBoundedJson } from '../../protocol/index.ts';
+import {
+  codec,
+  MAX_REQUEST_ITEMS,
+  requestItems,
+  type MessageFormat,
+  type MessageName,
+} from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import { isDefault, type FieldPlan, type ItemCount, type MessagePlan } from '../protobuf/index.ts';
 import { ENUMERATIONS, SHORT_NUMBERS } from './names.ts';
@@ -13,12 +20,19 @@ const LARGEST = Number.MAX_SAFE_INTEGER;
 const WHOLE = /^-?\d{1,20}$/;
 const BASE64 = /^[A-Za-z0-9+/_-]*={0,2}$/;
 /**
- * JavaScript would round such numbers, and some clients write the ids of leases so. Only for valid
- * JSON: in a string without an end, each quote would begin a search to the end of the text.
+ * Wider than the limits of messages, which then name the rule: a list adds a level and a value.
+ * Some clients write the ids of leases as numbers.
  */
-const LONG_NUMBERS = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d{16,}/g;
+const BOUNDS = {
+  maxDepth: 2 * MAX_DEPTH + 2,
+  maxValues: 2 * MAX_REQUEST_ITEMS,
+  keepsLongNumbers: true,
+} as const;
+/** A short body of nothing but white space is an empty message. */
+const MAX_BLANK_BYTES = 64;
 
 const EMPTY_LENGTH = '{}'.length;
+const SPACE = 0x20;
 const COMMA = Buffer.from(',');
 
 /** How a field stands in JSON. */
@@ -97,16 +111,11 @@ function plainValue({ plan: { type }, names, isShort }: JsonField, value: unknow
 }
 
 function parsed(bytes: Uint8Array): unknown {
-  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
-  if (text.trim() === '') return {};
+  if (bytes.length <= MAX_BLANK_BYTES && bytes.every((byte) => byte <= SPACE)) return {};
   try {
-    const plain: unknown = JSON.parse(text);
-    if (!/\d{16}/.test(text)) return plain;
-    return JSON.parse(
-      text.replace(LONG_NUMBERS, (part) => (part.startsWith('"') ? part : `"${part}"`)),
-    );
+    return parseBoundedJson(bytes, BOUNDS);
   } catch (error) {
-    throw malformed(`the body is no JSON: ${messageOf(error)}`);
+    throw malformed(messageOf(error));
   }
 }
 

@@ -1,5 +1,6 @@
+import { endOfJsonString } from '../../protocol/index.ts';
+
 const QUOTE = 0x22;
-const BACKSLASH = 0x5c;
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
 const BLANKS: ReadonlySet<number> = new Set(Buffer.from(' \t\r\n,'));
@@ -13,7 +14,7 @@ export function* objectsIn(body: Buffer): Iterable<Buffer> {
   let depth = 0;
   for (let at = 0; at < body.length; at++) {
     const byte = body[at]!;
-    if (byte === QUOTE) at = endOfString(body, at);
+    if (byte === QUOTE) at = endOfJsonString(body, at);
     else if (byte === OPEN) depth++;
     else if (byte === CLOSE && --depth === 0) {
       yield body.subarray(begin, at + 1);
@@ -21,13 +22,4 @@ export function* objectsIn(body: Buffer): Iterable<Buffer> {
     } else if (depth === 0 && begin === at && BLANKS.has(byte)) begin++;
   }
   if (begin < body.length) yield body.subarray(begin);
-}
-
-/** The place of the closing quote. */
-function endOfString(body: Buffer, start: number): number {
-  for (let at = start + 1; at < body.length; at++) {
-    if (body[at] === BACKSLASH) at++;
-    else if (body[at] === QUOTE) return at;
-  }
-  return body.length;
 }

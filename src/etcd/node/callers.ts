@@ -53,7 +53,6 @@ export class Callers {
     this.#isClosed = true;
     for (const { calls } of this.#clients.values()) calls.close();
     this.#clients.clear();
-    this.#visit.left();
   }
 
   async #enter(token: string, headers: Texts): Promise<Client> {

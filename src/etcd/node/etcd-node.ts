@@ -1,6 +1,5 @@
 /** What the API needs of the node that it belongs to. */
 import type { Socket } from 'node:net';
-import type { Backlog } from '../../http2/index.ts';
 import type { OpenChannel, StatusReport } from '../../protocol/index.ts';
 import type { LeaseId, LoginWay, SessionId } from '../../registry/language/index.ts';
 
@@ -60,8 +59,4 @@ export interface Visit {
    * @param software what the client is, for the log
    */
   channelsFor(login: number | undefined, software: string): OpenChannel;
-  /** Counts what waits for this client and for all others. */
-  readonly backlog: Backlog;
-  /** Has to be called once the client is gone. */
-  left(): void;
 }

@@ -60,6 +60,7 @@ function readMessage(
     const field = plan.byNumber.get(Math.floor(tag / 8));
     const isPacked = field !== undefined && field.isRepeated && wireType === WireType.counted;
     if (field === undefined || (!isPacked && wireType !== wireTypeOf(field))) {
+      items.add();
       reader.skip(wireType);
     } else if (!field.isRepeated) {
       message[field.name] = readValue(field, reader, depth, items);

@@ -1,4 +1,5 @@
 /** Carries out a call by its method: reads its messages, and writes the answers. */
+import { SMALL_MESSAGE_BYTES } from '../../connections/index.ts';
 import { alarms, machineClock } from '../../system/index.ts';
 import { statusOf, type MessageFormat, type MessageName } from '../api/index.ts';
 import { OK, StatusCode, type Call, type CallHandler, type Status } from '../grpc/index.ts';
@@ -79,16 +80,23 @@ class SingleAnswer implements CallHandler {
 
   async message(bytes: Uint8Array): Promise<void> {
     const { call, format } = this.#any;
-    const { request, response } = this.#method;
+    const { response } = this.#method;
     try {
-      const timeoutMs = Math.min(call.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS);
-      const asked = format.decode(request, bytes);
-      const answer = await this.#method.answer(this.#client, asked, timeoutMs);
+      // The connection paces its requests by their number, which is enough for small ones.
+      const answer = await (bytes.length < SMALL_MESSAGE_BYTES
+        ? this.#answer(bytes)
+        : Promise.resolve(call.pace(bytes.length, () => this.#answer(bytes))));
       call.send(format.encode(response, answer));
       call.end(OK);
     } catch (error) {
       call.end(machineClock.now() < this.#lateAtMs ? statusOf(error) : TOO_LATE);
     }
+  }
+
+  #answer(bytes: Uint8Array): Promise<object> {
+    const { call, format } = this.#any;
+    const timeoutMs = Math.min(call.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS);
+    return this.#method.answer(this.#client, format.decode(this.#method.request, bytes), timeoutMs);
   }
 
   halfClosed(): void {
@@ -123,16 +131,26 @@ function streaming(client: Client, method: StreamMethod, { call, format }: AnyCa
   const { timeoutMs } = call;
   const stopTimer =
     timeoutMs === undefined ? undefined : alarms.set(timeoutMs, () => call.end(TOO_LATE));
+  if (method.takesOneRequest !== true) call.allowSilence();
+  let isClosed = false;
+  const take = (bytes: Uint8Array): Promise<void> | void => {
+    if (method.takesOneRequest === true) call.retain(bytes.length);
+    if (isClosed) return;
+    // A request that is kept must not be a view of a larger buffer.
+    const own = method.takesOneRequest === true ? new Uint8Array(bytes) : bytes;
+    return inlet.message(format.decode(method.request, own));
+  };
   return {
     message: async (bytes) => {
       try {
-        await inlet.message(format.decode(method.request, bytes));
+        await call.pace(bytes.length, () => take(bytes));
       } catch (error) {
         call.end(statusOf(error));
       }
     },
     halfClosed: () => inlet.halfClosed(),
     closed: () => {
+      isClosed = true;
       stopTimer?.();
       inlet.closed();
     },

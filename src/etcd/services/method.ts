@@ -52,6 +52,8 @@ export interface StreamMethod {
   readonly type: 'stream';
   readonly request: MessageName;
   readonly response: MessageName;
+  /** Further messages are ignored, and the first may be kept until the call ends. */
+  readonly takesOneRequest?: true;
   /** There is one request and one answer, which may take as long as the client waits. */
   readonly answersOnce?: true;
   open(client: Client, outlet: StreamOutlet<object>): StreamInlet<unknown>;

@@ -18,7 +18,7 @@ export function answering<Request extends MessageName, Response extends MessageN
     gone: AbortSignal,
   ) => Promise<void>,
 ): StreamMethod {
-  return stream(
+  const method = stream(
     request,
     response,
     (client, outlet) =>
@@ -26,6 +26,7 @@ export function answering<Request extends MessageName, Response extends MessageN
         answer(client, message, send, gone),
       ),
   );
+  return { ...method, takesOneRequest: true };
 }
 
 /** One answer, which may take long. */

@@ -1,5 +1,5 @@
 /** The routes that feed the live page. Their answers are described in `page/data.ts`. */
-import { HttpError, json, readJson, type Reply } from '../reply.ts';
+import { HttpError, json, type Reply } from '../reply.ts';
 import type { Visitor } from '../logins/visitor.ts';
 import type { Right } from '../rights.ts';
 import type { Call, Route } from '../route.ts';
@@ -55,7 +55,7 @@ export const UI_ROUTES: readonly (readonly [string, Route])[] = [
   ],
   [
     'PUT /ui/key',
-    change(async (data, call) => putKey(data.registryOf(call.visitor), await readJson(call))),
+    change(async (data, call) => putKey(data.registryOf(call.visitor), await call.body.json())),
   ],
   [
     'DELETE /ui/key',

@@ -1,3 +1,4 @@
+import type { TrackedConnection } from '../../connections/index.ts';
 import { queueMicrotask } from '../../system/index.ts';
 import type { Channel, ChannelEvents, Request, Response } from '../../protocol/index.ts';
 import { CLIENT_IN_PROCESS, type ConnectedClient } from '../requests/connected-client.ts';
@@ -91,7 +92,11 @@ class LocalOutlet implements Outlet {
 
   /** A client in the same process reads at once, and watches are limited by their credit. */
   get writable(): boolean {
-    return true;
+    return this.#hooks.backlog?.takesResults ?? true;
+  }
+
+  get connection(): TrackedConnection | undefined {
+    return this.#hooks.backlog?.connection;
   }
 
   get takesEvents(): boolean {
@@ -99,6 +104,7 @@ class LocalOutlet implements Outlet {
   }
 
   send(response: Response): void {
+    if (response.type === 'ok') this.#hooks.backlog?.delivered(response.payload.length);
     // Responses that wait already come first.
     if (this.#holding || this.#waiting.length > 0) this.#later(() => this.#respond(response));
     else this.#respond(response);

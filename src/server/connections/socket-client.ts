@@ -1,10 +1,17 @@
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
-import { InvariantError, SLOWEST_LINK_BYTES_PER_MS, type HoldfastError } from '../../base/index.ts';
+import { InvariantError, type HoldfastError } from '../../base/index.ts';
+import {
+  connectionOf,
+  GROUP_SIZE,
+  type Activity,
+  type ProtocolHandler,
+  type TrackedConnection,
+} from '../../connections/index.ts';
 import {
   decodeRequest,
   frameResponse,
   maxFrameBytesIn,
+  OversizedRequestError,
   REQUEST_FRAME,
   UnknownRequestError,
   type Request,
@@ -25,12 +32,10 @@ import {
   type FrameDecoder,
   type FrameFlow,
 } from '../../wire/index.ts';
-import type { Backlog, BacklogOwner } from './backlog.ts';
-import { clientAt, type ConnectedClient } from '../requests/connected-client.ts';
+import { clientAt, describeClient, type ConnectedClient } from '../requests/connected-client.ts';
 import { Conversation, type ClientEnd } from '../requests/conversation.ts';
 import type { ConversationContext, Outlet } from '../requests/conversation-context.ts';
 import type { ServiceLimits } from '../limits.ts';
-import { GROUP_SIZE, type PacedRequests } from './paced-requests.ts';
 import type { PacedWrites } from './paced-writes.ts';
 
 export type MemberRequest = Extract<Request, { type: 'member' }>;
@@ -38,28 +43,20 @@ export type MemberRequest = Extract<Request, { type: 'member' }>;
 export interface SocketClientHooks {
   /** Whether the certificate is that of a member, which may do everything. */
   readonly isMember: boolean;
-  readonly backlog: Backlog;
-  readonly requests: PacedRequests;
   readonly writes: PacedWrites;
   readonly now: () => number;
-  /**
-   * Called once. `fault` names what was wrong with the client or the connection, if anything was.
-   * `isAbandoned`: the node has ended the connection because the client broke a rule.
-   */
-  readonly onClosed: (end: ClientEnd, fault: string | undefined, isAbandoned: boolean) => void;
+  /** Called once. `fault` names what was wrong with the connection, unless the node has cut it. */
+  readonly onClosed: (end: ClientEnd, fault: string | undefined) => void;
   /** Why this client may not change the members; undefined when it may. */
   readonly refuseChange: (request: MemberRequest) => HoldfastError | undefined;
 }
 
 /** TCP checks a silent connection after this time. */
 const KEEP_ALIVE_DELAY_MS = 15_000;
-/** Smaller amounts of unread answers or incomplete requests are not counted. */
-const BACKLOG_FROM_BYTES = 128 * 1024;
-/**
- * A client with more than `maxOutputBytes` of unread answers is disconnected when it reads nothing
- * for this long.
- */
-const OVERFULL_STALL_MS = 5_000;
+/** Smaller amounts of unread responses are counted at the tracker's next check, not at once. */
+const BACKLOG_FROM_BYTES = 16 * 1024;
+/** A client is shown that a request of this size arrives. */
+const LONG_REQUEST_BYTES = 128 * 1024;
 /** Clients take a node for dead after 2 s of silence. */
 const SIGN_INTERVAL_MS = 500;
 
@@ -68,7 +65,11 @@ const SIGN_INTERVAL_MS = 500;
  * not read its answers, nothing is read from it: its watches fall back to history, and its queries
  * and requests wait.
  */
-export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
+export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
+  readonly protocol = 'native';
+  /** The conversation counts its requests and watches itself. */
+  readonly heapBytes = 0;
+  readonly connection: TrackedConnection;
   readonly conversation: Conversation;
   readonly client: ConnectedClient;
   readonly #socket: Socket;
@@ -76,7 +77,7 @@ export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
   readonly #frames: FrameWriter;
   readonly #limits: ServiceLimits;
   readonly #hooks: SocketClientHooks;
-  readonly #connection: ClientConnection;
+  readonly #helloVersion: number;
   readonly #context: ConversationContext;
   /** The version of requests and responses on this connection. */
   readonly #version: number;
@@ -89,12 +90,8 @@ export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
   readonly #noticeBytes: number;
   /** When the client was last shown that its long request arrives. */
   #lastSignMs = -Infinity;
-  /** Memory that an incomplete request takes. */
-  #partialBytes = 0;
-  /** The socket reports a stall after this long without progress; 0: never. */
-  #stallMs = 0;
-  /** Stalls reported in a row. */
-  #stalls = 0;
+  /** Complete frames so far. */
+  #received = 0;
   #flow: FrameFlow | undefined = undefined;
   /** Requests that arrived together and were not counted yet. */
   #uncounted = 0;
@@ -111,7 +108,8 @@ export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
     this.client = clientAt(connection);
     this.#socket = socket;
     this.#decoder = decoder;
-    this.#connection = connection;
+    this.#helloVersion = connection.version;
+    this.connection = connectionOf(socket);
     this.#context = context;
     this.#version = connection.hello.clientProtocolVersion;
     this.#limits = context.limits;
@@ -128,24 +126,28 @@ export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
     socket.on('drain', () => this.#drainLater());
-    socket.on('timeout', () => this.#stalled());
+    this.connection.serve(this);
   }
 
   /** Accepts the client and begins to read, which may end the connection at once. */
   start(welcome: Omit<ClientWelcome, 'clientProtocolVersion'>): void {
-    const { version } = this.#connection;
+    const version = this.#helloVersion;
     const said = { ...welcome, clientProtocolVersion: this.#version };
     const hello = { streamKind: 'client', version } as const;
     acceptHello(this.#socket, hello, encodeClientWelcome(said, version));
     this.#flow = receiveFrames(this.#socket, this.#decoder, {
       frame: (frame) => this.#receive(frame),
+      violated: (reason) => this.abandon(reason),
       closed: (reason) => this.#end(reason),
       isFull: () => this.#full || this.#waitsForTurn,
-      partial: (reservedBytes) => this.#receivedPart(reservedBytes),
+      partial: (reservedBytes) => {
+        if (reservedBytes >= LONG_REQUEST_BYTES) this.#showLife();
+      },
     });
     // This listener comes after the one that handles what has arrived.
     this.#socket.on('data', () => {
       this.#uncounted = 0;
+      this.connection.account();
     });
   }
 
@@ -153,8 +155,29 @@ export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
     return !this.#full;
   }
 
-  get waitingBytes(): number {
-    return this.#frames.queuedBytes + this.#partialBytes;
+  get inputBytes(): number {
+    return this.#decoder.heldBytes;
+  }
+
+  get outputBytes(): number {
+    return this.#frames.queuedBytes - this.#socket.writableLength;
+  }
+
+  activity(): Activity {
+    const step = this.#received;
+    if (this.#full || this.#waitsForTurn) return { phase: 'busy', step };
+    if (this.#decoder.isInsideFrame) {
+      return { phase: 'body', step, progressBytes: this.#socket.bytesRead };
+    }
+    return { phase: this.conversation.isIdle ? 'idle' : 'busy', step };
+  }
+
+  describe(): string {
+    return describeClient(this.client);
+  }
+
+  onCut(): void {
+    this.#end(undefined);
   }
 
   send(response: Response): void {
@@ -171,17 +194,14 @@ export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
   }
 
   #pileUp(queued: number): void {
-    const { pauseOutputBytes, maxOutputBytes, clientStallMs } = this.#limits;
-    const isOver = queued > maxOutputBytes;
-    this.#giveTime(isOver ? Math.min(clientStallMs, OVERFULL_STALL_MS) : clientStallMs);
-    if (!this.#full && queued >= pauseOutputBytes) {
+    if (!this.#full && queued >= this.#limits.pauseOutputBytes) {
       this.#full = true;
       this.#socket.pause();
       // The answers are written by then. A socket that takes them all at once sends no `drain`
       // event.
       this.#drainLater();
     }
-    this.#hooks.backlog.update(this);
+    this.connection.account();
   }
 
   /** Goes on in the next turn, because a client that reads quickly would keep this one going. */
@@ -194,34 +214,6 @@ export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
     });
   }
 
-  /** The socket reports when it has made no progress in either direction for this long. */
-  #giveTime(stallMs: number): void {
-    if (this.#stallMs === stallMs) return;
-    this.#stallMs = stallMs;
-    this.#socket.setTimeout(stallMs);
-  }
-
-  #stalled(): void {
-    if (this.#closed) return;
-    if (this.waitingBytes === 0) {
-      this.#caughtUp();
-      return;
-    }
-    const { queuedBytes } = this.#frames;
-    const forMs = ++this.#stalls * this.#stallMs;
-    const isEncrypted = this.#socket instanceof TLSSocket;
-    // TLS sockets do not show when part of a write was sent.
-    if (isEncrypted && forMs < this.#stallMs + queuedBytes / SLOWEST_LINK_BYTES_PER_MS) {
-      this.#socket.setTimeout(this.#stallMs);
-      return;
-    }
-    const what =
-      queuedBytes > 0
-        ? `does not read its answers: ${queuedBytes} bytes wait for it`
-        : 'sent only part of a request';
-    this.abandon(`${what}, and nothing moved for ${forMs} ms (clientStallMs)`);
-  }
-
   /** No response comes before the whole request is there, and the client must not give up. */
   #showLife(): void {
     const now = this.#hooks.now();
@@ -230,28 +222,12 @@ export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
     this.send(this.#context.leaderNotice());
   }
 
-  #receivedPart(reservedBytes: number): void {
-    if (reservedBytes < BACKLOG_FROM_BYTES) return;
-    this.#showLife();
-    this.#partialBytes = reservedBytes;
-    this.#giveTime(this.#limits.clientStallMs);
-    this.#hooks.backlog.update(this);
-  }
-
-  /** Too little waits to be counted. */
-  #caughtUp(): void {
-    this.#stalls = 0;
-    this.#giveTime(0);
-    this.#hooks.backlog.remove(this);
-  }
-
   notify(response: Response): void {
     this.send(response);
   }
 
   abandon(reason: string): void {
-    this.#end(reason, true);
-    this.#socket.destroy();
+    this.connection.cut('protocol', reason);
   }
 
   finish(): void {
@@ -278,10 +254,7 @@ export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
   #receive(frame: Frame): void {
     this.#uncounted += 1;
     if (this.#uncounted === GROUP_SIZE) this.#pace();
-    if (this.#partialBytes > 0) {
-      this.#partialBytes = 0;
-      if (this.#frames.queuedBytes < this.#noticeBytes) this.#caughtUp();
-    }
+    this.#received += 1;
     if (frame.kind === FrameKind.ping) {
       this.#frames.begin();
       this.#frames.end(FrameKind.pong);
@@ -309,27 +282,29 @@ export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
 
   /** Counts a group of requests, and lets the rest wait if this turn has had enough of them. */
   #pace(): void {
-    const { requests } = this.#hooks;
+    const { pace } = this.connection;
     this.#uncounted = 0;
-    if (requests.hasRoomAfterGroup()) return;
+    if (pace.hasRoomAfterGroup()) return;
     this.#waitsForTurn = true;
     this.#socket.pause();
-    requests.wait(() => {
+    pace.wait(() => {
       this.#waitsForTurn = false;
       if (!this.#closed) this.#flow?.resume();
     });
   }
 
-  /** Returns undefined for a request of a later release, which gets an error. */
+  /** Sends an error and returns undefined for a request that is oversized or unknown. */
   #read({ head }: Frame): Request | undefined {
     try {
       return decodeRequest(head);
     } catch (error) {
-      if (!(error instanceof UnknownRequestError)) throw error;
+      const isUnknown = error instanceof UnknownRequestError;
+      if (!isUnknown && !(error instanceof OversizedRequestError)) throw error;
+      const code = isUnknown ? 'wrong-version' : 'too-large';
       const { id, message } = error;
       const leader = '';
       const outcome = 'not-applied';
-      this.send({ type: 'error', id, code: 'wrong-version', message, outcome, leader });
+      this.send({ type: 'error', id, code, message, outcome, leader });
       return undefined;
     }
   }
@@ -347,18 +322,17 @@ export class SocketClient implements ClientEnd, Outlet, BacklogOwner {
     this.#frames.flush();
     // The socket will send another `drain` event.
     if (this.#frames.queuedBytes >= this.#socket.writableHighWaterMark) return;
-    if (this.#partialBytes === 0) this.#caughtUp();
+    this.connection.measure();
     const wasFull = this.#full;
     this.#full = false;
     this.conversation.wake();
     if (wasFull && !this.#full) this.#flow?.resume();
   }
 
-  #end(fault: string | undefined, isAbandoned = false): void {
+  #end(fault: string | undefined): void {
     if (this.#closed) return;
     this.#closed = true;
-    this.#caughtUp();
     this.conversation.close();
-    this.#hooks.onClosed(this, fault, isAbandoned);
+    this.#hooks.onClosed(this, fault);
   }
 }

@@ -1,50 +1,77 @@
+import type { TrackedConnection } from '../../connections/index.ts';
 import { setImmediate } from '../../system/index.ts';
+import type { ServiceLimits } from '../limits.ts';
 import type { Conversation } from '../requests/conversation.ts';
-import type { Backlog, BacklogOwner } from './backlog.ts';
+
+/** So many times `pauseOutputBytes` may wait for a client, which reads some watches later. */
+const EVENT_PAUSES = 4;
+/** Smaller results are not paced: the number of requests in a turn bounds their sum. */
+const LARGE_RESULT_BYTES = 4096;
+/** A gateway decodes a result and encodes it again, at about this rate. */
+const RESULT_BYTES_PER_MS = 256 * 1024;
+
+type Limits = Pick<ServiceLimits, 'pauseOutputBytes' | 'maxOutputBytes'>;
 
 /**
- * What waits for one client with another protocol. Each of its watches may have a whole window
- * under way, and they can be many. So while much waits, they fall back to history. Answers do not
- * wait: the client may need them before it reads its watches.
+ * Back-pressure for one client of a gateway. Each of its watches may have a whole window under
+ * way, and they can be many. So while much is unread, they fall back to history. Queries wait
+ * only at a higher mark, since the client may need their results before it reads its watches.
  */
-export class VisitorBacklog implements Pick<Backlog, 'update' | 'remove'> {
-  readonly #all: Backlog;
-  readonly #fullBytes: number;
+export class VisitorBacklog {
+  readonly connection: TrackedConnection;
+  readonly #limits: Limits;
   readonly #conversations = new Set<Conversation>();
-  #isFull = false;
+  #holdsEvents = false;
+  #holdsQueries = false;
+  #waitsForTurn = false;
 
-  /** @param fullBytes with so much waiting, watches get no more events until half of it has left */
-  constructor(all: Backlog, fullBytes: number) {
-    this.#all = all;
-    this.#fullBytes = fullBytes;
+  constructor(connection: TrackedConnection, limits: Limits) {
+    this.connection = connection;
+    this.#limits = limits;
+    connection.onBacklog = () => this.#update();
   }
 
   get takesEvents(): boolean {
-    return !this.#isFull;
+    return !this.#holdsEvents;
   }
 
-  /** Wakes the watches of this conversation, until the returned function is called. */
+  get takesResults(): boolean {
+    return !this.#holdsQueries && !this.#waitsForTurn;
+  }
+
+  /** Wakes this conversation when it may go on, until the returned function is called. */
   add(conversation: Conversation): () => void {
     this.#conversations.add(conversation);
     return () => this.#conversations.delete(conversation);
   }
 
-  update(owner: BacklogOwner): void {
-    this.#all.update(owner);
-    this.#judge(owner.waitingBytes);
+  /**
+   * A result was passed to the gateway. The connection counts it only once it is encoded, and one
+   * turn could answer thousands of queries before that.
+   */
+  delivered(bytes: number): void {
+    if (bytes < LARGE_RESULT_BYTES) return;
+    const { pace } = this.connection;
+    pace.spendMs(bytes / RESULT_BYTES_PER_MS);
+    if (pace.hasRoom || this.#waitsForTurn) return;
+    this.#waitsForTurn = true;
+    pace.wait(() => {
+      this.#waitsForTurn = false;
+      this.#wake();
+    });
   }
 
-  remove(owner: BacklogOwner): void {
-    this.#all.remove(owner);
-    this.#judge(0);
-  }
-
-  #judge(waitingBytes: number): void {
-    const isFull = waitingBytes >= (this.#isFull ? this.#fullBytes / 2 : this.#fullBytes);
-    if (isFull === this.#isFull) return;
-    this.#isFull = isFull;
+  #update(): void {
+    const { unreadBytes } = this.connection;
+    const { pauseOutputBytes, maxOutputBytes } = this.#limits;
+    const fullBytes = EVENT_PAUSES * pauseOutputBytes;
+    const holdsEvents = unreadBytes >= (this.#holdsEvents ? fullBytes / 2 : fullBytes);
+    const holdsQueries = unreadBytes >= maxOutputBytes;
+    const goesOn = (this.#holdsEvents && !holdsEvents) || (this.#holdsQueries && !holdsQueries);
+    this.#holdsEvents = holdsEvents;
+    this.#holdsQueries = holdsQueries;
     // Not within the call that has sent something.
-    if (!isFull) setImmediate(() => this.#wake());
+    if (goesOn) setImmediate(() => this.#wake());
   }
 
   #wake(): void {

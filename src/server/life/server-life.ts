@@ -9,8 +9,15 @@ import {
   type RaftNode,
 } from '../../node/index.ts';
 import type { HoldfastError } from '../../base/index.ts';
+import type { ConnectionTracker } from '../../connections/index.ts';
 import { type RegistryLimits, RegistryStateMachine } from '../../registry/index.ts';
-import { renewable, ruleOf, TcpTransport, type RenewableTls } from '../../transport/index.ts';
+import {
+  renewable,
+  ruleOf,
+  TcpTransport,
+  type RenewableTls,
+  type TcpTransportOptions,
+} from '../../transport/index.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import type { Examine, Maintain } from '../requests/conversation-context.ts';
 import { LimitsNotice } from './limits-notice.ts';
@@ -20,6 +27,7 @@ import { UnhandledEffects } from '../monitoring/unhandled-effects.ts';
 import { RegistryService } from '../registry-service.ts';
 import type { ResolvedOptions, ServerOptions, ServerTls } from './server-options.ts';
 import { stateBudget } from './state-budget.ts';
+import { trackConnections } from './track-connections.ts';
 import { runTreeWork } from './tree-work.ts';
 import { WallClock } from './wall-clock.ts';
 
@@ -27,6 +35,8 @@ import { WallClock } from './wall-clock.ts';
 export interface ServerHooks {
   /** The log of the server; without it the server makes one of its options. */
   readonly log?: KeptLog;
+  /** Tracks the connections of all ports of the node; without it each life has its own. */
+  readonly connections?: ConnectionTracker;
   /** See `Examine`. */
   readonly examine?: Examine;
   /** See `NodeOptions`. */
@@ -72,14 +82,8 @@ export function assembleLife(life: LifeOptions): ServerLife {
   const registry = new RegistryStateMachine({ limits, machines, observer: activity });
   const secured = tlsOf(options.tls);
   const wallClock = datesOf(registry, environment);
-  const transport = new TcpTransport({
-    ...resolved.listen,
-    environment,
-    routes: resolved.routes,
-    ...secured,
-    onClient: (connection) => service.serveClient(connection),
-    onHttp: hooks.onHttp,
-  });
+  const connections = trackerOf(life);
+  const transport = transportOf(life, { ...secured, connections }, (): RegistryService => service);
   const nodeOptions: NodeOptions = {
     id,
     clusterName,
@@ -117,6 +121,7 @@ export function assembleLife(life: LifeOptions): ServerLife {
     clusterName,
     environment,
     limits: resolved.serviceLimits,
+    connections,
     room: settings,
     maintain,
     examine: hooks.examine,
@@ -132,6 +137,26 @@ export function assembleLife(life: LifeOptions): ServerLife {
     for (const chore of [notice, unhandled]) chore.stop();
   };
   return { node, service, registry, endChores, whyNotAnew: transport.whyNotAnew.bind(transport) };
+}
+
+function trackerOf({ hooks, environment, resolved }: LifeOptions): ConnectionTracker {
+  const { serviceLimits } = resolved;
+  return hooks.connections ?? trackConnections(environment.log.bind(environment), serviceLimits);
+}
+
+function transportOf(
+  { resolved, environment, hooks }: LifeOptions,
+  port: Pick<TcpTransportOptions, 'tls' | 'connections'>,
+  service: () => RegistryService,
+): TcpTransport {
+  return new TcpTransport({
+    ...resolved.listen,
+    environment,
+    routes: resolved.routes,
+    ...port,
+    onClient: (connection) => service().serveClient(connection),
+    onHttp: hooks.onHttp,
+  });
 }
 
 /** Gives answers about earlier moments dates, if the environment knows any. */

@@ -1,4 +1,4 @@
-/** How much memory this process has for the replicated state. */
+/** How much memory this process has for the replicated state, and for its clients. */
 import { totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import { resourceLimits } from 'node:worker_threads';
@@ -17,6 +17,8 @@ const PROGRAM_BYTES = 96 * MIB;
 const STATE_SHARE = 0.45;
 /** However little memory there is, the state gets this share of it. */
 const MIN_SHARE = 0.1;
+/** The part of the heap for the streams, open requests and watches of all clients. */
+const CONNECTIONS_SHARE = 0.25;
 
 /** `maxStateBytes` is the setting of that name. If it is not finite, the memory decides. */
 export function stateBudget(
@@ -31,6 +33,11 @@ export function stateBudget(
     heapBytes: shareOf(memory.heapBytes, PROGRAM_HEAP_BYTES),
     totalBytes: shareOf(memory.totalBytes, PROGRAM_BYTES),
   };
+}
+
+export function connectionsHeapBytes(): number {
+  const { heapBytes, totalBytes } = processMemory();
+  return Math.floor(CONNECTIONS_SHARE * Math.min(heapBytes, totalBytes));
 }
 
 function shareOf(bytes: number, taken: number): number {

@@ -1,4 +1,5 @@
-import type { HoldfastError } from '../../base/index.ts';
+import { HoldfastError } from '../../base/index.ts';
+import type { TrackedConnection } from '../../connections/index.ts';
 import type { ServiceLimits } from '../limits.ts';
 import { isWatch, type OpenRequest } from './open-request.ts';
 import { overloaded } from './request-rules.ts';
@@ -11,6 +12,9 @@ const COPY_FROM_REQUESTS = 1024;
  * KiB at a time.
  */
 const COPY_BELOW_BYTES = 8 * 1024;
+/** The heap that an open request and a watch take beside their keys, with a gateway's part. */
+const REQUEST_HEAP_BYTES = 768;
+const WATCH_HEAP_BYTES = 1536;
 
 /**
  * Whether the request takes from the room that users share. Others always may, so that the clients
@@ -30,6 +34,7 @@ export class ClientShare {
   readonly #limits: ServiceLimits;
   readonly #users: UserShares;
   readonly #login: { readonly id: number };
+  readonly #connection: TrackedConnection | undefined;
   /** The requests are those that the node works on, including cancelled ones. */
   readonly #held = nothingHeld();
   /** The share of the user with the login `#joinedAs`, which counts what is held here, too. */
@@ -37,7 +42,13 @@ export class ClientShare {
   #joinedAs: number;
 
   /** `login` has the client's present login, which may change. */
-  constructor(limits: ServiceLimits, users: UserShares, login: { readonly id: number }) {
+  constructor(
+    limits: ServiceLimits,
+    users: UserShares,
+    login: { readonly id: number },
+    connection?: TrackedConnection,
+  ) {
+    this.#connection = connection;
     this.#limits = limits;
     this.#users = users;
     this.#login = login;
@@ -74,19 +85,29 @@ export class ClientShare {
       held.watches += count;
       held.watchBytes += bytes;
     }
+    if (this.#connection === undefined) return;
+    this.#connection.tally.heapBytes += count * WATCH_HEAP_BYTES + bytes;
   }
 
   /** The node begins to work on a request. */
-  begin({ bytes }: OpenRequest): void {
-    this.#held.requests++;
-    this.#held.requestBytes += bytes;
-    this.#users.request(this.#user, 1, bytes);
+  begin(open: OpenRequest): void {
+    this.#request(1, open);
   }
 
-  end({ bytes }: OpenRequest): void {
-    this.#held.requests--;
-    this.#held.requestBytes -= bytes;
-    this.#users.request(this.#user, -1, -bytes);
+  end(open: OpenRequest): void {
+    this.#request(-1, open);
+  }
+
+  #request(count: 1 | -1, open: OpenRequest): void {
+    const bytes = count * open.bytes;
+    this.#held.requests += count;
+    this.#held.requestBytes += bytes;
+    this.#users.request(this.#user, count, bytes);
+    if (this.#connection === undefined) return;
+    const { tally } = this.#connection;
+    tally.heapBytes += count * REQUEST_HEAP_BYTES;
+    // A query waits for as long as its client does not read. `maxPendingBytes` bounds commands.
+    if (open.type === 'call' && open.request.type === 'query') tally.backlogBytes += bytes;
   }
 
   /** Why this request exceeds a limit; a watch has been counted already. */
@@ -131,8 +152,12 @@ export class ClientShare {
     if (watches > maxWatchesPerClient) {
       return overloaded(`${maxWatchesPerClient} watches`, 'maxWatchesPerClient');
     }
-    if (watchBytes <= maxWatchBytesPerClient) return undefined;
-    const most = `watches of keys of ${maxWatchBytesPerClient} bytes together`;
-    return overloaded(most, 'maxWatchBytesPerClient');
+    if (watchBytes > maxWatchBytesPerClient) {
+      const most = `watches of keys of ${maxWatchBytesPerClient} bytes together`;
+      return overloaded(most, 'maxWatchBytesPerClient');
+    }
+    const full = this.#connection?.heapRefusal();
+    if (full === undefined) return undefined;
+    return new HoldfastError('overloaded', `${full}: end some watches, or give the node more heap`);
   }
 }

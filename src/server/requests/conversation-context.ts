@@ -1,4 +1,5 @@
 /** What a conversation with a client needs from its node, and from the connection to the client. */
+import type { TrackedConnection } from '../../connections/index.ts';
 import type { CallOptions, RaftNode } from '../../node/index.ts';
 import type {
   BackupOrigin,
@@ -75,6 +76,8 @@ export interface ConversationContext {
 /** Takes the responses to the client. */
 export interface Outlet extends WatchTarget {
   readonly client: ConnectedClient;
+  /** Counts the memory of the client's requests; undefined for a client in this process. */
+  readonly connection?: TrackedConnection | undefined;
   /** Whether watches may send; by default while it is writable. */
   readonly takesEvents?: boolean;
   /**

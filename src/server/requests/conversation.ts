@@ -72,13 +72,18 @@ export class Conversation implements RequestEnds {
     this.#context = context;
     this.#outlet = outlet;
     this.#login = new ClientLogin(context.logins, visitorOf(outlet.client), login);
-    this.#share = new ClientShare(context.limits, context.users, this.#login);
+    this.#share = new ClientShare(context.limits, context.users, this.#login, outlet.connection);
     this.#long = new LongRequests(context, outlet, this.#share, this);
   }
 
   /** The login of the client; `GUEST` until it logs in. */
   get login(): number {
     return this.#login.id;
+  }
+
+  /** No request or watch is open. */
+  get isIdle(): boolean {
+    return this.#open.size === 0;
   }
 
   /** For watches. */

@@ -2,8 +2,9 @@
  * Notices when the process has no file descriptors left. Node.js then accepts new connections and
  * closes them at once, without any event, so clients are turned away and the node knows nothing.
  */
-import { closeSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
 import { lacksDescriptors } from '../../base/index.ts';
+import { descriptorLimit } from '../../connections/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
 
 const LOOK_MS = 1_000;
@@ -65,13 +66,7 @@ function isLacking(): boolean {
   }
 }
 
-/** Node.js has raised the soft limit to the hard one when it started. */
 function limitOfProcess(): string {
-  try {
-    const limits = readFileSync('/proc/self/limits', 'utf8');
-    const limit = /^Max open files\s+(\d+)/m.exec(limits)?.[1];
-    return limit === undefined ? '' : ` of the ${limit} that this process may have`;
-  } catch {
-    return '';
-  }
+  const limit = descriptorLimit();
+  return limit === undefined ? '' : ` of the ${limit} that this process may have`;
 }

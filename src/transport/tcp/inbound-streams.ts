@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { MalformedBytesError } from '../../base/index.ts';
+import { connectionOf } from '../../connections/index.ts';
 import {
   acceptHello,
   encodeFrame,
@@ -93,6 +94,7 @@ export class InboundStreams {
     const { handlers, notices } = this.#options;
     const own = handlers.identity(peer.id);
     notices.forget(`peer ${peer.id}`);
+    connectionOf(socket).admitPeer();
     acceptHello(socket, hello, encodeIdentity(own, hello.version));
     this.#receive(introduction, peer, own);
     if (hello.streamKind === 'peer') handlers.peerSeen(peer);
@@ -104,9 +106,9 @@ export class InboundStreams {
 
   #refuse(introduction: Introduction, source: string, who: string, refusal: Refusal): void {
     const { socket, hello, remote } = introduction;
-    const { environment, notices } = this.#options;
-    notices.say(source, `refused ${who} from ${remote}: ${refusal.reason}`);
-    refuseHello(socket, hello, refusal, environment.setTimer.bind(environment));
+    this.#options.notices.say(source, `refused ${who} from ${remote}: ${refusal.reason}`);
+    connectionOf(socket).reject();
+    refuseHello(socket, hello, refusal);
   }
 
   /**
@@ -195,8 +197,11 @@ export class InboundStreams {
       seenBytes = socket.bytesRead;
       if (silentIntervals === 0) socket.write(PONG);
       // The dialer should give up first, since it can log the reason.
-      if (silentIntervals > 2 * limits.missedPings) socket.destroy();
-      else cancel = environment.setTimer(limits.pingIntervalMs, check);
+      if (silentIntervals <= 2 * limits.missedPings) {
+        cancel = environment.setTimer(limits.pingIntervalMs, check);
+        return;
+      }
+      connectionOf(socket).cut('idle', `silent for ${silentIntervals * limits.pingIntervalMs} ms`);
     };
     let cancel = environment.setTimer(limits.pingIntervalMs, check);
     return () => cancel();

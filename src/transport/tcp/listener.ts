@@ -1,20 +1,18 @@
-import { createServer, type Server, type Socket } from 'node:net';
-import { createServer as createTlsServer, type TLSSocket } from 'node:tls';
-import { HoldfastError } from '../../base/index.ts';
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import { Port, type ConnectionTracker, type TrackedConnection } from '../../connections/index.ts';
 import {
   certificateFault,
-  followRenewals,
-  formatAddress,
-  KEEP_ALIVE_DELAY_MS,
   mayBeHttp,
   readHello,
   refuseHello,
   UNKNOWN_HELLO,
   type FrameDecoder,
   type Hello,
+  type WireError,
 } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
-import type { TcpLimits, TlsOptions } from './options.ts';
+import type { TlsOptions } from './options.ts';
 
 /** A connection whose hello was read. Its socket is paused. */
 export interface Introduction {
@@ -29,13 +27,12 @@ export interface ListenerOptions {
   readonly host: string;
   readonly port: number;
   readonly tls: TlsOptions | undefined;
-  readonly limits: TcpLimits;
+  readonly tracker: ConnectionTracker;
   readonly environment: TransportEnvironment;
   readonly introduced: (introduction: Introduction) => void;
-  /** Receives connections that speak HTTP; without it they are strange. */
+  /** Receives connections that speak HTTP; without it they are closed. */
   readonly http: ((socket: Socket) => void) | undefined;
-  /** A connection from this address was closed before it sent a valid hello. */
-  readonly strange: (remote: string, reason: string) => void;
+  readonly notice: (line: string) => void;
 }
 
 /** Clients send their hello at once, and browsers their request. */
@@ -59,190 +56,100 @@ function httpRefusal(reason: string): string {
 /** The port of a node: accepts all connections and reads their hello. */
 export class Listener {
   readonly #options: ListenerOptions;
-  readonly #server: Server;
-  /** Accepted connections whose hello is missing, by remote address and port. */
-  readonly #pending = new Map<string, Socket>();
-  readonly #introduced = new Set<Socket>();
-  #crowded = false;
+  readonly #port: Port;
 
   constructor(options: ListenerOptions) {
     this.#options = options;
-    this.#server = this.#createServer();
-    this.#server.on('connection', (socket: Socket) => this.#count(socket));
+    const { host, port, tls, tracker, http, notice } = options;
+    this.#port = new Port({
+      where: { host, port },
+      tracker,
+      isHttp: false,
+      tls,
+      requestCert: tls?.requestClientCertificate === true,
+      // Of those that the client knows too, the first is taken: browsers get HTTP/1.1.
+      protocols: http && ['http/1.1', 'h2'],
+      accepted: (connection) => this.#accepted(connection),
+      failed: (error) => notice(`cannot accept a connection: ${error.message}`),
+    });
   }
 
   /** The address, with the port that the system chose. */
   get address(): string {
-    const bound = this.#server.address();
-    if (bound === null || typeof bound === 'string') return formatAddress(this.#options);
-    return formatAddress({ host: this.#options.host, port: bound.port });
+    return this.#port.address;
   }
 
   listen(): Promise<void> {
-    const { host, port } = this.#options;
-    const where = formatAddress(this.#options);
-    return new Promise((resolve, reject) => {
-      const failed = (error: NodeJS.ErrnoException): void => {
-        const taken = error.code === 'EADDRINUSE';
-        const reason = taken ? 'another process listens there' : error.message;
-        const message = `cannot listen on ${where}: ${reason}`;
-        const code = taken ? 'address-in-use' : 'invalid-argument';
-        reject(new HoldfastError(code, message, { cause: error }));
-      };
-      this.#server.once('error', failed);
-      // In a worker of `node:cluster`, all workers would otherwise share the port, and a connection
-      // could reach the node of any.
-      this.#server.listen({ host, port, exclusive: true }, () => {
-        this.#server.off('error', failed);
-        this.#server.on('error', (error) => this.#options.strange(where, error.message));
-        resolve();
-      });
-    });
+    return this.#port.listen();
   }
 
-  /** Accepts nothing more; resolves when every accepted connection has ended. */
+  /**
+   * Accepts nothing more, and closes the connections once their queues were sent. Resolves when
+   * all have ended.
+   */
   stop(): Promise<void> {
-    for (const socket of this.#pending.values()) socket.destroy();
-    return new Promise((resolve) => {
-      this.#server.close(() => resolve());
-    });
-  }
-
-  /** Closes the connections once their queues were sent. */
-  hangUp(): void {
-    for (const socket of this.#introduced) socket.destroySoon();
+    for (const { socket, phase } of this.#port.connections) {
+      if (phase === 'handshake' || phase === 'hello') socket.destroy();
+      else socket.destroySoon();
+    }
+    return this.#port.stop();
   }
 
   destroyAll(): void {
-    for (const socket of this.#pending.values()) socket.destroy();
-    for (const socket of this.#introduced) socket.destroy();
+    this.#port.destroyAll();
   }
 
-  #createServer(): Server {
-    const { tls, limits, http } = this.#options;
-    const socketOptions = {
-      noDelay: true,
-      keepAlive: true,
-      keepAliveInitialDelay: KEEP_ALIVE_DELAY_MS,
-    };
-    if (tls === undefined) return createServer(socketOptions, (socket) => this.#welcome(socket));
-    const { key, cert, ca, requestClientCertificate = false } = tls;
-    const server = createTlsServer(
-      {
-        ...socketOptions,
-        key,
-        cert,
-        ...(ca === undefined ? {} : { ca }),
-        requestCert: requestClientCertificate,
-        // Checked in `#welcomeSecure`, since the server itself would close without a reason.
-        rejectUnauthorized: false,
-        handshakeTimeout: limits.handshakeTimeoutMs,
-        // Of those that the client knows too, the first is taken: browsers get HTTP/1.1.
-        ...(http === undefined ? {} : { ALPNProtocols: ['http/1.1', 'h2'] }),
-      },
-      (socket) => this.#welcomeSecure(socket, requestClientCertificate),
-    );
-    followRenewals(server, tls);
-    server.on('tlsClientError', (error, socket) => {
-      const remote = socket.remoteAddress;
-      socket.destroy();
-      if (remote !== undefined) this.#options.strange(remote, `TLS failed: ${plainly(error)}`);
-    });
-    return server;
+  #accepted(connection: TrackedConnection): void {
+    const fault = this.#faultOf(connection.socket);
+    if (fault === undefined) this.#readHello(connection);
+    else this.#rejectCertificate(connection, fault);
   }
 
   /** Why this certificate lets nobody in. The peer judge demands one of each node. */
-  #faultOf(socket: TLSSocket): string | undefined {
-    const isOptional = this.#options.tls?.clientCertificates === 'optional';
+  #faultOf(socket: Socket): string | undefined {
+    const { tls } = this.#options;
+    if (tls?.requestClientCertificate !== true || !(socket instanceof TLSSocket)) return undefined;
+    const isOptional = tls.clientCertificates === 'optional';
     if (isOptional && socket.getPeerX509Certificate() === undefined) return undefined;
     return certificateFault(socket);
   }
 
-  #welcomeSecure(socket: TLSSocket, certificateDemanded: boolean): void {
-    const fault = certificateDemanded ? this.#faultOf(socket) : undefined;
-    if (fault === undefined) {
-      this.#welcome(socket);
-      return;
-    }
-    const remote = remoteOf(socket);
-    const { environment, strange } = this.#options;
+  #rejectCertificate(connection: TrackedConnection, fault: string): void {
+    const { socket, host } = connection;
     const rule = "this port wants one signed by the cluster's authority";
     const reason = `your certificate ${fault}: ${rule}`;
-    const setTimer = environment.setTimer.bind(environment);
     const begun = (chunk?: Uint8Array): void => {
       cancelTimer();
-      if (chunk !== undefined && mayBeHttp(chunk)) {
-        socket.on('error', () => undefined).end(httpRefusal(reason));
-        return;
-      }
+      socket.off('data', begun);
+      if (chunk !== undefined && mayBeHttp(chunk)) socket.end(httpRefusal(reason));
       // Its hello was not read, so its kind is unknown. Every kind can read the refusal.
-      refuseHello(socket, UNKNOWN_HELLO, { code: 'wrong-certificate', reason }, setTimer);
+      else refuseHello(socket, UNKNOWN_HELLO, { code: 'wrong-certificate', reason });
     };
-    const cancelTimer = setTimer(FIRST_BYTES_MS, begun);
-    socket
-      .once('data', begun)
-      .once('close', cancelTimer)
-      .on('error', () => undefined);
-    strange(remote, `TLS failed: its certificate ${fault}`);
+    const cancelTimer = this.#options.environment.setTimer(FIRST_BYTES_MS, begun);
+    socket.on('data', begun).once('close', cancelTimer);
+    connection.reject(`closed a connection from ${host}: TLS failed: its certificate ${fault}`);
   }
 
-  /** Limits the number of unknown connections, which cost memory and descriptors. */
-  #count(socket: Socket): void {
-    const { limits, strange } = this.#options;
-    if (this.#pending.size >= limits.maxPendingHandshakes) {
-      socket.destroy();
-      const rule = `more than ${limits.maxPendingHandshakes} connections without a hello`;
-      if (!this.#crowded) strange(remoteOf(socket), rule);
-      this.#crowded = true;
-      return;
-    }
-    this.#crowded = false;
-    const key = endpointOf(socket);
-    this.#pending.set(key, socket);
-    socket.once('close', () => {
-      if (this.#pending.get(key) === socket) this.#pending.delete(key);
-    });
-  }
-
-  #welcome(socket: Socket): void {
-    const { environment, limits, introduced, http, strange } = this.#options;
-    const remote = remoteOf(socket);
-    const key = endpointOf(socket);
-    this.#introduced.add(socket);
-    socket.once('close', () => this.#introduced.delete(socket));
-    const handshake = {
-      timeoutMs: limits.handshakeTimeoutMs,
-      setTimer: environment.setTimer.bind(environment),
-      http:
-        http &&
-        ((): void => {
-          this.#pending.delete(key);
-          http(socket);
-        }),
-    };
-    readHello(socket, handshake, (result) => {
-      this.#pending.delete(key);
-      if (result.type === 'failed') {
-        // A health check may connect and close; that is not logged.
-        if (!result.silent) strange(remote, result.error.message);
-        return;
-      }
-      socket.on('error', () => undefined);
+  #readHello(connection: TrackedConnection): void {
+    const { introduced, http } = this.#options;
+    const { socket, host: remote } = connection;
+    readHello(socket, { http: http && ((): void => http(socket)) }, (result) => {
+      if (result.type === 'failed') return failHello(connection, result.error, result.silent);
+      connection.introduced();
       introduced({ socket, hello: result.hello, decoder: result.decoder, remote });
     });
   }
 }
 
-/** The text of OpenSSL, or its most likely meaning. */
-function plainly(error: Error): string {
-  if (!/wrong version number|http request/.test(error.message)) return error.message.trim();
-  return 'plain speech to a port with TLS';
-}
-
-function remoteOf(socket: Socket): string {
-  return socket.remoteAddress ?? 'unknown address';
-}
-
-function endpointOf(socket: Socket): string {
-  return `${socket.remoteAddress}:${socket.remotePort}`;
+function failHello(connection: TrackedConnection, error: WireError, isSilent: boolean): void {
+  const { socket, host } = connection;
+  if (error.rule === 'wrong-version') {
+    connection.reject(`closed a connection from ${host}: ${error.message}`);
+    refuseHello(socket, UNKNOWN_HELLO, { code: 'wrong-version', reason: error.message });
+  } else if (isSilent) {
+    // A health check may connect and close; that is not logged.
+    socket.destroy();
+  } else {
+    connection.cut('protocol', error.message);
+  }
 }

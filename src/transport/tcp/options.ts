@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net';
+import type { ConnectionTracker } from '../../connections/index.ts';
 import type { ClientHello, FrameDecoder } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
 
@@ -10,8 +11,6 @@ export interface TcpLimits {
   readonly maxQueueBytes: number;
   /** `snapshotReady` is true while fewer bytes wait on the bulk stream. */
   readonly maxSnapshotQueueBytes: number;
-  /** Connections whose hello has not arrived; further ones are closed at once. */
-  readonly maxPendingHandshakes: number;
   readonly connectTimeoutMs: number;
   readonly handshakeTimeoutMs: number;
   /** How often each side of a peer's stream shows that it is alive. */
@@ -31,7 +30,6 @@ export const DEFAULT_TCP_LIMITS: TcpLimits = {
   maxFrameBytes: 64 * 1024 * 1024,
   maxQueueBytes: 32 * 1024 * 1024,
   maxSnapshotQueueBytes: 4 * 1024 * 1024,
-  maxPendingHandshakes: 256,
   connectTimeoutMs: 2000,
   handshakeTimeoutMs: 2000,
   pingIntervalMs: 500,
@@ -95,6 +93,8 @@ export interface TcpTransportOptions {
   readonly port: number;
   readonly environment: TransportEnvironment;
   readonly tls?: TlsOptions;
+  /** Tracks the connections of this port with those of the node's others; by default a new one. */
+  readonly connections?: ConnectionTracker | undefined;
   /**
    * Addresses at which this node reaches certain peers, instead of those that the peers give
    * themselves.

@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { HoldfastError, MalformedBytesError, unreachable } from '../../base/index.ts';
+import { connectionOf, ConnectionTracker } from '../../connections/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import {
   decodeClientHello,
@@ -34,6 +35,7 @@ const TOO_EARLY: Refusal = { code: 'no-leader', reason: 'it is still opening its
 export class TcpTransport implements Transport {
   readonly #options: TcpTransportOptions;
   readonly #limits: TcpLimits;
+  readonly #connections: ConnectionTracker;
   readonly #links = new Map<NodeId, PeerLink>();
   #inbound: InboundStreams | undefined = undefined;
   #descriptors: DescriptorWatch | undefined = undefined;
@@ -56,6 +58,10 @@ export class TcpTransport implements Transport {
   constructor(options: TcpTransportOptions) {
     this.#options = options;
     this.#limits = { ...DEFAULT_TCP_LIMITS, ...options.limits };
+    const { handshakeTimeoutMs } = this.#limits;
+    this.#connections =
+      options.connections ??
+      new ConnectionTracker((_level, line) => this.#handlers?.notice(line), { handshakeTimeoutMs });
   }
 
   /** Where this node listens, `host:port`; after the start with the port the system chose. */
@@ -76,12 +82,10 @@ export class TcpTransport implements Transport {
       port,
       tls,
       environment,
-      limits: this.#limits,
+      tracker: this.#connections,
       introduced: (introduction) => this.#introduced(introduction),
       http: onHttp,
-      strange: (remote, reason) => {
-        this.#note(remote, `closed a connection from ${remote}: ${reason}`);
-      },
+      notice: (line) => this.#handlers?.notice(line),
     });
     this.#listener = listener;
     this.#listening = listener.listen().catch((error: unknown) => {
@@ -234,7 +238,6 @@ export class TcpTransport implements Transport {
     const listener = this.#listener;
     const ended = draining.map((socket) => hasClosed(socket));
     if (listener !== undefined) ended.push(listener.stop());
-    listener?.hangUp();
     const cancelTimer = this.#options.environment.setTimer(this.#limits.closeGraceMs, () => {
       listener?.destroyAll();
     });
@@ -249,7 +252,7 @@ export class TcpTransport implements Transport {
       return;
     }
     if (inbound === undefined || handlers === undefined) {
-      this.#refuse(introduction, TOO_EARLY);
+      refuse(introduction, TOO_EARLY);
       return;
     }
     const { streamKind } = introduction.hello;
@@ -275,18 +278,7 @@ export class TcpTransport implements Transport {
       return;
     }
     const { reason } = judged.refusal;
-    this.#note(`client ${remote}`, `refused a client from ${remote}: ${reason}`);
-    this.#refuse(introduction, judged.refusal);
-  }
-
-  #refuse({ socket, hello }: Introduction, refusal: Refusal): void {
-    const { environment } = this.#options;
-    refuseHello(socket, hello, refusal, environment.setTimer.bind(environment));
-  }
-
-  /** Before the start nobody hears of strangers, and they are not counted. */
-  #note(source: string, line: string): void {
-    if (this.#handlers !== undefined) this.#notices.say(source, line);
+    refuse(introduction, judged.refusal, `refused a client from ${remote}: ${reason}`);
   }
 
   /** The node's handlers, which are no longer called once the transport closes. */
@@ -316,6 +308,11 @@ export class TcpTransport implements Transport {
       notice: (line) => void (open() && handlers.notice(line)),
     };
   }
+}
+
+function refuse({ socket, hello }: Introduction, refusal: Refusal, line?: string): void {
+  connectionOf(socket).reject(line);
+  refuseHello(socket, hello, refusal);
 }
 
 function hasClosed(socket: Socket): Promise<void> {

@@ -1,6 +1,7 @@
 /** A server of HTTP/2 for tests, which answers each request with what it was sent. */
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { after } from 'node:test';
+import { ConnectionTracker, type ConnectionLimits } from '../../../src/connections/index.ts';
 import {
   Connections,
   encodeHeaders,
@@ -38,9 +39,13 @@ export function echo(stream: Stream): StreamHandler['data'] {
 /** Listens until the tests of the file are over. */
 export async function serve(
   answer: (stream: Stream) => StreamHandler['data'] = echo,
-  { limits = LIMITS, checkMs = 10_000 }: { limits?: typeof LIMITS; checkMs?: number } = {},
+  {
+    limits = LIMITS,
+    tracked = {},
+  }: { limits?: typeof LIMITS; tracked?: Partial<ConnectionLimits> } = {},
 ): Promise<TestServer> {
-  const connections = new Connections(limits, checkMs);
+  const connections = new Connections(limits);
+  const tracker = new ConnectionTracker(() => undefined, tracked);
   const streams: Stream[] = [];
   const ended = { streams: 0, connections: 0 };
   const handler: ConnectionHandler = {
@@ -53,6 +58,7 @@ export async function serve(
   const sockets: Socket[] = [];
   const server = createServer((socket) => {
     sockets.push(socket);
+    tracker.accept(socket);
     connections.serve(socket, () => handler);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

@@ -7,6 +7,7 @@ import {
   type Request,
   type Response,
 } from '../../../src/protocol/index.ts';
+import { trackConnections } from '../../../src/server/index.ts';
 import { TcpTransport } from '../../../src/transport/index.ts';
 import {
   CLIENT_PROTOCOL_VERSION,
@@ -53,6 +54,10 @@ export class NetworkService extends TestService {
     this.transport = new TcpTransport({
       host: '127.0.0.1',
       port: 0,
+      connections: trackConnections(
+        (level, line) => this.log.push(`${level}: ${line}`),
+        setup.service,
+      ),
       environment: {
         setTimer,
         defer: (callback) => void setImmediate(callback),

@@ -12,7 +12,7 @@ import {
   type FrameDecoder,
   type StreamKind,
 } from '../../../src/wire/index.ts';
-import { identityOf, nodeId, systemEnvironment } from './recorder.ts';
+import { identityOf, nodeId } from './recorder.ts';
 
 export class StuckServer {
   readonly received: PeerMessage[] = [];
@@ -60,9 +60,7 @@ export class StuckServer {
 
   #greet(socket: Socket): void {
     this.#sockets.add(socket);
-    const setTimer = systemEnvironment.setTimer.bind(systemEnvironment);
-    const handshake = { timeoutMs: 10_000, setTimer };
-    readHello(socket, handshake, (result) => {
+    readHello(socket, {}, (result) => {
       if (result.type === 'failed') return;
       const { hello, decoder } = result;
       socket.on('error', () => undefined);

@@ -5,9 +5,11 @@
  * would hold the node for up to 100 ms. After about a thousand, clients that have sent more wait
  * for later turns. Meanwhile the node hears the other nodes and other clients.
  */
-import { setImmediate } from '../../system/index.ts';
+import { setImmediate } from '../system/index.ts';
 
 const REQUESTS_PER_TURN = 1024;
+/** Work that is measured in time counts as so many requests. */
+const REQUESTS_PER_MS = 100;
 /**
  * So many requests that arrive together on a connection are counted as one group. A client that
  * sends fewer at a time is not counted, and never waits.
@@ -21,6 +23,8 @@ export class PacedRequests {
   #handled = 0;
   #waiting: GoOn[] = [];
   #isScheduled = false;
+  /** Counts the turns in which anything was counted. */
+  turn = 0;
 
   /** @param defer runs a callback in a later turn of the event loop */
   constructor(defer: (callback: () => void) => unknown = setImmediate) {
@@ -28,13 +32,19 @@ export class PacedRequests {
   }
 
   /** Counts a group that is being handled. Returns whether this turn has room for more. */
-  hasRoomAfterGroup(): boolean {
+  hasRoomAfterGroup(size: number = GROUP_SIZE): boolean {
     this.#schedule();
-    this.#handled += GROUP_SIZE;
-    return this.#hasRoom;
+    this.#handled += size;
+    return this.hasRoom;
   }
 
-  get #hasRoom(): boolean {
+  /** Counts work that took this long. */
+  spendMs(elapsedMs: number): void {
+    this.#schedule();
+    this.#handled += elapsedMs * REQUESTS_PER_MS;
+  }
+
+  get hasRoom(): boolean {
     return this.#handled < REQUESTS_PER_TURN;
   }
 
@@ -53,11 +63,12 @@ export class PacedRequests {
   readonly #nextTurn = (): void => {
     this.#isScheduled = false;
     this.#handled = 0;
+    this.turn += 1;
     const waiting = this.#waiting;
     this.#waiting = [];
     let done = 0;
     try {
-      while (done < waiting.length && this.#hasRoom) waiting[done++]!();
+      while (done < waiting.length && this.hasRoom) waiting[done++]!();
     } finally {
       this.#waiting = [...waiting.slice(done), ...this.#waiting];
       if (this.#waiting.length > 0) this.#schedule();

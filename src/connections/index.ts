@@ -1,0 +1,9 @@
+/** Counts the connections that a node accepts, and bounds their time, memory and work. */
+export { descriptorLimit } from './descriptors.ts';
+export type { Activity, CutCause, Protocol, ProtocolHandler } from './handler.ts';
+export type { ConnectionLimits } from './limits.ts';
+export { GROUP_SIZE } from './paced-requests.ts';
+export { SMALL_MESSAGE_BYTES } from './paced-work.ts';
+export { Port, type PortTls } from './port.ts';
+export { connectionOf, type TrackedConnection } from './tracked-connection.ts';
+export { ConnectionTracker } from './tracker.ts';

@@ -1,0 +1,59 @@
+/** Shedding frees a little more than it must, since it has to look at every holder. */
+const SHED_TO = 0.9;
+/** A holder with less is not regarded as stalled, however long it has kept its bytes. */
+const SMALL_BYTES = 64 * 1024;
+
+/** What one connection has drawn from a budget. */
+export interface Account {
+  bytes: number;
+  /** Orders the accounts by their last progress. */
+  progressAt: number;
+  /** Ends the connection, which sets `bytes` to 0. */
+  readonly cut: (reason: string) => void;
+}
+
+/** Memory that all connections of a node share. */
+export class MemoryBudget {
+  readonly maxBytes: number;
+  readonly #rule: string;
+  #usedBytes = 0;
+  #changes = 0;
+
+  /** @param rule says in the log which limit was exceeded */
+  constructor(maxBytes: number, rule: string) {
+    this.maxBytes = maxBytes;
+    this.#rule = rule;
+  }
+
+  get usedBytes(): number {
+    return this.#usedBytes;
+  }
+
+  get isExceeded(): boolean {
+    return this.#usedBytes > this.maxBytes;
+  }
+
+  set(account: Account, bytes: number): void {
+    const before = account.bytes;
+    if (bytes === before) return;
+    if (bytes < before || before < SMALL_BYTES) account.progressAt = ++this.#changes;
+    account.bytes = bytes;
+    this.#usedBytes += bytes - before;
+  }
+
+  /**
+   * Cuts connections until the rest fits, first those that have freed nothing for longest. A
+   * connection with less than half of the average is spared: cutting it would gain little.
+   */
+  shed(accounts: readonly Account[]): void {
+    if (!this.isExceeded) return;
+    const holders = accounts.filter(({ bytes }) => bytes > 0);
+    const minBytes = this.#usedBytes / holders.length / 2;
+    const large = holders.filter(({ bytes }) => bytes >= minBytes);
+    for (const account of large.toSorted((one, other) => one.progressAt - other.progressAt)) {
+      if (this.#usedBytes <= SHED_TO * this.maxBytes) return;
+      const own = `this one holds ${account.bytes} and has made no progress for longest`;
+      account.cut(`${this.#rule}, and ${own}`);
+    }
+  }
+}

@@ -1,0 +1,78 @@
+import { machineClock } from '../system/index.ts';
+import type { PacedRequests } from './paced-requests.ts';
+
+/** Parsing a shorter message takes a fraction of a millisecond, whatever it contains. */
+export const SMALL_MESSAGE_BYTES = 1024;
+/** Added to each measurement, for the promises around the work. */
+const OVERHEAD_MS = 0.06;
+
+interface Job {
+  readonly bytes: number;
+  readonly start: () => void;
+}
+
+/**
+ * Runs the work of one connection whose cost its client can shape, such as parsing a message. The
+ * time counts against the turn of the event loop. Once that is used up, connections take turns.
+ */
+export class PacedWork {
+  readonly #pace: PacedRequests;
+  readonly #queue: Job[] = [];
+  /** The last turn in which a small message went ahead of other connections. */
+  #aheadInTurn = -1;
+  /** The messages that wait. */
+  waitingBytes = 0;
+
+  constructor(pace: PacedRequests) {
+    this.#pace = pace;
+  }
+
+  /** Calls `work` now or in a later turn. Only its synchronous part is measured. */
+  run<T>(bytes: number, work: () => T | Promise<T>): T | Promise<T> {
+    if (this.#queue.length === 0 && this.#mayRunNow(bytes)) return this.#measured(work);
+    return new Promise<T>((resolve, reject) => {
+      const start = (): void => {
+        try {
+          resolve(this.#measured(work));
+        } catch (error) {
+          reject(error);
+        }
+      };
+      this.waitingBytes += bytes;
+      if (this.#queue.push({ bytes, start }) === 1) this.#pace.wait(this.#continue);
+    });
+  }
+
+  /** Drops the work that waits. Its promises stay pending, since their client is gone. */
+  clear(): void {
+    this.#queue.length = 0;
+    this.waitingBytes = 0;
+  }
+
+  /** One small message a turn never waits, so that leases are renewed beside expensive requests. */
+  #mayRunNow(bytes: number): boolean {
+    if (this.#pace.hasRoom) return true;
+    if (bytes >= SMALL_MESSAGE_BYTES || this.#aheadInTurn === this.#pace.turn) return false;
+    this.#aheadInTurn = this.#pace.turn;
+    return true;
+  }
+
+  readonly #continue = (): void => {
+    do {
+      const job = this.#queue.shift();
+      if (job === undefined) return;
+      this.waitingBytes -= job.bytes;
+      job.start();
+    } while (this.#pace.hasRoom);
+    if (this.#queue.length > 0) this.#pace.wait(this.#continue);
+  };
+
+  #measured<T>(work: () => T): T {
+    const begunAt = machineClock.now();
+    try {
+      return work();
+    } finally {
+      this.#pace.spendMs(machineClock.now() - begunAt + OVERHEAD_MS);
+    }
+  }
+}

@@ -1,0 +1,163 @@
+import { createServer, type Server, type Socket } from 'node:net';
+import { createServer as createTlsServer } from 'node:tls';
+import { HoldfastError } from '../base/index.ts';
+import {
+  followRenewals,
+  formatAddress,
+  KEEP_ALIVE_DELAY_MS,
+  type HostAndPort,
+} from '../wire/index.ts';
+import type { TrackedConnection } from './tracked-connection.ts';
+import type { ConnectionTracker } from './tracker.ts';
+
+/** PEM texts of the node. */
+export interface PortTls {
+  readonly key: string;
+  readonly cert: string;
+  readonly ca?: string;
+  /** Calls `listener` when other texts have taken the place of these. */
+  onRenewal?(listener: () => void): () => void;
+}
+
+export interface PortOptions {
+  readonly where: HostAndPort;
+  readonly tracker: ConnectionTracker;
+  /** The port is for HTTP alone. */
+  readonly isHttp: boolean;
+  readonly tls: PortTls | undefined;
+  /** Asks for a certificate. `accepted` has to check it: TLS would reject without a reason. */
+  readonly requestCert: boolean;
+  /** For ALPN, in the order of preference. */
+  readonly protocols?: readonly string[] | undefined;
+  /** Receives each connection, with TLS after its handshake. */
+  readonly accepted: (connection: TrackedConnection) => void;
+  /** The system could not accept a connection. */
+  readonly failed?: (error: Error) => void;
+}
+
+const SOCKET_OPTIONS = {
+  noDelay: true,
+  keepAlive: true,
+  keepAliveInitialDelay: KEEP_ALIVE_DELAY_MS,
+} as const;
+
+/** A TCP or TLS port whose connections are tracked from the moment they are accepted. */
+export class Port {
+  readonly #options: PortOptions;
+  readonly #server: Server;
+  readonly #open = new Set<TrackedConnection>();
+  /** By their endpoints, which are all that a TLS socket shows of the TCP socket below it. */
+  readonly #inHandshake = new Map<string, TrackedConnection>();
+
+  constructor(options: PortOptions) {
+    this.#options = options;
+    const { tls } = options;
+    this.#server = tls === undefined ? createServer(SOCKET_OPTIONS) : this.#secureServer(tls);
+    this.#server.on('connection', (tcp: Socket) => this.#accept(tcp));
+  }
+
+  /** `host:port`, with the port that the system chose for port 0. */
+  get address(): string {
+    const { where } = this.#options;
+    const bound = this.#server.address();
+    if (bound === null || typeof bound === 'string') return formatAddress(where);
+    return formatAddress({ host: where.host, port: bound.port });
+  }
+
+  get connections(): ReadonlySet<TrackedConnection> {
+    return this.#open;
+  }
+
+  /** Rejects with `HoldfastError` `address-in-use` or `invalid-argument`. */
+  listen(): Promise<void> {
+    const { where, isHttp } = this.#options;
+    const what = `cannot listen ${isHttp ? 'for HTTP ' : ''}on ${formatAddress(where)}`;
+    return new Promise((resolve, reject) => {
+      const failed = (error: NodeJS.ErrnoException): void => {
+        const taken = error.code === 'EADDRINUSE';
+        const reason = taken ? 'another process listens there' : error.message;
+        const code = taken ? 'address-in-use' : 'invalid-argument';
+        reject(new HoldfastError(code, `${what}: ${reason}`, { cause: error }));
+      };
+      this.#server.once('error', failed);
+      // In a worker of `node:cluster`, all workers would otherwise share the port, and a connection
+      // could reach the node of any.
+      this.#server.listen({ host: where.host, port: where.port, exclusive: true }, () => {
+        this.#server.off('error', failed).on('error', (error) => this.#options.failed?.(error));
+        resolve();
+      });
+    });
+  }
+
+  /** Accepts nothing more; resolves when every accepted connection has ended. */
+  stop(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#server.close(() => resolve());
+    });
+  }
+
+  destroyAll(): void {
+    for (const { socket } of this.#open) socket.destroy();
+  }
+
+  #accept(tcp: Socket): void {
+    const { tracker, tls, isHttp, accepted } = this.#options;
+    const connection = tracker.accept(tcp, { isTls: tls !== undefined, isHttp });
+    this.#open.add(connection);
+    tcp.once('close', () => this.#open.delete(connection));
+    if (tls === undefined) return accepted(connection);
+    const key = endpointsOf(tcp);
+    this.#inHandshake.set(key, connection);
+    tcp.once('close', () => {
+      if (this.#inHandshake.get(key) === connection) this.#inHandshake.delete(key);
+    });
+  }
+
+  #secureServer(tls: PortTls): Server {
+    const { requestCert, protocols, accepted } = this.#options;
+    const { key, cert, ca } = tls;
+    const server = createTlsServer({
+      ...SOCKET_OPTIONS,
+      key,
+      cert,
+      ...(ca === undefined ? {} : { ca }),
+      requestCert,
+      rejectUnauthorized: false,
+      ...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
+    });
+    followRenewals(server, tls);
+    server.on('secureConnection', (socket) => {
+      const connection = this.#endHandshake(socket);
+      if (connection === undefined) {
+        socket.on('error', () => undefined).destroy();
+        return;
+      }
+      connection.secured(socket);
+      accepted(connection);
+    });
+    server.on('tlsClientError', (error, socket) => {
+      this.#endHandshake(socket)?.cut('protocol', `TLS failed: ${plainly(error)}`);
+      socket.destroy();
+    });
+    return server;
+  }
+
+  /** Undefined if the other side is gone already. */
+  #endHandshake(socket: Socket): TrackedConnection | undefined {
+    if (socket.remoteAddress === undefined) return undefined;
+    const key = endpointsOf(socket);
+    const connection = this.#inHandshake.get(key);
+    this.#inHandshake.delete(key);
+    return connection;
+  }
+}
+
+/** The text of OpenSSL, or its most likely meaning. */
+function plainly(error: Error): string {
+  if (!/wrong version number|http request/.test(error.message)) return error.message.trim();
+  return 'plain speech to a port with TLS';
+}
+
+function endpointsOf(socket: Socket): string {
+  return `${socket.remoteAddress} ${socket.remotePort} ${socket.localAddress}`;
+}

@@ -1,0 +1,251 @@
+import type { Socket } from 'node:net';
+import { InvariantError } from '../base/index.ts';
+import { queueMicrotask } from '../system/index.ts';
+import { deadlineMs, timeoutReason, WaitClock } from './deadlines.ts';
+import type { Activity, CutCause, Phase, Protocol, ProtocolHandler } from './handler.ts';
+import type { ConnectionLimits } from './limits.ts';
+import type { Account, MemoryBudget } from './memory-budget.ts';
+import type { PacedRequests } from './paced-requests.ts';
+import { PacedWork } from './paced-work.ts';
+import { queuedWrites, sentBytes } from './socket-queue.ts';
+
+/** The heap that a write takes while it waits in a socket. */
+const QUEUED_WRITE_BYTES = 200;
+/** An idle client is probed after this part of its deadline. */
+const PROBE_AT = 0.6;
+/** In these phases a client that makes no progress hangs. In the others it may be healthy. */
+const HANGING_PHASES: ReadonlySet<Phase> = new Set(['headers', 'body', 'response', 'closing']);
+const HANGING_AFTER_MS = 1_000;
+
+/** The tracker, as its connections need it. */
+export interface ConnectionOwner {
+  readonly limits: ConnectionLimits;
+  readonly backlog: MemoryBudget;
+  readonly heap: MemoryBudget;
+  readonly pace: PacedRequests;
+  /** Returns why the client is rejected; undefined if it counts as a client now. */
+  admit(connection: TrackedConnection): string | undefined;
+  admitPeer(connection: TrackedConnection): void;
+  /** Cuts connections if a budget is exceeded. */
+  enforceBudgets(): void;
+  rejected(connection: TrackedConnection, line: string): void;
+  wasCut(connection: TrackedConnection, cause: CutCause, reason: string): void;
+  closed(connection: TrackedConnection): void;
+}
+
+const bySocket = new WeakMap<Socket, TrackedConnection>();
+
+/** The connection of a socket that a `Port` or a `ConnectionTracker` has accepted. */
+export function connectionOf(socket: Socket): TrackedConnection {
+  const connection = bySocket.get(socket);
+  if (connection === undefined) throw new InvariantError('a socket was not accepted by a tracker');
+  return connection;
+}
+
+/** One accepted connection, from its first byte until its socket is closed. */
+export class TrackedConnection {
+  /** The IP address of the other side. A socket forgets it when it is closed. */
+  readonly host: string;
+  readonly pace: PacedRequests;
+  readonly work: PacedWork;
+  readonly backlog: Account;
+  readonly heap: Account;
+  /** Memory that is kept beside the handler, such as watches. Its owners add and subtract. */
+  readonly tally: { backlogBytes: number; heapBytes: number } = { backlogBytes: 0, heapBytes: 0 };
+  /** Called when the backlog was counted and has changed. */
+  onBacklog: (() => void) | undefined = undefined;
+  readonly #owner: ConnectionOwner;
+  readonly #tcp: Socket;
+  readonly #isHttpPort: boolean;
+  readonly #clock = new WaitClock();
+  #socket: Socket;
+  #handler: ProtocolHandler | undefined = undefined;
+  /** The phase while there is no handler. */
+  #opening: 'handshake' | 'hello' | 'busy';
+  #isPeer = false;
+  #isRejected = false;
+  #refusal: string | undefined = undefined;
+  #queuedWrites = 0;
+  #willEnforce = false;
+  #isClosed = false;
+
+  constructor(owner: ConnectionOwner, tcp: Socket, port: { isTls: boolean; isHttp: boolean }) {
+    this.host = tcp.remoteAddress ?? 'unknown address';
+    this.pace = owner.pace;
+    this.work = new PacedWork(owner.pace);
+    const cut = (reason: string): void => this.cut('memory', reason);
+    this.backlog = { bytes: 0, progressAt: 0, cut };
+    this.heap = { bytes: 0, progressAt: 0, cut };
+    this.#owner = owner;
+    this.#tcp = tcp;
+    this.#socket = tcp;
+    this.#isHttpPort = port.isHttp;
+    this.#opening = port.isTls ? 'handshake' : 'hello';
+    this.#follow(tcp);
+  }
+
+  /** The socket that carries requests: with TLS, the encrypted one once the handshake is over. */
+  get socket(): Socket {
+    return this.#socket;
+  }
+
+  get protocol(): Protocol {
+    return this.#isPeer ? 'peer' : (this.#handler?.protocol ?? 'unknown');
+  }
+
+  get phase(): Phase {
+    return this.#activity().phase;
+  }
+
+  /** Bytes of responses that wait for the client to read. */
+  get unreadBytes(): number {
+    return this.#socket.writableLength + (this.#handler?.outputBytes ?? 0);
+  }
+
+  /** Names the client, if its protocol knows more than the address. */
+  get description(): string | undefined {
+    return this.#handler?.describe?.();
+  }
+
+  /** Whether the client has kept the node waiting for a while, in the middle of an exchange. */
+  get hangs(): boolean {
+    if (this.#clock.waitedMs < HANGING_AFTER_MS) return false;
+    const activity = this.#activity();
+    return HANGING_PHASES.has(activity.phase) && this.#clock.continues(activity);
+  }
+
+  /** The TLS handshake is over. */
+  secured(socket: Socket): void {
+    this.#socket = socket;
+    this.#opening = 'hello';
+    this.#follow(socket);
+  }
+
+  /** A peer's hello has arrived. The transport decides about it within a deadline of its own. */
+  introduced(): void {
+    this.#opening = 'busy';
+  }
+
+  /** The transport has accepted a peer. It checks that the peer lives, and no limit cuts it. */
+  admitPeer(): void {
+    this.#isPeer = true;
+    this.#owner.admitPeer(this);
+  }
+
+  /** From now on, `handler` says what the node waits for. */
+  serve(handler: ProtocolHandler): void {
+    this.#handler = handler;
+  }
+
+  /** Counts the connection as a client, or returns why it was rejected. May be repeated. */
+  admit(): string | undefined {
+    if (this.#isClosed) return 'the connection is closed';
+    this.#refusal ??= this.#owner.admit(this);
+    return this.#refusal;
+  }
+
+  /**
+   * The other side is being sent a rejection, and has to close soon.
+   *
+   * @param line for the log; undefined if the caller logs the rejection
+   */
+  reject(line?: string): void {
+    this.#isRejected = true;
+    if (line !== undefined) this.#owner.rejected(this, line);
+  }
+
+  /** Logs the reason and closes the connection at once. */
+  cut(cause: CutCause, reason: string): void {
+    if (this.#isClosed) return;
+    this.#owner.wasCut(this, cause, reason);
+    this.#release();
+    this.#handler?.onCut(cause, reason);
+    this.#socket.destroy();
+  }
+
+  /** Counts the memory anew. Call it after memory has grown. It may cut any connection. */
+  account(): void {
+    this.measure();
+    this.#owner.enforceBudgets();
+  }
+
+  /**
+   * Why the client may not open another watch; undefined if it may. One connection gets half of
+   * the heap budget at most. Unlike `account`, this cuts no connection before it returns.
+   */
+  heapRefusal(): string | undefined {
+    this.measure();
+    const { heap } = this.#owner;
+    if (heap.isExceeded && !this.#willEnforce) {
+      this.#willEnforce = true;
+      queueMicrotask(() => {
+        this.#willEnforce = false;
+        this.#owner.enforceBudgets();
+      });
+    }
+    if (this.heap.bytes <= heap.maxBytes / 2) return undefined;
+    return `this client takes ${this.heap.bytes} bytes of the node's heap, all that one client may`;
+  }
+
+  /** Updates what the connection has drawn from the budgets. */
+  measure(): void {
+    if (this.#isClosed || this.#isPeer) return;
+    const socket = this.#socket;
+    const { tally } = this;
+    const handler = this.#handler;
+    const { unreadBytes } = this;
+    // Without a handler, all that has arrived is part of a hello.
+    const inputBytes = (handler?.inputBytes ?? socket.bytesRead) + socket.readableLength;
+    const backlogBytes = unreadBytes + inputBytes + this.work.waitingBytes + tally.backlogBytes;
+    const writesBytes = unreadBytes === 0 ? 0 : this.#queuedWrites * QUEUED_WRITE_BYTES;
+    const heapBytes = writesBytes + (handler?.heapBytes ?? 0) + tally.heapBytes;
+    const hasChanged = backlogBytes !== this.backlog.bytes;
+    this.#owner.backlog.set(this.backlog, backlogBytes);
+    this.#owner.heap.set(this.heap, heapBytes);
+    if (hasChanged) this.onBacklog?.();
+  }
+
+  /** Called regularly. Counts the memory, and cuts the connection if it has missed its deadline. */
+  check(elapsedMs: number): void {
+    this.#queuedWrites = queuedWrites(this.#socket);
+    this.measure();
+    const activity = this.#activity();
+    const { phase } = activity;
+    const beforeMs = this.#clock.waitedMs;
+    this.#clock.advance(activity, elapsedMs);
+    if (phase === 'busy') return;
+    const { waitedMs } = this.#clock;
+    const { unreadBytes } = this;
+    const factors = { isHttpPort: this.#isHttpPort, idleMs: this.#handler?.idleMs, unreadBytes };
+    const limitMs = deadlineMs(phase, this.#owner.limits, factors);
+    const probeMs = PROBE_AT * limitMs;
+    if (phase === 'idle' && beforeMs < probeMs && waitedMs >= probeMs) this.#handler?.probe?.();
+    if (beforeMs >= probeMs && waitedMs >= limitMs) {
+      this.cut(phase, timeoutReason(phase, limitMs, unreadBytes));
+    }
+  }
+
+  #activity(): Activity {
+    const socket = this.#socket;
+    if (this.#isPeer) return { phase: 'busy', step: 0 };
+    if (this.#isRejected) return { phase: 'closing', step: 0 };
+    if (socket.writableLength > 0) return { phase: 'response', step: sentBytes(socket, this.#tcp) };
+    if (socket.writableEnded) return { phase: 'closing', step: 0 };
+    return this.#handler?.activity() ?? { phase: this.#opening, step: 0 };
+  }
+
+  #follow(socket: Socket): void {
+    bySocket.set(socket, this);
+    // An error of a socket without a listener would end the process.
+    socket.on('error', () => undefined).once('close', () => this.#release());
+  }
+
+  #release(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.work.clear();
+    this.#owner.backlog.set(this.backlog, 0);
+    this.#owner.heap.set(this.heap, 0);
+    this.#owner.closed(this);
+  }
+}

@@ -1,0 +1,239 @@
+/**
+ * The one bookkeeping of a node's inbound connections, for all ports and protocols.
+ *
+ *     accepted ──> pending ──admit──────> client    maxClients, maxClientsPerAddress
+ *                     └──────admitPeer──> peer      no limit
+ *
+ * A pending connection is in its handshake, was rejected, or uses HTTP for the page and probes.
+ * When there are too many, an old one is cut. So a new connection always gets its chance, and
+ * hanging ones cannot lock out clients or peers.
+ */
+import type { Socket } from 'node:net';
+import { gauge, type Metric, type Sample } from '../metrics/index.ts';
+import { clearTimeout, machineClock, setTimeout } from '../system/index.ts';
+import { AddressGroups } from './address-groups.ts';
+import { CutLog, type Log } from './cut-log.ts';
+import type { CutCause } from './handler.ts';
+import { withDefaults, type ConnectionLimits } from './limits.ts';
+import { MemoryBudget } from './memory-budget.ts';
+import { PacedRequests } from './paced-requests.ts';
+import { TrackedConnection, type ConnectionOwner } from './tracked-connection.ts';
+
+const MAX_CHECK_INTERVAL_MS = 250;
+const MIN_CHECK_INTERVAL_MS = 5;
+const CHECKS_PER_DEADLINE = 8;
+/** Admitted clients have names, so more of them get a line of their own. */
+const LINES_FOR_CLIENTS = 5;
+
+export class ConnectionTracker implements ConnectionOwner {
+  readonly limits: ConnectionLimits;
+  readonly backlog: MemoryBudget;
+  readonly heap: MemoryBudget;
+  readonly pace: PacedRequests = new PacedRequests();
+  readonly #log: CutLog;
+  readonly #all = new Set<TrackedConnection>();
+  readonly #pending = new AddressGroups<TrackedConnection>();
+  readonly #clients = new AddressGroups<TrackedConnection>();
+  /** The clients that hung at the last check. */
+  readonly #hanging = new Set<TrackedConnection>();
+  /** By protocol and cause, with a space between them. */
+  readonly #cuts = new Map<string, number>();
+  readonly #intervalMs: number;
+  #timer: NodeJS.Timeout | undefined = undefined;
+  #isEnforcing = false;
+  #refused = 0;
+
+  /** @param limits those for clients are infinite if they are left out */
+  constructor(log: Log, limits: Partial<ConnectionLimits> = {}) {
+    this.limits = withDefaults(limits);
+    const { maxBacklogBytes, maxHeapBytes, clientStallMs, clientIdleMs } = this.limits;
+    this.backlog = new MemoryBudget(
+      maxBacklogBytes,
+      `more than ${maxBacklogBytes} bytes wait for all clients (maxBacklogBytes)`,
+    );
+    this.heap = new MemoryBudget(
+      maxHeapBytes,
+      `the streams, requests and watches of all clients take over ${maxHeapBytes} bytes of heap`,
+    );
+    this.#log = new CutLog(log);
+    const shortestMs = Math.min(clientStallMs, clientIdleMs, this.limits.handshakeTimeoutMs);
+    const wantedMs = Math.max(MIN_CHECK_INTERVAL_MS, shortestMs / CHECKS_PER_DEADLINE);
+    this.#intervalMs = Math.min(MAX_CHECK_INTERVAL_MS, wantedMs);
+  }
+
+  /** The number of admitted clients. */
+  get clients(): number {
+    return this.#clients.size;
+  }
+
+  /** How many clients were rejected because of `maxClients` or `maxClientsPerAddress`. */
+  get refused(): number {
+    return this.#refused;
+  }
+
+  /** Begins to track a new TCP connection. Afterwards `connectionOf` finds it. */
+  accept(tcp: Socket, port = { isTls: false, isHttp: false }): TrackedConnection {
+    const { maxPendingConnections } = this.limits;
+    if (this.#pending.size >= maxPendingConnections) {
+      const rule = `more than ${maxPendingConnections} connections are neither clients nor peers`;
+      this.#pending.oldestOfLargest()?.cut('capacity', `${rule}, and this one is the oldest`);
+    }
+    const connection = new TrackedConnection(this, tcp, port);
+    this.#all.add(connection);
+    this.#pending.add(connection);
+    this.#scheduleCheck();
+    return connection;
+  }
+
+  admit(connection: TrackedConnection): string | undefined {
+    if (this.#clients.has(connection)) return undefined;
+    const { host } = connection;
+    if (this.#refusalFor(host) !== undefined) this.#displaceHanging(host);
+    const refusal = this.#refusalFor(host);
+    if (refusal === undefined) {
+      this.#pending.delete(connection);
+      this.#clients.add(connection);
+    } else {
+      this.#refused += 1;
+      connection.reject(`refused a client from ${host}: ${refusal}`);
+    }
+    return refusal;
+  }
+
+  #refusalFor(host: string): string | undefined {
+    const { maxClients, maxClientsPerAddress } = this.limits;
+    if (this.#clients.size >= maxClients) {
+      return `this node has ${maxClients} clients, the limit (maxClients): use another node`;
+    }
+    if (this.#clients.of(host).size < maxClientsPerAddress) return undefined;
+    const most = `${maxClientsPerAddress} clients from ${host}`;
+    return `this node has ${most}, the limit (maxClientsPerAddress): close some, or share one`;
+  }
+
+  /** Cuts one client that hangs, if that lets a new client from `host` in. */
+  #displaceHanging(host: string): void {
+    const isHostFull = this.#clients.of(host).size >= this.limits.maxClientsPerAddress;
+    for (const client of this.#hanging) {
+      if (isHostFull && client.host !== host) continue;
+      this.#hanging.delete(client);
+      if (!client.hangs) continue;
+      const limit = isHostFull ? 'maxClientsPerAddress' : 'maxClients';
+      client.cut('capacity', `it hangs, and another client needs its place (${limit})`);
+      return;
+    }
+  }
+
+  admitPeer(connection: TrackedConnection): void {
+    this.#pending.delete(connection);
+    this.backlog.set(connection.backlog, 0);
+  }
+
+  enforceBudgets(): void {
+    if (this.#isEnforcing || !(this.backlog.isExceeded || this.heap.isExceeded)) return;
+    this.#isEnforcing = true;
+    try {
+      const all = [...this.#all];
+      // Some may have freed memory since they were counted.
+      for (const connection of all) connection.measure();
+      this.backlog.shed(all.map(({ backlog }) => backlog));
+      this.heap.shed(all.map(({ heap }) => heap));
+    } finally {
+      this.#isEnforcing = false;
+    }
+  }
+
+  rejected({ host }: TrackedConnection, line: string): void {
+    this.#log.write({ level: 'warn', kind: kindOf(host, line), line, burst: 1 });
+  }
+
+  wasCut(connection: TrackedConnection, cause: CutCause, reason: string): void {
+    const { host, protocol, description, socket } = connection;
+    const key = `${protocol} ${cause}`;
+    this.#cuts.set(key, (this.#cuts.get(key) ?? 0) + 1);
+    const over = protocol === 'unknown' ? '' : ` (${protocol})`;
+    const line =
+      description === undefined
+        ? `closed a connection from ${host}${over}: ${reason}`
+        : `${description} disconnected: ${reason}`;
+    // Browsers and pools open connections that they never use.
+    const isHarmless = cause === 'idle' || (socket.bytesRead === 0 && cause !== 'capacity');
+    this.#log.write({
+      level: isHarmless ? 'info' : 'warn',
+      kind: kindOf(`${host} ${protocol}`, reason),
+      line,
+      burst: this.#clients.has(connection) ? LINES_FOR_CLIENTS : 1,
+    });
+  }
+
+  closed(connection: TrackedConnection): void {
+    this.#all.delete(connection);
+    this.#pending.delete(connection);
+    this.#clients.delete(connection);
+    this.#hanging.delete(connection);
+    if (this.#all.size > 0) return;
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+
+  /** Logs the cuts that were only counted so far. Call it when the node has stopped. */
+  flushLog(): void {
+    this.#log.flush();
+  }
+
+  metrics(): readonly Metric[] {
+    const open = new Map<string, number>();
+    for (const { protocol, phase } of this.#all) {
+      const key = `${protocol} ${phase}`;
+      open.set(key, (open.get(key) ?? 0) + 1);
+    }
+    return [
+      gauge(
+        'holdfast_connections',
+        'Inbound connections on all ports, by what the node waits for.',
+        samplesOf(open, 'phase'),
+      ),
+      {
+        name: 'holdfast_connections_cut_total',
+        help: 'Connections that the node has cut, by the deadline or limit that they exceeded.',
+        type: 'counter',
+        samples: samplesOf(this.#cuts, 'cause'),
+      },
+      gauge('holdfast_connection_memory_bytes', 'Memory that all connections hold together.', [
+        { labels: { budget: 'backlog' }, value: this.backlog.usedBytes },
+        { labels: { budget: 'heap' }, value: this.heap.usedBytes },
+      ]),
+    ];
+  }
+
+  #scheduleCheck(): void {
+    if (this.#timer !== undefined || this.#all.size === 0) return;
+    const plannedAt = machineClock.now();
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      // Time in which this process stood still is not the fault of its clients.
+      this.#check(Math.min(machineClock.now() - plannedAt, 2 * this.#intervalMs));
+      this.#scheduleCheck();
+    }, this.#intervalMs).unref();
+  }
+
+  #check(elapsedMs: number): void {
+    this.#hanging.clear();
+    for (const connection of this.#all) {
+      connection.check(elapsedMs);
+      if (connection.hangs && this.#clients.has(connection)) this.#hanging.add(connection);
+    }
+    this.enforceBudgets();
+  }
+}
+
+/** Lines that differ only in their figures are of one kind. */
+function kindOf(source: string, text: string): string {
+  return `${source} ${text.slice(0, 200).replace(/\d+/g, '')}`;
+}
+
+function samplesOf(counts: ReadonlyMap<string, number>, label: string): Sample[] {
+  return [...counts].map(([key, value]) => {
+    const [protocol = '', second = ''] = key.split(' ');
+    return { labels: { protocol, [label]: second }, value };
+  });
+}

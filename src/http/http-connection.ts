@@ -1,0 +1,139 @@
+import { STATUS_CODES, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
+import {
+  connectionOf,
+  type Activity,
+  type CutCause,
+  type ProtocolHandler,
+  type TrackedConnection,
+} from '../connections/index.ts';
+import { queueMicrotask } from '../system/index.ts';
+import { MAX_BODY_BYTES, RequestBody } from './request-body.ts';
+
+/** Longer than most scrapers and balancers wait, so that they close first. */
+export const KEEP_ALIVE_MS = 65_000;
+/** Requests that a client may send before it has the response to the first. */
+const MAX_PIPELINED = 1000;
+/** The heap that a request with its response takes, and a header beside its text. */
+const REQUEST_HEAP_BYTES = 4096;
+const HEADER_HEAP_BYTES = 48;
+/** Bytes beyond these extend no deadline, so a body that was rejected cannot go on for ever. */
+const MAX_PROGRESS_BYTES = 2 * MAX_BODY_BYTES;
+/** The parser of Node.js rejects longer headers. */
+const MAX_HEADER_BYTES = 16 * 1024;
+
+const STATUS_OF_CUT: Readonly<Partial<Record<CutCause, number>>> = {
+  headers: 408,
+  body: 408,
+  memory: 503,
+  capacity: 503,
+  closing: 503,
+  protocol: 400,
+};
+
+/** A connection of HTTP/1.1, as the tracker sees it. Its requests are handled one at a time. */
+export class HttpConnection implements ProtocolHandler {
+  protocol: 'http' | 'json' = 'http';
+  readonly idleMs: number = KEEP_ALIVE_MS;
+  /** Responses are written straight to the socket. */
+  readonly outputBytes = 0;
+  heapBytes = 0;
+  readonly tracked: TrackedConnection;
+  readonly #socket: Socket;
+  /** The responses that have not ended, oldest first. */
+  readonly #open = new Set<ServerResponse>();
+  /** The latest request, until all of its body has arrived. */
+  #arriving: IncomingMessage | undefined = undefined;
+  #requests = 0;
+  /** `bytesRead` of the socket when a request last began or was complete. */
+  #markBytes = 0;
+  #status: number | undefined = undefined;
+
+  constructor(socket: Socket) {
+    this.#socket = socket;
+    this.tracked = connectionOf(socket);
+    this.tracked.serve(this);
+  }
+
+  /** Incomplete headers. Bodies count themselves. */
+  get inputBytes(): number {
+    if (this.#arriving !== undefined) return 0;
+    return Math.min(this.#socket.bytesRead - this.#markBytes, MAX_HEADER_BYTES);
+  }
+
+  activity(): Activity {
+    const step = this.#requests;
+    const newBytes = this.#socket.bytesRead - this.#markBytes;
+    if (this.#arriving?.complete === false && this.#open.size <= 1) {
+      return { phase: 'body', step, progressBytes: Math.min(newBytes, MAX_PROGRESS_BYTES) };
+    }
+    if (this.#open.size > 0) return { phase: 'busy', step };
+    return { phase: step === 0 || newBytes > 0 ? 'headers' : 'idle', step };
+  }
+
+  /**
+   * The headers of a request have arrived. `handle` is called once all earlier responses have
+   * left, so a client that does not read makes the node build no further ones.
+   */
+  begin(
+    request: IncomingMessage,
+    response: ServerResponse,
+    handle: (body: RequestBody) => void,
+  ): void {
+    if (this.#open.size >= MAX_PIPELINED) {
+      this.tracked.cut('protocol', `more than ${MAX_PIPELINED} requests wait for a response`);
+    }
+    if (this.#socket.destroyed) return;
+    const body = new RequestBody(request, this.tracked);
+    const heapBytes = request.rawHeaders.reduce(
+      (sum, text) => sum + text.length + HEADER_HEAP_BYTES,
+      REQUEST_HEAP_BYTES,
+    );
+    this.heapBytes += heapBytes;
+    this.#requests += 1;
+    this.#arriving = request;
+    this.#markBytes = this.#socket.bytesRead;
+    this.#open.add(response);
+    request.on('end', () => {
+      if (this.#arriving !== request) return;
+      this.#arriving = undefined;
+      this.#markBytes = this.#socket.bytesRead;
+    });
+    response.on('close', () => {
+      this.#open.delete(response);
+      this.heapBytes -= heapBytes;
+      body.discard();
+    });
+    const start = (): void => void this.tracked.work.run(0, () => handle(body));
+    // The event comes before the response is ready to be written.
+    if (response.socket === null) response.once('socket', () => queueMicrotask(start));
+    else start();
+    this.tracked.account();
+  }
+
+  /** The parser has rejected what arrived, or the socket has failed. */
+  failed(error: NodeJS.ErrnoException): void {
+    if (error.code?.startsWith('HPE_') !== true) {
+      this.#socket.destroy();
+      return;
+    }
+    if (error.code === 'HPE_HEADER_OVERFLOW') this.#status = 431;
+    this.tracked.cut('protocol', error.message);
+  }
+
+  onCut(cause: CutCause, reason: string): void {
+    const status = this.#status ?? STATUS_OF_CUT[cause];
+    const [current] = this.#open;
+    const isAnswered =
+      current?.headersSent ?? (this.#arriving !== undefined || this.inputBytes === 0);
+    if (status === undefined || isAnswered || !this.#socket.writable) return;
+    const body = `${reason}\n`;
+    const head = [
+      `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+      'Content-Type: text/plain; charset=utf-8',
+      `Content-Length: ${Buffer.byteLength(body)}`,
+      'Connection: close',
+    ];
+    this.#socket.write(`${head.join('\r\n')}\r\n\r\n${body}`);
+  }
+}

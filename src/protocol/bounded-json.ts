@@ -1,0 +1,95 @@
+/** Parses JSON from clients, whose cost `JSON.parse` alone does not bound. */
+import { MalformedBytesError, messageOf } from '../base/index.ts';
+
+export interface JsonBounds {
+  /** Arrays and objects within each other. */
+  readonly maxDepth: number;
+  /** Elements of arrays and members of objects, at all depths. */
+  readonly maxValues: number;
+  /** Returns whole numbers of 16 digits or more as strings, since a double would round them. */
+  readonly keepsLongNumbers?: boolean;
+}
+
+const QUOTE = 0x22;
+const COMMA = 0x2c;
+const BACKSLASH = 0x5c;
+const OPEN_ARRAY = 0x5b;
+const CLOSE_ARRAY = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
+const MINUS = 0x2d;
+const ZERO = 0x30;
+const NINE = 0x39;
+const LONG_NUMBER = /^-?[1-9]\d{15,}$/;
+const MIN_LONG_NUMBER_BYTES = 16;
+const MAX_NUMBER_BYTES = 100;
+const IN_NUMBER: ReadonlySet<number> = new Set(Buffer.from('0123456789+-.eE'));
+
+/**
+ * Checks the bounds in one pass that builds nothing, and parses only then.
+ *
+ * @throws MalformedBytesError
+ */
+export function parseBoundedJson(bytes: Uint8Array, bounds: JsonBounds): unknown {
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  const quotes = scan(buffer, bounds);
+  const text = [0, ...quotes].map((from, i) => buffer.toString('utf8', from, quotes[i])).join('"');
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new MalformedBytesError(`the body is no JSON: ${messageOf(error)}`);
+  }
+}
+
+/** Returns the offsets at which long numbers need quotes. */
+function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBounds): number[] {
+  const quotes: number[] = [];
+  let depth = 0;
+  let values = 0;
+  let scalars = 0;
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at]!;
+    if (byte === QUOTE) {
+      at = endOfJsonString(bytes, at);
+    } else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) {
+      if (++depth > maxDepth) throw new MalformedBytesError(`JSON nested over ${maxDepth} deep`);
+      values += 1;
+    } else if (byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) {
+      depth -= 1;
+    } else if (byte === COMMA) {
+      values += 1;
+    } else if (byte === MINUS || (byte >= ZERO && byte <= NINE)) {
+      const end = endOfNumber(bytes, at);
+      if (keepsLongNumbers === true && isLongNumber(bytes, at, end)) quotes.push(at, end);
+      at = end - 1;
+      // Only text that is no JSON has more numbers than values.
+      values = Math.max(values, ++scalars);
+    }
+    if (values > maxValues) throw new MalformedBytesError(`JSON with over ${maxValues} values`);
+  }
+  return quotes;
+}
+
+function endOfNumber(bytes: Buffer, start: number): number {
+  let end = start + 1;
+  while (end < bytes.length && IN_NUMBER.has(bytes[end]!)) {
+    if (++end - start <= MAX_NUMBER_BYTES) continue;
+    throw new MalformedBytesError(`a number in JSON with over ${MAX_NUMBER_BYTES} digits`);
+  }
+  return end;
+}
+
+function isLongNumber(bytes: Buffer, start: number, end: number): boolean {
+  if (end - start < MIN_LONG_NUMBER_BYTES) return false;
+  return LONG_NUMBER.test(bytes.toString('latin1', start, end));
+}
+
+/** The offset of the quote that closes the string at `start`, or the length if there is none. */
+export function endOfJsonString(bytes: Uint8Array, start: number): number {
+  for (let at = start + 1; at < bytes.length; at++) {
+    const byte = bytes[at];
+    if (byte === QUOTE) return at;
+    if (byte === BACKSLASH) at++;
+  }
+  return bytes.length;
+}

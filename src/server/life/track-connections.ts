@@ -1,0 +1,13 @@
+import { ConnectionTracker } from '../../connections/index.ts';
+import type { Environment } from '../../node/index.ts';
+import { DEFAULT_SERVICE_LIMITS, type ServiceLimits } from '../limits.ts';
+import { connectionsHeapBytes } from './state-budget.ts';
+
+/** Creates the tracker that all ports of one node share. */
+export function trackConnections(
+  log: Environment['log'],
+  limits: Partial<ServiceLimits> = {},
+): ConnectionTracker {
+  const maxHeapBytes = connectionsHeapBytes();
+  return new ConnectionTracker(log, { ...DEFAULT_SERVICE_LIMITS, ...limits, maxHeapBytes });
+}

@@ -1,0 +1,217 @@
+/** Clients without a login that take all the memory, time or connections that they can get. */
+import assert from 'node:assert/strict';
+import type { Socket } from 'node:net';
+import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { codec } from '../../src/etcd/api/index.ts';
+import { UNFILTERED } from '../../src/protocol/index.ts';
+import { frame, RawClient, Type, uint32 } from '../http2/support/raw-client.ts';
+import { until } from './greedy-clients.ts';
+import {
+  grpcCall,
+  grpcGet,
+  grpcHeaders,
+  httpRequest,
+  join,
+  jsonGet,
+  nativeGet,
+  nativeHello,
+  nativeRequest,
+  times,
+} from './raw-requests.ts';
+import { SmallCluster } from './small-cluster.ts';
+
+const MIB = 1024 * 1024;
+const MAX_BACKLOG_BYTES = 64 * MIB;
+const MAX_HEAP_BYTES = 64 * MIB;
+const OPENING = RawClient.opening();
+/** For the node to work on what it has received. */
+const SETTLE_MS = 1_500;
+
+interface Flood {
+  readonly name: string;
+  readonly connections: number;
+  readonly sends: () => Uint8Array;
+  /** Whether its clients read their responses. */
+  readonly reads?: boolean;
+  readonly logs?: RegExp;
+}
+
+const HEAP = /take over \d+ bytes of heap/;
+const BACKLOG = /wait for all clients \(maxBacklogBytes\)/;
+
+function nativeWatches(count: number, keyBytes: number): Buffer {
+  const watch = (id: number): Uint8Array => {
+    const start = `${id}`.padEnd(keyBytes, 'k');
+    return nativeRequest({
+      type: 'watch',
+      id,
+      start,
+      end: `${start}l`,
+      from: 0,
+      filter: UNFILTERED,
+    });
+  };
+  return join(nativeHello(), times(count, watch));
+}
+
+const WATCH = codec.encode('WatchRequest', { create_request: { key: Buffer.from('quiet') } });
+const NOTE = { 'x-note': 'a'.repeat(15_000) };
+const CHUNKED = 'POST /v3/kv/put HTTP/1.1\r\nhost: localhost\r\ntransfer-encoding: chunked\r\n\r\n';
+const DEEP = `{"y":1234567890123456,"x":${'['.repeat(2e6)}${']'.repeat(2e6)}}`;
+const WIDE = `{${Array.from({ length: 60_000 }, (_, i) => `"field${i}":1234567890123456`).join()}}`;
+
+const reset = (call: number): Buffer => frame(Type.reset, 0, 2 * call - 1, uint32(8));
+
+const FLOODS: readonly Flood[] = [
+  {
+    name: 'streams with long headers',
+    connections: 8,
+    sends: () =>
+      join(
+        OPENING,
+        times(3000, (call) => grpcHeaders(call, 'KV/Range', NOTE)),
+      ),
+    logs: /bytes of heap|maxBacklogBytes/,
+  },
+  {
+    name: 'streams without a message',
+    connections: 16,
+    sends: () =>
+      join(
+        OPENING,
+        times(16_000, (call) => grpcHeaders(call, 'Watch/Watch')),
+      ),
+    logs: HEAP,
+  },
+  {
+    name: 'watches in gRPC',
+    connections: 12,
+    sends: () =>
+      join(
+        OPENING,
+        times(7000, (call) => grpcCall(call, 'Watch/Watch', WATCH)),
+      ),
+    reads: true,
+    logs: HEAP,
+  },
+  {
+    name: 'watches in JSON',
+    connections: 12,
+    sends: () => httpRequest('POST /v3/watch', '{"create_request":{"key":"eA=="}}'.repeat(12_000)),
+    reads: true,
+    logs: HEAP,
+  },
+  { name: 'native watches', connections: 24, sends: () => nativeWatches(16_000, 8), logs: HEAP },
+  {
+    name: 'watches of long keys',
+    connections: 24,
+    sends: () => nativeWatches(1900, 4000),
+    logs: HEAP,
+  },
+  {
+    name: 'unread native responses',
+    connections: 60,
+    sends: () => join(nativeHello(), times(10_000, nativeGet)),
+    logs: BACKLOG,
+  },
+  {
+    name: 'unread gRPC responses',
+    connections: 8,
+    sends: () => join(OPENING, times(5000, grpcGet)),
+    logs: BACKLOG,
+  },
+  {
+    name: 'unread JSON responses',
+    connections: 100,
+    sends: () => times(100, () => jsonGet()),
+    logs: BACKLOG,
+  },
+  {
+    name: 'incomplete bodies',
+    connections: 100,
+    sends: () => httpRequest('POST /login', ' '.repeat(3 * MIB), 4 * MIB),
+    logs: BACKLOG,
+  },
+  {
+    name: 'bodies in tiny chunks',
+    connections: 20,
+    sends: () => join(CHUNKED, '1\r\n \r\n'.repeat(1e6)),
+    logs: /a body of \d+ bytes in \d+ chunks/,
+  },
+  { name: 'deep JSON', connections: 10, sends: () => httpRequest('POST /v3/kv/txn', DEEP) },
+  {
+    name: 'deep JSON for the page',
+    connections: 10,
+    sends: () => httpRequest('POST /login', DEEP),
+  },
+  { name: 'wide JSON', connections: 25, sends: () => httpRequest('POST /v3/kv/txn', WIDE) },
+  {
+    name: 'protobuf with many values',
+    connections: 10,
+    sends: () => {
+      const message = Buffer.alloc(60_000, Uint8Array.of(0x0a, 0));
+      return join(
+        OPENING,
+        times(20, (call) => grpcCall(call, 'KV/Txn', message)),
+      );
+    },
+  },
+  {
+    name: 'streams that are reset at once',
+    connections: 4,
+    sends: () => {
+      return join(
+        OPENING,
+        times(60_000, (call) => join(grpcHeaders(call, 'KV/Range'), reset(call))),
+      );
+    },
+    reads: true,
+  },
+  {
+    name: 'pipelined requests',
+    connections: 100,
+    sends: () => times(5000, () => httpRequest('GET /metrics')),
+    reads: true,
+    logs: /more than 1000 requests wait/,
+  },
+  {
+    name: 'hanging headers',
+    connections: 2500,
+    sends: () => join('GET / HTTP/1.1\r\n'),
+    logs: /connections are neither clients nor peers/,
+  },
+];
+
+const cluster = await SmallCluster.start({
+  hasTls: false,
+  page: 'node',
+  electionTimeoutMs: 1_000,
+  serviceLimits: { maxBacklogBytes: MAX_BACKLOG_BYTES },
+});
+after(() => cluster[Symbol.asyncDispose]());
+
+FLOODS.forEach(({ name, connections, sends, reads, logs }, i) => {
+  test(`[CONN-3] [CONN-4] the leader stays and serves others beside ${name}`, async () => {
+    const from = `127.0.0.${100 + i}`;
+    const bytes = sends();
+    await cluster.survives(async () => {
+      const sockets: Socket[] = [];
+      while (sockets.length < connections) {
+        const socket = await cluster.dial({ from });
+        sockets.push(reads === true ? socket.resume() : socket);
+        // The first bytes show the protocol. The rest of all connections arrives together.
+        socket.write(bytes.subarray(0, 4));
+      }
+      for (const socket of sockets) socket.write(bytes.subarray(4));
+      const isLogged = (line: string): boolean => line.includes(from) && logs!.test(line);
+      const { leader } = cluster;
+      if (logs !== undefined)
+        await until(() => leader.log.some(isLogged) || !leader.lives, 'a cut');
+      await sleep(SETTLE_MS);
+      const { peaks } = await leader.report();
+      assert.ok(peaks['holdfast_connection_memory_bytes backlog']! < 1.25 * MAX_BACKLOG_BYTES);
+      assert.ok(peaks['holdfast_connection_memory_bytes heap']! < 1.25 * MAX_HEAP_BYTES);
+    });
+  });
+});

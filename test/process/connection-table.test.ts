@@ -1,0 +1,90 @@
+/** Clients that stop in each phase of each protocol, on a leader with a heap of 256 MB. */
+import assert from 'node:assert/strict';
+import type { Socket } from 'node:net';
+import { test } from 'node:test';
+import { casesFor, type Case } from './connection-cases.ts';
+import { until } from './greedy-clients.ts';
+import { SmallCluster, type Setup } from './small-cluster.ts';
+
+const IS_LONG = process.env['HOLDFAST_LONG'] === '1';
+/** The deadlines of the other phases are 2 s, too. */
+const DEADLINE_MS = 2_000;
+/** For a busy machine. The default of `clientStallMs` is still far beyond it. */
+const LATEST_MS = 15_000;
+const TRICKLE_MS = 100;
+const CUTS = 'holdfast_connections_cut_total ';
+
+const REASONS: Readonly<Record<string, RegExp>> = {
+  handshake: /no complete TLS handshake within 2000 ms/,
+  hello: /no complete hello within 2000 ms/,
+  headers: /no complete headers within 2000 ms/,
+  body: /sent only part of a request, and made no progress for 2000 ms/,
+  response: /does not read its answers: \d+ bytes .* 2000 ms/,
+  idle: /idle for 2000 ms/,
+  closing: /still open 2000 ms after/,
+};
+
+const COMMON = {
+  electionTimeoutMs: 1_000,
+  serviceLimits: {
+    clientStallMs: DEADLINE_MS,
+    clientIdleMs: DEADLINE_MS,
+    maxBacklogBytes: 2 ** 29,
+  },
+};
+const SETUPS: readonly Setup[] = [
+  { ...COMMON, hasTls: true, page: 'own' },
+  { ...COMMON, hasTls: true, page: 'node' },
+  { ...COMMON, hasTls: false, page: 'own' },
+  { ...COMMON, hasTls: false, page: 'node' },
+];
+
+/** A half-open client learns of the end only when it writes, from the other side's reset. */
+function isReset(socket: Socket): boolean {
+  if (!socket.destroyed) socket.resume().write('x');
+  return socket.destroyed;
+}
+
+/** Each case has an address of its own, by which the log names it. */
+async function run(cluster: SmallCluster, one: Case, from: string): Promise<void> {
+  const begunAt = performance.now();
+  const socket = await cluster.dial({ ...one, from });
+  socket.write(one.sends);
+  const { trickles } = one;
+  const trickle = setInterval(() => {
+    if (trickles !== undefined) socket.write(trickles);
+  }, TRICKLE_MS);
+  try {
+    const isLogged = (line: string): boolean =>
+      line.includes(from) && REASONS[one.phase]!.test(line);
+    await until(() => cluster.leader.log.some(isLogged), `the log line of ${one.name}`);
+    const tookMs = performance.now() - begunAt;
+    assert.ok(tookMs >= DEADLINE_MS && tookMs < LATEST_MS, `${one.name}: cut after ${tookMs} ms`);
+    await until(() => isReset(socket), `the end of ${one.name}`);
+  } finally {
+    clearInterval(trickle);
+  }
+}
+
+for (const setup of IS_LONG ? SETUPS : SETUPS.slice(0, 1)) {
+  const where = `${setup.hasTls ? 'with' : 'without'} TLS, page on port '${setup.page}'`;
+  test(`[CONN-1] [CONN-2] each phase is counted, ends and is logged, ${where}`, async () => {
+    await using cluster = await SmallCluster.start(setup);
+    const cases = casesFor(setup);
+    await cluster.survives(async () => {
+      const before = (await cluster.leader.report()).peaks;
+      await Promise.all(cases.map((one, i) => run(cluster, one, `127.0.0.${100 + i}`)));
+      const { peaks } = await cluster.leader.report();
+      const expected = new Map<string, number>();
+      for (const { protocol, phase } of cases) {
+        const labels = `${protocol} ${phase}`;
+        expected.set(labels, (expected.get(labels) ?? 0) + 1);
+        assert.ok(peaks[`holdfast_connections ${labels}`]! > 0, `${labels} is counted`);
+      }
+      const cuts = Object.entries(peaks)
+        .filter(([key]) => key.startsWith(CUTS))
+        .map(([key, count]) => [key.slice(CUTS.length), count - (before[key] ?? 0)] as const);
+      assert.deepEqual(new Map(cuts), expected);
+    });
+  });
+}
