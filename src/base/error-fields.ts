@@ -3,6 +3,9 @@ import type { ByteReader, ByteWriter } from './bytes.ts';
 import { FieldReader, FieldWriter } from './fields.ts';
 import { oneLine } from './one-line.ts';
 
+/** The level from which on members keep and exchange errors with their fields. */
+export const ERROR_FIELDS_LEVEL = 4;
+
 const REASONS = ['anonymous', 'certificate-expired', 'duplicate-key', 'unknown-query'] as const;
 
 /**
@@ -22,7 +25,7 @@ export interface ErrorFields {
   readonly limitValue?: number;
   /** After `overloaded`: the node accepts the call again after this many milliseconds. */
   readonly retryAfterMs?: number;
-  /** After `locked`: the session that holds the lock; the first one if there are several. */
+  /** After `locked`: the session that holds the lock, if it is the only holder. */
   readonly holder?: number;
   /** After `session-expired`: the session that is not open. */
   readonly session?: number;

@@ -36,8 +36,9 @@ export function driverFailure(driver: string, error: unknown): HoldfastError | u
 }
 
 const NOT_LOADED = 'ERR_DLOPEN_FAILED';
+/** Anchored, since these messages go on with paths. */
 const NOT_BUILT =
-  /NODE_MODULE_VERSION|Could not locate the bindings file|No native build was found/;
+  /^Could not locate the bindings file|^No native build was found|^NODE_MODULE_VERSION \d+\./m;
 
 const FULL: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT']);
 

@@ -1,5 +1,5 @@
 /** A node from start to stop, and the calls it accepts. */
-import { HoldfastError, type Consistency } from '../base/index.ts';
+import { HoldfastError, limitFields, type Consistency } from '../base/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import { levelOf, memberOf } from '../raft/index.ts';
 import type { Membership, NodeId } from '../raft/index.ts';
@@ -23,7 +23,7 @@ import { Lifecycle } from './lifecycle.ts';
 import { nodeMetrics } from './metrics.ts';
 import { CallClock } from './runtime/call-clock.ts';
 import { timedEnvironment } from './runtime/timed-environment.ts';
-import { failure } from './runtime/waiter.ts';
+import { failure, tooManyPending } from './runtime/waiter.ts';
 
 export function createNode(options: NodeOptions): RaftNode {
   return new HoldfastNode(options);
@@ -94,7 +94,9 @@ class HoldfastNode implements RaftNode {
     if (command.length > maxCommandBytes) {
       const rule = `the limit is ${maxCommandBytes} (maxCommandBytes)`;
       const text = `command of ${command.length} bytes: ${rule}`;
-      return failure('too-large', text);
+      return failure('too-large', text, {
+        fields: limitFields('maxCommandBytes', maxCommandBytes),
+      });
     }
     const broken = engine.writer.failure;
     const { voters } = engine.raft.membership;
@@ -115,8 +117,7 @@ class HoldfastNode implements RaftNode {
     if (engine === undefined) return;
     const { maxPendingReads } = this.#options.settings;
     if (engine.reads.length >= maxPendingReads) {
-      const text = `maxPendingReads (${maxPendingReads}) are pending here`;
-      const error = new HoldfastError('overloaded', text);
+      const error = tooManyPending('maxPendingReads', maxPendingReads);
       this.#noteRefusal({ type: 'error', error });
       engine.reads.refuse(done, error);
     } else {

@@ -43,6 +43,7 @@ export function lockedBy(queue: LockQueue): RegistryRefusal {
   return refuse(
     'locked',
     `${show(key)} is ${how} by session ${session} with token ${token}${others}`,
+    granted.size === 1 ? { holder: session } : {},
   );
 }
 

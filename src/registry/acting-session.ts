@@ -26,5 +26,7 @@ export function refuseLogin(
   if (rights.isOpen || login === NODE || session.owner === rights.userOf(login)) return undefined;
   // Its client may have opened it before it had this login. It then opens another one by itself.
   const why = 'it was opened by another user, or before this client had logged in';
-  return refuse('session-expired', `session ${session.id} is not open for this login: ${why}`);
+  return refuse('session-expired', `session ${session.id} is not open for this login: ${why}`, {
+    session: session.id,
+  });
 }

@@ -52,7 +52,7 @@ export class RefusedCall extends HoldfastError {
   readonly refusal: RegistryRefusal;
 
   constructor(refusal: RegistryRefusal) {
-    super(refusal.code, refusal.message);
+    super(refusal.code, refusal.message, { fields: refusal.fields });
     this.refusal = refusal;
   }
 }

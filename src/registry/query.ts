@@ -1,7 +1,7 @@
-import { MalformedBytesError, unreachable } from '../base/index.ts';
+import { MalformedBytesError, unreachable, type ErrorFields } from '../base/index.ts';
 import { askMachine } from './commands/machines.ts';
 import { checkBounds, checkSoughtKey, MAX_PAGE_BYTES } from './queries/bounds.ts';
-import { decodeQuery } from './language/codec/query.ts';
+import { decodeQuery, UnknownQueryError } from './language/codec/query.ts';
 import { checkRange, countRange, inKeyOrder, readRange } from './queries/ranges.ts';
 import { type Leases, listLocks, lockPlace, lockQueue, timeOf } from './queries/locks.ts';
 import { PresentCircumstances } from './needs/circumstances.ts';
@@ -44,7 +44,9 @@ export function answerQuery(
     query = decodeQuery(bytes);
   } catch (error) {
     if (!(error instanceof MalformedBytesError)) throw error;
-    return refuse('invalid-command', `the query cannot be read: ${error.message}`);
+    const fields: ErrorFields =
+      error instanceof UnknownQueryError ? { reason: 'unknown-query' } : {};
+    return refuse('invalid-command', `the query cannot be read: ${error.message}`, fields);
   }
   const { rights } = state;
   const isAllowed =

@@ -1,5 +1,5 @@
 /** Decodes the bytes of a command for `apply`, and rejects what cannot be carried out. */
-import { MalformedBytesError, NewerFormatError } from '../base/index.ts';
+import { limitFields, MalformedBytesError, NewerFormatError } from '../base/index.ts';
 import {
   decodeWithin,
   type DecodedCommand,
@@ -81,5 +81,9 @@ function tooManyItems({ isTxn, items, maxItems }: OversizedCommand): RegistryRef
     return refuse('too-large', `command with lists of ${items} items or more: ${rule}`);
   }
   const rule = `the limit is ${maxItems} (maxTxnOps)`;
-  return refuse('too-large', `transaction of ${items} compares and operations or more: ${rule}`);
+  return refuse(
+    'too-large',
+    `transaction of ${items} compares and operations or more: ${rule}`,
+    limitFields('maxTxnOps', maxItems),
+  );
 }

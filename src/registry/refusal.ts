@@ -1,6 +1,7 @@
 import {
   byteStringToUtf8,
   FIRST_LEVEL,
+  limitFields,
   MalformedBytesError,
   type ErrorFields,
 } from '../base/index.ts';
@@ -114,6 +115,7 @@ export function checkEntryKey(
   return refuse(
     'too-large',
     `key of ${key.length} bytes: the limit is ${maxKeyBytes} (maxKeyBytes)`,
+    limitFields('maxKeyBytes', maxKeyBytes),
   );
 }
 
@@ -122,6 +124,7 @@ export function checkValue(value: Uint8Array, limits: RegistryLimits): RegistryR
   return refuse(
     'too-large',
     `value of ${value.length} bytes: the limit is ${limits.maxValueBytes} (maxValueBytes)`,
+    limitFields('maxValueBytes', limits.maxValueBytes),
   );
 }
 
@@ -135,6 +138,7 @@ export function checkLabel(
   return refuse(
     'too-large',
     `${what} of ${label.length} bytes: the limit is ${limits.maxLabelBytes} (maxLabelBytes)`,
+    limitFields('maxLabelBytes', limits.maxLabelBytes),
   );
 }
 
@@ -144,6 +148,7 @@ export function checkTtl(ttlMs: number, limits: RegistryLimits): RegistryRefusal
     'invalid-argument',
     'ttl must be a whole number of ms from 0 (never expires) to ' +
       `${limits.maxTtlMs} (maxTtlMs), not ${ttlMs}`,
+    limitFields('maxTtlMs', limits.maxTtlMs),
   );
 }
 
@@ -160,6 +165,9 @@ export function checkSessionTtl(
     'invalid-argument',
     'session ttl must be a whole number of ms from ' +
       `${minSessionTtlMs} (minSessionTtlMs) to ${most} (${longest}), not ${ttlMs}`,
+    ttlMs < minSessionTtlMs
+      ? limitFields('minSessionTtlMs', minSessionTtlMs)
+      : limitFields(longest, most),
   );
 }
 
@@ -180,5 +188,6 @@ export function checkTerms(terms: LockTerms, limits: RegistryLimits): RegistryRe
     'invalid-argument',
     `lock-delay must be a whole number of ms from 0 to ${maxLockDelayMs} (maxLockDelayMs), ` +
       `not ${delayMs}`,
+    limitFields('maxLockDelayMs', maxLockDelayMs),
   );
 }

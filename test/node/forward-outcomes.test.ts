@@ -8,7 +8,7 @@ import { Cluster, resultOf } from './support/cluster.ts';
 const overtaken = failure('not-leader', 'a snapshot overtook it', { outcome: 'unknown' });
 const ANSWERS = {
   'of one command': {
-    result: { type: 'ok', payload: encodeAnswers([{ slot: 0, answer: overtaken }]) },
+    result: { type: 'ok', payload: encodeAnswers([{ slot: 0, answer: overtaken }], 4) },
     expected: 'not-leader unknown',
   },
   'of a whole message': {

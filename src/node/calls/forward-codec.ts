@@ -1,5 +1,14 @@
 /** The payloads of forwarded requests and of their answers. */
-import { ByteReader, ByteWriter, HoldfastError } from '../../base/index.ts';
+import {
+  ByteReader,
+  ByteWriter,
+  ERROR_FIELDS_LEVEL,
+  fieldsOf,
+  HoldfastError,
+  MalformedBytesError,
+  readErrorFields,
+  writeErrorFields,
+} from '../../base/index.ts';
 import type { ErrorCode } from '../../base/index.ts';
 import type { NodeId, Term } from '../../raft/index.ts';
 import type { Answer, MembershipChange } from '../runtime/contract.ts';
@@ -55,13 +64,19 @@ export interface SlotAnswer {
   readonly answer: Answer;
 }
 
-export function encodeAnswers(answers: readonly SlotAnswer[]): Uint8Array {
+const AnswerTag = { error: 0, ok: 1, errorWithFields: 2 } as const;
+
+export function encodeAnswers(answers: readonly SlotAnswer[], level: number): Uint8Array {
   const writer = new ByteWriter();
+  const hasFields = level >= ERROR_FIELDS_LEVEL;
   writer.varint(answers.length);
   for (const { slot, answer } of answers) {
-    writer.varint(slot).boolean(answer.type === 'ok');
-    if (answer.type === 'ok') writer.bytes(answer.payload);
-    else writeError(writer, answer.error);
+    writer.varint(slot);
+    if (answer.type === 'ok') writer.u8(AnswerTag.ok).bytes(answer.payload);
+    else {
+      writeError(writer.u8(hasFields ? AnswerTag.errorWithFields : AnswerTag.error), answer.error);
+      if (hasFields) writeErrorFields(writer, answer.error.fields ?? {});
+    }
   }
   return writer.finish();
 }
@@ -72,9 +87,11 @@ export function decodeAnswers(payload: Uint8Array): SlotAnswer[] {
   const answers: SlotAnswer[] = [];
   for (let i = 0; i < count; i++) {
     const slot = reader.varint();
-    const answer: Answer = reader.boolean()
-      ? { type: 'ok', payload: reader.bytes() }
-      : { type: 'error', error: readError(reader) };
+    const tag = reader.u8();
+    const answer: Answer =
+      tag === AnswerTag.ok
+        ? { type: 'ok', payload: reader.bytes() }
+        : { type: 'error', error: readError(reader, tag) };
     answers.push({ slot, answer });
   }
   reader.end();
@@ -89,12 +106,19 @@ function writeError(writer: ByteWriter, error: HoldfastError): void {
   writer.text(error.leader ?? '');
 }
 
-function readError(reader: ByteReader): HoldfastError {
+function readError(reader: ByteReader, tag: number): HoldfastError {
+  if (tag > AnswerTag.errorWithFields)
+    throw new MalformedBytesError(`no answer has the tag ${tag}`);
   const code = reader.text() as ErrorCode;
   const message = reader.text();
   const outcome = reader.boolean() ? 'unknown' : 'not-applied';
   const leader = reader.text();
-  return new HoldfastError(code, message, leader === '' ? { outcome } : { outcome, leader });
+  const fields = tag === AnswerTag.error ? fieldsOf({ code, message }) : readErrorFields(reader);
+  return new HoldfastError(code, message, {
+    outcome,
+    fields,
+    ...(leader === '' ? {} : { leader }),
+  });
 }
 
 const CHANGE_TYPES = [

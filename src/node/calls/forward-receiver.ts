@@ -1,5 +1,5 @@
 /** The leader's side of forwarding: accepts each request at most once and collects its answers. */
-import { messageOf } from '../../base/index.ts';
+import { FIRST_LEVEL, messageOf } from '../../base/index.ts';
 import type { Outcome } from '../../base/index.ts';
 import type { Raft, Term } from '../../raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../transport/index.ts';
@@ -100,7 +100,7 @@ export class ForwardReceiver {
     const batches = this.#answered;
     this.#answered = [];
     for (const batch of batches) {
-      const payload = encodeAnswers(batch.answers);
+      const payload = encodeAnswers(batch.answers, this.#raft.membership.level ?? FIRST_LEVEL);
       batch.answers = [];
       this.#respond(batch.request, { type: 'ok', payload });
     }

@@ -122,7 +122,7 @@ export class StateRoom {
         ? ''
         : `, and writes that are not applied yet take ${inMib(waitingBytes)} MiB`;
     const text = `there is no room for more: ${this.#describe()}${waiting}; ${REMEDY}`;
-    return new HoldfastError('state-full', text);
+    return new HoldfastError('state-full', text, { fields: { limit: 'maxStateBytes' } });
   }
 
   #describe(): string {

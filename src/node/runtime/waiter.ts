@@ -1,5 +1,5 @@
 /** A call that waits for the leader, on this node or on another. */
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, limitFields } from '../../base/index.ts';
 import type { ErrorCode, HoldfastErrorOptions, Outcome } from '../../base/index.ts';
 import type { Answer, CommandHolder } from './contract.ts';
 import type { Runtime } from './runtime.ts';
@@ -47,6 +47,12 @@ export function answerMeasured(
 
 export function failure(code: ErrorCode, message: string, options?: HoldfastErrorOptions): Answer {
   return { type: 'error', error: new HoldfastError(code, message, options) };
+}
+
+/** The error of a call for which a queue of the node has no room. */
+export function tooManyPending(limit: string, value: number): HoldfastError {
+  const fields = limitFields(limit, value);
+  return new HoldfastError('overloaded', `${limit} (${value}) are pending here`, { fields });
 }
 
 /** Gives all waiters left in the list the same answer. */

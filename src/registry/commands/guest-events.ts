@@ -1,5 +1,5 @@
 /** The events that machines emit in one command. */
-import { byteStringToBytes } from '../../base/index.ts';
+import { byteStringToBytes, limitFields } from '../../base/index.ts';
 import type { Act } from '../act.ts';
 import { RefusedCall } from '../guest.ts';
 import { checkEntryKey, refuse } from '../refusal.ts';
@@ -36,7 +36,13 @@ export class GuestEvents {
     const bytes = this.#bytes + ofRecord + event.length + 1;
     if (bytes > limits.maxValueBytes) {
       const limit = `the limit is ${limits.maxValueBytes} (maxValueBytes)`;
-      throw new RefusedCall(refuse('too-large', `events of ${bytes} bytes: ${limit}`));
+      throw new RefusedCall(
+        refuse(
+          'too-large',
+          `events of ${bytes} bytes: ${limit}`,
+          limitFields('maxValueBytes', limits.maxValueBytes),
+        ),
+      );
     }
     this.#bytes = bytes;
     this.#lists.set(key, before === undefined ? event : `${before},${event}`);

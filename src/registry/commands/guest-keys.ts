@@ -1,4 +1,5 @@
 /** The keys that machines read and change in one command. */
+import { limitFields } from '../../base/index.ts';
 import { type Act, refuseIfLocked } from '../act.ts';
 import { type KeyChange, RefusedCall } from '../guest.ts';
 import { checkKnownKey, refuse, show } from '../refusal.ts';
@@ -122,11 +123,15 @@ export class GuestKeys {
     const { maxTxnOps, maxTxnReadBytes } = this.#act.state.limits;
     if (count > maxTxnOps) {
       const text = `a command changes ${count} keys: the limit is ${maxTxnOps} (maxTxnOps)`;
-      return refuse('too-large', text);
+      return refuse('too-large', text, limitFields('maxTxnOps', maxTxnOps));
     }
     if (bytes <= maxTxnReadBytes || count === 1) return undefined;
     const limit = `the limit is ${maxTxnReadBytes} (maxTxnReadBytes)`;
-    return refuse('too-large', `a command writes keys and values of ${bytes} bytes: ${limit}`);
+    return refuse(
+      'too-large',
+      `a command writes keys and values of ${bytes} bytes: ${limit}`,
+      limitFields('maxTxnReadBytes', maxTxnReadBytes),
+    );
   }
 
   demand(lock: ByteString, token: FencingToken): void {

@@ -1,4 +1,5 @@
 /** The timers that machines set and cancel in one command. */
+import { limitFields } from '../../base/index.ts';
 import type { Act } from '../act.ts';
 import { RefusedCall } from '../guest.ts';
 import { checkTtl, checkValue, refuse } from '../refusal.ts';
@@ -43,7 +44,9 @@ export class GuestTimers {
     const changed = this.#changed.get(machine) ?? 0;
     if (store.timers.of(machine) + changed >= limits.maxMachineTimers) {
       const text = `the machine has ${limits.maxMachineTimers} timers (maxMachineTimers)`;
-      throw new RefusedCall(refuse('overloaded', text));
+      throw new RefusedCall(
+        refuse('overloaded', text, limitFields('maxMachineTimers', limits.maxMachineTimers)),
+      );
     }
     this.#checkCount();
     const id = timerId(index, this.#count++);
@@ -79,7 +82,7 @@ export class GuestTimers {
     const { maxTxnOps } = this.#act.state.limits;
     if (this.#set.size + this.#cancelled.size < maxTxnOps) return;
     const text = `a command sets and cancels at most ${maxTxnOps} timers (maxTxnOps)`;
-    throw new RefusedCall(refuse('too-large', text));
+    throw new RefusedCall(refuse('too-large', text, limitFields('maxTxnOps', maxTxnOps)));
   }
 
   /** Makes the changes as part of the revision under way. */

@@ -4,6 +4,7 @@ import {
   HoldfastError,
   invariant,
   isRefusal,
+  limitFields,
   messageOf,
   oneLine,
   utf8ToByteString,
@@ -239,18 +240,26 @@ function sizeFault(
   if (to > from && !mayGrow(act)) return refuseGrowth(`machine ${show(machine)}`);
   if (to > from && to > maxMachineBytes) {
     const rule = `the limit is ${maxMachineBytes} (maxMachineBytes)`;
-    return refuse('state-full', `machine ${show(machine)} would take ${to} bytes: ${rule}`);
+    return refuse(
+      'state-full',
+      `machine ${show(machine)} would take ${to} bytes: ${rule}`,
+      limitFields('maxMachineBytes', maxMachineBytes),
+    );
   }
   if (length <= maxMachineResultBytes) return undefined;
   const rule = `the limit is ${maxMachineResultBytes} (maxMachineResultBytes)`;
-  return refuse('too-large', `result of ${length} bytes from machine ${show(machine)}: ${rule}`);
+  return refuse(
+    'too-large',
+    `result of ${length} bytes from machine ${show(machine)}: ${rule}`,
+    limitFields('maxMachineResultBytes', maxMachineResultBytes),
+  );
 }
 
 /** Throws errors that the other replicas may not have met: then this one stops. */
 function refusalOf(machine: ByteString, error: unknown): RegistryRefusal {
   if (error instanceof RefusedCall) {
-    const { code, message } = error.refusal;
-    return refuse(code, `machine ${show(machine)}: ${message}`);
+    const { code, message, fields } = error.refusal;
+    return refuse(code, `machine ${show(machine)}: ${message}`, fields);
   }
   if (!isRefusal(error)) {
     const text = `machine ${show(machine)} threw: ${messageOf(error)}`;

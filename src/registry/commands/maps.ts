@@ -1,4 +1,4 @@
-import { unreachable } from '../../base/index.ts';
+import { limitFields, unreachable } from '../../base/index.ts';
 import { type Act, type CommandOf, viewOf } from '../act.ts';
 import { EMPTY_VALUE, type KeyVersion } from '../store/key-version.ts';
 import { liveWithin } from './live-keys.ts';
@@ -107,6 +107,7 @@ function mapPut(act: Act, command: CommandOf<'mapPut'>): RegistryResult {
     return refuse(
       'too-large',
       `map ${show(map)} has ${limits.maxMapEntries} entries (maxMapEntries)`,
+      limitFields('maxMapEntries', limits.maxMapEntries),
     );
   }
   const owner = prune ? session : NO_SESSION;

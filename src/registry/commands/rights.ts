@@ -1,4 +1,4 @@
-import { KIB, MIB, unreachable } from '../../base/index.ts';
+import { KIB, limitFields, MIB, unreachable } from '../../base/index.ts';
 import type { Act, CommandOf } from '../act.ts';
 import { NO_SESSION } from '../language/basics.ts';
 import { SIZES_FIRST_LEVEL } from '../language/codec/item-limit.ts';
@@ -296,7 +296,11 @@ function checkGrant(
   // The end of a range of one key is the key with a zero byte.
   const longest = Math.max(...bounds.map((bound) => bound.length)) - 1;
   if (longest <= limits.maxKeyBytes) return undefined;
-  return refuse('too-large', `a grant of names above ${limits.maxKeyBytes} bytes (maxKeyBytes)`);
+  return refuse(
+    'too-large',
+    `a grant of names above ${limits.maxKeyBytes} bytes (maxKeyBytes)`,
+    limitFields('maxKeyBytes', limits.maxKeyBytes),
+  );
 }
 
 function firstOf<T, Found>(

@@ -1,3 +1,4 @@
+import { limitFields } from '../../base/index.ts';
 import type { Act, CommandOf } from '../act.ts';
 import { Endings } from './endings.ts';
 import { checkLabel, checkSessionTtl, refuse, show } from '../refusal.ts';
@@ -35,7 +36,11 @@ export function openSession(act: Act, command: SessionRequest, lease?: LeaseId):
     checkLabel('metadata', metadata, limits);
   if (refusal !== undefined) return refusal;
   if (store.sessions.size >= limits.maxSessions) {
-    return refuse('overloaded', `${limits.maxSessions} sessions are open (maxSessions)`);
+    return refuse(
+      'overloaded',
+      `${limits.maxSessions} sessions are open (maxSessions)`,
+      limitFields('maxSessions', limits.maxSessions),
+    );
   }
   const owner = state.rights.userOf(act.login ?? GUEST) ?? GUEST;
   const tooMany = refuseOwner(state, owner);
@@ -84,5 +89,6 @@ export function unknownSession(session: SessionId): RegistryResult {
   return refuse(
     'session-expired',
     `session ${session} is not open: it expired, was closed, or never was`,
+    { session },
   );
 }

@@ -1,4 +1,4 @@
-import { unreachable } from '../../base/index.ts';
+import { limitFields, unreachable } from '../../base/index.ts';
 import type { Act, CommandOf } from '../act.ts';
 import { Endings } from './endings.ts';
 import { EMPTY_VALUE, type KeyEntry, storeValue } from '../store/key-version.ts';
@@ -174,6 +174,7 @@ function acknowledge(act: Act, command: CommandOf<'acknowledgeNotices'>): Progre
     return refuse(
       'too-large',
       `${connections.length} notices to acknowledge: the limit is ${most} (maxSessionEdges)`,
+      limitFields('maxSessionEdges', most),
     );
   }
   return after(removeNotices(act, command), () => {
@@ -258,6 +259,7 @@ function checkTableRoom(act: Act, table: ByteString, more: number): RegistryRefu
     'overloaded',
     `table ${show(table)} has ${keys.tables.of(table)} entries and edges: the limit is ` +
       `${maxTableRecords} (maxTableRecords)`,
+    limitFields('maxTableRecords', maxTableRecords),
   );
 }
 
@@ -273,5 +275,6 @@ function checkSessionRoom(act: Act, edge: Edge | undefined): RegistryRefusal | u
     'overloaded',
     `session ${session.id} has ${session.edges} edges and unacknowledged notices: the limit is ` +
       `${maxSessionEdges} (maxSessionEdges)`,
+    limitFields('maxSessionEdges', maxSessionEdges),
   );
 }

@@ -1,5 +1,5 @@
 /** Checks a transaction without looking at the stored keys. */
-import { unreachable } from '../../base/index.ts';
+import { limitFields, unreachable } from '../../base/index.ts';
 import type { Act } from '../act.ts';
 import { checkTxnBounds } from '../queries/bounds.ts';
 import { checkKeyRange } from '../queries/ranges.ts';
@@ -22,12 +22,14 @@ function checkSize({ state }: Act, txn: TxnCommand): RegistryRefusal | undefined
     return refuse(
       'too-large',
       `transactions nested ${depth} deep: the limit is ${maxTxnDepth} (maxTxnDepth)`,
+      limitFields('maxTxnDepth', maxTxnDepth),
     );
   }
   if (parts <= maxTxnOps) return undefined;
   return refuse(
     'too-large',
     `transaction of ${parts} compares and operations: the limit is ${maxTxnOps} (maxTxnOps)`,
+    limitFields('maxTxnOps', maxTxnOps),
   );
 }
 
@@ -113,7 +115,9 @@ function checkRepeats(txn: TxnCommand): RegistryRefusal | undefined {
 }
 
 export function changedTwice(key: ByteString): RegistryRefusal {
-  return refuse('invalid-argument', `key ${show(key)} is changed twice in one transaction`);
+  return refuse('invalid-argument', `key ${show(key)} is changed twice in one transaction`, {
+    reason: 'duplicate-key',
+  });
 }
 
 /**

@@ -1,5 +1,5 @@
 /** Decides what a transaction will do, and whether it is allowed, before anything is changed. */
-import { unreachable } from '../../base/index.ts';
+import { limitFields, unreachable } from '../../base/index.ts';
 import { type Act, refuseIfLocked } from '../act.ts';
 import {
   byteStringOf,
@@ -171,7 +171,11 @@ export class Planner {
     const what = isSession
       ? `session ${sessionIn(lease)} is not open`
       : `no session has lease ${lease}`;
-    this.refusal ??= refuse('session-expired', `${what}: it expired, was closed, or never was`);
+    this.refusal ??= refuse(
+      'session-expired',
+      `${what}: it expired, was closed, or never was`,
+      isSession ? { session: sessionIn(lease) } : {},
+    );
     return NO_SESSION;
   }
 
@@ -181,6 +185,7 @@ export class Planner {
       'too-large',
       `transaction whose ranges visit more than ${this.#act.state.limits.maxTxnScanned} keys ` +
         '(maxTxnScanned)',
+      limitFields('maxTxnScanned', this.#act.state.limits.maxTxnScanned),
     );
   }
 
@@ -198,6 +203,7 @@ export class Planner {
         this.refusal ??= refuse(
           'too-large',
           `transaction that deletes more than ${maxTxnDeletes} keys by ranges (maxTxnDeletes)`,
+          limitFields('maxTxnDeletes', maxTxnDeletes),
         );
       }
       this.refusal ??= refuseIfLocked(this.#act, key);
@@ -245,6 +251,7 @@ export class Planner {
       'too-large',
       `transaction that reads ${this.readBytes} bytes: the limit is ${limits.maxTxnReadBytes} ` +
         '(maxTxnReadBytes)',
+      limitFields('maxTxnReadBytes', limits.maxTxnReadBytes),
     );
   }
 }

@@ -35,7 +35,9 @@ export function judge(
     const user = rights.userOf(login) ?? GUEST;
     const { may, remedy } = describe(rights, user, missing);
     if (user === GUEST) {
-      return refuse('denied', `a client that has not logged in ${may}: ${LOG_IN}`);
+      return refuse('denied', `a client that has not logged in ${may}: ${LOG_IN}`, {
+        reason: 'anonymous',
+      });
     }
     const name = show(rights.records.users.get(user)?.name ?? '');
     return refuse('denied', `user ${name} ${may}: ${remedy}`);

@@ -2,7 +2,7 @@
  * Limits the length of keys, names and bounds in queries to that of keys that can exist. A key that
  * does exist may be longer, if the limit was lowered. Also limits the length of an answer.
  */
-import { FIRST_LEVEL, MIB } from '../../base/index.ts';
+import { FIRST_LEVEL, limitFields, MIB } from '../../base/index.ts';
 import { placeInKey } from '../language/place-keys.ts';
 import { refuse } from '../refusal.ts';
 import { isReserved, MAX_NAME_BYTES } from '../language/reserved-keys.ts';
@@ -88,5 +88,9 @@ function lengthWithoutPlace(key: ByteString): number {
 
 function tooLong(what: string, text: ByteString, maxKeyBytes: number): RegistryRefusal {
   const rule = `the limit is ${maxKeyBytes} (maxKeyBytes)`;
-  return refuse('too-large', `${what} of ${text.length} bytes: ${rule}`);
+  return refuse(
+    'too-large',
+    `${what} of ${text.length} bytes: ${rule}`,
+    limitFields('maxKeyBytes', maxKeyBytes),
+  );
 }

@@ -65,7 +65,11 @@ export function lockPlace(
     return { type: 'lockPlace', revision: state.store.revision, held: standing === 'held' };
   }
   if (state.store.sessions.get(session) === undefined) {
-    return refuse('session-expired', `session ${session} is over, and its place in a lock's queue`);
+    return refuse(
+      'session-expired',
+      `session ${session} is over, and its place in a lock's queue`,
+      { session },
+    );
   }
   const what = `session ${session} is no longer in the queue of lock ${show(name)}`;
   return refuse('not-held', `${what} with token ${token}: it was removed`);

@@ -21,7 +21,11 @@ export function sessionWithKeys(
   const session = id === 0 ? sessions.withLease(lease) : sessions.get(id);
   if (session === undefined) {
     const what = id === 0 ? `a session with lease ${lease}` : `session ${id}`;
-    return refuse('session-expired', `${what} is not open: it expired, was closed, or never was`);
+    return refuse(
+      'session-expired',
+      `${what} is not open: it expired, was closed, or never was`,
+      id === 0 ? {} : { session: id },
+    );
   }
   const { names, more } = namesBehind(state, session, after);
   const page = new Page<ByteString>(limit);

@@ -31,6 +31,9 @@ import type {
 import type { ByteString, KeyRecord, Revision, SessionId } from '../language/basics.ts';
 import type { RegistryLimits } from '../language/limit-types.ts';
 
+/** Its message names the block already. */
+class DamagedBlockError extends MalformedBytesError {}
+
 /** The longest block. A greater length means that the snapshot is damaged. */
 const MAX_BLOCK_BYTES = 2 ** 30;
 
@@ -100,7 +103,7 @@ export class SnapshotReader {
   }
 
   #damaged(why: string): never {
-    throw new MalformedBytesError(`damaged snapshot: block ${this.#blocks}: ${why}`);
+    throw new DamagedBlockError(`damaged snapshot: block ${this.#blocks}: ${why}`);
   }
 
   #readBlock(payload: Uint8Array, checksum: number): void {
@@ -111,7 +114,7 @@ export class SnapshotReader {
       while (reader.remaining > 0) this.#readItem(reader);
     } catch (error) {
       if (!(error instanceof MalformedBytesError) || error instanceof NewerFormatError) throw error;
-      if (error.message.startsWith('damaged')) throw error;
+      if (error instanceof DamagedBlockError) throw error;
       this.#damaged(error.message);
     }
     this.#blocks++;

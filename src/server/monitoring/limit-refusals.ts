@@ -1,4 +1,5 @@
 /** Counts the calls that a limit has refused, by the name of the limit. */
+import { fieldsOf, type ErrorFields } from '../../base/index.ts';
 import { LabelledCounter } from '../../metrics/index.ts';
 import { defaultSettings } from '../../node/index.ts';
 import type { Response } from '../../protocol/index.ts';
@@ -6,9 +7,7 @@ import { decodeResult, defaultLimits, isRefusal, resultsIn } from '../../registr
 import { DEFAULT_SERVICE_LIMITS } from '../limits.ts';
 import type { OpenRequest } from '../requests/open-request.ts';
 
-/** Every refusal names its limit, such as `10000 sessions are open (maxSessions)`. */
-const LIMIT = /\bmax[A-Z][A-Za-z]+\b/g;
-/** Other refusals contain names that users chose, such as a lock `maxJobs`. */
+/** The limits of the cluster and of a node. Those of single users are not counted. */
 const LIMITS: ReadonlySet<string> = new Set(
   [defaultLimits, DEFAULT_SERVICE_LIMITS, defaultSettings].flatMap((some) => Object.keys(some)),
 );
@@ -23,17 +22,16 @@ export class LimitRefusals {
 
   /** Called for every answer, most of which are no refusals. */
   answered(open: OpenRequest, response: Response): void {
-    if (response.type === 'error') this.#refused(response.message);
+    if (response.type === 'error') this.#refused(fieldsOf(response));
     const isResult = open.type === 'call' && open.request.type === 'propose';
     if (!isResult || response.type !== 'ok') return;
     for (const bytes of resultsIn(response.payload)) {
       const result = isRefusal(bytes) ? decodeResult(bytes) : undefined;
-      if (result?.type === 'error') this.#refused(result.message);
+      if (result?.type === 'error') this.#refused(fieldsOf(result));
     }
   }
 
-  #refused(message: string): void {
-    const limit = message.match(LIMIT)?.find((name) => LIMITS.has(name));
-    if (limit !== undefined) this.metric.add(limit);
+  #refused({ limit }: ErrorFields): void {
+    if (limit !== undefined && LIMITS.has(limit)) this.metric.add(limit);
   }
 }

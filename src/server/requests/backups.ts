@@ -4,7 +4,7 @@
  * limited by three rules: few backups at once, none that its client has stopped reading, and none
  * during which too much changes.
  */
-import { HoldfastError, messageOf, type Consistency } from '../../base/index.ts';
+import { HoldfastError, limitFields, messageOf, type Consistency } from '../../base/index.ts';
 import type { Environment, NodeStatus } from '../../node/index.ts';
 import type { BackupOrigin } from '../../protocol/index.ts';
 import type { RegistryStateMachine, Rights } from '../../registry/index.ts';
@@ -89,7 +89,9 @@ export class Backups {
     const { maxBackups, watchWindowBytes } = this.#limits;
     if (this.#underWay.size >= maxBackups) {
       const text = `${maxBackups} backups are being taken from this node (maxBackups): wait`;
-      target.finished(new HoldfastError('overloaded', text));
+      target.finished(
+        new HoldfastError('overloaded', text, { fields: limitFields('maxBackups', maxBackups) }),
+      );
       return undefined;
     }
     const changedBytesAtCut = this.#registry.changedBytes;
@@ -137,7 +139,12 @@ export class Backups {
       const text =
         `the registry changed by ${grown} bytes before the backup was read, more than ` +
         `${maxBackupGrowthBytes} (maxBackupGrowthBytes): read faster, or from a quieter node`;
-      this.#end(backup, new HoldfastError('overrun', text));
+      this.#end(
+        backup,
+        new HoldfastError('overrun', text, {
+          fields: limitFields('maxBackupGrowthBytes', maxBackupGrowthBytes),
+        }),
+      );
     }
   }
 

@@ -8,7 +8,7 @@ import {
 } from '../../registry/index.ts';
 import type { RegistryLimits, RegistryStateMachine, useOfCommand } from '../../registry/index.ts';
 import { readCommand } from './read-command.ts';
-import { tooLarge } from './request-rules.ts';
+import { errorOfRejection, tooLarge } from './request-rules.ts';
 
 /** `use` is that of `useOfCommand`. */
 export function commandRefusal(
@@ -67,7 +67,7 @@ export function checkForLog(
   const needed = levelForCommand(bytes);
   if (needed > registry.level) return tooEarly(needed, registry.level);
   const rejection = bytes.length <= MAX_PART_BYTES ? undefined : registry.checkItems(bytes);
-  return rejection && new HoldfastError(rejection.code, rejection.message);
+  return rejection && errorOfRejection(rejection);
 }
 
 function tooEarly(needed: number, level: number): HoldfastError {

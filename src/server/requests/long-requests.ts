@@ -12,11 +12,11 @@ import { eventFilter, withBrokenLocks, type WatchSelection } from '../watches/ev
 import type { GrantWait } from './grants.ts';
 import type { OpenRequest } from './open-request.ts';
 import { denialOf } from './permission.ts';
-import { callOptions, concernsPlaces } from './request-rules.ts';
+import { callOptions, concernsPlaces, errorOfRejection } from './request-rules.ts';
 import type { WatchTarget } from '../watches/watcher.ts';
 
 /** An error that is not thrown. */
-type Refusal = Pick<HoldfastError, 'code' | 'message'>;
+type Refusal = Parameters<typeof errorOfRejection>[0];
 type RequestOf<Type extends Request['type']> = Extract<Request, { type: Type }>;
 
 /** The conversation, which ends each request with one final response. */
@@ -74,7 +74,7 @@ export class LongRequests {
       const refused = error === undefined ? refusal() : undefined;
       if (error !== undefined) this.#ends.fail(id, error);
       else if (refused === undefined) start();
-      else this.#ends.fail(id, new HoldfastError(refused.code, refused.message));
+      else this.#ends.fail(id, errorOfRejection(refused));
     });
   }
 

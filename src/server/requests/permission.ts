@@ -4,6 +4,7 @@ import type { RaftNode } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
 import { judge, NODE, RIGHTS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts';
 import { needsOfRequest } from './needs-of-request.ts';
+import { errorOfRejection } from './request-rules.ts';
 
 /** How long an operator waits who asks something of a node that is cut off. */
 const CUT_OFF_MS = 500;
@@ -21,7 +22,7 @@ export function denialOf(
     keyOfPlace: (name, from) => registry.keyOfPlace(name, from),
   });
   const refusal = judge(rights, login, needs);
-  return refusal && new HoldfastError(refusal.code, refusal.message);
+  return refusal && errorOfRejection(refusal);
 }
 
 /**

@@ -1,5 +1,12 @@
 /** Rules for single requests that do not depend on the client: refusals and conversions. */
-import { HoldfastError, messageOf } from '../../base/index.ts';
+import {
+  fieldsOf,
+  HoldfastError,
+  limitFields,
+  messageOf,
+  type ErrorCode,
+  type ErrorFields,
+} from '../../base/index.ts';
 import type { CallOptions, MembershipChange, NodeId, ReadOptions } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
 import { isQuickQuery, isTreeQuery } from '../../registry/index.ts';
@@ -68,13 +75,22 @@ export function tooLarge(
   // Otherwise the limit of the value is met once this one is raised.
   const alsoMet = what === 'command' ? ', and maxValueBytes for one value' : '';
   const message = `${what} of ${bytes.length} bytes: the limit is ${limit} (${name})${alsoMet}`;
-  return new HoldfastError('too-large', message);
+  return new HoldfastError('too-large', message, { fields: limitFields(name, limit) });
 }
 
 export function named(change: Extract<Request, { type: 'member' }>['change']): MembershipChange {
   if (change.type === 'raiseLevel') return change;
   const id = change.id as NodeId;
   return change.type === 'add' ? { ...change, id } : { type: change.type, id };
+}
+
+/** The error for a rejection by the registry. */
+export function errorOfRejection(rejection: {
+  readonly code: ErrorCode;
+  readonly message: string;
+  readonly fields?: ErrorFields | undefined;
+}): HoldfastError {
+  return new HoldfastError(rejection.code, rejection.message, { fields: fieldsOf(rejection) });
 }
 
 /** Any error as a `HoldfastError`, the only kind that clients receive. */

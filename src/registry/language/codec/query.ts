@@ -181,5 +181,8 @@ export function isTreeQuery(bytes: Uint8Array): boolean {
 const TREE_QUERIES: ReadonlySet<number> = new Set(Object.values(TreeQueryTag));
 
 function unknown(tag: number): never {
-  throw new MalformedBytesError(`no query has the number ${tag}`);
+  throw new UnknownQueryError(`no query has the number ${tag}`);
 }
+
+/** A query of a later release. */
+export class UnknownQueryError extends MalformedBytesError {}
