@@ -316,6 +316,7 @@ export class Engine {
       queries: leaderSide,
       send: (message) => this.sender.send(message),
       isReachable: (leader) => peers.servesAsLeader(leader),
+      silentMs: (peer) => peers.silentMs(peer),
       unasked: (response) => this.ownMembership.received(response),
       unavailable,
       startTerm,

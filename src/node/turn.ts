@@ -229,7 +229,12 @@ export class Turn {
     // 2., 3. Votes and acknowledgements are sent once the state they report is durable.
     writer.write(output.persist, output.sendAfterPersist);
     // 4. Committed entries wait for the applier, which runs after this.
-    if (output.restore !== undefined) applier.restore(output.restore);
+    const { forwardSender } = this.#engine.calls;
+    if (output.restore !== undefined) {
+      forwardSender.skipped(output.restore);
+      applier.restore(output.restore);
+    }
+    forwardSender.committed(output.committed);
     applier.add(output.committed);
     entriesCommitted(this.#engine.context.runtime, output.committed);
     // 5. The remaining outputs have no order among themselves.

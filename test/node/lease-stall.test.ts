@@ -70,7 +70,6 @@ test('[NODE-120] a lease from before the machine may have stood still is not use
   leaptAt = environment.now();
   assert.deepEqual(read(environment.now()), [1, 1]);
   await world.run(2 * defaultSettings.electionTimeoutMs);
-  // The read that waited for a majority is repeated, and served under the new lease.
-  const [served] = read(environment.now());
-  assert.equal(served, 3);
+  // A new read is served under the new lease. The one before still waits for its majority.
+  assert.deepEqual(read(environment.now()), [2, 1]);
 });

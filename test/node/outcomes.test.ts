@@ -151,11 +151,11 @@ test('[NODE-14] nor is it sent again when a snapshot has replaced its entry', as
   cluster.isolate(old.id);
   const next = await cluster.leader(others.map(({ id }) => id));
   for (let i = 0; i < 30; i++) await cluster.write(next, `w${i}`);
-  assert.equal(resultOf(call), 'pending');
-  cluster.heal();
-  await cluster.answered(call);
   assert.equal(resultOf(call), 'not-leader unknown');
+  cluster.heal();
   await cluster.converged();
+  await cluster.world.run(2_000);
+  assert.equal(call.answers, 1);
   assert.equal(next.machine.counts.get('once'), 1);
 });
 

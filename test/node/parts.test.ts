@@ -198,6 +198,8 @@ test('[NODE-13] an answer reaches only the caller it is for', () => {
     term: (): Term => 5 as Term,
     leader: (): NodeId => B,
     unavailable,
+    settledIndex: () => 0,
+    isSilent: () => false,
     unasked: (): void => undefined,
     retry: (): void => void answers.push('retried'),
   };
@@ -223,6 +225,8 @@ test('[NODE-510] a long command is not sent again while it may be on its way', (
     term: () => 5 as Term,
     leader: () => B,
     unavailable,
+    settledIndex: () => 0,
+    isSilent: () => false,
     unasked: () => undefined,
     retry: () => undefined,
   });

@@ -33,7 +33,7 @@ export interface ClusterLinkOptions {
   /** Maximum number of calls in progress. Further calls are refused with `overloaded`. */
   readonly maxInFlight: number;
   readonly connectTimeoutMs: number;
-  /** After this time without a message the connection is checked; 0 for never. */
+  /** See `SilenceTimer`; 0 for no checks. */
   readonly silenceMs: number;
 }
 
@@ -84,6 +84,7 @@ export class ClusterLink implements Link {
         unreachable: () => this.#unreachable(),
         arrival: () => this.#check(),
         slow: (connection) => this.#letRenewalsPass(connection),
+        superseded: (connection) => this.#moveCallsFrom(connection),
       },
     });
   }
@@ -188,6 +189,14 @@ export class ClusterLink implements Link {
     const main = this.#connector.main();
     if (main === undefined) this.#waiting.add(call);
     else main.send(call);
+  }
+
+  /** Calls that must not be applied twice stay, since their node may still respond. */
+  #moveCallsFrom(connection: Connection): void {
+    for (const exchange of connection.exchanges()) {
+      const mayMove = exchange instanceof PendingCall && exchange.call.repeatable;
+      if (mayMove && exchange.leave(connection)) this.#place(exchange);
+    }
   }
 
   /** Sessions would end if their renewals waited behind a large value. */

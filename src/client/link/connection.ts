@@ -2,6 +2,7 @@ import { IdTable } from '../../base/index.ts';
 import { finishes, type Channel, type Request, type Response } from '../../protocol/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import type { OpenEndpoint, RefusalCode } from './link.ts';
+import { SilenceTimer } from './silence-timer.ts';
 
 /** A request that waits for responses under its id. */
 export interface Exchange {
@@ -24,12 +25,11 @@ export interface ConnectionEvents {
    * of life, but without a response.
    */
   slow?(connection: Connection): void;
+  /** Called repeatedly while the node does not respond to a ping. It may be frozen. */
+  silent?(connection: Connection): void;
 }
 
-/**
- * A timer that is late by this factor shows that this process itself was stalled. An answer may
- * have arrived meanwhile, and is read only after the timers.
- */
+/** A timer that is late by this factor shows that this process itself was stalled. */
 const STALLED = 1.5;
 
 /** The usual `silenceMs` of connections over the network. */
@@ -44,10 +44,7 @@ export interface ConnectionOptions {
   readonly connectTimeoutMs: number;
   /** Maximum time to open the connection once the machine was reached. */
   readonly answerTimeoutMs?: number;
-  /**
-   * Time without a sign of life, while requests are waiting, after which the node is asked for its
-   * status; 0 for never.
-   */
+  /** See `SilenceTimer`; 0 for no checks. */
   readonly silenceMs: number;
 }
 
@@ -72,16 +69,19 @@ export class Connection {
   #isReached = false;
   #refusals = 0;
   #cancelConnectTimer: () => void = () => {};
-  #cancelWatchdog: (() => void) | undefined = undefined;
-  /** Anything has arrived since the last check. */
-  #heard = false;
-  /** A whole response has arrived since the last check. */
-  #answered = false;
-  #pingId = 0;
+  readonly #silence: SilenceTimer;
 
   constructor(options: ConnectionOptions) {
-    this.address = options.address;
+    const { address, silenceMs, environment, events } = options;
+    this.address = address;
     this.#options = options;
+    this.#silence = new SilenceTimer(silenceMs, environment, {
+      isWaiting: () => !this.isIdle && this.isOpen,
+      ping: () => this.tell({ type: 'status', id: ++this.#lastId }),
+      silent: () => events.silent?.(this),
+      slow: () => events.slow?.(this),
+      dead: () => this.#end(`silent for ${2 * silenceMs} ms`, undefined),
+    });
   }
 
   /**
@@ -94,7 +94,7 @@ export class Connection {
     const channel = open(this.address, {
       reached: () => (this.#isReached = true),
       opened: (nodeId, localAddress) => this.#opened(nodeId, localAddress),
-      arriving: () => this.#hear(),
+      arriving: () => this.#silence.heard(),
       response: (response) => this.#received(response),
       closed: (reason, code) => this.#end(reason, code),
     });
@@ -120,15 +120,25 @@ export class Connection {
     return this.#state === 'open';
   }
 
+  /** Whether the node has not responded to a ping in time. */
+  get isSilent(): boolean {
+    return this.#silence.isSilent;
+  }
+
   get isIdle(): boolean {
     return this.#exchanges.size === 0;
+  }
+
+  /** The exchanges that wait, in the order in which they were sent. */
+  exchanges(): Exchange[] {
+    return this.#exchanges.entries().map(([, exchange]) => exchange);
   }
 
   /** Sends a request under a new id. The connection must be open. */
   send(exchange: Exchange): void {
     const id = ++this.#lastId;
     this.#exchanges.set(id, exchange);
-    this.#watchForSilence();
+    this.#silence.start();
     this.#channel?.send(exchange.request(this, id));
   }
 
@@ -181,13 +191,13 @@ export class Connection {
   #received(response: Response): void {
     if (this.#state === 'closed') return;
     this.#options.events.arrival();
-    this.#hear();
+    this.#silence.heard();
     if (response.type === 'leader') {
       this.level = response.level ?? this.level;
       this.#options.events.leader(response.address, this);
       return;
     }
-    this.#answered = true;
+    this.#silence.responded();
     // The answer may arrive after its caller gave up.
     const exchange = this.#exchanges.get(response.id);
     if (exchange === undefined) return;
@@ -201,55 +211,15 @@ export class Connection {
     this.#closeIfDone();
   }
 
-  #hear(): void {
-    this.#heard = true;
-    this.#pingId = 0;
-  }
-
   #closeIfDone(): void {
     if (this.#retired && this.isIdle) this.#end('no longer needed', undefined);
-  }
-
-  #watchForSilence(): void {
-    if (this.#cancelWatchdog === undefined && this.#options.silenceMs > 0) this.#beginWatchdog();
-  }
-
-  /**
-   * A separate method, because a function that contains a closure is slower even when it does not
-   * create one.
-   */
-  #beginWatchdog(): void {
-    const { silenceMs, environment } = this.#options;
-    const begunAt = environment.now();
-    this.#heard = false;
-    this.#answered = false;
-    this.#cancelWatchdog = environment.setTimer(silenceMs, () => {
-      this.#cancelWatchdog = undefined;
-      if (this.isIdle || this.#state !== 'open') return;
-      this.#judgeSilence(environment.now() - begunAt > silenceMs * STALLED);
-    });
-  }
-
-  /** @param stalled whether this process itself was stalled, so that the silence proves nothing */
-  #judgeSilence(stalled: boolean): void {
-    if (!this.#heard && !stalled) {
-      if (this.#pingId !== 0) {
-        this.#end(`silent for ${2 * this.#options.silenceMs} ms`, undefined);
-        return;
-      }
-      this.#pingId = ++this.#lastId;
-      this.tell({ type: 'status', id: this.#pingId });
-    }
-    const isSlow = this.#heard && !this.#answered;
-    this.#watchForSilence();
-    if (isSlow) this.#options.events.slow?.(this);
   }
 
   #end(reason: string, code: RefusalCode | undefined): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#cancelConnectTimer();
-    this.#cancelWatchdog?.();
+    this.#silence.stop();
     this.#channel?.close();
     this.#options.events.arrival();
     const exchanges = this.#exchanges.entries();

@@ -1,6 +1,7 @@
 import type { ClientEnvironment } from '../time/environment.ts';
 import { backoffMs } from '../time/waiting.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
+import { LeaderLookup } from './leader-lookup.ts';
 import type { OpenEndpoint, RefusalCode } from './link.ts';
 
 export interface ConnectorOptions {
@@ -21,6 +22,8 @@ export interface ConnectorEvents {
   arrival(): void;
   /** See `ConnectionEvents`. */
   slow(connection: Connection): void;
+  /** A former main connection is silent, so its calls are better sent over the present one. */
+  superseded(connection: Connection): void;
 }
 
 /** Why an endpoint refused the client or could not be reached. */
@@ -54,6 +57,7 @@ const LEADERLESS_MS = 3_000;
  */
 export class Connector {
   readonly #options: ConnectorOptions;
+  readonly #lookup: LeaderLookup;
   readonly #all = new Set<Connection>();
   readonly #refusals = new Map<string, Refusal>();
   readonly #avoidUntil = new Map<string, number>();
@@ -76,6 +80,10 @@ export class Connector {
 
   constructor(options: ConnectorOptions) {
     this.#options = options;
+    const named = (address: string): void => {
+      if (this.#main?.isSilent === true) this.leaderAt(address);
+    };
+    this.#lookup = new LeaderLookup({ ...options, named });
   }
 
   get current(): Connection | undefined {
@@ -176,6 +184,7 @@ export class Connector {
     this.#cancelBackoff?.();
     this.#cancelLeaderRetry?.();
     this.#cancelLeaderWatch?.();
+    this.#lookup.close();
     this.#main = undefined;
     for (const connection of this.#all) connection.close('the client is closed');
   }
@@ -250,7 +259,14 @@ export class Connector {
     leader: (address, connection) => this.#leaderNamed(address, connection),
     arrival: () => this.#options.events.arrival(),
     slow: (connection) => this.#options.events.slow(connection),
+    silent: (connection) => this.#silent(connection),
   };
+
+  /** Silence alone moves no call, since the node may be a leader that is only slow. */
+  #silent(connection: Connection): void {
+    if (this.#main !== connection) this.#options.events.superseded(connection);
+    else if (this.#options.followLeader) this.#lookup.ask(connection.address);
+  }
 
   #adopt(connection: Connection): void {
     const before = this.#main;
@@ -259,6 +275,7 @@ export class Connector {
     connection.revive();
     this.#options.events.ready(connection);
     before?.retire();
+    if (before?.isSilent === true) this.#silent(before);
   }
 
   #lost(connection: Connection, refusal: Refusal): void {

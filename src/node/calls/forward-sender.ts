@@ -1,7 +1,8 @@
 /** The follower's side of forwarding: sends work to the leader and matches the answers. */
 import { messageOf, SLOWEST_LINK_BYTES_PER_MS } from '../../base/index.ts';
-import type { NodeId, Term } from '../../raft/index.ts';
+import type { Entry, NodeId, SnapshotMeta, Term } from '../../raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../transport/index.ts';
+import { CommittedCommands } from './committed-commands.ts';
 import { decodeAnswers, encodeWork, firstIdOfLife } from './forward-codec.ts';
 import type { SlotAnswer } from './forward-codec.ts';
 import type { Answer } from '../runtime/contract.ts';
@@ -17,6 +18,8 @@ interface Outstanding {
   readonly kind: ForwardKind;
   readonly request: ForwardRequest;
   readonly term: Term;
+  /** Entries of its commands can only come after this index. */
+  readonly afterIndex: number;
   readonly waiters: (Waiter | undefined)[];
   remaining: number;
   sentAt: number;
@@ -36,6 +39,10 @@ export interface ForwardSenderOptions {
   readonly send: (request: ForwardRequest) => void;
   readonly term: () => Term;
   readonly leader: () => NodeId | undefined;
+  /** The last index whose entry is committed, or was appended by the present leader. */
+  readonly settledIndex: () => number;
+  /** Whether this node has not heard from a peer for about an election timeout. */
+  readonly isSilent: (peer: NodeId) => boolean;
   readonly unavailable: UnavailableAnswer;
   /** Receives an answer that matches no request under way. */
   readonly unasked: (response: ForwardResponse) => void;
@@ -45,13 +52,15 @@ export interface ForwardSenderOptions {
 /**
  * The leader accepts a request at most once. While it does not answer, the request is repeated
  * under the same id, by which the leader recognises it. It gets a new id only after the leader has
- * answered that it did not accept it. If no answer comes, the outcome is unknown.
+ * answered that it did not accept it, or the log shows that. Otherwise the outcome is unknown.
  */
 export class ForwardSender {
   readonly #runtime: Runtime;
   readonly #options: ForwardSenderOptions;
   readonly #clock: CallClock;
   readonly #outstanding = new Map<number, Outstanding>();
+  readonly #committed = new CommittedCommands();
+  #committedTerm = 0;
   #nextId: number;
   #count = 0;
   #queries = 0;
@@ -119,6 +128,7 @@ export class ForwardSender {
       kind,
       request,
       term,
+      afterIndex: this.#options.settledIndex(),
       waiters,
       remaining,
       sentAt,
@@ -133,14 +143,61 @@ export class ForwardSender {
    */
   tick(now: number): void {
     const { electionTimeoutMs } = this.#runtime.settings;
+    let oldestIndex = Infinity;
     for (const outstanding of this.#outstanding.values()) {
       const { sentAt, remaining, waiters, to, term, request } = outstanding;
+      oldestIndex = Math.min(oldestIndex, outstanding.afterIndex);
       const sendingMs = request.payload.length / SLOWEST_LINK_BYTES_PER_MS;
       if (now - sentAt < electionTimeoutMs + sendingMs) continue;
       const silent = remaining === waiters.length;
       if (!silent || this.#options.leader() !== to || this.#options.term() !== term) continue;
       outstanding.sentAt = now;
       this.#options.send(request);
+    }
+    this.#committed.dropThrough(oldestIndex);
+  }
+
+  /** Called with all committed entries, in their order, before they are applied. */
+  committed(entries: readonly Entry[]): void {
+    const last = entries.at(-1);
+    if (last === undefined) return;
+    if (this.#outstanding.size > 0) this.#committed.add(entries);
+    this.#committedIn(last.term);
+  }
+
+  /** A snapshot takes the place of entries that this node has not seen. */
+  skipped({ index, term }: SnapshotMeta): void {
+    this.#committed.restartAfter(index);
+    this.#committedIn(term);
+  }
+
+  /**
+   * Stops waiting for former leaders, which may be frozen. A leader appends a command only in the
+   * term of its request. Once an entry of a later term is committed, no further entry of that term
+   * can be. So a command that is not in the committed log by then is never applied, and is sent to
+   * the new leader. Queries are always sent again.
+   */
+  #committedIn(term: Term): void {
+    if (term === this.#committedTerm) return;
+    this.#committedTerm = term;
+    const mayBeCommitted = this.#committed.search();
+    for (const [requestId, outstanding] of this.#outstanding) {
+      if (outstanding.term >= term) continue;
+      const { kind, to, waiters, afterIndex } = outstanding;
+      const maySendAgain = ({ command }: Waiter): boolean =>
+        kind === 'leaderQuery' || (kind === 'propose' && !mayBeCommitted(command, afterIndex));
+      const retried: Waiter[] = [];
+      waiters.forEach((waiter, slot) => {
+        if (waiter === undefined || !maySendAgain(waiter)) return;
+        this.#release(outstanding, slot, waiter);
+        retried.push(waiter);
+      });
+      if (retried.length > 0) this.#options.retry(kind, retried);
+      // A leader that has handed over still sends the results of the other calls.
+      if (outstanding.remaining > 0 && !this.#options.isSilent(to)) continue;
+      this.#remove(requestId, outstanding);
+      const text = `the leader ${to} fell silent, and was replaced before its response came`;
+      this.#answerAll(outstanding, failure('not-leader', text, { outcome: 'unknown' }));
     }
   }
 

@@ -15,6 +15,9 @@ import type { ForwardKind } from './forward-sender.ts';
 import { LeaderQueue } from './leader-queue.ts';
 import type { LeaderService } from './leader-queue.ts';
 
+/** A leader that is replaced for its silence was not heard for this share of the timeout. */
+const SILENT_SHARE = 0.75;
+
 /** Calls that were taken from their queue and have no answer yet. */
 interface Begun {
   readonly length: number;
@@ -27,6 +30,8 @@ export interface LeaderCallsOptions {
   readonly send: (message: ForwardRequest | ForwardResponse) => void;
   /** Whether calls may be forwarded to this leader now. */
   readonly isReachable: (leader: NodeId) => boolean;
+  /** The time since this node last heard from a peer. */
+  readonly silentMs: (peer: NodeId) => number;
   /** Receives an answer that matches no forwarded call. */
   readonly unasked: (response: ForwardResponse) => void;
   readonly unavailable: UnavailableAnswer;
@@ -52,6 +57,10 @@ export class LeaderCalls {
       send,
       term: () => raft.term,
       leader: () => raft.leader,
+      settledIndex: () =>
+        raft.termAt(raft.lastIndex) === raft.term ? raft.lastIndex : raft.commitIndex,
+      isSilent: (peer) =>
+        options.silentMs(peer) >= SILENT_SHARE * runtime.settings.electionTimeoutMs,
       unasked,
       unavailable,
       retry: (kind, waiters) => this.queues[kind].retry(waiters),

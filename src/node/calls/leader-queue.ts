@@ -96,7 +96,10 @@ export class LeaderQueue {
 
   submit(now: number): void {
     if (this.#refused.length > 0) this.#answerRefused();
-    if (this.#queue.length === 0 || now < this.#notBefore) return;
+    if (this.#queue.length === 0) return;
+    // Even during a pause: senders rely on their calls being begun in the term of their request.
+    if (this.#raft.role !== 'leader') this.#returnForwarded();
+    if (now < this.#notBefore) return;
     if (this.#raft.role === 'leader') {
       const { service } = this.#options;
       const { delay } = service;
@@ -106,7 +109,6 @@ export class LeaderQueue {
       for (const waiter of rest) this.#push(waiter);
       return;
     }
-    this.#returnForwarded();
     const { leader } = this.#raft;
     if (leader === undefined || this.#queue.length === 0) return;
     const waiters = this.#takeAll();

@@ -131,10 +131,14 @@ export class Peers {
 
   /** Whether a member has not answered a leader for so long that it must be gone. */
   isSilent(id: NodeId): boolean {
-    const { environment, settings } = this.#options;
+    const { settings } = this.#options;
     const { electionTimeoutMs = settings.electionTimeoutMs } = this.#membership() ?? {};
-    const silentMs = environment.now() - (this.#aliveAt.get(id) ?? -Infinity);
-    return silentMs > SILENT_TIMEOUTS * electionTimeoutMs;
+    return this.silentMs(id) > SILENT_TIMEOUTS * electionTimeoutMs;
+  }
+
+  /** The time since the last message of a peer. */
+  silentMs(id: NodeId): number {
+    return this.#options.environment.now() - (this.#aliveAt.get(id) ?? -Infinity);
   }
 
   seen(peer: PeerIdentity): void {

@@ -1,0 +1,79 @@
+/** Learns from another node who leads, while the node of the main connection is silent. */
+import type { ClientEnvironment } from '../time/environment.ts';
+import { Connection, type ConnectionEvents } from './connection.ts';
+import type { OpenEndpoint } from './link.ts';
+
+export interface LeaderLookupOptions {
+  readonly endpoints: readonly string[];
+  readonly open: OpenEndpoint;
+  readonly environment: ClientEnvironment;
+  readonly connectTimeoutMs: number;
+  /** Called with the leader's address each time that the other node names one. */
+  readonly named: (address: string) => void;
+}
+
+/** One of the endpoints may be down, or be another name of the silent node. */
+const ENDPOINTS_AT_ONCE = 2;
+/** Over a slow link the main connection is often silent. All those times share one connection. */
+const KEEP_MS = 5_000;
+/** Minimum time between attempts to connect. */
+const RETRY_MS = 1_000;
+
+/**
+ * A frozen leader keeps its connections, and cannot report its successor. Every other node reports
+ * each new leader to all its clients, so a connection without any request is enough to learn of it.
+ */
+export class LeaderLookup {
+  readonly #options: LeaderLookupOptions;
+  readonly #connections = new Set<Connection>();
+  #leader = '';
+  #notBeforeMs = -Infinity;
+  #cancelClosing: (() => void) | undefined = undefined;
+
+  constructor(options: LeaderLookupOptions) {
+    this.#options = options;
+  }
+
+  /** Connects to a node other than the silent one, or reports what such a node named last. */
+  ask(silent: string): void {
+    const { environment, named } = this.#options;
+    this.#cancelClosing?.();
+    this.#cancelClosing = environment.setTimer(KEEP_MS, () => this.close());
+    for (const one of this.#connections) if (one.address === silent) one.close('it is silent');
+    if (this.#connections.size === 0) this.#connect(silent);
+    else if (this.#leader !== '') named(this.#leader);
+  }
+
+  close(): void {
+    this.#cancelClosing?.();
+    for (const connection of this.#connections) connection.close('no longer needed');
+  }
+
+  #connect(silent: string): void {
+    const { endpoints, environment } = this.#options;
+    if (environment.now() < this.#notBeforeMs) return;
+    this.#notBeforeMs = environment.now() + RETRY_MS;
+    this.#leader = '';
+    const others = endpoints.filter((address) => address !== silent);
+    const first = Math.floor(environment.random() * others.length);
+    const shuffled = [...others.slice(first), ...others.slice(0, first)];
+    for (const address of shuffled.slice(0, ENDPOINTS_AT_ONCE)) {
+      const events = this.#events;
+      const connection = new Connection({ ...this.#options, address, silenceMs: 0, events });
+      this.#connections.add(connection);
+      connection.connect();
+    }
+  }
+
+  readonly #events: ConnectionEvents = {
+    opened: (connection) => {
+      for (const other of this.#connections) if (other !== connection) other.close('not needed');
+    },
+    closed: (connection) => void this.#connections.delete(connection),
+    leader: (address) => {
+      this.#leader = address;
+      if (address !== '') this.#options.named(address);
+    },
+    arrival: () => undefined,
+  };
+}

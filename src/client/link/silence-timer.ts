@@ -1,0 +1,95 @@
+/** Notices that a node no longer sends anything on a connection. */
+import type { ClientEnvironment } from '../time/environment.ts';
+
+/** The connection is checked this many times in `silenceMs`. */
+const CHECKS = 4;
+
+export interface SilenceEvents {
+  /** Whether requests wait for responses. The timer stops when none does. */
+  isWaiting(): boolean;
+  /** Sends a request that a live node responds to at once. */
+  ping(): void;
+  /** Called at each check while the ping has no response. */
+  silent(): void;
+  /** Bytes have arrived during `silenceMs`, but no whole response. */
+  slow(): void;
+  /** Nothing has arrived for twice `silenceMs`. */
+  dead(): void;
+}
+
+/**
+ * With the usual `silenceMs` of 1 s, a node is pinged after 250 ms of silence, counts as silent
+ * after 500 ms, and as dead after 2 s.
+ */
+export class SilenceTimer {
+  readonly #silenceMs: number;
+  readonly #environment: ClientEnvironment;
+  readonly #events: SilenceEvents;
+  #cancel: (() => void) | undefined = undefined;
+  /** Whether any bytes have arrived since the last check. */
+  #hasHeard = false;
+  #silentChecks = 0;
+  #checksWithoutResponse = 0;
+
+  /** @param silenceMs 0 turns all checks off */
+  constructor(silenceMs: number, environment: ClientEnvironment, events: SilenceEvents) {
+    this.#silenceMs = silenceMs;
+    this.#environment = environment;
+    this.#events = events;
+  }
+
+  /** Whether the node has left a ping without a response for a whole check. */
+  get isSilent(): boolean {
+    return this.#silentChecks > 1;
+  }
+
+  /** Called when any bytes arrive. */
+  heard(): void {
+    this.#hasHeard = true;
+    this.#silentChecks = 0;
+  }
+
+  /** Called when a whole response has arrived. */
+  responded(): void {
+    this.#checksWithoutResponse = 0;
+  }
+
+  /** Called when a request is sent. */
+  start(): void {
+    if (this.#cancel === undefined && this.#silenceMs > 0) this.#checkLater();
+  }
+
+  stop(): void {
+    this.#cancel?.();
+  }
+
+  #checkLater(): void {
+    const environment = this.#environment;
+    const delayMs = this.#silenceMs / CHECKS;
+    const dueAtMs = environment.now() + delayMs;
+    this.#hasHeard = false;
+    this.#cancel = environment.setTimer(delayMs, () => {
+      this.#cancel = undefined;
+      if (this.#events.isWaiting()) this.#check(environment.now() - dueAtMs);
+      else this.#checksWithoutResponse = 0;
+    });
+  }
+
+  #check(lateMs: number): void {
+    const hasHeard = this.#hasHeard;
+    this.#checkLater();
+    this.#checksWithoutResponse++;
+    if (hasHeard) {
+      if (this.#checksWithoutResponse <= CHECKS) return;
+      this.#checksWithoutResponse = 0;
+      this.#events.slow();
+      return;
+    }
+    // This process was stalled itself. A response may have arrived, and is read after the timers.
+    if (lateMs > this.#silenceMs / 2) return;
+    this.#silentChecks++;
+    if (this.#silentChecks === 1) this.#events.ping();
+    else if (this.#silentChecks < 2 * CHECKS) this.#events.silent();
+    else this.#events.dead();
+  }
+}
