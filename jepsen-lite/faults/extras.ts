@@ -38,6 +38,10 @@ const SHARES = {
   frozenOwners: 0.1,
   /** Commands that were answered arrive once more, late. */
   lateCommands: 0.2,
+  /** The leader stands still, with its connections open, until it is replaced. */
+  frozenLeaders: 0.1,
+  /** The links of a node are slower than the election timeout, and reads there have to finish. */
+  slowLinks: 0.1,
 } as const;
 
 export type Extra = keyof typeof SHARES;

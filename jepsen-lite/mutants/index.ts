@@ -1,4 +1,5 @@
 /** Every planted bug, sorted by number. */
+import { callMutants } from './call-mutants.ts';
 import { clusterMutants } from './cluster-mutants.ts';
 import { electionMutants } from './election-mutants.ts';
 import { etcdMutants } from './etcd-mutants.ts';
@@ -14,6 +15,7 @@ const numbered = [
   ...electionMutants,
   ...replicationMutants,
   ...serviceMutants,
+  ...callMutants,
   ...registryMutants,
   ...levelMutants,
   ...clusterMutants,

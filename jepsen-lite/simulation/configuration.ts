@@ -99,6 +99,8 @@ const MACHINES = {
 const RIGHTS = { names: ['rights'], share: 0.06, dice: 'workloads with rights' };
 /** Drawn in the same way, but not for mixed clusters: they need the newest level. */
 const ETCD = { names: ['etcd', 'etcd-lock'], share: 0.08, dice: 'workloads with etcd' };
+/** Drawn like those of etcd: batches and owners need the newest level. */
+const OUTCOMES = { names: ['outcomes'], share: 0.08, dice: 'workloads of outcomes' };
 
 const APART_FROM_FIRST: readonly Extra[] = ['founding', 'settings', 'certificates'];
 
@@ -107,7 +109,8 @@ const LONG_LOG_ENTRIES = 100_000;
 
 /** Workloads that are expected to pass. */
 function drawable(): string[] {
-  const apart = new Set([LEVELS, ...[LATER, MACHINES, RIGHTS, ETCD].flatMap(({ names }) => names)]);
+  const groups = [LATER, MACHINES, RIGHTS, ETCD, OUTCOMES];
+  const apart = new Set([LEVELS, ...groups.flatMap(({ names }) => names)]);
   const others = Object.keys(workloads).filter((name) => !apart.has(name));
   return others.filter((name) => workloads[name]!().mustFail === undefined);
 }
@@ -131,7 +134,7 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
     drawLater(seed, RIGHTS) ??
     drawLater(seed, MACHINES) ??
     drawLater(seed, LATER) ??
-    (isMixed ? undefined : drawLater(seed, ETCD));
+    (isMixed ? undefined : (drawLater(seed, ETCD) ?? drawLater(seed, OUTCOMES)));
   const drawnWorkload = isOfLevels ? LEVELS : (laterWorkload ?? anyWorkload);
   const drawnClients = 2 + dice.below(4);
   const workload = wishes.workload ?? drawnWorkload;
@@ -169,8 +172,8 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
   const hasRights = RIGHTS.names.includes(workload);
   // Older releases have neither machines nor rights, so half of these clusters have none of them.
   const releases = new Dice(randomFor(seed, 'releases with machines'));
-  const speaksEtcd = ETCD.names.includes(workload);
-  const isNew = isOwn || speaksEtcd || ((hasMachines || hasRights) && releases.chance(0.5));
+  const needsNewest = [...ETCD.names, ...OUTCOMES.names].includes(workload);
+  const isNew = isOwn || needsNewest || ((hasMachines || hasRights) && releases.chance(0.5));
   if (extras.includes('memory')) {
     // A large state in small chunks would take longer than the log is kept for a follower.
     drawn.settings = { ...settings, snapshotChunkBytes: LARGE_CHUNK_BYTES };
@@ -179,7 +182,7 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
     // Otherwise a restarted node finds nearly everything in its snapshot.
     drawn.settings = { ...drawn.settings, snapshotEveryEntries: LONG_LOG_ENTRIES };
   }
-  if (hasMachines || hasRights || speaksEtcd) {
+  if (hasMachines || hasRights || needsNewest) {
     // Otherwise a cluster that is founded under faults could use them only when the run is over.
     drawn.settings = { ...drawn.settings, levelDelayMs: 2 * (settings.electionTimeoutMs ?? 0) };
   }

@@ -10,6 +10,7 @@ import type { Fault } from '../faults/fault.ts';
 import { drawFoundingFaults } from '../faults/founding-faults.ts';
 import { drawFrozenOwners } from '../faults/frozen-owners.ts';
 import { drawFullMemory } from '../faults/full-memory.ts';
+import { drawFrozenLeaders, drawSlowLinks } from '../faults/late-leaders.ts';
 import { drawLostJournals } from '../faults/lost-journals.ts';
 import { drawNeighbourFaults } from '../faults/neighbour-faults.ts';
 import { drawOlderCopies } from '../faults/older-copies.ts';
@@ -77,6 +78,12 @@ export function faultsOf(seed: number, configuration: Configuration, workload: W
   }
   if (extras.includes('frozenOwners')) {
     faults.push(...drawFrozenOwners(new Dice(randomFor(seed, 'frozenOwners')), targets));
+  }
+  if (extras.includes('frozenLeaders')) {
+    faults.push(...drawFrozenLeaders(new Dice(randomFor(seed, 'frozenLeaders')), targets));
+  }
+  if (extras.includes('slowLinks')) {
+    faults.push(...drawSlowLinks(new Dice(randomFor(seed, 'slowLinks')), targets));
   }
   if (extras.includes('settings')) {
     const { heartbeatMs = electionTimeoutMs / 5, tickMs = electionTimeoutMs / 10 } = settings;

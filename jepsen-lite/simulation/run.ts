@@ -20,6 +20,7 @@ import { RestartTrial } from './restart-trial.ts';
 import { Recorder, RecordingContext, type ScheduledOperation } from './recorder.ts';
 import { RUN_RECORD_VERSION } from './run-record.ts';
 import type { CheckResult, Phase, Restore, RunRecord } from './run-record.ts';
+import { trySlowRead } from './slow-read-trial.ts';
 import { checkAnswered } from './unanswered.ts';
 
 /** Everything that decides a run, as plain JSON. Absent values are drawn from the seed. */
@@ -148,6 +149,7 @@ class SimulationRun {
     });
     await this.#phase('finish', async () => {
       await this.#finish();
+      await trySlowRead(this.#cluster);
       await new RestartTrial(this.#cluster, this.#clients).run();
       await this.#operator.restores.run();
     });

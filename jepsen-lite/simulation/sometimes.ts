@@ -29,6 +29,7 @@ export const SITUATIONS = {
   messageLost: 'a message was lost on its way',
   clientCut: 'a connection of a client broke',
   unknownOutcome: 'a client did not learn the outcome of its write',
+  readOverSlowLink: 'a follower read over a link that is slower than the election timeout',
   commandCameAgain: 'a command that was answered arrived once more',
   writeRepeated: 'a client sent a write again',
   writesJoined: 'writes of one client shared an entry of the log',

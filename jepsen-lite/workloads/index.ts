@@ -11,6 +11,7 @@ import { machineBankWorkload } from './machine-bank.ts';
 import { machineCountersWorkload } from './machine-counters.ts';
 import { machineTimersWorkload } from './machine-timers.ts';
 import { mapsWorkload } from './maps.ts';
+import { outcomesWorkload } from './outcomes.ts';
 import { ownKeysWorkload } from './own-keys.ts';
 import { readWriteLockWorkload } from './read-write-lock.ts';
 import { etcdWorkload, leaseWorkload, registerWorkload } from './register.ts';
@@ -51,4 +52,5 @@ export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   ...workloads,
   commands: commandsWorkload,
   rights: rightsWorkload,
+  outcomes: outcomesWorkload,
 };

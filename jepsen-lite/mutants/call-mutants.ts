@@ -1,0 +1,48 @@
+/** Bugs in what calls report, and in how long they wait. */
+import type { Mutant } from './mutant.ts';
+
+export const callMutants: readonly Mutant[] = [
+  {
+    id: 'ended-owner',
+    breaks: 'a put for an owner that has ended makes the client give up its own session',
+    file: 'src/client/calls/other-sessions.js',
+    text: "command.type === 'leasePut' || ",
+    replacement: '',
+    workload: 'outcomes',
+  },
+  {
+    id: 'batch-abort',
+    breaks: 'an applied write fails as not-applied when an earlier result aborts its signal',
+    file: 'src/client/link/joined-calls.js',
+    text: 'return joined.map((one) => one.leave());',
+    replacement:
+      'return { forEach: (deliver) => joined.forEach((one, i) => deliver(one.leave(), i)) };',
+    also: [
+      {
+        file: 'src/client/link/pending-call.js',
+        text: 'this.#possibleAttempts > 0;',
+        replacement: 'this.#possibleAttempts > 0 && !this.#done;',
+      },
+    ],
+    workload: 'outcomes',
+  },
+  {
+    id: 'late-read-index',
+    breaks: 'a follower gives up a read index after an election timeout, and asks for a new one',
+    file: 'src/raft/reads.js',
+    text: 'forwardRead(core, role, leader, context);\n}',
+    replacement: 'refuseForwardedReads(core, role);\n}',
+    nodes: 3,
+    extras: ['slowLinks'],
+  },
+  {
+    id: 'frozen-resend',
+    breaks: 'a follower sends a command to the new leader although the frozen one appended it',
+    file: 'src/node/calls/forward-sender.js',
+    text: '!mayBeCommitted(command, afterIndex)',
+    replacement: 'true',
+    workload: 'commands',
+    nodes: 3,
+    extras: ['frozenLeaders'],
+  },
+];

@@ -1,0 +1,45 @@
+/**
+ * A test at the end of a run: the links of one follower become slower than an election timeout, and
+ * a linearizable read there has to finish.
+ */
+import type { SimulatedCluster } from './cluster.ts';
+
+/** The delay in each direction, in election timeouts. */
+const DELAY_TIMEOUTS = 1.5;
+/** The follower hears its leader again within this many election timeouts. */
+const SETTLE_TIMEOUTS = 6;
+/** The follower may need many round trips to catch up before it can read. */
+const PATIENCE_TIMEOUTS = 200;
+
+export async function trySlowRead(cluster: SimulatedCluster): Promise<void> {
+  const { configuration, network, places, sometimes, violations, world } = cluster;
+  const leader = cluster.leader();
+  if (configuration.extras?.includes('slowLinks') !== true || violations.isOver) return;
+  if (leader === undefined) return;
+  const { voters = [] } = leader.raft.status().membership ?? {};
+  const timeoutMs = configuration.settings.electionTimeoutMs ?? 1_000;
+  // The leader needs a majority without the far follower.
+  const isUp = (id: string): boolean => places.get(id)?.node?.isStarted === true;
+  if (voters.length < 3 || !voters.every(isUp)) return;
+  const far = places.get(voters.find((id) => id !== leader.id)!)!.node!;
+  for (const other of places.keys()) {
+    network.slow(far.id, other, DELAY_TIMEOUTS * timeoutMs);
+    network.slow(other, far.id, DELAY_TIMEOUTS * timeoutMs);
+  }
+  await world.runUntil(world.now + SETTLE_TIMEOUTS * timeoutMs, () => violations.isOver);
+  const patienceMs = PATIENCE_TIMEOUTS * timeoutMs;
+  let result: string | undefined;
+  far.life.run(() => {
+    const done = (error: Error | undefined): void => void (result = error?.message ?? 'ok');
+    far.raft.readBarrier('linearizable', done, { timeoutMs: patienceMs });
+  });
+  await world.runUntil(world.now + patienceMs, () => result !== undefined || violations.isOver);
+  network.healAll();
+  // A fault that was still pending may have ended the node.
+  if (violations.isOver || far.life.over) return;
+  sometimes.met('readOverSlowLink');
+  if (result === 'ok') return;
+  const link = `a round trip of ${2 * DELAY_TIMEOUTS} election timeouts`;
+  const text = `a read at ${far.id} did not finish over ${link}: ${result ?? 'no response'}`;
+  violations.report('liveness', text, [far.id]);
+}
