@@ -1,6 +1,6 @@
 /**
- * Why clients declare their sessions lost. The note `session-lost` (`value: { session }`) records the
- * moment at which the signal of a session is aborted.
+ * Why clients declare their sessions lost. The note `session-lost` (`value: { session }`) records
+ * the moment at which the signal of a session is aborted.
  */
 import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';

@@ -29,10 +29,8 @@ export async function trySlowRead(cluster: SimulatedCluster): Promise<void> {
   await world.runUntil(world.now + SETTLE_TIMEOUTS * timeoutMs, () => violations.isOver);
   const patienceMs = PATIENCE_TIMEOUTS * timeoutMs;
   let result: string | undefined;
-  far.life.run(() => {
-    const done = (error: Error | undefined): void => void (result = error?.message ?? 'ok');
-    far.raft.readBarrier('linearizable', done, { timeoutMs: patienceMs });
-  });
+  const done = (error: Error | undefined): void => void (result = error?.message ?? 'ok');
+  far.life.run(() => far.raft.readBarrier('linearizable', done, { timeoutMs: patienceMs }));
   await world.runUntil(world.now + patienceMs, () => result !== undefined || violations.isOver);
   network.healAll();
   // A fault that was still pending may have ended the node.

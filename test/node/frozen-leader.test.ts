@@ -2,19 +2,28 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommittedCommands } from '../../src/node/calls/committed-commands.ts';
+import type { LeaderSide } from '../../src/node/index.ts';
 import type { Entry } from '../../src/raft/index.ts';
 import { Cluster, resultOf, type Instance } from './support/cluster.ts';
 import { bytes } from './support/machine.ts';
 
 const FROZEN_MS = 4_000;
 
-async function started(seed: number): Promise<[Cluster, leader: Instance, follower: Instance]> {
-  const leaderSide = () => ({
+/** Returns each query as its own result. */
+function leaderSide(): LeaderSide {
+  return {
     elected: () => undefined,
     deposed: () => undefined,
     due: () => undefined,
-    query: (request: Uint8Array) => request,
-  });
+    query: (request) => request,
+  };
+}
+
+function entry(index: number, text: string): Entry {
+  return { index, data: bytes(text) } as Entry;
+}
+
+async function started(seed: number): Promise<[Cluster, leader: Instance, follower: Instance]> {
   const cluster = new Cluster(['a', 'b', 'c'], { seed, leaderSide });
   const leader = await cluster.startAll();
   const follower = cluster.follower();
@@ -99,7 +108,6 @@ test('[NODE-541] a command whose entry a snapshot replaced is not sent again', a
 });
 
 test('[NODE-541] a command may be among committed entries that a node has not seen', () => {
-  const entry = (index: number, text: string) => ({ index, data: bytes(text) }) as Entry;
   const long = 'l'.repeat(1_000);
   const committed = new CommittedCommands();
   committed.add([entry(5, 'a'), entry(6, long)]);
