@@ -1,14 +1,16 @@
 /** The registry's keys and locks within `apply`. */
 import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
 import { parseTtl } from '../client/values/arguments.ts';
+import { readsJson } from '../client/values/codecs.ts';
 import {
   encodeKey,
   encodePrefix,
   encodeValue,
   viewToReadRecord,
 } from '../client/values/records.ts';
-import type { Duration, Key, RegistryRecord, Value } from '../client/index.ts';
+import type { Codec, Duration, Key, RegistryRecord, Value } from '../client/index.ts';
 import type { ByteString, FencingToken, GuestCall } from '../registry/index.ts';
+import { CHECKED_LEVEL, checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
 import type { OpenCommand } from './open-command.ts';
 import { noteSource } from './state/strings.ts';
 
@@ -45,6 +47,20 @@ export interface CommandKeys {
 
 const PUT_OPTIONS = optionNames<CommandPutOptions>({ ttl: true, ephemeral: true });
 
+/** Makes the record check its value before it parses it as JSON. */
+function withJsonLimits(record: RegistryRecord): RegistryRecord {
+  const check = (): unknown => checkJsonLimits(record.value, 'the value of a key', MAX_VALUE_DEPTH);
+  const json = (): unknown => {
+    check();
+    return JSON.parse(record.text());
+  };
+  const as = <T>(codec: Codec<T>): T => {
+    if (readsJson(codec)) check();
+    return codec.decode(record.value);
+  };
+  return Object.defineProperties(record, { json: { value: json }, as: { value: as } });
+}
+
 /** The keys that one machine may use while it carries out a command. */
 export class OpenKeys implements CommandKeys {
   readonly #command: OpenCommand;
@@ -62,8 +78,10 @@ export class OpenKeys implements CommandKeys {
   get(key: Key): RegistryRecord | undefined {
     const registry = this.#registry;
     const record = viewToReadRecord(registry.find(encodeKey(key)), registry.time);
-    if (record !== undefined) noteSource(record.value.length);
-    return record;
+    // A shorter value cannot be beyond a limit.
+    if (record === undefined || record.value.length <= MAX_VALUE_DEPTH) return record;
+    noteSource(record.value.length);
+    return registry.level >= CHECKED_LEVEL ? withJsonLimits(record) : record;
   }
 
   put(key: Key, value: Value, options: CommandPutOptions = {}): void {

@@ -1,12 +1,14 @@
-import { HoldfastError, isPromise, type StateEntry } from '../base/index.ts';
+import { FIRST_LEVEL, HoldfastError, isPromise, type StateEntry } from '../base/index.ts';
 import type { ApplyContext } from '../node/index.ts';
 import type { Guest, GuestCall, GuestReader } from '../registry/index.ts';
+import { CommandDecoder } from './command-decoder.ts';
 import { OpenKeys } from './command-keys.ts';
 import { OpenTimers } from './command-timers.ts';
-import { effectId, pendingEffect, storedEffect, type PendingEffect } from './effects/effect.ts';
+import { effectId, storedEffect, type PendingEffect } from './effects/effect.ts';
+import { firstEffects, openEffects } from './effects/pending.ts';
 import {
   CommandKind,
-  decodeMessage,
+  decodeQuery,
   encodeAnswer,
   encodeApplied,
   QueryKind,
@@ -18,7 +20,6 @@ import { lastSize, notKept, sealed } from './state/json.ts';
 import { keepDecoded, QUERY_KEPT_BYTES } from './state/off-heap.ts';
 import { State, type StateReader } from './state/state.ts';
 import { resetSources } from './state/strings.ts';
-import type { CutPage, Table } from './state/table.ts';
 
 /** Holds where the context names none. */
 const FIRST_VERSION = 1;
@@ -29,7 +30,10 @@ type Listener<E> = (made: readonly PendingEffect<E>[]) => void;
 export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Guest {
   readonly version: number;
   readonly options: StateMachineOptions<S, I, C, R, Q, A, E, V>;
+  /** The cluster's level, for a machine in place of the registry. A `GuestCall` has its own. */
+  level: number = FIRST_LEVEL;
   readonly #state: State<S>;
+  readonly #decoder: CommandDecoder<C>;
   /** Whether there are changes to commit or to take back. */
   #isOpen = false;
   /** The effects of the commands that are open. */
@@ -47,6 +51,7 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     this.options = options;
     this.version = options.version ?? FIRST_VERSION;
     this.#state = new State(options.state);
+    this.#decoder = new CommandDecoder(options.codec);
     this.#keys = new OpenKeys(this.#command, options.writes);
     this.#timers = new OpenTimers(this.#command, options.codec);
   }
@@ -73,6 +78,7 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
   run(command: Uint8Array, context: ApplyContext | GuestCall, isAwaited = true): Uint8Array {
     const state = this.#state;
     this.#command.context = context;
+    if (!this.#isOpen) this.#decoder.reset();
     resetSources(command.length);
     state.begin();
     this.#isOpen = true;
@@ -104,20 +110,20 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     this.#made = [];
   }
 
-  #execute(command: Uint8Array, context: ApplyContext): unknown {
+  #execute(command: Uint8Array, context: ApplyContext | GuestCall): unknown {
+    const level = 'level' in context ? context.level : this.level;
     if (command[0] === CommandKind.acknowledgement) {
-      for (const id of decodeMessage(command) as string[]) this.#state.effects.delete(id);
+      for (const id of this.#decoder.acknowledgement(command, level))
+        this.#state.effects.delete(id);
       return undefined;
     }
     if (command[0] !== CommandKind.own) {
       throw new HoldfastError('invalid-command', 'propose commands through `use(node)`');
     }
-    const { codec } = this.options;
-    const decoded =
-      codec === undefined ? decodeMessage(command) : codec.decode(command.subarray(1));
+    const decoded = this.#decoder.command(command, level);
     this.#index = context.index;
     this.#effects = 0;
-    const result = this.options.apply(this.#fields, decoded as C, this.#contextOf(context));
+    const result = this.options.apply(this.#fields, decoded, this.#contextOf(context));
     if (isPromise(result)) refuseAsync(result, 'apply');
     return result;
   }
@@ -173,20 +179,12 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     this.#onDropped = ignore;
   }
 
-  #pending(limit: number): PendingEffect<E>[] {
-    const pending: PendingEffect<E>[] = [];
-    if (limit <= 0) return pending;
-    for (const [id, effect] of this.#state.effects.entries()) {
-      if (pending.push(pendingEffect(String(id), effect)) >= limit) break;
-    }
-    return pending;
-  }
-
   query(request: Uint8Array): Uint8Array {
-    const asked = decodeMessage(request);
+    const asked = decodeQuery(request);
     const [kind] = request;
     if (kind === QueryKind.own) return encodeAnswer(this.#ask(asked as Q));
-    if (kind === QueryKind.pending) return encodeAnswer(this.#pending(Number(asked)));
+    if (kind === QueryKind.pending)
+      return encodeAnswer(firstEffects(this.#state.effects, Number(asked)));
     throw new HoldfastError('invalid-argument', 'query through `use(node)`');
   }
 
@@ -252,28 +250,6 @@ function refuseAsync(result: Promise<unknown>, name: 'apply' | 'query'): never {
   if (name === 'query') throw new HoldfastError('invalid-argument', text);
   const remedy = 'Do what takes time before you propose, or in a handler of `effects`';
   throw new HoldfastError('invalid-command', `${text}. ${remedy}`);
-}
-
-/**
- * The effects that are in the table now, without `others`. They are read as they are needed, since
- * there may be a million, and those that were acknowledged meanwhile are left out.
- */
-function openEffects<E>(table: Table, others: ReadonlySet<string>): Iterator<PendingEffect<E>> {
-  return readEffects(table, table.cut(), others);
-}
-
-function* readEffects<E>(
-  table: Table,
-  pages: readonly CutPage[],
-  others: ReadonlySet<string>,
-): Generator<PendingEffect<E>, undefined> {
-  for (const { keys, values } of pages) {
-    for (let i = 0; i < keys.length; i++) {
-      const id = keys[i];
-      if (id === undefined || !table.has(id) || others.has(String(id))) continue;
-      yield pendingEffect(String(id), values[i]);
-    }
-  }
 }
 
 const NO_ANSWER: Uint8Array = new Uint8Array(0);

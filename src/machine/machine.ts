@@ -15,6 +15,10 @@ export class DefinedMachine<S extends object, I, C, R, Q, A, E, V> implements St
     return this.guest.version;
   }
 
+  levelRaised(level: number): void {
+    this.guest.level = level;
+  }
+
   apply(command: Uint8Array, context: ApplyContext): Uint8Array {
     return this.#apply(command, context, true);
   }

@@ -3,7 +3,8 @@
  * kind. Commands stay in the log, so a released kind keeps its meaning.
  */
 import { HoldfastError, isBytes, messageOf } from '../base/index.ts';
-import { checkJson } from './state/json.ts';
+import { checkJsonLimits } from './json-limits.ts';
+import { checkJson, MAX_DEPTH } from './state/json.ts';
 
 /** Turns commands into bytes and back. `decode` runs on every replica, with the same result. */
 export interface CommandCodec<C> {
@@ -34,6 +35,18 @@ export function encodeMessage(kind: number, value: unknown): Uint8Array {
 export function decodeMessage(bytes: Uint8Array): unknown {
   const text = utf8(bytes, 1);
   return text === '' ? undefined : JSON.parse(text);
+}
+
+/**
+ * Like `decodeMessage`, for bytes that any client may have made.
+ *
+ * @throws HoldfastError `invalid-value` for a query that our client does not send
+ */
+export function decodeQuery(bytes: Uint8Array): unknown {
+  checkJsonLimits(bytes, 'the query', MAX_DEPTH);
+  const query = decodeMessage(bytes);
+  if (query !== undefined) refuseUnlessJson(query, 'the query');
+  return query;
 }
 
 /** @throws HoldfastError `invalid-value` for a command that its codec or JSON cannot express */

@@ -25,6 +25,8 @@ export interface GuestCall {
   readonly time: number;
   /** The version of the machine in force. */
   readonly version: number;
+  /** The cluster's level, which decides by which rules a command is checked. */
+  readonly level: number;
   /** The acting session; 0 for none. */
   readonly session: SessionId;
   /**

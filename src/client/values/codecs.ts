@@ -26,6 +26,8 @@ interface Codecs {
   zod<T>(schema: z.core.$ZodType<T>): Codec<T>;
 }
 
+/** The `decode` functions that parse their bytes as JSON. */
+const jsonDecoders = new WeakSet<object>();
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const encoder = new TextEncoder();
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -50,6 +52,17 @@ function jsonIn(bytes: Uint8Array): unknown {
   } catch (cause) {
     throw invalid(`the value is not JSON (${reasonIn(cause)})`, cause);
   }
+}
+
+function jsonDecoder<T>(convert: (json: unknown) => T): (bytes: Uint8Array) => T {
+  const decode = (bytes: Uint8Array): T => convert(jsonIn(bytes));
+  jsonDecoders.add(decode);
+  return decode;
+}
+
+/** Whether the codec decodes as `codecs.json` or one of `codecs.zod` does. */
+export function readsJson(codec: { readonly decode: object }): boolean {
+  return jsonDecoders.has(codec.decode);
 }
 
 function jsonBytes(value: unknown, undefinedIsAbsent: boolean): Uint8Array {
@@ -80,7 +93,7 @@ const textCodec: Codec<string> = {
 const jsonCodec: Codec<JsonValue> = {
   encode: (value) => jsonBytes(value, false),
   // Everything that `JSON.parse` returns is a JSON value.
-  decode: (bytes) => jsonIn(bytes) as JsonValue,
+  decode: jsonDecoder((json) => json as JsonValue),
 };
 
 /** Returns the checked value, or throws the schema's issues as an error. */
@@ -116,9 +129,6 @@ export const codecs: Codecs = {
         checked(() => z.safeEncode(schema, value)),
         true,
       ),
-    decode: (bytes) => {
-      const json = jsonIn(bytes);
-      return checked(() => z.safeParse(schema, json));
-    },
+    decode: jsonDecoder((json) => checked(() => z.safeParse(schema, json))),
   }),
 };

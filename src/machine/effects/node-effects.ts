@@ -13,7 +13,10 @@ export interface EffectCalls<E> {
    * Resolves when the node has stopped or `signal` has aborted.
    */
   effects(handler: EffectHandler<E>, options?: EffectOptions<E>): Promise<void>;
-  /** The first effects that are not acknowledged, for programs that do without `effects`. */
+  /**
+   * The first effects that are not acknowledged, for programs that do without `effects`: 100 by
+   * default, and at most 10,000 or about 4 MiB.
+   */
   pendingEffects(limit?: number): Promise<readonly PendingEffect<E>[]>;
   /** Ends effects, by their ids. Unknown ids are ignored. */
   acknowledge(ids: readonly string[]): Promise<void>;

@@ -94,6 +94,10 @@ class OpenCall implements GuestCall {
     return this.#act.state.store.time;
   }
 
+  get level(): number {
+    return this.#act.state.level;
+  }
+
   get session(): SessionId {
     return this.#act.session;
   }

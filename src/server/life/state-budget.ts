@@ -1,12 +1,8 @@
 /** How much memory this process has for the replicated state, and for its clients. */
-import { totalmem } from 'node:os';
-import { getHeapStatistics } from 'node:v8';
-import { resourceLimits } from 'node:worker_threads';
 import { MIB } from '../../base/index.ts';
+import { processMemory, type ProcessMemory } from '../../system/index.ts';
 import type { StateBudget } from '../../transport/index.ts';
 
-/** The smallest part of the heap limit that V8 has for old objects, if no option says otherwise. */
-const OLD_SHARE = 0.95;
 /** What the program takes without any state: in the heap, and altogether. */
 const PROGRAM_HEAP_BYTES = 16 * MIB;
 const PROGRAM_BYTES = 96 * MIB;
@@ -42,45 +38,4 @@ export function connectionsHeapBytes(): number {
 
 function shareOf(bytes: number, taken: number): number {
   return Math.floor(Math.max(MIN_SHARE * bytes, STATE_SHARE * (bytes - taken)));
-}
-
-export interface ProcessMemory {
-  /** The limit of the heap for objects that stay. */
-  readonly heapBytes: number;
-  /** The memory of the machine, or of the container if that has less. */
-  readonly totalBytes: number;
-}
-
-function processMemory(): ProcessMemory {
-  // 0, or more than the machine has, when the process is in no container with a limit.
-  const constrained = process.constrainedMemory();
-  const machine = totalmem();
-  return {
-    heapBytes: oldSpaceBytes(),
-    totalBytes: constrained > 0 ? Math.min(constrained, machine) : machine,
-  };
-}
-
-/**
- * V8 tells one limit, which includes the space of young objects. That takes 48 MiB by default in
- * Node.js 20, 192 in 24 and 96 in 26, also beside a small `--max-old-space-size`. On machines with
- * little memory, it takes less.
- */
-function oldSpaceBytes(): number {
-  const limit = getHeapStatistics().heap_size_limit;
-  // Only a worker thread has these limits.
-  const ofThread = (resourceLimits.maxOldGenerationSizeMb ?? Infinity) * MIB;
-  const old = Math.min(ofThread, optionBytes('old') ?? Infinity);
-  if (old < Infinity) return Math.min(old, limit);
-  const semi = optionBytes('semi');
-  // Young objects have two semi-spaces, and as much as one of them for large objects.
-  return semi === undefined ? OLD_SHARE * limit : Math.max(limit - 3 * semi, limit / 2);
-}
-
-/** The size that `--max-old-space-size` or `--max-semi-space-size` gave to this process. */
-function optionBytes(space: 'old' | 'semi'): number | undefined {
-  const options = [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ');
-  const pattern = new RegExp(`--max[-_]${space}[-_]space[-_]size[= ]"?(\\d+)`, 'g');
-  const last = [...options.matchAll(pattern)].at(-1);
-  return last === undefined ? undefined : Number(last[1]) * MIB;
 }

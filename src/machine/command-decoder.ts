@@ -1,0 +1,54 @@
+/** Reads the commands of the log. Any client may have made them, so none of its checks count. */
+import { HoldfastError } from '../base/index.ts';
+import { readsJson } from '../client/values/codecs.ts';
+import { CHECKED_LEVEL, checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
+import { decodeMessage, refuseUnlessJson, type CommandCodec } from './messages.ts';
+import { MAX_DEPTH } from './state/json.ts';
+
+export class CommandDecoder<C> {
+  readonly #codec: CommandCodec<C> | undefined;
+  /** The commands of a transaction are applied in one step, so they share `MAX_JSON_PARTS`. */
+  #parts = 0;
+
+  constructor(codec: CommandCodec<C> | undefined) {
+    this.#codec = codec;
+  }
+
+  /** The next command is the first of its transaction. */
+  reset(): void {
+    this.#parts = 0;
+  }
+
+  /** A command of the user. */
+  command(bytes: Uint8Array, level: number): C {
+    const codec = this.#codec;
+    if (codec === undefined) return this.#json(bytes, level) as C;
+    if (level >= CHECKED_LEVEL && readsJson(codec)) this.#check(bytes, MAX_VALUE_DEPTH);
+    return codec.decode(bytes.subarray(1));
+  }
+
+  /** The ids of effects that are done. */
+  acknowledgement(bytes: Uint8Array, level: number): Iterable<string> {
+    const ids = this.#json(bytes, level);
+    if (level < CHECKED_LEVEL || isListOfText(ids)) return ids as string[];
+    throw new HoldfastError('invalid-value', 'an acknowledgement is a list of ids of effects');
+  }
+
+  #json(bytes: Uint8Array, level: number): unknown {
+    if (level < CHECKED_LEVEL) return decodeMessage(bytes);
+    this.#check(bytes, MAX_DEPTH);
+    const value = decodeMessage(bytes);
+    // `1e999` is parsed as Infinity, and no bytes as undefined.
+    refuseUnlessJson(value, 'the command');
+    return value;
+  }
+
+  /** The scan passes over the first byte, which is a letter. */
+  #check(bytes: Uint8Array, maxDepth: number): void {
+    this.#parts = checkJsonLimits(bytes, 'the command', maxDepth, this.#parts);
+  }
+}
+
+function isListOfText(value: unknown): boolean {
+  return Array.isArray(value) && value.every((one) => typeof one === 'string');
+}

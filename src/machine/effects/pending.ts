@@ -1,0 +1,47 @@
+/** Reads the effects that are not acknowledged from their table. */
+import { MIB } from '../../base/index.ts';
+import { checkJson, lastSize } from '../state/json.ts';
+import type { CutPage, Table } from '../state/table.ts';
+import { pendingEffect, type PendingEffect } from './effect.ts';
+
+/** A list of pending effects ends at one of these sizes, whatever limit its query names. */
+const MAX_LISTED_EFFECTS = 10_000;
+const MAX_LISTED_BYTES = 4 * MIB;
+
+export function firstEffects(table: Table, limit: number): PendingEffect<unknown>[] {
+  const pending: PendingEffect<unknown>[] = [];
+  let bytes = 0;
+  for (const [id, effect] of table.entries()) {
+    const { length } = pending;
+    if (length >= limit || length >= MAX_LISTED_EFFECTS || bytes >= MAX_LISTED_BYTES) break;
+    pending.push(pendingEffect(String(id), effect));
+    checkJson(effect);
+    bytes += lastSize();
+  }
+  return pending;
+}
+
+/**
+ * The effects that are in the table now, without `others`. They are read as they are needed, since
+ * there may be a million, and those that were acknowledged meanwhile are left out.
+ */
+export function openEffects<E>(
+  table: Table,
+  others: ReadonlySet<string>,
+): Iterator<PendingEffect<E>> {
+  return readEffects(table, table.cut(), others);
+}
+
+function* readEffects<E>(
+  table: Table,
+  pages: readonly CutPage[],
+  others: ReadonlySet<string>,
+): Generator<PendingEffect<E>, undefined> {
+  for (const { keys, values } of pages) {
+    for (let i = 0; i < keys.length; i++) {
+      const id = keys[i];
+      if (id === undefined || !table.has(id) || others.has(String(id))) continue;
+      yield pendingEffect(String(id), values[i]);
+    }
+  }
+}
