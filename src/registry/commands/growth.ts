@@ -9,6 +9,9 @@ import type { RegistryState } from '../state.ts';
 export const RECORD_BYTES = 800;
 const LOCK_BYTES = 2400;
 const SESSION_BYTES = 1200;
+/** The share of the limit that sessions get however full the state is, and the size of each. */
+const SESSION_RESERVE = 0.02;
+const RESERVED_SESSION_BYTES = 2 * SESSION_BYTES;
 
 /** Returns a rejection if the command may take the state beyond its limit. */
 export function checkGrowth(
@@ -17,7 +20,23 @@ export function checkGrowth(
 ): RegistryRefusal | undefined {
   const growth = growthOf(state, command);
   if (growth === 0 || growth <= state.budget.freeBytes(shareFor(command))) return undefined;
+  const { heapBytes, totalBytes } = state.budget.limit!;
+  if (fitsSessionReserve(state, command, Math.min(heapBytes, totalBytes))) return undefined;
   return state.budget.rejection('more');
+}
+
+/**
+ * Whether the command opens one of the few sessions that even a state far beyond its limit admits,
+ * such as one that grew below level 4. Without a session no client could shrink that state.
+ */
+export function fitsSessionReserve(
+  state: RegistryState,
+  command: RegistryCommand,
+  limitBytes: number,
+): boolean {
+  if (command.type !== 'openSession') return false;
+  if (growthOf(state, command) > RESERVED_SESSION_BYTES) return false;
+  return (state.store.sessions.size + 1) * RESERVED_SESSION_BYTES <= SESSION_RESERVE * limitBytes;
 }
 
 /** The share of the memory limit up to which the command may let the state grow. */

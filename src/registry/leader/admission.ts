@@ -1,6 +1,6 @@
 /** Decides which commands may enter the log while the state is nearly full. */
 import { MalformedBytesError } from '../../base/index.ts';
-import { growthOf, shareFor } from '../commands/growth.ts';
+import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth.ts';
 import { decodeWithin, type DecodedCommand } from '../language/codec/command.ts';
 import type { RegistryState } from '../state.ts';
 
@@ -21,7 +21,8 @@ export function growthWithin(
   if (command.type === 'joined') return growthOfAll(state, command.commands, left, limit);
   const growth = growthOf(state, command);
   const reserve = (shareFor(command) - 1) * limit;
-  return growth <= Math.max(0, left + reserve) || state.hasResultFor(header) ? growth : undefined;
+  const fits = growth <= Math.max(0, left + reserve) || fitsSessionReserve(state, command, limit);
+  return fits || state.hasResultFor(header) ? growth : undefined;
 }
 
 function growthOfAll(

@@ -1,0 +1,23 @@
+/** Sessions in a state that is far beyond its memory limit. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RegistryCommand } from '../../src/registry/index.ts';
+import { refused, resultOf, Rig } from './rig.ts';
+
+const LIMIT_BYTES = 1_200_000;
+
+function opening(metadataBytes: number): RegistryCommand {
+  const metadata = new Uint8Array(metadataBytes);
+  return { type: 'openSession', ttlMs: 10_000, label: '', metadata, trapExits: false };
+}
+
+test('[SRV-60] a state far beyond its limit admits a few small sessions, to shrink it', () => {
+  const rig = new Rig();
+  rig.raise();
+  for (let i = 0; i < 10; i++) rig.put(`long/${i}`, 'x'.repeat(500_000));
+  rig.do({ type: 'setMemoryLimit', limit: { heapBytes: LIMIT_BYTES, totalBytes: LIMIT_BYTES } });
+  refused(rig.do(opening(2000)), 'state-full');
+  const sessions = Array.from({ length: 10 }, () => resultOf(rig.do(opening(0)), 'session'));
+  refused(rig.do(opening(0)), 'state-full');
+  assert.notEqual(rig.delete('long/0', sessions[0]!.session).type, 'error');
+});
