@@ -12,13 +12,15 @@ test('[METRIC-12] refusals are counted by limits, not by names that users chose'
   };
   refused('lock "maxJobs": nobody holds it');
   refused('there is no table "maxPower": open it first');
-  refused('value for "maxSize" is too long (maxValueBytes)');
-  refused('100 commands are pending here (maxPendingCommands)');
-  refused('100 clients, the limit (maxClients): use another node');
+  refused('"config/maxSessions" is locked by session 3 with token 4');
+  refused('table "7 sessions are open (maxSessions)" has 9 entries and edges: none');
+  refused('table "maxSize" has 9 entries and edges: the limit is 7 (maxTableRecords)');
+  refused('maxPendingCommands (100) are pending here');
+  refused('this node has 100 clients, the limit (maxClients): use another node');
   const counts = refusals.metric.samples.map(({ labels, value }) => [labels?.['limit'], value]);
   assert.deepEqual(counts, [
     ['maxSessions', 0],
-    ['maxValueBytes', 1],
+    ['maxTableRecords', 1],
     ['maxPendingCommands', 1],
     ['maxClients', 1],
   ]);
