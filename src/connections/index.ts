@@ -3,7 +3,7 @@ export { descriptorLimit } from './descriptors.ts';
 export type { Activity, CutCause, Protocol, ProtocolHandler } from './handler.ts';
 export type { ConnectionLimits } from './limits.ts';
 export { GROUP_SIZE } from './paced-requests.ts';
-export { SMALL_MESSAGE_BYTES } from './paced-work.ts';
+export { SMALL_MESSAGE_BYTES, type PacedWork } from './paced-work.ts';
 export { Port, type PortTls } from './port.ts';
 export { connectionOf, type TrackedConnection } from './tracked-connection.ts';
 export { ConnectionTracker } from './tracker.ts';

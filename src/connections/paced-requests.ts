@@ -5,7 +5,7 @@
  * would hold the node for up to 100 ms. After about a thousand, clients that have sent more wait
  * for later turns. Meanwhile the node hears the other nodes and other clients.
  */
-import { setImmediate } from '../system/index.ts';
+import { machineClock, setImmediate } from '../system/index.ts';
 
 const REQUESTS_PER_TURN = 1024;
 /** Work that is measured in time counts as so many requests. */
@@ -16,11 +16,17 @@ const REQUESTS_PER_MS = 100;
  */
 export const GROUP_SIZE = 32;
 
+/** Results of queries that are made in one turn, for all clients. */
+const RESULT_BYTES_PER_TURN = 4 * 1024 * 1024;
+/** Smaller results are not counted: the number of waiting reads bounds their sum. */
+const LARGE_RESULT_BYTES = 4096;
+
 type GoOn = () => void;
 
 export class PacedRequests {
   readonly #defer: (callback: () => void) => unknown;
   #handled = 0;
+  #resultBytes = 0;
   #waiting: GoOn[] = [];
   #isScheduled = false;
   /** Counts the turns in which anything was counted. */
@@ -44,8 +50,29 @@ export class PacedRequests {
     this.#handled += elapsedMs * REQUESTS_PER_MS;
   }
 
+  /** Runs `work`, and counts the time of its synchronous part. */
+  measure<T>(work: () => T): T {
+    const begunAt = machineClock.now();
+    try {
+      return work();
+    } finally {
+      this.spendMs(machineClock.now() - begunAt);
+    }
+  }
+
+  /** Counts the result of a query, which may be a million times as long as the query. */
+  spendResult(bytes: number): void {
+    if (bytes < LARGE_RESULT_BYTES) return;
+    this.#schedule();
+    this.#resultBytes += bytes;
+  }
+
+  get takesResults(): boolean {
+    return this.#resultBytes < RESULT_BYTES_PER_TURN;
+  }
+
   get hasRoom(): boolean {
-    return this.#handled < REQUESTS_PER_TURN;
+    return this.#handled < REQUESTS_PER_TURN && this.takesResults;
   }
 
   /** Calls `goOn` in a later turn, after those that wait already. */
@@ -63,6 +90,7 @@ export class PacedRequests {
   readonly #nextTurn = (): void => {
     this.#isScheduled = false;
     this.#handled = 0;
+    this.#resultBytes = 0;
     this.turn += 1;
     const waiting = this.#waiting;
     this.#waiting = [];

@@ -1,4 +1,3 @@
-import { machineClock } from '../system/index.ts';
 import type { PacedRequests } from './paced-requests.ts';
 
 /** Parsing a shorter message takes a fraction of a millisecond, whatever it contains. */
@@ -68,11 +67,7 @@ export class PacedWork {
   };
 
   #measured<T>(work: () => T): T {
-    const begunAt = machineClock.now();
-    try {
-      return work();
-    } finally {
-      this.#pace.spendMs(machineClock.now() - begunAt + OVERHEAD_MS);
-    }
+    this.#pace.spendMs(OVERHEAD_MS);
+    return this.#pace.measure(work);
   }
 }

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { InvariantError } from '../base/index.ts';
 import { queueMicrotask } from '../system/index.ts';
+import { MAX_HELLO_BYTES } from '../wire/index.ts';
 import { deadlineMs, timeoutReason, WaitClock } from './deadlines.ts';
 import type { Activity, CutCause, Phase, Protocol, ProtocolHandler } from './handler.ts';
 import type { ConnectionLimits } from './limits.ts';
@@ -194,8 +195,9 @@ export class TrackedConnection {
     const { tally } = this;
     const handler = this.#handler;
     const { unreadBytes } = this;
-    // Without a handler, all that has arrived is part of a hello.
-    const inputBytes = (handler?.inputBytes ?? socket.bytesRead) + socket.readableLength;
+    // Without a handler, what has arrived is part of a hello, or is dropped after a rejection.
+    const keptBytes = handler?.inputBytes ?? Math.min(socket.bytesRead, MAX_HELLO_BYTES);
+    const inputBytes = keptBytes + socket.readableLength;
     const backlogBytes = unreadBytes + inputBytes + this.work.waitingBytes + tally.backlogBytes;
     const writesBytes = unreadBytes === 0 ? 0 : this.#queuedWrites * QUEUED_WRITE_BYTES;
     const heapBytes = writesBytes + (handler?.heapBytes ?? 0) + tally.heapBytes;
@@ -236,8 +238,11 @@ export class TrackedConnection {
 
   #follow(socket: Socket): void {
     bySocket.set(socket, this);
-    // An error of a socket without a listener would end the process.
-    socket.on('error', () => undefined).once('close', () => this.#release());
+    socket.once('close', () => this.#release());
+    // Most errors have closed the socket. Too many renegotiations of TLS have not.
+    socket.on('error', (error) => {
+      if (!socket.destroyed) this.cut('protocol', error.message.trim());
+    });
   }
 
   #release(): void {

@@ -3,7 +3,12 @@ import type { Socket } from 'node:net';
 import { HoldfastError } from '../base/index.ts';
 import { connectionOf } from '../connections/index.ts';
 import { EtcdDoor, type EtcdNode } from '../etcd/index.ts';
-import { clientOn, VisitorBacklog, type RunningServer } from '../server/index.ts';
+import {
+  clientOn,
+  connectionsHeapBytes,
+  VisitorBacklog,
+  type RunningServer,
+} from '../server/index.ts';
 import { speaksHttp2 } from '../wire/index.ts';
 
 /**
@@ -36,6 +41,7 @@ export function etcdView(server: RunningServer, usesTls: boolean): EtcdNode {
   return {
     usesTls,
     maxAnswerBytes: server.service.limits.maxBacklogBytes,
+    maxAnswerHeapBytes: connectionsHeapBytes(),
     watchWindowBytes: server.service.limits.watchWindowBytes,
     level: () => server.registry.level,
     revision: () => server.registry.revision,

@@ -91,7 +91,7 @@ export class EtcdDoor {
       authors: new Authors((sessions, timeoutMs) =>
         own.leaderQuery({ type: 'keepAlive', sessions }, timeoutMs),
       ),
-      space: new AnswerSpace(node.maxAnswerBytes),
+      space: new AnswerSpace(node.maxAnswerBytes, node.maxAnswerHeapBytes),
       leaders: new LeaderWatch(node),
       founding: new Founding(node),
       streams: new Set(),

@@ -5,6 +5,7 @@ import type { HttpNode } from './http-node.ts';
 import type { GuestApi } from './guest-api.ts';
 import { HttpError, SAFE_HEADERS, send, text, type Reply } from './reply.ts';
 import { HttpConnection, KEEP_ALIVE_MS } from './http-connection.ts';
+import { readPaced } from './paced-reading.ts';
 import type { RequestBody } from './request-body.ts';
 import { loginError, type Visitor } from './logins/visitor.ts';
 import { demandRight, strangerError, type Right } from './rights.ts';
@@ -77,10 +78,11 @@ export class HttpDoor {
       socket.destroy();
       return;
     }
-    this.#connections.set(socket, new HttpConnection(socket));
+    const connection = new HttpConnection(socket);
+    this.#connections.set(socket, connection);
     socket.once('close', () => this.#connections.delete(socket));
     this.#server.emit('connection', socket);
-    socket.resume();
+    readPaced(socket, connection.tracked.work);
   }
 
   /** Closes all connections, each once its client has read what was sent. */

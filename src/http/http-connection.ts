@@ -45,7 +45,7 @@ export class HttpConnection implements ProtocolHandler {
   /** The latest request, until all of its body has arrived. */
   #arriving: IncomingMessage | undefined = undefined;
   #requests = 0;
-  /** `bytesRead` of the socket when a request last began or was complete. */
+  /** `#parsedBytes` when a request last began or was complete. */
   #markBytes = 0;
   #status: number | undefined = undefined;
 
@@ -55,15 +55,20 @@ export class HttpConnection implements ProtocolHandler {
     this.tracked.serve(this);
   }
 
+  get #parsedBytes(): number {
+    return this.#socket.bytesRead - this.#socket.readableLength;
+  }
+
   /** Incomplete headers. Bodies count themselves. */
   get inputBytes(): number {
     if (this.#arriving !== undefined) return 0;
-    return Math.min(this.#socket.bytesRead - this.#markBytes, MAX_HEADER_BYTES);
+    return Math.min(this.#parsedBytes - this.#markBytes, MAX_HEADER_BYTES);
   }
 
   activity(): Activity {
     const step = this.#requests;
-    const newBytes = this.#socket.bytesRead - this.#markBytes;
+    if (this.tracked.work.waitingBytes > 0) return { phase: 'busy', step };
+    const newBytes = this.#parsedBytes - this.#markBytes;
     if (this.#arriving?.complete === false && this.#open.size <= 1) {
       return { phase: 'body', step, progressBytes: Math.min(newBytes, MAX_PROGRESS_BYTES) };
     }
@@ -92,28 +97,28 @@ export class HttpConnection implements ProtocolHandler {
     this.heapBytes += heapBytes;
     this.#requests += 1;
     this.#arriving = request;
-    this.#markBytes = this.#socket.bytesRead;
+    this.#markBytes = this.#parsedBytes;
     this.#open.add(response);
     request.on('end', () => {
       if (this.#arriving !== request) return;
       this.#arriving = undefined;
-      this.#markBytes = this.#socket.bytesRead;
+      this.#markBytes = this.#parsedBytes;
     });
     response.on('close', () => {
       this.#open.delete(response);
       this.heapBytes -= heapBytes;
       body.discard();
     });
-    const start = (): void => void this.tracked.work.run(0, () => handle(body));
+    const startPaced = (): void => void this.tracked.work.run(0, () => handle(body));
     // The event comes before the response is ready to be written.
-    if (response.socket === null) response.once('socket', () => queueMicrotask(start));
-    else start();
+    if (response.socket === null) response.once('socket', () => queueMicrotask(startPaced));
+    else handle(body);
     this.tracked.account();
   }
 
-  /** The parser has rejected what arrived, or the socket has failed. */
+  /** The parser has rejected what arrived, or the client is gone. */
   failed(error: NodeJS.ErrnoException): void {
-    if (error.code?.startsWith('HPE_') !== true) {
+    if (error.code?.startsWith('HPE_') !== true || error.code === 'HPE_INVALID_EOF_STATE') {
       this.#socket.destroy();
       return;
     }

@@ -29,6 +29,8 @@ const PING_BYTES = 8;
 const PRIORITY_BYTES = 5;
 /** Decoding so many bytes of headers or settings may take as long as handling a small frame. */
 const PARSED_BYTES_PER_COST = 128;
+/** The same for data, which is only copied. */
+const COPIED_BYTES_PER_COST = 2048;
 
 /** Reads what a client sends, and checks the form and the order of the frames. */
 export class Incoming {
@@ -83,10 +85,10 @@ export class Incoming {
   resume(): void {
     while (!this.#isOver && this.#frames.next()) {
       const { type, start, end } = this.#frames;
-      const parsedBytes = type === FrameType.data ? 0 : end - start;
+      const bytesPerCost = type === FrameType.data ? COPIED_BYTES_PER_COST : PARSED_BYTES_PER_COST;
       this.frameCount += 1;
       this.#take();
-      if (!this.#receiver.worked(1 + parsedBytes / PARSED_BYTES_PER_COST)) return;
+      if (!this.#receiver.worked(1 + (end - start) / bytesPerCost)) return;
     }
   }
 

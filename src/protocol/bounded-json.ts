@@ -12,6 +12,7 @@ export interface JsonBounds {
 
 const QUOTE = 0x22;
 const COMMA = 0x2c;
+const COLON = 0x3a;
 const BACKSLASH = 0x5c;
 const OPEN_ARRAY = 0x5b;
 const CLOSE_ARRAY = 0x5d;
@@ -23,6 +24,8 @@ const NINE = 0x39;
 const LONG_NUMBER = /^-?[1-9]\d{15,}$/;
 const MIN_LONG_NUMBER_BYTES = 16;
 const MAX_NUMBER_BYTES = 100;
+/** No request has an object with so many. A large one is slow to build and to walk. */
+const MAX_MEMBERS = 256;
 const IN_NUMBER: ReadonlySet<number> = new Set(Buffer.from('0123456789+-.eE'));
 
 /**
@@ -44,7 +47,8 @@ export function parseBoundedJson(bytes: Uint8Array, bounds: JsonBounds): unknown
 /** Returns the offsets at which long numbers need quotes. */
 function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBounds): number[] {
   const quotes: number[] = [];
-  let depth = 0;
+  /** The members so far of each array or object that is open. */
+  const members: number[] = [];
   let values = 0;
   let scalars = 0;
   for (let at = 0; at < bytes.length; at++) {
@@ -52,10 +56,14 @@ function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBoun
     if (byte === QUOTE) {
       at = endOfJsonString(bytes, at);
     } else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) {
-      if (++depth > maxDepth) throw new MalformedBytesError(`JSON nested over ${maxDepth} deep`);
+      if (members.push(0) > maxDepth) throw beyond(`nested over ${maxDepth} deep`);
       values += 1;
     } else if (byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) {
-      depth -= 1;
+      members.pop();
+    } else if (byte === COLON) {
+      const count = (members.pop() ?? 0) + 1;
+      if (count > MAX_MEMBERS) throw beyond(`with an object of over ${MAX_MEMBERS} members`);
+      members.push(count);
     } else if (byte === COMMA) {
       values += 1;
     } else if (byte === MINUS || (byte >= ZERO && byte <= NINE)) {
@@ -65,16 +73,20 @@ function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBoun
       // Only text that is no JSON has more numbers than values.
       values = Math.max(values, ++scalars);
     }
-    if (values > maxValues) throw new MalformedBytesError(`JSON with over ${maxValues} values`);
+    if (values > maxValues) throw beyond(`with over ${maxValues} values`);
   }
   return quotes;
+}
+
+function beyond(bound: string): MalformedBytesError {
+  return new MalformedBytesError(`JSON ${bound}`);
 }
 
 function endOfNumber(bytes: Buffer, start: number): number {
   let end = start + 1;
   while (end < bytes.length && IN_NUMBER.has(bytes[end]!)) {
     if (++end - start <= MAX_NUMBER_BYTES) continue;
-    throw new MalformedBytesError(`a number in JSON with over ${MAX_NUMBER_BYTES} digits`);
+    throw beyond(`with a number of over ${MAX_NUMBER_BYTES} digits`);
   }
   return end;
 }

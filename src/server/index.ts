@@ -9,4 +9,5 @@ export { membersOf, reportOf } from './monitoring/status-report.ts';
 export { readStoredRegistry, type StoredRegistry } from './life/stored-registry.ts';
 export type { ServerHooks } from './life/server-life.ts';
 export { startServer, type RunningServer } from './life/start-server.ts';
+export { connectionsHeapBytes } from './life/state-budget.ts';
 export { trackConnections } from './life/track-connections.ts';

@@ -262,7 +262,7 @@ export function receiveFrames(
       work();
     } catch (error) {
       if (!(error instanceof WireError || error instanceof MalformedBytesError)) throw error;
-      if (open) handlers.violated?.(error.message);
+      if (open && !hasEnded) handlers.violated?.(error.message);
       close(error.message);
     }
   };

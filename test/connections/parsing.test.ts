@@ -16,6 +16,7 @@ test('[CONN-4] JSON beyond a bound never reaches the parser', (t) => {
   assert.throws(() => parse('[1,2,3,4,5,6]'), /over 5 values/);
   assert.throws(() => parse('1234567890123456 '.repeat(6)), /over 5 values/);
   assert.throws(() => parse('1'.repeat(101)), /over 100 digits/);
+  assert.throws(() => parse(`{${'"a":'.repeat(257)}`), /over 256 members/);
   assert.equal(parser.mock.callCount(), 0);
   assert.deepEqual(parse('[[["[[\\",,,,,"]],2,3]'), [[['[[",,,,,']], 2, 3]);
 });

@@ -70,8 +70,11 @@ for (const [what, bytes] of Object.entries(ATTACKS)) {
     const before = usedBytes();
     for (const socket of others) socket.write(bytes);
     await all(CLIENTS * (opening.length + bytes.length));
-    server.streams.length = 0;
-    const kept = (): number => (usedBytes() - before) / others.length;
+    const kept = (): number => {
+      // Frames that have arrived may be handled in later turns.
+      server.streams.length = 0;
+      return (usedBytes() - before) / others.length;
+    };
     let keptBytes = kept();
     // The clients are in this process, so answers count until they have read them.
     for (let i = 0; i < SETTLING_TRIES && keptBytes >= MOST_BYTES; i++) {

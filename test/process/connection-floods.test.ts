@@ -1,7 +1,7 @@
 /** Clients without a login that take all the memory, time or connections that they can get. */
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { codec } from '../../src/etcd/api/index.ts';
 import { UNFILTERED } from '../../src/protocol/index.ts';
@@ -27,6 +27,8 @@ const MAX_HEAP_BYTES = 64 * MIB;
 const OPENING = RawClient.opening();
 /** For the node to work on what it has received. */
 const SETTLE_MS = 1_500;
+/** Enough for a hello, or to show the protocol. */
+const FIRST_BYTES = 64;
 
 interface Flood {
   readonly name: string;
@@ -34,6 +36,8 @@ interface Flood {
   readonly sends: () => Uint8Array;
   /** Whether its clients read their responses. */
   readonly reads?: boolean;
+  /** The number of keys that the registry has before. */
+  readonly keys?: number;
   readonly logs?: RegExp;
 }
 
@@ -56,10 +60,15 @@ function nativeWatches(count: number, keyBytes: number): Buffer {
 }
 
 const WATCH = codec.encode('WatchRequest', { create_request: { key: Buffer.from('quiet') } });
+const RANGE = codec.encode('RangeRequest', {
+  key: Buffer.from('many/'),
+  range_end: Buffer.from('many0'),
+});
 const NOTE = { 'x-note': 'a'.repeat(15_000) };
 const CHUNKED = 'POST /v3/kv/put HTTP/1.1\r\nhost: localhost\r\ntransfer-encoding: chunked\r\n\r\n';
 const DEEP = `{"y":1234567890123456,"x":${'['.repeat(2e6)}${']'.repeat(2e6)}}`;
-const WIDE = `{${Array.from({ length: 60_000 }, (_, i) => `"field${i}":1234567890123456`).join()}}`;
+const OBJECTS = Array.from({ length: 15_000 }, (_, i) => `{"f${i}":1234567890123456}`);
+const WIDE = `{"x":[${OBJECTS.join()}]}`;
 
 const reset = (call: number): Buffer => frame(Type.reset, 0, 2 * call - 1, uint32(8));
 
@@ -97,8 +106,8 @@ const FLOODS: readonly Flood[] = [
   },
   {
     name: 'watches in JSON',
-    connections: 12,
-    sends: () => httpRequest('POST /v3/watch', '{"create_request":{"key":"eA=="}}'.repeat(12_000)),
+    connections: 300,
+    sends: () => httpRequest('POST /v3/watch', '{"create_request":{"key":"eA=="}}'.repeat(500)),
     reads: true,
     logs: HEAP,
   },
@@ -125,6 +134,17 @@ const FLOODS: readonly Flood[] = [
     name: 'unread JSON responses',
     connections: 100,
     sends: () => times(100, () => jsonGet()),
+    logs: BACKLOG,
+  },
+  {
+    name: 'ranges of many keys',
+    connections: 4,
+    keys: 30_000,
+    sends: () =>
+      join(
+        OPENING,
+        times(50, (call) => grpcCall(call, 'KV/Range', RANGE)),
+      ),
     logs: BACKLOG,
   },
   {
@@ -169,6 +189,27 @@ const FLOODS: readonly Flood[] = [
     reads: true,
   },
   {
+    name: 'requests for metrics',
+    connections: 4,
+    sends: () =>
+      join(
+        nativeHello(),
+        times(20_000, (id) =>
+          nativeRequest({ type: 'examine', id, examination: { type: 'metrics' } }),
+        ),
+      ),
+  },
+  {
+    name: 'requests for the status',
+    connections: 20,
+    sends: () =>
+      join(
+        OPENING,
+        times(10_000, (call) => grpcCall(call, 'Maintenance/Status', join())),
+      ),
+    reads: true,
+  },
+  {
     name: 'pipelined requests',
     connections: 100,
     sends: () => times(5000, () => httpRequest('GET /metrics')),
@@ -176,35 +217,36 @@ const FLOODS: readonly Flood[] = [
     logs: /more than 1000 requests wait/,
   },
   {
-    name: 'hanging headers',
-    connections: 2500,
-    sends: () => join('GET / HTTP/1.1\r\n'),
+    name: 'idle connections of the page',
+    connections: 2200,
+    sends: () => httpRequest('GET /livez'),
     logs: /connections are neither clients nor peers/,
   },
 ];
 
-const cluster = await SmallCluster.start({
+const SETUP = {
   hasTls: false,
   page: 'node',
   electionTimeoutMs: 1_000,
   serviceLimits: { maxBacklogBytes: MAX_BACKLOG_BYTES },
-});
-after(() => cluster[Symbol.asyncDispose]());
+} as const;
 
-FLOODS.forEach(({ name, connections, sends, reads, logs }, i) => {
+for (const { name, connections, sends, reads, keys = 0, logs } of FLOODS) {
   test(`[CONN-3] [CONN-4] the leader stays and serves others beside ${name}`, async () => {
-    const from = `127.0.0.${100 + i}`;
     const bytes = sends();
+    await using cluster = await SmallCluster.start(SETUP);
+    await cluster.fill(keys);
     await cluster.survives(async () => {
       const sockets: Socket[] = [];
       while (sockets.length < connections) {
-        const socket = await cluster.dial({ from });
+        const socket = await cluster.dial();
         sockets.push(reads === true ? socket.resume() : socket);
-        // The first bytes show the protocol. The rest of all connections arrives together.
-        socket.write(bytes.subarray(0, 4));
+        socket.write(bytes.subarray(0, FIRST_BYTES));
       }
-      for (const socket of sockets) socket.write(bytes.subarray(4));
-      const isLogged = (line: string): boolean => line.includes(from) && logs!.test(line);
+      // The node has accepted all of them after this, so the rest of all arrives together.
+      await cluster.put('accepted', '');
+      for (const socket of sockets) socket.write(bytes.subarray(FIRST_BYTES));
+      const isLogged = (line: string): boolean => logs!.test(line);
       const { leader } = cluster;
       if (logs !== undefined)
         await until(() => leader.log.some(isLogged) || !leader.lives, 'a cut');
@@ -214,4 +256,4 @@ FLOODS.forEach(({ name, connections, sends, reads, logs }, i) => {
       assert.ok(peaks['holdfast_connection_memory_bytes heap']! < 1.25 * MAX_HEAP_BYTES);
     });
   });
-});
+}

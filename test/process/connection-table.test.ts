@@ -46,9 +46,13 @@ function isReset(socket: Socket): boolean {
 }
 
 /** Each case has an address of its own, by which the log names it. */
-async function run(cluster: SmallCluster, one: Case, from: string): Promise<void> {
-  const begunAt = performance.now();
-  const socket = await cluster.dial({ ...one, from });
+async function run(
+  cluster: SmallCluster,
+  one: Case,
+  socket: Socket,
+  begunAt: number,
+): Promise<void> {
+  const from = socket.localAddress!;
   socket.write(one.sends);
   const { trickles } = one;
   const trickle = setInterval(() => {
@@ -73,7 +77,14 @@ for (const setup of IS_LONG ? SETUPS : SETUPS.slice(0, 1)) {
     const cases = casesFor(setup);
     await cluster.survives(async () => {
       const before = (await cluster.leader.report()).peaks;
-      await Promise.all(cases.map((one, i) => run(cluster, one, `127.0.0.${100 + i}`)));
+      const runs: Promise<void>[] = [];
+      // One handshake after another, or some would miss their deadline on a busy machine.
+      for (const [i, one] of cases.entries()) {
+        const begunAt = performance.now();
+        const socket = await cluster.dial({ ...one, from: `127.0.0.${100 + i}` });
+        runs.push(run(cluster, one, socket, begunAt));
+      }
+      await Promise.all(runs);
       const { peaks } = await cluster.leader.report();
       const expected = new Map<string, number>();
       for (const { protocol, phase } of cases) {

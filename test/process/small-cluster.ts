@@ -10,7 +10,8 @@ import { Bystander, SmallNode, until } from './greedy-clients.ts';
 
 const HEAP_MIB = 256;
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
-export const BIG_BYTES = 1_000_000;
+const BIG_BYTES = 1_000_000;
+const FILL_BATCH = 2_000;
 
 export interface Setup {
   readonly hasTls: boolean;
@@ -85,14 +86,29 @@ export class SmallCluster implements AsyncDisposable {
     return cluster;
   }
 
-  get #security(): Partial<ConnectOptions> {
-    return this.#setup.hasTls ? { tls: tlsOf('web') } : {};
+  get #clientOptions(): Partial<ConnectOptions> {
+    return { requestTimeout: '30s', ...(this.#setup.hasTls && { tls: tlsOf('web') }) };
   }
 
   /** Writes over a new connection. */
   async put(key: string, value: string | Uint8Array): Promise<void> {
-    await using client = await connect({ endpoints: [this.leader.address], ...this.#security });
-    await client.registry.put(key, value, { timeout: '30s' });
+    await using client = await connect({
+      endpoints: [this.leader.address],
+      ...this.#clientOptions,
+    });
+    await client.registry.put(key, value);
+  }
+
+  /** Writes so many short keys that begin with `many/`. */
+  async fill(count: number): Promise<void> {
+    await using client = await connect({
+      endpoints: [this.leader.address],
+      ...this.#clientOptions,
+    });
+    for (let from = 0; from < count; from += FILL_BATCH) {
+      const batch = Array.from({ length: FILL_BATCH }, (_, i) => `many/${from + i}`);
+      await Promise.all(batch.map((key) => client.registry.put(key, '')));
+    }
   }
 
   /** A connection that reads nothing, and stays half open when the node ends its side. */
@@ -113,7 +129,7 @@ export class SmallCluster implements AsyncDisposable {
   /** Runs `work`, and checks that an old and a new client are served and that the leader stays. */
   async survives(work: () => Promise<void>): Promise<void> {
     const before = await this.leader.report();
-    const bystander = await Bystander.connect(this.leader.address, this.#security);
+    const bystander = await Bystander.connect(this.leader.address, this.#clientOptions);
     try {
       await work();
       const { served } = bystander;

@@ -18,6 +18,8 @@ const SAMPLE_MS = 50;
 
 const all = JSON.parse(process.argv[2]!) as readonly SmallOptions[];
 process.once('disconnect', () => process.exit());
+// A line may be logged while the parent leaves.
+process.once('error', () => process.exit());
 const nodes = await Promise.all(
   all.map((options, i) =>
     Holdfast.start({

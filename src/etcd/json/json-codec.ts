@@ -11,6 +11,7 @@ import {
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import { isDefault, type FieldPlan, type ItemCount, type MessagePlan } from '../protobuf/index.ts';
 import { ENUMERATIONS, SHORT_NUMBERS } from './names.ts';
+import { TextParts } from './text-parts.ts';
 
 /** Messages within messages; deeper ones are refused. */
 const MAX_DEPTH = 100;
@@ -19,13 +20,10 @@ const LARGEST = Number.MAX_SAFE_INTEGER;
 /** More digits than any number of 64 bits has take long to read. */
 const WHOLE = /^-?\d{1,20}$/;
 const BASE64 = /^[A-Za-z0-9+/_-]*={0,2}$/;
-/**
- * Wider than the limits of messages, which then name the rule: a list adds a level and a value.
- * Some clients write the ids of leases as numbers.
- */
+/** A list adds a level to each message. Some clients write the ids of leases as numbers. */
 const BOUNDS = {
   maxDepth: 2 * MAX_DEPTH + 2,
-  maxValues: 2 * MAX_REQUEST_ITEMS,
+  maxValues: MAX_REQUEST_ITEMS,
   keepsLongNumbers: true,
 } as const;
 /** A short body of nothing but white space is an empty message. */
@@ -55,7 +53,7 @@ const MESSAGES: ReadonlyMap<MessagePlan, JsonMessage> = new Map(
 /** Throws for what is no such message. Unknown fields are skipped. */
 export const jsonCodec: MessageFormat = {
   decode: (name, bytes) => readMessage(planOf(name), parsed(bytes), 1, requestItems()),
-  encode: (name, draft) => Buffer.from(JSON.stringify(plainMessage(planOf(name), draft))),
+  encode: (name, draft) => encodeMessage(planOf(name), draft),
   join: (one, other) => {
     if (one.length === EMPTY_LENGTH) return other;
     if (other.length === EMPTY_LENGTH) return one;
@@ -83,31 +81,48 @@ function jsonMessage(message: MessagePlan): JsonMessage {
   return { fields, byName: new Map(byName) };
 }
 
-function plainMessage(message: MessagePlan, draft: object): object {
+function encodeMessage(message: MessagePlan, draft: object): Uint8Array {
+  const text = new TextParts();
+  writeMessage(message, draft, text);
+  return text.finish();
+}
+
+function writeMessage(message: MessagePlan, draft: object, text: TextParts): void {
   const values = draft as Readonly<Record<string, unknown>>;
-  const plain: Record<string, unknown> = {};
+  let before = '{';
   for (const field of MESSAGES.get(message)!.fields) {
     const { plan } = field;
     const value = values[plan.name];
     if (value === undefined) continue;
-    if (plan.isRepeated) {
-      const list = value as readonly unknown[];
-      if (list.length > 0) plain[plan.name] = list.map((one) => plainValue(field, one));
-    } else if (!isDefault(plan, value)) {
-      plain[plan.name] = plainValue(field, value);
+    const list = plan.isRepeated ? (value as readonly unknown[]) : undefined;
+    if (list === undefined ? isDefault(plan, value) : list.length === 0) continue;
+    text.add(`${before}"${plan.name}":`);
+    before = ',';
+    if (list === undefined) {
+      writeValue(field, value, text);
+      continue;
     }
+    list.forEach((one, i) => {
+      text.add(i === 0 ? '[' : ',');
+      writeValue(field, one, text);
+    });
+    text.add(']');
   }
-  return plain;
+  text.add(before === '{' ? '{}' : '}');
 }
 
-function plainValue({ plan: { type }, names, isShort }: JsonField, value: unknown): unknown {
-  if (typeof type !== 'string') return plainMessage(type, value as object);
-  if (type === 'bytes') {
+function writeValue(field: JsonField, value: unknown, text: TextParts): void {
+  const { type } = field.plan;
+  if (typeof type !== 'string') {
+    writeMessage(type, value as object, text);
+  } else if (type === 'bytes') {
     const { buffer, byteOffset, length } = value as Uint8Array;
-    return Buffer.from(buffer, byteOffset, length).toString('base64');
+    text.add(`"${Buffer.from(buffer, byteOffset, length).toString('base64')}"`);
+  } else if (type === 'string' || type === 'bool' || field.isShort) {
+    text.add(JSON.stringify(value));
+  } else {
+    text.add(`"${field.names?.[value as number] ?? String(value)}"`);
   }
-  if (type === 'string' || type === 'bool' || isShort) return value;
-  return names?.[value as number] ?? String(value);
 }
 
 function parsed(bytes: Uint8Array): unknown {

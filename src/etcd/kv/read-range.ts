@@ -159,15 +159,15 @@ function readInKeyOrder(client: Client, query: RangeQuery, moment: Moment): Prom
 async function readRest(client: Client, first: Page, moment: Moment): Promise<Found> {
   const records: KeyRecord[] = [];
   let last: Page = first;
-  let bytes = 0;
+  const share = client.space.begin();
   try {
     for (;;) {
-      bytes += client.space.take(last.records);
+      share.take(last.records);
       for (const record of last.records) records.push(record);
       if (last.rest === undefined) return { ...first, records, more: last.more };
       last = await readPage(client, last.rest, { ...moment, consistency: 'local' });
     }
   } finally {
-    client.space.giveBack(bytes);
+    share.release();
   }
 }

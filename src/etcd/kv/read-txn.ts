@@ -25,7 +25,7 @@ export async function readTogether(
   const serializable = requests.every((request) => request.serializable);
   const responses: Draft<'ResponseOp'>[] = [];
   let revision = 0;
-  let bytes = 0;
+  const share = client.space.begin();
   try {
     for (const request of requests) {
       const isFirst = responses.length === 0;
@@ -39,12 +39,12 @@ export async function readTogether(
         },
         timeoutMs,
       );
-      bytes += client.space.take(found.kvs ?? []);
+      share.take(found.kvs ?? []);
       if (isFirst) revision = header?.revision ?? 0;
       responses.push({ response_range: { header: { revision }, ...found } });
     }
   } finally {
-    client.space.giveBack(bytes);
+    share.release();
   }
   return { header: client.headers.at(revision), succeeded: true, responses };
 }

@@ -9,28 +9,52 @@ export function bytesOf(one: KeyAndValue | undefined): number {
   return (one?.key?.length ?? 0) + (one?.value?.length ?? 0);
 }
 
+/** The heap that a record takes beside its key, until its answer is encoded. */
+const RECORD_HEAP_BYTES = 400;
+
+/** The memory of one answer that is being put together. */
+interface AnswerShare {
+  /** @throws StatusError if there is no room for these keys */
+  take(keys: readonly KeyAndValue[]): void;
+  release(): void;
+}
+
 /** Limits the memory of large answers while they are put together, for all clients of a node. */
 export class AnswerSpace {
   readonly #maxBytes: number;
-  #bytes = 0;
+  readonly #maxHeapBytes: number;
+  readonly #used = { bytes: 0, heapBytes: 0 };
 
-  constructor(maxBytes: number) {
+  constructor(maxBytes: number, maxHeapBytes: number = Infinity) {
     this.#maxBytes = maxBytes;
+    this.#maxHeapBytes = maxHeapBytes;
   }
 
-  /**
-   * Returns the bytes that these keys take.
-   *
-   * @throws StatusError if there is no room
-   */
-  take(keys: readonly KeyAndValue[]): number {
-    const bytes = keys.reduce((sum, one) => sum + bytesOf(one), 0);
-    if (this.#bytes + bytes > this.#maxBytes) throw etcdError('tooManyRequests');
-    this.#bytes += bytes;
-    return bytes;
-  }
-
-  giveBack(bytes: number): void {
-    this.#bytes -= bytes;
+  begin(): AnswerShare {
+    const used = this.#used;
+    const own = { bytes: 0, heapBytes: 0 };
+    return {
+      take: (keys) => {
+        const bytes = keys.reduce((sum, one) => sum + bytesOf(one), 0);
+        const heapBytes = keys.reduce(
+          (sum, { key }) => sum + RECORD_HEAP_BYTES + (key?.length ?? 0),
+          0,
+        );
+        if (
+          used.bytes + bytes > this.#maxBytes ||
+          used.heapBytes + heapBytes > this.#maxHeapBytes
+        ) {
+          throw etcdError('tooManyRequests');
+        }
+        for (const total of [used, own]) {
+          total.bytes += bytes;
+          total.heapBytes += heapBytes;
+        }
+      },
+      release: () => {
+        used.bytes -= own.bytes;
+        used.heapBytes -= own.heapBytes;
+      },
+    };
   }
 }

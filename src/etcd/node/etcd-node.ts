@@ -18,6 +18,8 @@ export interface EtcdNode {
   readonly usesTls: boolean;
   /** How many bytes the answers to all clients may take. */
   readonly maxAnswerBytes: number;
+  /** How much of the heap they may take before they are encoded; any amount by default. */
+  readonly maxAnswerHeapBytes?: number;
   /** So many bytes are sent to a watch before it has to confirm some. */
   readonly watchWindowBytes: number;
   readonly logins: EtcdLogins;

@@ -72,6 +72,7 @@ function readMessage(
         list.push(readValue(field, reader, depth, items));
         continue;
       }
+      items.add();
       for (const part = reader.part(); part.hasMore;)
         list.push(readValue(field, part, depth, items));
     }

@@ -90,7 +90,7 @@ class LocalOutlet implements Outlet {
     this.#onAbandon = onAbandon;
   }
 
-  /** A client in the same process reads at once, and watches are limited by their credit. */
+  /** A client in the same process reads at once, and its watches are limited by their credit. */
   get writable(): boolean {
     return this.#hooks.backlog?.takesResults ?? true;
   }
@@ -104,7 +104,6 @@ class LocalOutlet implements Outlet {
   }
 
   send(response: Response): void {
-    if (response.type === 'ok') this.#hooks.backlog?.delivered(response.payload.length);
     // Responses that wait already come first.
     if (this.#holding || this.#waiting.length > 0) this.#later(() => this.#respond(response));
     else this.#respond(response);

@@ -57,6 +57,8 @@ const KEEP_ALIVE_DELAY_MS = 15_000;
 const BACKLOG_FROM_BYTES = 16 * 1024;
 /** A client is shown that a request of this size arrives. */
 const LONG_REQUEST_BYTES = 128 * 1024;
+/** Copying a chunk of a long request takes as long as so many requests. */
+const CHUNK_COST = 8;
 /** Clients take a node for dead after 2 s of silence. */
 const SIGN_INTERVAL_MS = 500;
 
@@ -141,7 +143,9 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
       closed: (reason) => this.#end(reason),
       isFull: () => this.#full || this.#waitsForTurn,
       partial: (reservedBytes) => {
-        if (reservedBytes >= LONG_REQUEST_BYTES) this.#showLife();
+        if (reservedBytes < LONG_REQUEST_BYTES) return;
+        this.#showLife();
+        this.#pace(CHUNK_COST);
       },
     });
     // This listener comes after the one that handles what has arrived.
@@ -253,7 +257,7 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
 
   #receive(frame: Frame): void {
     this.#uncounted += 1;
-    if (this.#uncounted === GROUP_SIZE) this.#pace();
+    if (this.#uncounted === GROUP_SIZE) this.#pace(GROUP_SIZE);
     this.#received += 1;
     if (frame.kind === FrameKind.ping) {
       this.#frames.begin();
@@ -273,18 +277,25 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
       return;
     }
     try {
-      this.conversation.handle(request);
+      if (request.type === 'examine') this.#examine(request);
+      else this.conversation.handle(request);
     } catch (error) {
       if (error instanceof InvariantError) throw error;
       this.abandon(`request ${request.type} failed inside the server: ${String(error)}`);
     }
   }
 
+  /** Anybody may ask for metrics, which take as long as hundreds of other requests. */
+  #examine(request: Request): void {
+    this.connection.pace.measure(() => this.conversation.handle(request));
+    this.#pace(0);
+  }
+
   /** Counts a group of requests, and lets the rest wait if this turn has had enough of them. */
-  #pace(): void {
+  #pace(cost: number): void {
     const { pace } = this.connection;
     this.#uncounted = 0;
-    if (pace.hasRoomAfterGroup()) return;
+    if (pace.hasRoomAfterGroup(cost) || this.#waitsForTurn) return;
     this.#waitsForTurn = true;
     this.#socket.pause();
     pace.wait(() => {

@@ -5,10 +5,6 @@ import type { Conversation } from '../requests/conversation.ts';
 
 /** So many times `pauseOutputBytes` may wait for a client, which reads some watches later. */
 const EVENT_PAUSES = 4;
-/** Smaller results are not paced: the number of requests in a turn bounds their sum. */
-const LARGE_RESULT_BYTES = 4096;
-/** A gateway decodes a result and encodes it again, at about this rate. */
-const RESULT_BYTES_PER_MS = 256 * 1024;
 
 type Limits = Pick<ServiceLimits, 'pauseOutputBytes' | 'maxOutputBytes'>;
 
@@ -23,7 +19,6 @@ export class VisitorBacklog {
   readonly #conversations = new Set<Conversation>();
   #holdsEvents = false;
   #holdsQueries = false;
-  #waitsForTurn = false;
 
   constructor(connection: TrackedConnection, limits: Limits) {
     this.connection = connection;
@@ -36,29 +31,13 @@ export class VisitorBacklog {
   }
 
   get takesResults(): boolean {
-    return !this.#holdsQueries && !this.#waitsForTurn;
+    return !this.#holdsQueries;
   }
 
   /** Wakes this conversation when it may go on, until the returned function is called. */
   add(conversation: Conversation): () => void {
     this.#conversations.add(conversation);
     return () => this.#conversations.delete(conversation);
-  }
-
-  /**
-   * A result was passed to the gateway. The connection counts it only once it is encoded, and one
-   * turn could answer thousands of queries before that.
-   */
-  delivered(bytes: number): void {
-    if (bytes < LARGE_RESULT_BYTES) return;
-    const { pace } = this.connection;
-    pace.spendMs(bytes / RESULT_BYTES_PER_MS);
-    if (pace.hasRoom || this.#waitsForTurn) return;
-    this.#waitsForTurn = true;
-    pace.wait(() => {
-      this.#waitsForTurn = false;
-      this.#wake();
-    });
   }
 
   #update(): void {

@@ -105,7 +105,7 @@ export class ClientShare {
     this.#users.request(this.#user, count, bytes);
     if (this.#connection === undefined) return;
     const { tally } = this.#connection;
-    tally.heapBytes += count * REQUEST_HEAP_BYTES;
+    tally.heapBytes += count * REQUEST_HEAP_BYTES + (isWatch(open) ? bytes : 0);
     // A query waits for as long as its client does not read. `maxPendingBytes` bounds commands.
     if (open.type === 'call' && open.request.type === 'query') tally.backlogBytes += bytes;
   }

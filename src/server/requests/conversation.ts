@@ -25,6 +25,7 @@ import { ClientShare } from './client-share.ts';
 import { checkForLog, commandRefusal, notForClients } from './command-rules.ts';
 import { describeClient, type ConnectedClient } from './connected-client.ts';
 import type { ConversationContext, Outlet } from './conversation-context.ts';
+import { HeldQueries, type HeldQuery } from './held-queries.ts';
 import { LongRequests, type RequestEnds } from './long-requests.ts';
 import { operatorAction } from './operator-actions.ts';
 import { isWatch, openRequest, type OpenRequest } from './open-request.ts';
@@ -48,12 +49,6 @@ export interface ClientEnd {
   finish(reason: string): void;
 }
 
-interface HeldQuery {
-  readonly id: number;
-  readonly open: OpenRequest;
-  readonly query: Uint8Array;
-}
-
 type RequestOf<Type extends Request['type']> = Extract<Request, { type: Type }>;
 
 export class Conversation implements RequestEnds {
@@ -62,8 +57,7 @@ export class Conversation implements RequestEnds {
   readonly #open = new IdTable<OpenRequest>();
   readonly #share: ClientShare;
   readonly #long: LongRequests;
-  /** Queries that are ready, but whose answers the client could not take now. */
-  readonly #held: HeldQuery[] = [];
+  readonly #held: HeldQueries;
   readonly #login: ClientLogin;
   #state: 'open' | 'stopping' | 'closed' = 'open';
 
@@ -73,6 +67,10 @@ export class Conversation implements RequestEnds {
     this.#outlet = outlet;
     this.#login = new ClientLogin(context.logins, visitorOf(outlet.client), login);
     this.#share = new ClientShare(context.limits, context.users, this.#login, outlet.connection);
+    this.#held = new HeldQueries(outlet, (held) => {
+      if (context.registry.isWhole) this.#answerQuery(held);
+      else this.#awaitBarrier(held, 'local', undefined);
+    });
     this.#long = new LongRequests(context, outlet, this.#share, this);
   }
 
@@ -122,12 +120,7 @@ export class Conversation implements RequestEnds {
 
   /** The outlet has room again: queries, watches and backups continue. */
   wake(): void {
-    while (this.#outlet.writable) {
-      const held = this.#held.shift();
-      if (held === undefined) break;
-      if (this.#context.registry.isWhole) this.#answerQuery(held);
-      else this.#awaitBarrier(held, 'local', undefined);
-    }
+    this.#held.release();
     for (const [id, open] of this.#open.entries()) {
       if (this.#open.has(id)) this.#long.wake(open);
     }
@@ -164,7 +157,7 @@ export class Conversation implements RequestEnds {
   close(): void {
     const isFirst = this.#state !== 'closed';
     this.#state = 'closed';
-    this.#held.length = 0;
+    this.#held.clear();
     for (const [id, open] of this.#open.entries()) {
       this.#long.drop(open);
       if (open.type !== 'backup') continue;
@@ -324,8 +317,7 @@ export class Conversation implements RequestEnds {
       consistency,
       (error) => {
         if (error !== undefined) this.#answered(held.id, held.open, { type: 'error', error });
-        else if (this.#outlet.writable) this.#answerQuery(held);
-        // An answer may be far larger than its query, so it is made once there is room for it.
+        else if (this.#held.takesResults) this.#answerQuery(held);
         else this.#hold(held);
       },
       options,
@@ -335,13 +327,15 @@ export class Conversation implements RequestEnds {
   #hold(query: HeldQuery): void {
     const { open } = query;
     if (open.type === 'call') open.stages = this.#context.node.clock.stages();
-    this.#held.push(query);
+    this.#held.hold(query);
   }
 
   #answerQuery({ id, open, query }: HeldQuery): void {
     this.#share.end(open);
     if (this.#open.get(id) !== open) return;
-    this.answer(id, this.#context.query(query, this.login));
+    const result = this.#context.query(query, this.login);
+    this.#held.count(result.length);
+    this.answer(id, result);
   }
 
   #operate(request: RequestOf<'member' | 'transfer' | 'maintain'>): Promise<void> {

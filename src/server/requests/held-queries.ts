@@ -1,0 +1,73 @@
+import type { Outlet } from './conversation-context.ts';
+import type { OpenRequest } from './open-request.ts';
+
+/** After so many bytes of results, a client that had to wait for its turn waits for the next. */
+const TURN_BYTES = 1024 * 1024;
+
+export interface HeldQuery {
+  readonly id: number;
+  readonly open: OpenRequest;
+  readonly query: Uint8Array;
+}
+
+/**
+ * The queries of one client that are ready to be answered. A result may be far larger than its
+ * query, so it is made only when the client can take it and this turn of the event loop has time.
+ */
+export class HeldQueries {
+  readonly #outlet: Outlet;
+  readonly #answer: (query: HeldQuery) => void;
+  readonly #queries: HeldQuery[] = [];
+  #resultBytes = 0;
+  #waitsForTurn = false;
+
+  constructor(outlet: Outlet, answer: (query: HeldQuery) => void) {
+    this.#outlet = outlet;
+    this.#answer = answer;
+  }
+
+  get takesResults(): boolean {
+    return this.#outlet.writable && this.#outlet.connection?.pace.takesResults !== false;
+  }
+
+  /** Has to be called for the result of every query. */
+  count(resultBytes: number): void {
+    this.#resultBytes += resultBytes;
+    this.#outlet.connection?.pace.spendResult(resultBytes);
+  }
+
+  hold(query: HeldQuery): void {
+    this.#queries.push(query);
+    this.#awaitTurn();
+  }
+
+  /** Answers as many as possible. */
+  release(): void {
+    if (this.#waitsForTurn) return;
+    const pace = this.#outlet.connection?.pace;
+    const untilBytes = this.#resultBytes + TURN_BYTES;
+    while (this.#queries.length > 0 && this.#outlet.writable) {
+      if (pace === undefined) this.#answerNext();
+      else if (pace.hasRoom && this.#resultBytes < untilBytes) pace.measure(this.#answerNext);
+      else break;
+    }
+    if (this.#queries.length > 0) this.#awaitTurn();
+  }
+
+  readonly #answerNext = (): void => this.#answer(this.#queries.shift()!);
+
+  clear(): void {
+    this.#queries.length = 0;
+  }
+
+  /** An outlet that is full calls `release` itself once it has room. */
+  #awaitTurn(): void {
+    const { connection, writable } = this.#outlet;
+    if (this.#waitsForTurn || !writable || connection === undefined) return;
+    this.#waitsForTurn = true;
+    connection.pace.wait(() => {
+      this.#waitsForTurn = false;
+      this.release();
+    });
+  }
+}
