@@ -38,6 +38,7 @@ const TEMPLATES: Readonly<Partial<Record<ErrorCode, readonly Template[]>>> = {
     `session {n} has {n} edges and unacknowledged notices: ${THE_LIMIT}`,
     `sequence {n} is more than ${LIMIT} above {n}, the last acknowledged`,
     'unacknowledged answers of the session exceed {limitValue} bytes ({limit})',
+    'the nodes are short of memory for results, so {words} ({limit})',
     '{limit} ({limitValue}) are pending here',
     '{limitValue} backups are being taken from this node ({limit}): wait',
     'this client has {limitValue} {words}, the limit ({limit}): wait until some have ended',
@@ -53,8 +54,8 @@ const TEMPLATES: Readonly<Partial<Record<ErrorCode, readonly Template[]>>> = {
   ],
   overrun: [`the registry changed by {n} {words}, more than ${LIMIT}: read faster, {words}`],
   'invalid-argument': [
-    `ttl must be a whole number of ms from 0 (never expires) to ${LIMIT}, not {n}`,
-    `lock-delay must be a whole number of ms from 0 to ${LIMIT}, not {n}`,
+    `ttl must be a whole number of ms from 0 (never expires) to ${LIMIT}, not {ttl}`,
+    `lock-delay must be a whole number of ms from 0 to ${LIMIT}, not {ttl}`,
     `session ttl must be a whole number of ms from {min} (minSessionTtlMs) to ${LIMIT}, not {ttl}`,
     ['key "{any}" is changed twice in one transaction', { reason: 'duplicate-key' }],
   ],
@@ -79,6 +80,7 @@ const PLACEHOLDERS: Readonly<Record<string, string>> = {
   words: '[a-z ]+',
   n: '\\d+',
   limit: '(?<limit>\\w+)',
+  ttl: '(?<ttl>[-+.\\w]+)',
 };
 /** The registry puts this before an error that a state machine did not catch. */
 const OF_MACHINE = '(?:machine "[\\w.-]+": )?';

@@ -3,7 +3,8 @@ export function messageOf(error: unknown): string {
   try {
     return textOf(error instanceof Error ? error.message : error);
   } catch {
-    return 'a value that cannot be converted to text';
+    // Release 0.3.0 refuses a command with this text where its own conversion throws in a machine.
+    return 'Cannot convert object to primitive value';
   }
 }
 

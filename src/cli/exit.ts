@@ -87,11 +87,10 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
 
 const EXPIRED = 'renew the certificate, or replace the authority, that has ended';
 
-function adviceFor({ code, message }: HoldfastError): string | undefined {
+function adviceFor({ code, fields }: HoldfastError): string | undefined {
   // The message already says to log in.
-  if (code === 'denied' && message.includes('has not logged in')) return undefined;
-  const hasExpired = code === 'wrong-certificate' && /expired/i.test(message);
-  return hasExpired ? EXPIRED : ADVICE[code];
+  if (fields?.reason === 'anonymous') return undefined;
+  return fields?.reason === 'certificate-expired' ? EXPIRED : ADVICE[code];
 }
 
 export function exitCodeOf(error: unknown): number {
@@ -109,10 +108,10 @@ export function exitCodeOf(error: unknown): number {
 export function errorJson(thrown: unknown, exitCode: number): string | undefined {
   const error = originalOf(thrown);
   if (error instanceof HoldfastError) {
-    const { code, message, outcome, issues } = error;
+    const { code, message, outcome, issues, fields } = error;
     const advice = adviceFor(error);
     return printableJson(
-      JSON.stringify({ error: { code, message, outcome, exitCode, advice, issues } }),
+      JSON.stringify({ error: { code, message, outcome, exitCode, advice, issues, fields } }),
     );
   }
   const message = messageOf(error);
@@ -147,6 +146,7 @@ function wordsOf(error: unknown): string {
     parts.push('the write may or may not have happened: read before you repeat it');
   }
   const advice = adviceFor(error);
-  if (advice !== undefined && !error.message.includes(advice)) parts.push(advice);
+  // Some messages of the client end with the same advice.
+  if (advice !== undefined && !error.message.endsWith(advice)) parts.push(advice);
   return parts.map((part) => part.replace(/[\s.]+$/, '')).join('; ');
 }

@@ -1,4 +1,10 @@
-import { FIRST_LEVEL, HoldfastError, isPromise, type StateEntry } from '../base/index.ts';
+import {
+  FIRST_LEVEL,
+  HoldfastError,
+  isPromise,
+  messageOf,
+  type StateEntry,
+} from '../base/index.ts';
 import type { ApplyContext } from '../node/index.ts';
 import type { Guest, GuestCall, GuestReader } from '../registry/index.ts';
 import { CommandDecoder } from './command-decoder.ts';
@@ -226,18 +232,21 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
   }
 }
 
-/** JavaScript's own errors at a change of a frozen object do not say what to do instead. */
+/**
+ * JavaScript's own errors at a change of a frozen object do not say what to do instead. A match
+ * only adds a hint to the message, which is replicated state: the pattern must not change.
+ */
 const FROZEN = /read only property|object is not extensible|^Cannot delete property/;
 
 function isFrozen(error: unknown): error is TypeError {
   return (
-    error instanceof TypeError && typeof error.message === 'string' && FROZEN.test(error.message)
+    error instanceof TypeError && typeof error.message === 'string' && FROZEN.test(messageOf(error))
   );
 }
 
 function frozen(cause: TypeError): TypeError {
   const text =
-    `${cause.message}. Values in the state are frozen: set a changed copy. ` +
+    `${messageOf(cause)}. Values in the state are frozen: set a changed copy. ` +
     'New properties belong in what `state` returns';
   return new TypeError(text, { cause });
 }

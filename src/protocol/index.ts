@@ -30,7 +30,6 @@ export {
 } from './request-codec.ts';
 export * from './requests.ts';
 export { decodeResponse, encodeResponse } from './response-codec.ts';
-export { tellWait, toldWaitMs } from './told-wait.ts';
 export { plainRules } from './plain-rules.ts';
 export {
   addressSchema,

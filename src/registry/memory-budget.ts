@@ -88,6 +88,8 @@ export class MemoryBudget {
     const limit = (Math.min(heapBytes, totalBytes) / MIB).toFixed(1);
     const why = `the smallest node has ${limit} MiB for the state`;
     const more = 'start the nodes with more memory (--max-old-space-size) or another maxStateBytes';
-    return refuse('state-full', `there is no room for ${what}: ${why}; ${remedy}, or ${more}`);
+    return refuse('state-full', `there is no room for ${what}: ${why}; ${remedy}, or ${more}`, {
+      limit: 'maxStateBytes',
+    });
   }
 }

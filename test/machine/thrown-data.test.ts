@@ -90,6 +90,7 @@ const THROWING: Record<string, (data: { message?: string } | null) => unknown> =
   'throws parsed data': (data) => data,
   'names parsed data as the cause': (cause) => new Error('no', { cause }),
   'assigns parsed data to an error': (data) => Object.assign(new Error(), data),
+  'makes parsed data the message': (message) => Object.assign(new TypeError(), { message }),
   'copies parsed data to an error': (data) => Object.assign(new Error('no'), data),
 };
 
@@ -110,6 +111,6 @@ test('[NODE-11] every thrown value has a message, and arrays keep that of `Strin
   const { proxy, revoke } = Proxy.revocable({}, {});
   revoke();
   for (const value of [Object.create(null), proxy, [Symbol('a')]]) {
-    assert.equal(messageOf(value), 'a value that cannot be converted to text');
+    assert.equal(messageOf(value), 'Cannot convert object to primitive value');
   }
 });

@@ -1,4 +1,11 @@
-import { HoldfastError, KIB, utf8ToByteString, type Consistency } from '../../base/index.ts';
+import {
+  fieldsOf,
+  HoldfastError,
+  KIB,
+  utf8ToByteString,
+  type Consistency,
+  type ErrorFields,
+} from '../../base/index.ts';
 import {
   decodeAnswer,
   decodeCommand,
@@ -16,7 +23,7 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import { abortError, pause } from '../time/waiting.ts';
 import { consistencyOf, parseDuration } from '../values/arguments.ts';
 import { type KindOfCall, knownOptions } from '../values/option-names.ts';
-import { limitsIn, withRemedy } from '../link/limit-remedy.ts';
+import { withRemedy } from '../link/limit-remedy.ts';
 import { textOf } from '../values/records.ts';
 import type { RegistrySettings } from '../values/settings.ts';
 import type { CallOptions } from '../api/common.ts';
@@ -232,21 +239,20 @@ export class RegistryCalls {
     const outcome = doubted && !isKept ? 'unknown' : 'not-applied';
     const isOwnEnd = code === 'session-expired' && !dependsOnOtherSession(prepared.command);
     if (isOwnEnd) prepared.session.gone();
-    const text = textOf(message);
-    // Before the last limit there may be names that users chose.
-    const isFull = code === 'overloaded' && WINDOW_LIMITS.has(limitsIn(text).at(-1));
+    const fields = fieldsOf(result);
+    const isFull = code === 'overloaded' && WINDOW_LIMITS.has(fields.limit);
     const Kind = isFull && outcome === 'not-applied' ? WindowFull : HoldfastError;
-    throw new Kind(code, withRemedy(this.#withHint(code, text)), { outcome });
+    const text = withRemedy(this.#withHint(textOf(message), fields), fields);
+    throw new Kind(code, text, { outcome, fields });
   }
 
   /**
    * Says how to write under a lock that this client holds itself: in another session than the one
    * that the write was made with.
    */
-  #withHint(code: string, message: string): string {
-    const holder = code === 'locked' ? / by session (\d+) with token \d+$/.exec(message) : null;
-    if (holder === null || !this.sessions.isOpenHere(Number(holder[1]))) return message;
-    const remedy = `to write as its holder, pass { session: ${holder[1]} }`;
+  #withHint(message: string, { holder }: ErrorFields): string {
+    if (holder === undefined || !this.sessions.isOpenHere(holder)) return message;
+    const remedy = `to write as its holder, pass { session: ${holder} }`;
     return `${message}, which this client opened: ${remedy}`;
   }
 
@@ -296,7 +302,8 @@ export class RegistryCalls {
   read(payload: Uint8Array): QueryAnswer {
     const answer = readAnswer(decodeAnswer, payload);
     if (answer.type === 'error') {
-      throw new HoldfastError(answer.code, withRemedy(textOf(answer.message)));
+      const fields = fieldsOf(answer);
+      throw new HoldfastError(answer.code, withRemedy(textOf(answer.message), fields), { fields });
     }
     this.#noteRevision(answer.type === 'stats' ? answer.stats.revision : answer.revision);
     return answer;

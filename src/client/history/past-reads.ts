@@ -24,8 +24,7 @@ export function reader(calls: RegistryCalls, options: ReadOptions, deadline: Cal
 /** For queries that older nodes cannot read. `first` is the first release that reads them. */
 export function explainUnknown(first: string): (error: unknown) => never {
   return (error) => {
-    const isUnknown =
-      error instanceof HoldfastError && /no query has the number/.test(error.message);
+    const isUnknown = error instanceof HoldfastError && error.fields?.reason === 'unknown-query';
     if (!isUnknown) throw error;
     const message = `the node runs an older release: this takes ${first} or a later one`;
     throw new HoldfastError('wrong-version', message, { cause: error });

@@ -1,5 +1,5 @@
 import { PlacedWatch, type PlacedWatchHost } from './placed-watch.ts';
-import { type ErrorCode, HoldfastError } from '../../base/index.ts';
+import { HoldfastError, limitFields, type ErrorCode } from '../../base/index.ts';
 import { backoffMs } from '../time/waiting.ts';
 import { observed } from './call-events.ts';
 import type { Connection } from './connection.ts';
@@ -182,7 +182,10 @@ export class ClusterLink implements Link {
     // Renewals of sessions are always sent, so that a busy client does not lose its sessions.
     if (call.request.type === 'leaderQuery') return undefined;
     const limit = `maxInFlight of ${this.#options.maxInFlight} calls`;
-    return new HoldfastError('overloaded', `${limit} reached: wait for some to be answered`);
+    const fields = limitFields('maxInFlight', this.#options.maxInFlight);
+    return new HoldfastError('overloaded', `${limit} reached: wait for some to be answered`, {
+      fields,
+    });
   }
 
   #place(call: PendingCall): void {
@@ -246,7 +249,10 @@ export class ClusterLink implements Link {
     const code = this.#connector.commonRefusal();
     if (code === undefined) return;
     const reasons = this.#connector.describe();
-    const error = new HoldfastError(code, `no endpoint accepts this client: ${reasons}`);
+    const fields = this.#connector.rejections().find(({ reason }) => reason !== undefined);
+    const error = new HoldfastError(code, `no endpoint accepts this client: ${reasons}`, {
+      fields,
+    });
     for (const call of this.#waiting) call.fail(error);
     for (const watch of this.#watches) watch.end(error);
   }
@@ -320,7 +326,7 @@ export class ClusterLink implements Link {
   #timeoutError(call: PendingCall): HoldfastError {
     const within = `within ${Math.ceil(call.call.timeoutMs)} ms`;
     if (this.#waiting.has(call)) {
-      const tried = withRemedy(this.#connector.describe());
+      const tried = withRemedy(this.#connector.describe(), ...this.#connector.rejections());
       const remedy = 'check the endpoints, and that the nodes run';
       const text = `no endpoint reached ${within}: ${tried}; ${remedy}`;
       return new HoldfastError('connection-lost', text);
@@ -330,7 +336,8 @@ export class ClusterLink implements Link {
       return new HoldfastError('timeout', `no answer ${within}`);
     }
     const code = finalCode(refusal);
-    return new HoldfastError(code, `not served ${within}: ${refusal.message}`, { cause: refusal });
+    const options = { cause: refusal, fields: refusal.fields };
+    return new HoldfastError(code, `not served ${within}: ${refusal.message}`, options);
   }
 }
 

@@ -1,3 +1,4 @@
+import { fieldsOf, type ErrorFields } from '../../base/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { backoffMs } from '../time/waiting.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
@@ -170,6 +171,13 @@ export class Connector {
       return `${address}: ${refusal?.reason ?? 'no answer yet'}`;
     });
     return reasons.join('; ');
+  }
+
+  /** The fields of each endpoint's rejection. A hello has only a text for them. */
+  rejections(): ErrorFields[] {
+    return [...this.#refusals.values()].map(({ code, reason }) =>
+      fieldsOf({ code: code ?? 'overloaded', message: reason }),
+    );
   }
 
   /** Returns the code with which all endpoints refused the client; undefined when they differ. */

@@ -1,5 +1,6 @@
 /** Converts errors from the wire to `HoldfastError`. */
 import {
+  fieldsOf,
   HoldfastError,
   knownErrorCode,
   MalformedBytesError,
@@ -15,19 +16,16 @@ import type { StopSignal } from '../time/waiting.ts';
  * A code that this version does not know becomes `internal`. The error's message then contains the
  * code.
  */
-export function errorFromWire({
-  code,
-  message,
-  outcome,
-  leader,
-}: Extract<Response, { type: 'error' }>): HoldfastError {
+export function errorFromWire(response: Extract<Response, { type: 'error' }>): HoldfastError {
+  const { code, message, outcome, leader } = response;
   const known = knownErrorCode(code);
-  const shown = withRemedy(oneLine(message, MAX_REASON_CHARS));
+  const fields = fieldsOf(response);
+  const shown = withRemedy(oneLine(message, MAX_REASON_CHARS), fields);
   const text = known === code ? shown : `${oneLine(code, MAX_REASON_CHARS)}: ${shown}`;
   return new HoldfastError(
     known ?? 'internal',
     text,
-    leader === '' ? { outcome } : { outcome, leader },
+    leader === '' ? { outcome, fields } : { outcome, fields, leader },
   );
 }
 
@@ -39,8 +37,8 @@ export function abortedBy(signal: StopSignal, outcome: Outcome = 'not-applied'):
 
 /** The same error for another caller, or with another outcome. */
 export function copyOf(error: HoldfastError, outcome: Outcome = error.outcome): HoldfastError {
-  const { code, message, leader, cause } = error;
-  const known = leader === undefined ? { outcome, cause } : { outcome, cause, leader };
+  const { code, message, leader, fields, cause } = error;
+  const known = { outcome, fields, cause, ...(leader === undefined ? {} : { leader }) };
   return new HoldfastError(code, message, known);
 }
 

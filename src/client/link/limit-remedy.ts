@@ -1,21 +1,19 @@
-/** Adds to a refusal how the limits that it names can be changed. */
+/** Adds to a rejection how the limits that caused it can be changed. */
+import type { ErrorFields } from '../../base/index.ts';
 import { defaultLimits } from '../../registry/language/index.ts';
 
-/** Refusals name a limit in parentheses behind its value, or have the value in parentheses. */
-const NAMED_LIMIT = /\((m(?:ax|in)[A-Z]\w*)\)|\b(maxPending\w+) \(\d+\)/g;
-
-/** The limits that a refusal names. Their names never change, unlike the words around them. */
-export function limitsIn(message: string): string[] {
-  return [...message.matchAll(NAMED_LIMIT)].map((match) => match[1] ?? match[2] ?? '');
-}
+/** The messages about these limits have a remedy of their own. */
+const WITHOUT_REMEDY: ReadonlySet<string> = new Set(['maxStateBytes', 'writesPerSecond']);
 
 /**
  * Nodes do not send the remedy: refusals of the registry are kept as answers, which have to be the
  * same on all replicas and in all releases.
+ * @param errors the fields of each error that the message describes
  */
-export function withRemedy(message: string): string {
+export function withRemedy(message: string, ...errors: readonly ErrorFields[]): string {
   // Several nodes may name the same limit.
-  const names = [...new Set(limitsIn(message))];
+  const limits = new Set(errors.flatMap(({ limit }) => limit ?? []));
+  const names = [...limits].filter((limit) => !WITHOUT_REMEDY.has(limit));
   const [name] = names;
   if (name === undefined) return message;
   const isOfCluster = Object.hasOwn(defaultLimits, name);

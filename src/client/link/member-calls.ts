@@ -97,9 +97,9 @@ export class MemberCalls {
       return await link.call({ request, repeatable: false, timeoutMs, signal });
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code === 'aborted') throw error;
-      const { code, message, outcome, cause } = error;
+      const { code, message, outcome, fields, cause } = error;
       const who = code === 'connection-lost' ? `${id} cannot be reached` : id;
-      throw new HoldfastError(code, `${who}: ${message}`, { outcome, cause });
+      throw new HoldfastError(code, `${who}: ${message}`, { outcome, fields, cause });
     }
   }
 

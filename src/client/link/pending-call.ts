@@ -1,6 +1,6 @@
 import { HoldfastError, type Outcome } from '../../base/index.ts';
 import { addAbortListener, removeAbortListener } from '../../system/index.ts';
-import { toldWaitMs, type Request, type Response } from '../../protocol/index.ts';
+import type { Request, Response } from '../../protocol/index.ts';
 import type { Expiring } from '../time/deadlines.ts';
 import type { StopSignal } from '../time/waiting.ts';
 import { type Connection, type Exchange } from './connection.ts';
@@ -147,7 +147,7 @@ export class PendingCall implements Exchange, Expiring {
     if (this.#done) return;
     this.failures++;
     this.lastRefusal = error;
-    const waitMs = toldWaitMs(error);
+    const waitMs = error.fields?.retryAfterMs;
     if (waitMs !== undefined && this.#host.now() + waitMs < this.deadlineMs) {
       this.#host.again(this, true, waitMs);
       return;

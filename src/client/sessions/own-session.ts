@@ -107,9 +107,9 @@ export class OwnSession {
 function openingError(error: unknown, end: WaitEnd): HoldfastError {
   if (!(error instanceof HoldfastError)) throw error;
   if (error === end.error) return error;
-  const { code, message, leader } = error;
+  const { code, message, leader, fields } = error;
   // Whether the session was opened or not, the write was not sent.
   const text = code === 'closed' ? message : `no session to write with: ${message}`;
-  const options = leader === undefined ? { cause: error } : { cause: error, leader };
+  const options = { cause: error, fields, ...(leader === undefined ? {} : { leader }) };
   return new HoldfastError(code, text, options);
 }

@@ -81,7 +81,7 @@ export async function transact(
 
 /** An invalid transaction changes a key twice, or reads a revision that is yet to come. */
 function ofTxn(error: unknown): unknown {
-  const isRepeat = error instanceof HoldfastError && / is changed twice /.test(error.message);
+  const isRepeat = error instanceof HoldfastError && error.fields?.reason === 'duplicate-key';
   return isRepeat ? etcdError('duplicateKey') : ofRevision(error);
 }
 

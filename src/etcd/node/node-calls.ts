@@ -1,9 +1,10 @@
 /** Sends requests to the node over a channel, and finds the call that each response belongs to. */
 import {
+  byteStringToUtf8,
+  fieldsOf,
   HoldfastError,
   IdTable,
   knownErrorCode,
-  byteStringToUtf8,
   utf8ToByteString,
   type Consistency,
 } from '../../base/index.ts';
@@ -25,7 +26,6 @@ import {
 } from '../../registry/language/index.ts';
 import {
   finishes,
-  toldWaitMs,
   type Channel,
   type OpenChannel,
   type Request,
@@ -167,7 +167,7 @@ export class NodeCalls {
             return result;
           });
         }
-        const waitMs = toldWaitMs(error);
+        const waitMs = error.fields?.retryAfterMs;
         if (waitMs === undefined || machineClock.now() + waitMs >= endsAtMs) return undefined;
         return new Promise<void>((resolve) => alarms.set(waitMs, resolve)).then(write);
       });
@@ -308,11 +308,13 @@ export class NodeCalls {
   }
 
   /** Clients log in, or log in again, when they read that their name or token is missing. */
-  #errorIn({ code, message, outcome }: Response & { type: 'error' }): Error {
+  #errorIn(response: Response & { type: 'error' }): Error {
+    const { code, message, outcome } = response;
     const { isGuest } = this.#caller;
     if (isGuest && (code === 'denied' || code === 'not-logged-in')) return etcdError('userEmpty');
     if (code === 'not-logged-in') return etcdError('invalidToken');
-    return new HoldfastError(knownErrorCode(code) ?? 'internal', message, { outcome });
+    const options = { outcome, fields: fieldsOf(response) };
+    return new HoldfastError(knownErrorCode(code) ?? 'internal', message, options);
   }
 }
 
@@ -323,7 +325,7 @@ function expected<Found extends { readonly type: string }, Type extends string>(
 ): Extract<Found, { readonly type: Type }> {
   if (found.type === type) return found as Extract<Found, { readonly type: Type }>;
   if (!isRefusal(found)) throw new HoldfastError('internal', `unexpected ${found.type}`);
-  throw new HoldfastError(found.code, byteStringToUtf8(found.message));
+  throw new HoldfastError(found.code, byteStringToUtf8(found.message), { fields: fieldsOf(found) });
 }
 
 function isRefusal(found: { readonly type: string }): found is RegistryRefusal {

@@ -6,7 +6,7 @@ import type { NodeId, Raft, Term } from '../../raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../transport/index.ts';
 import type { Answer } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { failure } from '../runtime/waiter.ts';
+import { failure, tooManyPending } from '../runtime/waiter.ts';
 import type { AnswerBatch, UnavailableAnswer } from '../runtime/waiter.ts';
 import type { ForwardedWork } from './forward-codec.ts';
 import { ForwardReceiver } from './forward-receiver.ts';
@@ -132,7 +132,7 @@ export class LeaderCalls {
     const { maxPendingReads } = this.#runtime.settings;
     const pending = this.queues.leaderQuery.length + this.#options.queries.length;
     if (pending + this.forwardSender.queries + count <= maxPendingReads) return undefined;
-    return failure('overloaded', `maxPendingReads (${maxPendingReads}) are pending here`);
+    return { type: 'error', error: tooManyPending('maxPendingReads', maxPendingReads) };
   }
 
   /**
@@ -142,10 +142,10 @@ export class LeaderCalls {
   overloadedBy(count: number, bytes: number): Answer | undefined {
     const { maxPendingCommands, maxPendingBytes } = this.#runtime.settings;
     if (this.pendingCommands + count > maxPendingCommands) {
-      return failure('overloaded', `maxPendingCommands (${maxPendingCommands}) are pending here`);
+      return { type: 'error', error: tooManyPending('maxPendingCommands', maxPendingCommands) };
     }
     if (this.pendingBytes + bytes <= maxPendingBytes) return undefined;
-    return failure('overloaded', `maxPendingBytes (${maxPendingBytes}) are pending here`);
+    return { type: 'error', error: tooManyPending('maxPendingBytes', maxPendingBytes) };
   }
 
   #takeForwarded(request: ForwardRequest, work: ForwardedWork, batch: AnswerBatch): void {

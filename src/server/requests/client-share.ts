@@ -120,7 +120,11 @@ export class ClientShare {
     else if (sharesRoom(open)) refusal = this.#users.refusal(this.#user, open.bytes);
     if (refusal !== undefined) return refusal;
     if (requests >= maxRequestsInFlight) {
-      return overloaded(`${maxRequestsInFlight} requests in flight`, 'maxRequestsInFlight');
+      return overloaded(
+        `${maxRequestsInFlight} requests in flight`,
+        'maxRequestsInFlight',
+        maxRequestsInFlight,
+      );
     }
     if (requestBytes + open.bytes <= maxRequestBytesInFlight) return undefined;
     // A single request is accepted whatever its size, which has a limit of its own.
@@ -128,6 +132,7 @@ export class ClientShare {
     return overloaded(
       `${maxRequestBytesInFlight} bytes of requests in flight`,
       'maxRequestBytesInFlight',
+      maxRequestBytesInFlight,
     );
   }
 
@@ -150,11 +155,15 @@ export class ClientShare {
     const { maxWatchesPerClient, maxWatchBytesPerClient } = this.#limits;
     const { watches, watchBytes } = this.#held;
     if (watches > maxWatchesPerClient) {
-      return overloaded(`${maxWatchesPerClient} watches`, 'maxWatchesPerClient');
+      return overloaded(
+        `${maxWatchesPerClient} watches`,
+        'maxWatchesPerClient',
+        maxWatchesPerClient,
+      );
     }
     if (watchBytes > maxWatchBytesPerClient) {
       const most = `watches of keys of ${maxWatchBytesPerClient} bytes together`;
-      return overloaded(most, 'maxWatchBytesPerClient');
+      return overloaded(most, 'maxWatchBytesPerClient', maxWatchBytesPerClient);
     }
     const full = this.#connection?.heapRefusal();
     if (full === undefined) return undefined;

@@ -59,10 +59,12 @@ export function queryOptions({
   return timeoutMs === 0 ? { isQuick } : { timeoutMs, isQuick };
 }
 
-/** `name` is the name of the service limit. */
-export function overloaded(most: string, name: string): HoldfastError {
+/** `name` and `value` are those of the service limit. */
+export function overloaded(most: string, name: string, value: number): HoldfastError {
   const rule = `this client has ${most}, the limit (${name})`;
-  return new HoldfastError('overloaded', `${rule}: wait until some have ended`);
+  return new HoldfastError('overloaded', `${rule}: wait until some have ended`, {
+    fields: limitFields(name, value),
+  });
 }
 
 export function tooLarge(

@@ -2,7 +2,7 @@
  * What the clients of one user hold at this node together. Without it one user with many
  * connections could take all the room that the node has.
  */
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, limitFields, type ErrorFields } from '../../base/index.ts';
 import {
   GUEST,
   joinedIn,
@@ -10,7 +10,6 @@ import {
   type RegistryStateMachine,
   type User,
 } from '../../registry/index.ts';
-import { tellWait } from '../../protocol/index.ts';
 import type { ServiceLimits } from '../limits.ts';
 import { shownBytes } from './shown-bytes.ts';
 import { WriteRate } from './write-rate.ts';
@@ -134,12 +133,19 @@ export class UserShares {
   watchRefusal({ id, watches, watchBytes }: UserShare): HoldfastError | undefined {
     if (id <= NODE) return undefined;
     const { maxWatchesPerUser, maxWatchBytesPerUser } = this.#limits;
-    const what =
-      watches > maxWatchesPerUser
-        ? `${maxWatchesPerUser} watches at this node, the limit (maxWatchesPerUser)`
-        : `watches of keys of ${maxWatchBytesPerUser} bytes, the limit (maxWatchBytesPerUser)`;
     if (watches <= maxWatchesPerUser && watchBytes <= maxWatchBytesPerUser) return undefined;
-    return refuse(`${this.#nameOf(id)} has ${what}: end some, or use another node`);
+    const [what, fields] =
+      watches > maxWatchesPerUser
+        ? [
+            `${maxWatchesPerUser} watches at this node`,
+            limitFields('maxWatchesPerUser', maxWatchesPerUser),
+          ]
+        : [
+            `watches of keys of ${maxWatchBytesPerUser} bytes`,
+            limitFields('maxWatchBytesPerUser', maxWatchBytesPerUser),
+          ];
+    const rule = `${what}, the limit (${fields.limit})`;
+    return refuse(`${this.#nameOf(id)} has ${rule}: end some, or use another node`, fields);
   }
 
   /** Why the writes in a command of the user come too soon. */
@@ -152,7 +158,9 @@ export class UserShares {
     const waitMs = rate.at(writesPerSecond, now).take(joinedIn(command)?.length ?? 1);
     if (waitMs === 0) return undefined;
     const most = `${writesPerSecond} writes a second, the limit (writesPerSecond)`;
-    return refuse(`${this.#nameOf(share.id)} has made ${most}${tellWait(waitMs)}`);
+    const fields = { ...limitFields('writesPerSecond', writesPerSecond), retryAfterMs: waitMs };
+    // Clients of release 0.3.0 read the wait from the end of this message.
+    return refuse(`${this.#nameOf(share.id)} has made ${most}: try again in ${waitMs} ms`, fields);
   }
 
   /** The users whose writes are limited, with those of the last second. */
@@ -183,6 +191,6 @@ export class UserShares {
   }
 }
 
-function refuse(message: string): HoldfastError {
-  return new HoldfastError('overloaded', message);
+function refuse(message: string, fields?: ErrorFields): HoldfastError {
+  return new HoldfastError('overloaded', message, { fields });
 }
