@@ -239,9 +239,7 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
 const FROZEN = /read only property|object is not extensible|^Cannot delete property/;
 
 function isFrozen(error: unknown): error is TypeError {
-  return (
-    error instanceof TypeError && typeof error.message === 'string' && FROZEN.test(messageOf(error))
-  );
+  return error instanceof TypeError && FROZEN.test(messageOf(error));
 }
 
 function frozen(cause: TypeError): TypeError {

@@ -1,5 +1,6 @@
 /** The state as single entries, for comparisons of replicas. */
 import type { StateEntry } from '../../base/index.ts';
+import { jsonOf } from './off-heap.ts';
 import type { StateCut } from './snapshot.ts';
 
 /** Under this name the effects that are not acknowledged stand beside the properties. */
@@ -15,7 +16,7 @@ export function* entriesIn({ values, maps, effects }: StateCut): Generator<State
       for (let i = 0; i < keys.length; i++) {
         const key = keys[i];
         if (key === undefined) continue;
-        yield { property, key, value: JSON.stringify(contents[i]), isOrdered };
+        yield { property, key, value: jsonOf(contents[i]), isOrdered };
       }
     }
   }

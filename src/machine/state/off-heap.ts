@@ -36,7 +36,7 @@ export class OffHeapValue {
 
   /** Returns a new copy, also to `JSON.stringify`. */
   toJSON(): unknown {
-    return JSON.parse(decoder.decode(this.bytes));
+    return JSON.parse(jsonOf(this));
   }
 }
 
@@ -97,6 +97,10 @@ function frozen(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   for (const part of Object.values(value)) frozen(part);
   return Object.freeze(value);
+}
+
+export function jsonOf(stored: unknown): string {
+  return stored instanceof OffHeapValue ? decoder.decode(stored.bytes) : JSON.stringify(stored);
 }
 
 /** Returns a value that equals the stored one, to be measured. */
