@@ -5,14 +5,15 @@ import { beginCommand, notApplied } from './apply.ts';
 import { applyEach } from './joined.ts';
 import type { Revision } from './language/basics.ts';
 import { writeResults } from './language/codec/joined.ts';
-import { writePutResult, writeResult } from './language/codec/result.ts';
+import { encodeTxnResult, writePutResult, writeResult } from './language/codec/result.ts';
+import { hasManyRecords } from './language/codec/txn.ts';
 import type { CommandHeader, RegistryResult } from './language/types.ts';
 import type { SessionLeases } from './leader/leases.ts';
 import { readCommand, type ReadCommand, readPart } from './read-command.ts';
 import type { RegistryContext, RegistryCounts } from './replica.ts';
 import type { ResultPool } from './result-pool.ts';
 import type { RegistryState } from './state.ts';
-import { begun, type Steps, valueOf } from './steps.ts';
+import { andThen, begun, type Steps } from './steps.ts';
 
 const NO_RESULT = new Uint8Array(0);
 
@@ -98,11 +99,11 @@ export class EntryApplier {
     this.#state.term = context.term;
     const result = beginCommand(this.#state, decoded, context.index, context.time);
     // A refusal may not be kept, so its client could not ask for it again.
-    const answer = (done: RegistryResult): Uint8Array =>
+    const answer = (done: RegistryResult): Uint8Array | Steps<Uint8Array> =>
       this.#applied(decoded, revision, done, isNeeded && (hasRoom || done.type === 'error'));
-    if (result.type !== 'unfinished') return answer(result);
-    this.#before ??= { revision, counts: this.counts };
-    return valueOf(result.steps, answer);
+    const applied = result.type === 'unfinished' ? andThen(result.steps, answer) : answer(result);
+    if (!(applied instanceof Uint8Array)) this.#before ??= { revision, counts: this.counts };
+    return applied;
   }
 
   /** `before`: the revision before the command. */
@@ -111,11 +112,12 @@ export class EntryApplier {
     before: Revision,
     result: RegistryResult,
     isNeeded: boolean,
-  ): Uint8Array {
+  ): Uint8Array | Steps<Uint8Array> {
     if (result.type === 'session') {
       this.#leases.opened(result.session, result.ttlMs, this.#state.store.time);
     }
     if (!isNeeded) return NO_RESULT;
+    if (result.type === 'txn' && hasManyRecords(result)) return encodeTxnResult(result);
     const isPut = 'command' in decoded && decoded.command?.type === 'put';
     // A kept answer is written in full, because its number may have belonged to another command.
     const isNew = result.type === 'key' && result.revision > before;

@@ -21,11 +21,12 @@ export function* applyEach(
   const results: Uint8Array[] = [];
   let bytes = 0;
   for (const command of commands) {
-    if (results.length > 0 && results.length % COMMANDS_PER_STEP === 0) yield;
     const applied = apply(command, bytes < MAX_RESULTS_BYTES);
     const result = applied instanceof Uint8Array ? applied : yield* applied;
     results.push(result);
     bytes += result.length;
+    const isStepOver = applied !== result || results.length % COMMANDS_PER_STEP === 0;
+    if (isStepOver && results.length < commands.length) yield;
   }
   return results;
 }

@@ -1,4 +1,4 @@
-import { MalformedBytesError, unreachable, type ErrorFields } from '../base/index.ts';
+import { finish, MalformedBytesError, unreachable, type ErrorFields } from '../base/index.ts';
 import { askMachine } from './commands/machines.ts';
 import { checkBounds, checkSoughtKey, MAX_PAGE_BYTES } from './queries/bounds.ts';
 import { decodeQuery, UnknownQueryError } from './language/codec/query.ts';
@@ -139,10 +139,10 @@ function range(state: RegistryState, time: number, query: RangeQuery): RegistryA
   const { revision } = state.store;
   const budget = new ScanBudget(MAX_QUERY_SCANNED, false, dueTimeOf(state, query.revision));
   if (query.select?.countOnly === true) {
-    return { type: 'count', revision, ...countRange(state, query, budget) };
+    return { type: 'count', revision, ...finish(countRange(state, query, budget)) };
   }
   const room = { bytes: MAX_PAGE_BYTES, budget, atLeastOne: true };
-  const { views, more, next } = readRange(state, query, room);
+  const { views, more, next } = finish(readRange(state, query, room));
   if (next === undefined || inKeyOrder(query)) {
     return { type: 'range', revision, time, views, more, next };
   }

@@ -148,6 +148,11 @@ export class RegistryStateMachine {
     return this.#state.memory;
   }
 
+  /** What is left of the memory limit in the log; the same on every replica. */
+  get freeBytes(): number {
+    return this.#state.budget.freeBytes();
+  }
+
   /** The oldest revision that can be read. A watch can begin after it. */
   get compactRevision(): Revision {
     return this.#state.compaction.compactRevision;

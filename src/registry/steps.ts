@@ -29,9 +29,13 @@ function* chain<T>(steps: Steps<T>, next: (value: T) => Progress): Steps<Registr
   return progress.type === 'unfinished' ? yield* progress.steps : progress;
 }
 
-/** The same steps, which return what `read` makes of their value. */
-export function* valueOf<T, Value>(steps: Steps<T>, read: (value: T) => Value): Steps<Value> {
-  return read(yield* steps);
+/** The same steps, and then those of `encode` if it takes any. */
+export function* andThen<T>(
+  steps: Steps<T>,
+  encode: (value: T) => Uint8Array | Steps<Uint8Array>,
+): Steps<Uint8Array> {
+  const encoded = encode(yield* steps);
+  return encoded instanceof Uint8Array ? encoded : yield* encoded;
 }
 
 /** Takes the first step. Most work ends with it, and returns its value at once. */
@@ -41,41 +45,41 @@ export function begun<T>(steps: Steps<T>): T | Steps<T> {
 }
 
 /** Sorts by key. The keys must differ. */
-export function* sortByKey<T extends { readonly key: string }>(items: Iterable<T>): Steps<T[]> {
+export function sortByKey<T extends { readonly key: string }>(items: Iterable<T>): Steps<T[]> {
+  return sortInSteps(items, (a, b) => (a.key < b.key ? -1 : 1));
+}
+
+type Order<T> = (a: T, b: T) => number;
+
+/** A stable sort: items that are equal in this order stay in theirs. */
+export function* sortInSteps<T>(items: Iterable<T>, order: Order<T>): Steps<T[]> {
   let runs: T[][] = [];
   let run: T[] = [];
   for (const item of items) {
     run.push(item);
     if (run.length < ITEMS_PER_STEP) continue;
-    runs.push(run.toSorted(byKey));
+    runs.push(run.toSorted(order));
     run = [];
     yield;
   }
-  runs.push(run.toSorted(byKey));
+  runs.push(run.toSorted(order));
   while (runs.length > 1) {
     const longer: T[][] = [];
     for (let i = 0; i < runs.length; i += 2) {
-      longer.push(yield* merge(runs[i]!, runs[i + 1] ?? []));
+      longer.push(yield* merge(runs[i]!, runs[i + 1] ?? [], order));
     }
     runs = longer;
   }
   return runs[0]!;
 }
 
-function* merge<T extends { readonly key: string }>(
-  one: readonly T[],
-  other: readonly T[],
-): Steps<T[]> {
+function* merge<T>(one: readonly T[], other: readonly T[], order: Order<T>): Steps<T[]> {
   const merged: T[] = [];
   let [i, j] = [0, 0];
   while (i < one.length || j < other.length) {
-    const isNext = j === other.length || (i < one.length && one[i]!.key < other[j]!.key);
+    const isNext = j === other.length || (i < one.length && order(one[i]!, other[j]!) <= 0);
     merged.push(isNext ? one[i++]! : other[j++]!);
     if (merged.length % ITEMS_PER_STEP === 0) yield;
   }
   return merged;
-}
-
-function byKey(a: { readonly key: string }, b: { readonly key: string }): number {
-  return a.key < b.key ? -1 : 1;
 }

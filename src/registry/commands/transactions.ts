@@ -3,10 +3,10 @@ import { type Act, viewOf } from '../act.ts';
 import type { KeyEntry, KeyVersion } from '../store/key-version.ts';
 import { putKey } from './keys.ts';
 import { countRange, readRange } from '../queries/ranges.ts';
-import { ScanBudget } from '../queries/scan.ts';
+import { UNLIMITED } from '../queries/scan.ts';
 import type { OpenMachines } from './machines.ts';
 import { type LengthChange, refuseBeyondQuota } from './quotas.ts';
-import { checkTxn, isOfOneKey } from './txn-check.ts';
+import { checkRepeats, checkTxn, isOfOneKey } from './txn-check.ts';
 import { type Plan, Planner, type Step } from './txn-plan.ts';
 import type { Progress, Steps } from '../steps.ts';
 import type {
@@ -28,10 +28,12 @@ export function transact(act: Act, command: TxnCommand): Progress {
   const malformed = checkTxn(act, command);
   if (malformed !== undefined) return malformed;
   const steps = planAndRun(act, command);
-  return hasRanges(command) ? { type: 'unfinished', steps } : finish(steps);
+  return mayTakeLong(command) ? { type: 'unfinished', steps } : finish(steps);
 }
 
 function* planAndRun(act: Act, command: TxnCommand): Steps<RegistryResult> {
+  const repeat = yield* checkRepeats(command);
+  if (repeat !== undefined) return repeat;
   const planner = new Planner(act, command);
   const plan = yield* planner.plan(command);
   const { machines } = planner;
@@ -63,15 +65,14 @@ function* changesOf({ steps }: Plan, machines?: OpenMachines): Generator<LengthC
   if (machines !== undefined) yield* machines.lengthChanges();
 }
 
-/** Whether the transaction may concern more keys than it names. */
-function hasRanges({ compares, success, failure }: TxnCommand): boolean {
-  const isRange = (op: TxnOp): boolean =>
-    op.type === 'deleteRange' || op.type === 'range' || (op.type === 'txn' && hasRanges(op));
-  return !compares.every(isOfOneKey) || success.some(isRange) || failure.some(isRange);
+/** Whether the transaction may concern more keys than it names, copies values, or runs a machine. */
+function mayTakeLong({ compares, success, failure }: TxnCommand): boolean {
+  const isLong = (op: TxnOp): boolean => {
+    if (op.type === 'txn') return mayTakeLong(op);
+    return op.type === 'leasePut' ? op.value === undefined : !('key' in op);
+  };
+  return !compares.every(isOfOneKey) || success.some(isLong) || failure.some(isLong);
 }
-
-/** The plan has already charged the keys that ranges visit. */
-const UNLIMITED = new ScanBudget(Infinity, false);
 
 class Transaction {
   readonly #act: Act;
@@ -89,6 +90,7 @@ class Transaction {
     const results: TxnOpResult[] = [];
     for (const step of steps) {
       if (step.type === 'plan') results.push({ type: 'txn', ...(yield* this.run(step)) });
+      else if (step.type === 'range') results.push(yield* this.#range(step));
       else if (step.type !== 'deleteEntries') results.push(this.#carryOut(step));
       else results.push(yield* this.#deleteAll(step.entries));
     }
@@ -107,7 +109,7 @@ class Transaction {
     return { type: 'deleteRange', deleted };
   }
 
-  #carryOut(step: Exclude<Step, Plan | { type: 'deleteEntries' }>): TxnOpResult {
+  #carryOut(step: Exclude<Step, Plan | { type: 'deleteEntries' | 'range' }>): TxnOpResult {
     const { store } = this.#act.state;
     switch (step.type) {
       case 'put':
@@ -132,8 +134,6 @@ class Transaction {
         return { type: 'delete', view: this.#delete(step.key) };
       case 'get':
         return { type: 'get', view: viewOf(this.#act, step.key) };
-      case 'range':
-        return this.#range(step);
       case 'machine':
         // Later steps read these keys.
         this.#machines!.keys.keep(step.changes);
@@ -155,13 +155,15 @@ class Transaction {
     return view;
   }
 
-  #range(query: RangeQuery): TxnOpResult {
+  /** The plan has already charged the keys that ranges visit. */
+  *#range(query: RangeQuery): Steps<TxnOpResult> {
+    yield;
     const { state } = this.#act;
     if (query.select?.countOnly === true) {
-      return { type: 'count', count: countRange(state, query, UNLIMITED).count };
+      return { type: 'count', count: (yield* countRange(state, query, UNLIMITED)).count };
     }
     const room = { bytes: this.#room, budget: UNLIMITED, atLeastOne: false };
-    const { views, more, bytes } = readRange(state, query, room);
+    const { views, more, bytes } = yield* readRange(state, query, room);
     this.#room -= bytes;
     return { type: 'range', views, more };
   }

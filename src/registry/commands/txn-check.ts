@@ -4,6 +4,7 @@ import type { Act } from '../act.ts';
 import { checkTxnBounds } from '../queries/bounds.ts';
 import { checkKeyRange } from '../queries/ranges.ts';
 import { checkKey, checkTtl, checkValue, refuse, show } from '../refusal.ts';
+import type { Steps } from '../steps.ts';
 import { checkPut } from './keys.ts';
 import type { KeyRange, LeasePut, RegistryRefusal, TxnCommand, TxnOp } from '../language/types.ts';
 import type { ByteString } from '../language/basics.ts';
@@ -12,7 +13,7 @@ import type { ByteString } from '../language/basics.ts';
  * Checks all branches, whichever will run, so that the same transaction is refused in every state.
  */
 export function checkTxn(act: Act, txn: TxnCommand): RegistryRefusal | undefined {
-  return checkSize(act, txn) ?? checkParts(act, txn) ?? checkRepeats(txn);
+  return checkSize(act, txn) ?? checkParts(act, txn);
 }
 
 function checkSize({ state }: Act, txn: TxnCommand): RegistryRefusal | undefined {
@@ -107,10 +108,11 @@ interface Changes {
 
 /**
  * Refuses two changes of one key: one revision could show only one of them, or would need an order
- * between them. What machines change is checked as they run; see `TxnKeys`.
+ * between them. What machines change is checked as they run; see `TxnKeys`. Each range is compared
+ * with each put, so there are pauses if there are ranges.
  */
-function checkRepeats(txn: TxnCommand): RegistryRefusal | undefined {
-  const changes = changesOf(txn);
+export function* checkRepeats(txn: TxnCommand): Steps<RegistryRefusal | undefined> {
+  const changes = yield* changesOf(txn);
   return typeof changes === 'string' ? changedTwice(changes) : undefined;
 }
 
@@ -124,26 +126,28 @@ export function changedTwice(key: ByteString): RegistryRefusal {
  * Returns the changes of both branches of a transaction, which may change the same keys, or the key
  * that one branch changes twice.
  */
-function changesOf(txn: TxnCommand): Changes | ByteString {
-  const then = changesOfBranch(txn.success);
+function* changesOf(txn: TxnCommand): Steps<Changes | ByteString> {
+  const then = yield* changesOfBranch(txn.success);
   if (typeof then === 'string') return then;
-  const otherwise = changesOfBranch(txn.failure);
+  if (txn.failure.length === 0) return then;
+  const otherwise = yield* changesOfBranch(txn.failure);
   if (typeof otherwise === 'string') return otherwise;
   addTo(then, otherwise);
   return then;
 }
 
-function changesOfBranch(ops: readonly TxnOp[]): Changes | ByteString {
+function* changesOfBranch(ops: readonly TxnOp[]): Steps<Changes | ByteString> {
   const all: Changes = { puts: new Set(), deletes: new Set(), ranges: [] };
   for (const op of ops) {
-    const twice = addOp(all, op);
+    const twice = op.type === 'txn' ? yield* addNested(all, op) : addOp(all, op);
     if (twice !== undefined) return twice;
+    if (all.ranges.length > 0) yield;
   }
   return all;
 }
 
 /** Returns a key that the operation changes after another has, unless both delete it. */
-function addOp(all: Changes, op: TxnOp): ByteString | undefined {
+function addOp(all: Changes, op: Exclude<TxnOp, TxnCommand>): ByteString | undefined {
   switch (op.type) {
     case 'put':
     case 'leasePut':
@@ -159,13 +163,6 @@ function addOp(all: Changes, op: TxnOp): ByteString | undefined {
       for (const key of all.puts) if (covers(op, key)) return key;
       all.ranges.push(op);
       return undefined;
-    case 'txn': {
-      const inner = changesOf(op);
-      if (typeof inner === 'string') return inner;
-      const twice = repeated(all, inner);
-      if (twice === undefined) addTo(all, inner);
-      return twice;
-    }
     case 'get':
     case 'range':
     case 'machine':
@@ -173,6 +170,14 @@ function addOp(all: Changes, op: TxnOp): ByteString | undefined {
     default:
       return unreachable(op);
   }
+}
+
+function* addNested(all: Changes, txn: TxnCommand): Steps<ByteString | undefined> {
+  const inner = yield* changesOf(txn);
+  if (typeof inner === 'string') return inner;
+  const twice = yield* repeated(all, inner);
+  if (twice === undefined) addTo(all, inner);
+  return twice;
 }
 
 function addTo(all: Changes, more: Changes): void {
@@ -185,9 +190,15 @@ function addTo(all: Changes, more: Changes): void {
  * Returns a key that one side puts and the other puts or deletes. A key that both delete is
  * allowed.
  */
-function repeated(one: Changes, other: Changes): ByteString | undefined {
-  for (const key of other.puts) if (one.puts.has(key) || deletesKey(one, key)) return key;
-  for (const key of one.puts) if (deletesKey(other, key)) return key;
+function* repeated(one: Changes, other: Changes): Steps<ByteString | undefined> {
+  for (const key of other.puts) {
+    if (one.puts.has(key) || deletesKey(one, key)) return key;
+    if (one.ranges.length > 0) yield;
+  }
+  for (const key of one.puts) {
+    if (deletesKey(other, key)) return key;
+    if (other.ranges.length > 0) yield;
+  }
   return undefined;
 }
 

@@ -7,15 +7,24 @@ import {
   type KeyEntry,
   type KeyVersion,
 } from '../store/key-version.ts';
-import { bytesOfRead, checkRange, spendOnRange } from '../queries/ranges.ts';
+import { heapOfResults } from '../store/dedup-window.ts';
+import { SIZES_FIRST_LEVEL } from '../language/codec/item-limit.ts';
+import {
+  bytesOfRead,
+  checkRange,
+  readRange,
+  RECORD_BYTES,
+  spendOnRange,
+} from '../queries/ranges.ts';
 import { refuse, show } from '../refusal.ts';
 import { FIRST_CLIENT_KEY } from '../language/reserved-keys.ts';
-import { ScanBudget, scanInSteps } from '../queries/scan.ts';
+import { ScanBudget, scanInSteps, UNLIMITED } from '../queries/scan.ts';
 import type { Steps } from '../steps.ts';
 import type {
   CompareOperator,
   KeyRange,
   LeasePut,
+  RangeQuery,
   RegistryRefusal,
   TxnCommand,
   TxnCompare,
@@ -54,6 +63,8 @@ export type Step =
 type PlainStep = Exclude<KeyStep, { type: 'deleteRange' }>;
 
 const NO_PAYLOAD = new Uint8Array(0);
+/** A longer value is no number, even with leading zeros, so an increment does not read all of it. */
+const MAX_NUMBER_BYTES = 1024;
 const WHOLE_NUMBER = /^-?[0-9]+$/;
 
 export class Planner {
@@ -62,6 +73,10 @@ export class Planner {
   readonly #budget: ScanBudget;
   /** The most bytes that gets and deletes will return. */
   readBytes = 0;
+  /** The heap that the results of reads take while the session keeps them. */
+  #keptBytes = 0;
+  /** The bytes of the ranges that were read in advance. */
+  #rangeBytes = 0;
   readonly #putBytes = new Map<ByteString, number>();
   refusal: RegistryRefusal | undefined;
   readonly #keys: TxnKeys | undefined;
@@ -89,6 +104,7 @@ export class Planner {
       if (!succeeded) break;
       if (isOfOneKey(compare)) succeeded = holdsForKey(state, compare);
       else succeeded = yield* holdsForRange(state, compare, this.#budget);
+      if (!isOfOneKey(compare)) yield;
     }
     this.#refuseIfSpent();
     const steps: Step[] = [];
@@ -96,11 +112,13 @@ export class Planner {
       if (this.refusal !== undefined) break;
       if (op.type === 'txn') steps.push(yield* this.plan(op));
       else if (op.type === 'machine') steps.push(this.#call(op));
+      else if (op.type === 'range') steps.push(this.#noted(yield* this.#range(op)));
       else if (op.type !== 'deleteRange') steps.push(this.#noted(this.#step(op)));
       else {
         this.refusal ??= this.#keys?.note(op);
         steps.push({ type: 'deleteEntries', entries: yield* this.#deletable(op) });
       }
+      if (!('key' in op) || this.machines !== undefined) yield;
     }
     return { type: 'plan', succeeded, steps };
   }
@@ -111,6 +129,7 @@ export class Planner {
     const payload = 'code' in result ? NO_PAYLOAD : result;
     if ('code' in result) this.refusal = result;
     this.#reads(payload.length);
+    this.#willKeep(payload.length, 0);
     return { type: 'machine', payload, changes: this.#keys?.count ?? 0 };
   }
 
@@ -119,7 +138,7 @@ export class Planner {
     return step;
   }
 
-  #step(op: Exclude<TxnOp, TxnCommand | { type: 'deleteRange' | 'machine' }>): PlainStep {
+  #step(op: Exclude<TxnOp, TxnCommand | { type: 'deleteRange' | 'machine' | 'range' }>): PlainStep {
     switch (op.type) {
       case 'increment':
         this.refusal ??= refuseIfLocked(this.#act, op.key);
@@ -136,16 +155,20 @@ export class Planner {
         this.#willRead(op.key);
         return op;
       case 'get':
-        this.#willRead(op.key);
-        return op;
-      case 'range':
-        this.refusal ??= checkRange(this.#act.state, op);
-        if (this.refusal === undefined) spendOnRange(this.#act.state, op, this.#budget);
-        this.#refuseIfSpent();
+        this.#willKeep(this.#willRead(op.key), 1);
         return op;
       default:
         return unreachable(op);
     }
+  }
+
+  *#range(query: RangeQuery): Steps<RangeQuery> {
+    this.refusal ??= checkRange(this.#act.state, query);
+    if (this.refusal !== undefined) return query;
+    yield* spendOnRange(this.#act.state, query, this.#budget);
+    if (!this.#budget.spent) yield* this.#readAhead(query);
+    this.#refuseIfSpent();
+    return query;
   }
 
   /** Finds the session that the lease id names, or the one that the key keeps. */
@@ -217,9 +240,14 @@ export class Planner {
    * A transaction changes each key once, so the increment will find the value that is there now.
    */
   #sum({ key, by }: Extract<TxnOp, { type: 'increment' }>): number {
-    const record = this.#act.state.store.find(key)?.live;
-    const text = record === undefined ? '0' : byteStringOf(record.stored);
-    const value = WHOLE_NUMBER.test(text) ? Number(text) : NaN;
+    const { store, level } = this.#act.state;
+    const record = store.find(key)?.live;
+    const isTooLong = level >= SIZES_FIRST_LEVEL && (record?.valueLength ?? 0) > MAX_NUMBER_BYTES;
+    const stored = isTooLong
+      ? record!.value.subarray(0, MAX_NUMBER_BYTES)
+      : (record?.stored ?? '0');
+    const text = byteStringOf(stored);
+    const value = !isTooLong && WHOLE_NUMBER.test(text) ? Number(text) : NaN;
     if (!Number.isSafeInteger(value)) {
       this.refusal ??= refuse(
         'invalid-argument',
@@ -234,13 +262,42 @@ export class Planner {
     return value + by;
   }
 
-  #willRead(key: ByteString): void {
+  /** Returns the most bytes that reading the key will return. */
+  #willRead(key: ByteString): number {
     const { store } = this.#act.state;
     const record: KeyVersion | undefined = store.find(key)?.live;
     const present = record === undefined ? 0 : bytesOfRead(record);
     const change = this.#keys?.changeOf(key);
     const changed = change?.type === 'put' ? change.value.length : 0;
-    this.#reads(Math.max(present, changed, this.#putBytes.get(key) ?? 0));
+    const bytes = Math.max(present, changed, this.#putBytes.get(key) ?? 0);
+    this.#reads(bytes);
+    return bytes;
+  }
+
+  /**
+   * Reads a range in advance if there may be no memory to keep its records for a retry. Also if it
+   * is of an earlier revision: the keys that it skips are bounded by nothing but `maxTxnScanned`.
+   */
+  *#readAhead(query: RangeQuery): Steps<void> {
+    const { state, keepsResult } = this.#act;
+    if (state.level < SIZES_FIRST_LEVEL || query.select?.countOnly === true) return;
+    const { maxTxnReadBytes } = state.limits;
+    const isUncharged = query.revision !== 0 && query.select === undefined;
+    const mostBytes = heapOfResults(maxTxnReadBytes, maxTxnReadBytes / RECORD_BYTES);
+    const mayNotFit = keepsResult === true && mostBytes > state.budget.freeResultBytes;
+    if (!isUncharged && !mayNotFit) return;
+    const budget = isUncharged ? this.#budget : UNLIMITED;
+    const room = { bytes: maxTxnReadBytes - this.#rangeBytes, budget, atLeastOne: false };
+    const { views, bytes } = yield* readRange(state, query, room);
+    this.#rangeBytes += bytes;
+    this.#willKeep(bytes, views.length);
+  }
+
+  /** Results of deletes do not count: they hold what the transaction frees. */
+  #willKeep(bytes: number, records: number): void {
+    if (this.#act.keepsResult !== true) return;
+    this.#keptBytes += heapOfResults(bytes, records);
+    this.refusal ??= this.#act.state.budget.checkResult(this.#keptBytes);
   }
 
   #reads(bytes: number): void {

@@ -143,6 +143,7 @@ export class RegistryLeaderSide {
   due(time: number, cluster: ClusterView = this.#alone): Uint8Array | undefined {
     return (
       this.#limitsDue(time, cluster) ??
+      (this.#leading ? this.#memoryLimit(cluster) : undefined) ??
       this.#machinesDue(time, cluster) ??
       this.#compactionDue(time, cluster.stateShare ?? 0) ??
       this.#loginDue(time) ??
@@ -197,7 +198,7 @@ export class RegistryLeaderSide {
    */
   #limitsDue(time: number, cluster: ClusterView): Uint8Array | undefined {
     if (!this.#leading || time < this.#proposedAt + PROPOSE_AGAIN_MS) return undefined;
-    const command = this.#limits(cluster) ?? this.#memoryLimit(cluster);
+    const command = this.#limits(cluster);
     if (command !== undefined) this.#proposedAt = time;
     return command;
   }

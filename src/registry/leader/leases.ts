@@ -1,6 +1,7 @@
 import { MalformedBytesError } from '../../base/index.ts';
 import { encodeCommand, BARE_HEADER } from '../language/codec/command.ts';
 import { decodeLeaseQuery, encodeLeaseAnswer, splitLeaseLogin } from '../language/codec/lease.ts';
+import { MAX_COMMAND_ITEMS } from '../language/codec/item-limit.ts';
 import { encodeResult } from '../language/codec/result.ts';
 import { refuseLogin } from '../acting-session.ts';
 import type { RegistryState } from '../state.ts';
@@ -111,9 +112,10 @@ export class SessionLeases {
    * that of a command.
    */
   query(request: Uint8Array, time: number): Uint8Array {
-    const { login, query } = readQuery(request);
+    const { rights, store, limits } = this.#state();
+    const maxIds = Math.max(MAX_COMMAND_ITEMS, limits.maxSessions, store.sessions.size);
+    const { login, query } = readQuery(request, maxIds);
     this.#now = time;
-    const { rights, store } = this.#state();
     const isJudged = !rights.isOpen && login !== NODE;
     const refusal = isJudged ? refuseLogin(rights, login, undefined) : undefined;
     if (refusal !== undefined) return encodeResult(refusal);
@@ -197,10 +199,13 @@ function nextTickAt({ expiry, time }: RegistryState['store']): number {
   return Math.min(nextAt, time + notedMs);
 }
 
-function readQuery(request: Uint8Array): { readonly login: number; readonly query: LeaseQuery } {
+function readQuery(
+  request: Uint8Array,
+  maxIds: number,
+): { readonly login: number; readonly query: LeaseQuery } {
   try {
     const { login, query } = splitLeaseLogin(request);
-    return { login, query: decodeLeaseQuery(query) };
+    return { login, query: decodeLeaseQuery(query, maxIds) };
   } catch (error) {
     if (!(error instanceof MalformedBytesError)) throw error;
     return { login: GUEST, query: { type: 'keepAlive', sessions: [] } };

@@ -1,7 +1,8 @@
 import { compareStored, EMPTY_VALUE, KeyVersion } from '../store/key-version.ts';
 import { checkRevision } from './moments.ts';
 import { refuse } from '../refusal.ts';
-import { type ScanBudget, scanRange } from './scan.ts';
+import { type ScanBudget, scanInSteps } from './scan.ts';
+import { ITEMS_PER_STEP, sortInSteps, type Steps } from '../steps.ts';
 import type { RegistryState } from '../state.ts';
 import type {
   KeyRange,
@@ -13,9 +14,11 @@ import type {
 import type { ByteString, Revision } from '../language/basics.ts';
 
 /** The assumed size of a record, without its key and value. */
-const RECORD_BYTES = 64;
+export const RECORD_BYTES = 64;
 /** `FirstInOrder` sorts what it has kept as soon as that is so many times what is wanted. */
 const SORTED_PER_WANTED = 4;
+/** If more are wanted, it keeps all, and sorts them in steps at the end. */
+const MAX_SORTED_AT_ONCE = 1024;
 
 /** How large an answer may be, and how many keys may be visited for it. */
 export interface ReadRoom {
@@ -61,7 +64,11 @@ export function checkRange(state: RegistryState, query: RangeQuery): RegistryRef
  * Reads the records of a range. If the range asks for the latest revision, changes under way are
  * included.
  */
-export function readRange(state: RegistryState, query: RangeQuery, room: ReadRoom): RangeRead {
+export function* readRange(
+  state: RegistryState,
+  query: RangeQuery,
+  room: ReadRoom,
+): Steps<RangeRead> {
   const limit = query.limit === 0 ? Infinity : query.limit;
   const views: KeyView[] = [];
   let bytes = 0;
@@ -78,30 +85,33 @@ export function readRange(state: RegistryState, query: RangeQuery, room: ReadRoo
   };
   const { select } = query;
   if (inKeyOrder(query)) {
-    const next = visit(state, query, room.budget, take);
+    const next = yield* visit(state, query, room.budget, take);
     return { views, more: more || next !== undefined, bytes, next };
   }
   // The one after the last shows that there are more.
   const found = new FirstInOrder(orderOf(select!), limit + 1);
   const byValue = select!.sortBy === 'value';
-  const next = visit(state, query, room.budget, (record) => {
+  const next = yield* visit(state, query, room.budget, (record) => {
     found.add(record);
     return !byValue || room.budget.spendOnValue(record.valueLength);
   });
   if (room.budget.spent) return { views, more: true, bytes, next: next ?? query.start };
-  found.sorted().every(take);
+  for (const record of yield* found.sorted()) {
+    if (!take(record)) break;
+    if (views.length % ITEMS_PER_STEP === 0) yield;
+  }
   return { views, more, bytes, next };
 }
 
-export function countRange(
+export function* countRange(
   state: RegistryState,
   query: RangeQuery,
   budget: ScanBudget,
-): RangeCount {
+): Steps<RangeCount> {
   if (isPlainCount(state, query, budget))
     return { count: state.store.countLive(query), next: undefined };
   let count = 0;
-  const next = visit(state, query, budget, () => {
+  const next = yield* visit(state, query, budget, () => {
     count++;
     return true;
   });
@@ -112,11 +122,20 @@ export function countRange(
  * Charges the budget for a range that a transaction will read. Counts from the index are free, and
  * so are plain ranges, which the size of the answer limits.
  */
-export function spendOnRange(state: RegistryState, query: RangeQuery, budget: ScanBudget): void {
+export function* spendOnRange(
+  state: RegistryState,
+  query: RangeQuery,
+  budget: ScanBudget,
+): Steps<void> {
   const { select } = query;
   if (select === undefined || isPlainCount(state, query, budget)) return;
   const byValue = select.sortBy === 'value' && !select.countOnly;
-  visit(state, query, budget, (record) => !byValue || budget.spendOnValue(record.valueLength));
+  yield* visit(
+    state,
+    query,
+    budget,
+    (record) => !byValue || budget.spendOnValue(record.valueLength),
+  );
 }
 
 /** Whether the index knows the count, because the query counts all present keys. */
@@ -138,9 +157,9 @@ function visit(
   query: RangeQuery,
   budget: ScanBudget,
   take: (record: KeyVersion) => boolean,
-): ByteString | undefined {
+): Steps<ByteString | undefined> {
   const { select, revision } = query;
-  return scanRange(
+  return scanInSteps(
     state,
     query,
     revision,
@@ -194,13 +213,14 @@ class FirstInOrder {
   add(version: KeyVersion): void {
     if (this.#last !== undefined && this.#order(version, this.#last) >= 0) return;
     this.#kept.push(version);
-    if (this.#kept.length < SORTED_PER_WANTED * this.#count) return;
-    this.#kept = this.sorted();
+    const count = this.#count;
+    if (count > MAX_SORTED_AT_ONCE || this.#kept.length < SORTED_PER_WANTED * count) return;
+    this.#kept = this.#kept.toSorted(this.#order).slice(0, count);
     this.#last = this.#kept.at(-1);
   }
 
-  sorted(): KeyVersion[] {
-    return this.#kept.toSorted(this.#order).slice(0, this.#count);
+  *sorted(): Steps<KeyVersion[]> {
+    return (yield* sortInSteps(this.#kept, this.#order)).slice(0, this.#count);
   }
 }
 

@@ -1,4 +1,3 @@
-import { finish } from '../../base/index.ts';
 import { isDueAt, type KeyEntry, type KeyVersion } from '../store/key-version.ts';
 import type { RegistryState } from '../state.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
@@ -52,38 +51,28 @@ export class ScanBudget {
   }
 }
 
+/** For scans that something else bounds. */
+export const UNLIMITED: ScanBudget = new ScanBudget(Infinity, false);
+
 /**
  * Passes the keys of a range as of `revision` (0: now, with the changes under way) to `take`, in
  * key order, until that returns false. When the budget is spent, returns the first key that was not
- * visited; the first key of the range is always visited.
+ * visited; the first key of the range is always visited. It pauses after some keys.
  *
  * With a replicated budget, all replicas at the same log index spend the same. So a deleted key
  * counts only while it is in readable history: each replica removes it at its own pace after that.
  */
-export function scanRange(
-  state: RegistryState,
-  range: KeyRange,
-  revision: Revision,
-  budget: ScanBudget,
-  take: (record: KeyVersion) => boolean,
-): ByteString | undefined {
-  const steps = scanInSteps(state, range, revision, budget, take, Infinity);
-  return finish(steps);
-}
-
-/** Like `scanRange`, with a pause after so many keys. */
 export function* scanInSteps(
   { store, compaction }: RegistryState,
   range: KeyRange,
   revision: Revision,
   budget: ScanBudget,
   take: (record: KeyVersion) => boolean,
-  keysPerStep: number = ITEMS_PER_STEP,
 ): Steps<ByteString | undefined> {
   const asOf = revision === 0 ? store.nextRevision : revision;
   let isFirst = true;
   let stoppedAt: ByteString | undefined;
-  let left = keysPerStep;
+  let left = ITEMS_PER_STEP;
   let pausedAt: ByteString | undefined;
   const visit = (entry: KeyEntry): boolean => {
     if (left-- === 0) {
@@ -107,7 +96,7 @@ export function* scanInSteps(
   };
   const { end } = range;
   for (let start = range.start; ; start = pausedAt) {
-    left = keysPerStep;
+    left = ITEMS_PER_STEP;
     pausedAt = undefined;
     if (revision === 0 && !budget.replicated) store.scanLive({ start, end }, visit);
     else store.scan(start, (entry) => (end === undefined || entry.key < end) && visit(entry));

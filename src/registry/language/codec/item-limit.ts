@@ -5,13 +5,13 @@ import type { CommandHeader } from '../types.ts';
 /** The level from which on `apply` checks the size of a command before anything else. */
 export const SIZES_FIRST_LEVEL = 4;
 
-/** All lists of a command together, unless a limit of the cluster bounds them. */
+/** All lists of a command or query together, unless a limit of the cluster bounds them. */
 export const MAX_COMMAND_ITEMS = 16_384;
 
 /** The lists that were read so far announce more items than the reader allows. */
 export class TooManyItemsError extends MalformedBytesError {
   constructor() {
-    super('too many items');
+    super('its lists have too many items: send several smaller ones');
   }
 }
 

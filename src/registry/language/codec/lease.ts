@@ -54,9 +54,13 @@ export function splitLeaseLogin(bytes: Uint8Array): {
   return { login: reader.varint(), query: bytes.subarray(reader.offset) };
 }
 
-/** Throws `MalformedBytesError` for bytes that `encodeLeaseQuery` cannot have made. */
-export function decodeLeaseQuery(bytes: Uint8Array): LeaseQuery {
+/**
+ * Throws `MalformedBytesError` for bytes that `encodeLeaseQuery` cannot have made, and for a query
+ * that names more than `maxIds` sessions or leases.
+ */
+export function decodeLeaseQuery(bytes: Uint8Array, maxIds?: number): LeaseQuery {
   return decode(bytes, 'lease query', (reader, tag) => {
+    if (maxIds !== undefined) reader.itemsLeft = maxIds;
     if (tag === Tag.keepAlive) {
       return { type: 'keepAlive', sessions: readNumbers(reader) as SessionId[] };
     }

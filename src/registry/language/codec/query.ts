@@ -10,6 +10,7 @@ import type { FencingToken } from '../types.ts';
 import type { Revision, SessionId } from '../basics.ts';
 import { readLease, writeLease } from '../lease-id.ts';
 import { openReader, readOptional, writeOptional, writeVersion } from './format.ts';
+import { MAX_COMMAND_ITEMS } from './item-limit.ts';
 import { MachineQueryTag, readMachineQuery, writeMachineQuery } from './machine.ts';
 import { PastQueryTag, readPastQuery, writePastQuery } from './past.ts';
 import { readRange, writeRange } from './range.ts';
@@ -107,6 +108,7 @@ export function encodeQuery(query: RegistryQuery): Uint8Array {
 /** Throws `MalformedBytesError` for bytes that `encodeQuery` cannot have made. */
 export function decodeQuery(bytes: Uint8Array): RegistryQuery {
   const reader = openReader(bytes, 'query');
+  reader.itemsLeft = MAX_COMMAND_ITEMS;
   const query = readBody(reader, reader.u8());
   reader.end();
   return query;

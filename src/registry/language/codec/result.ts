@@ -14,7 +14,7 @@ import { MapResultTag, readMapResult, writeMapResult } from './map.ts';
 import { RightsResultTag, writeRightsResult } from './rights.ts';
 import { readTableResult, TableResultTag, writeTableResult } from './table.ts';
 import { readTreeResult, TreeResultTag, writeTreeResult } from './tree.ts';
-import { readBranchResult, writeBranchResult } from './txn.ts';
+import { readBranchResult, writeBranchInSteps, writeBranchResult } from './txn.ts';
 
 /** These numbers go on the wire and into snapshots: add new ones, never change one. */
 const Tag = {
@@ -48,6 +48,16 @@ export interface SentCommand {
 export function encodeResult(result: RegistryResult): Uint8Array {
   const writer = new ByteWriter();
   writeResult(writer, result);
+  return writer.finish();
+}
+
+/** Encodes the result of a transaction with pauses. */
+export function* encodeTxnResult(
+  result: Extract<RegistryResult, { type: 'txn' }>,
+): Generator<undefined, Uint8Array, undefined> {
+  const writer = new ByteWriter();
+  writeVersion(writer);
+  yield* writeBranchInSteps(writer.u8(Tag.txn).varint(result.revision), result);
   return writer.finish();
 }
 

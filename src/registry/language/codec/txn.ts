@@ -27,6 +27,7 @@ import { readView, writeView } from './record.ts';
  * of stack.
  */
 export const MAX_TXN_DEPTH = 32;
+const RECORDS_PER_STEP = 1024;
 
 /**
  * These numbers are in the log: add new ones, never change one. A new operation needs a new level,
@@ -251,6 +252,39 @@ function readOp(reader: ByteReader, level: number, depth: number): TxnOp {
 export function writeBranchResult(writer: ByteWriter, branch: TxnBranchResult): void {
   writer.boolean(branch.succeeded).varint(branch.results.length);
   for (const result of branch.results) writeOpResult(writer, result);
+}
+
+/** Like `writeBranchResult`, with a pause after some records of a range. */
+export function* writeBranchInSteps(
+  writer: ByteWriter,
+  branch: TxnBranchResult,
+): Generator<undefined, void, undefined> {
+  writer.boolean(branch.succeeded).varint(branch.results.length);
+  for (const result of branch.results) {
+    if (result.type === 'txn') yield* writeBranchInSteps(writer.u8(ResultTag.txn), result);
+    else if (result.type !== 'range') writeOpResult(writer, result);
+    else {
+      writer.u8(ResultTag.range).boolean(result.more).varint(result.views.length);
+      for (const [i, view] of result.views.entries()) {
+        writeView(writer, view);
+        if (i % RECORDS_PER_STEP === 0) yield;
+      }
+    }
+  }
+}
+
+/** Whether the ranges of a result have so many records that it should be written in steps. */
+export function hasManyRecords(branch: TxnBranchResult): boolean {
+  return recordsIn(branch) > RECORDS_PER_STEP;
+}
+
+function recordsIn({ results }: TxnBranchResult): number {
+  let count = 0;
+  for (const result of results) {
+    if (result.type === 'txn') count += recordsIn(result);
+    else if (result.type === 'range') count += result.views.length;
+  }
+  return count;
 }
 
 function writeOpResult(writer: ByteWriter, result: TxnOpResult): void {
