@@ -3,6 +3,7 @@ import { callMutants } from './call-mutants.ts';
 import { clusterMutants } from './cluster-mutants.ts';
 import { electionMutants } from './election-mutants.ts';
 import { etcdMutants } from './etcd-mutants.ts';
+import { extremeMutants } from './extreme-mutants.ts';
 import { faultMutants } from './fault-mutants.ts';
 import { levelMutants } from './level-mutants.ts';
 import type { Mutant } from './mutant.ts';
@@ -21,6 +22,7 @@ const numbered = [
   ...clusterMutants,
   ...rightsMutants,
   ...etcdMutants,
+  ...extremeMutants,
 ].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 
 /** First the bugs in the tested code, then faults of the simulation that do nothing. */

@@ -101,6 +101,8 @@ const RIGHTS = { names: ['rights'], share: 0.06, dice: 'workloads with rights' }
 const ETCD = { names: ['etcd', 'etcd-lock'], share: 0.08, dice: 'workloads with etcd' };
 /** Drawn like those of etcd: batches and owners need the newest level. */
 const OUTCOMES = { names: ['outcomes'], share: 0.08, dice: 'workloads of outcomes' };
+/** Never drawn, since its runs take long. Older releases do not survive it. */
+const EXTREMES = 'extremes';
 
 const APART_FROM_FIRST: readonly Extra[] = ['founding', 'settings', 'certificates'];
 
@@ -172,7 +174,7 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
   const hasRights = RIGHTS.names.includes(workload);
   // Older releases have neither machines nor rights, so half of these clusters have none of them.
   const releases = new Dice(randomFor(seed, 'releases with machines'));
-  const needsNewest = [...ETCD.names, ...OUTCOMES.names].includes(workload);
+  const needsNewest = [...ETCD.names, ...OUTCOMES.names, EXTREMES].includes(workload);
   const isNew = isOwn || needsNewest || ((hasMachines || hasRights) && releases.chance(0.5));
   if (extras.includes('memory')) {
     // A large state in small chunks would take longer than the log is kept for a follower.

@@ -4,6 +4,7 @@ import { bankWorkload } from './bank.ts';
 import { commandsWorkload } from './commands.ts';
 import { compareAndSwapWorkload } from './compare-and-swap.ts';
 import { electionWorkload } from './election.ts';
+import { extremesWorkload } from './extremes.ts';
 import { levelsWorkload } from './levels.ts';
 import { etcdLockWorkload } from './etcd-lock.ts';
 import { lockWorkload, unfencedLockWorkload } from './lock.ts';
@@ -51,6 +52,7 @@ export const workloads: Readonly<Record<string, CreateWorkload>> = {
 export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   ...workloads,
   commands: commandsWorkload,
+  extremes: extremesWorkload,
   rights: rightsWorkload,
   outcomes: outcomesWorkload,
 };

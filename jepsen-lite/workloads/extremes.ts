@@ -1,0 +1,83 @@
+/**
+ * The calls of `set`, beside a client whose few requests ask for far more than a node has: a
+ * transaction far beyond its limit, and a burst of small commands that let a machine grow.
+ */
+import { branches, HoldfastError, op } from '../../src/client/index.ts';
+import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
+import { GUEST } from '../../src/registry/index.ts';
+import type { RecordingContext } from '../simulation/recorder.ts';
+import { AT_FIRST, whenInForce } from './in-force.ts';
+import { setWorkload } from './set.ts';
+import type { CreateWorkload, WorkloadContext } from './workload.ts';
+
+/** The permissions of so many deletes do not fit on the stack, even of a worker thread. */
+const DELETES = { groups: 30, each: 10_000 };
+/** Together they take several times the memory that the extra `memory` gives a node. */
+const DOCUMENTS = { count: 200, bytes: 12_000 };
+const ROUNDS = 3;
+const MAX_PAUSE_MS = 1_500;
+
+const documents = defineStateMachine({
+  name: 'documents',
+  state: () => ({ all: new StateMap<number, string>() }),
+  apply({ all }, id: number | null): void {
+    if (id === null) all.clear();
+    else all.set(id, 'x'.repeat(DOCUMENTS.bytes));
+  },
+});
+
+export const extremesWorkload: CreateWorkload = (first) => {
+  const ordinary = setWorkload(first);
+  return {
+    ...ordinary,
+    name: 'extremes',
+    promise: 'no request stops a node, and an acknowledged element is never lost',
+    machines: { documents },
+    async setup(context) {
+      await whenInForce(context, { documents }, AT_FIRST);
+      await closeAccess(context).catch(ignoreOurs);
+    },
+    run: (context: RecordingContext, client) =>
+      client === 0 ? overdo(context) : ordinary.run(context, client),
+    async finish(context) {
+      await clear(context);
+      await ordinary.finish?.(context);
+    },
+  };
+};
+
+/** Clients act as nodes unless they are given a login, so this concerns the first one only. */
+async function closeAccess({ registry: { access } }: WorkloadContext): Promise<void> {
+  await access.addRole('guests');
+  await access.grant('guests', { kind: 'machines', prefix: '', to: 'write' });
+  await access.grant('guests', 'admin');
+  await access.close({ guestRoles: ['guests'] });
+}
+
+async function overdo(context: RecordingContext): Promise<void> {
+  context.actAs(GUEST);
+  const machine = context.machine(documents);
+  for (let round = 0; round < ROUNDS && !context.stopped(); round++) {
+    await context.pause(context.random() * MAX_PAUSE_MS);
+    const ids = Array.from({ length: DOCUMENTS.count }, (_, id) => id);
+    await Promise.all(ids.map((id) => machine.propose(id).catch(ignoreOurs)));
+    await clear(context);
+    if (round === 0) await deleteVeryMany(context);
+  }
+}
+
+async function deleteVeryMany({ registry }: WorkloadContext): Promise<void> {
+  const group = Array.from({ length: DELETES.each }, () => op.delete('d'));
+  let deletes = branches().then(...group);
+  for (let i = 1; i < DELETES.groups; i++) deletes = deletes.then(...group);
+  await registry.txn().then(op.txn(deletes)).commit().catch(ignoreOurs);
+}
+
+async function clear(context: WorkloadContext): Promise<void> {
+  await context.machine(documents).propose(null).catch(ignoreOurs);
+}
+
+/** These requests may fail in any way. The simulation reports a node that stops at one. */
+function ignoreOurs(error: unknown): void {
+  if (!(error instanceof HoldfastError)) throw error;
+}
