@@ -36,6 +36,7 @@ export {
   type ApplyContext,
   type CommandEvent,
   type ComparedMember,
+  type EntryParts,
   type Environment,
   type LeaderSide,
   type LogLevel,

@@ -68,6 +68,7 @@ const LONG = [
   'test/machine/verify.test.ts',
   'test/node/large-states.test.ts',
   'test/process/connection-floods.test.ts',
+  'test/process/skip-runbook.test.ts',
 ];
 /** Two for each of two cores, since tests wait for disks, timers and elections half of the time. */
 const PROCESSES = 4;

@@ -19,6 +19,7 @@ const AREAS = [
   'TABLE',
   'MAP',
   'TREE',
+  'SKIP',
   'BACKUP',
   'LEVEL',
   'SRV',

@@ -1,11 +1,11 @@
 /** Backs up what a stopped node's store holds, when there is no cluster left to ask. */
 import { HoldfastError, WrongProgramError } from '../base/index.ts';
 import { saveBackup } from '../client/index.ts';
-import { systemEnvironment, type NodeId } from '../node/index.ts';
+import { KeptLog, systemEnvironment, type NodeId } from '../node/index.ts';
 import { encodeBackup } from '../protocol/index.ts';
 import { readStoredRegistry, type ServerOptions } from '../server/index.ts';
 
-export interface StoreBackupOptions {
+export interface StoreBackupOptions extends Pick<ServerOptions, 'log' | 'logLevel'> {
   /** The store of a stopped node. It is closed again afterwards. */
   readonly store: ServerOptions['store'];
   /** The file to write. */
@@ -16,6 +16,8 @@ export interface StoreBackupOptions {
   readonly clusterName?: string;
   /** The cluster's state machines beside the registry, as its nodes were started with them. */
   readonly machines?: NonNullable<ServerOptions['machines']>;
+  /** The tokens of commands or timers in the log that cannot be applied, as for a node. */
+  readonly skipEntries?: readonly string[];
 }
 
 export interface StoreBackup {
@@ -48,14 +50,14 @@ export interface StoreBackup {
  *
  * @throws HoldfastError `data-in-use` while the node runs; `configuration-mismatch` when the store
  * never belonged to a cluster; `corrupt-data`; `wrong-version` when `machines` lacks one that the
- * cluster uses; and the errors of `saveBackup`.
+ * cluster uses; `internal` at an entry that cannot be applied; and the errors of `saveBackup`.
  * @example
  * await backupStore({ store: new SqliteLogStore({ path: 'data/a.db' }), file: 'rescued.hfb' });
  */
 export async function backupStore(options: StoreBackupOptions): Promise<StoreBackup> {
   const { store, file, force = false, clusterName = 'holdfast' } = options;
   try {
-    const stored = await readStoredRegistry(options, systemEnvironment());
+    const stored = await readStoredRegistry(options, systemEnvironment(new KeptLog(options)));
     const { storeId, membership, revision, term, index, time, chunks } = stored;
     const members = Object.entries(membership?.members ?? {});
     const self = members.find(([, member]) => member.storeId === storeId);

@@ -85,6 +85,7 @@ const ofStart: Readonly<Record<keyof StartOptions, true>> = {
   settings: true,
   tls: true,
   holdLevel: true,
+  skipEntries: true,
   http: true,
   log: true,
   logLevel: true,

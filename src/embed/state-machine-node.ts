@@ -237,6 +237,7 @@ function assemble(
     stateMachine,
     environment,
     settings,
+    skipEntries: resolved.skipEntries,
     ...hooks,
   });
 }

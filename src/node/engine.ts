@@ -12,6 +12,8 @@ import type { Answer, NodeOptions } from './runtime/contract.ts';
 import { DiskHealth } from './disk/disk-health.ts';
 import { DiskWriter } from './disk/disk-writer.ts';
 import { EntryReader } from './disk/entry-reader.ts';
+import { EntrySkips } from './disk/entry-skips.ts';
+import { SkipSnapshot } from './disk/skip-snapshot.ts';
 import { CatchUp } from './disk/catch-up.ts';
 import { LeaderCalls } from './calls/leader-calls.ts';
 import type { LeaderService } from './calls/leader-queue.ts';
@@ -93,6 +95,7 @@ export class Engine {
   readonly leaderSide: LeaderSideRunner;
   readonly calls: LeaderCalls;
   readonly saver: SnapshotSaver;
+  readonly skipSnapshot: SkipSnapshot;
   readonly comparisons: StateComparisons;
   readonly notes: LogNotes;
   readonly snapshotSender: SnapshotSender;
@@ -149,6 +152,12 @@ export class Engine {
     this.leaderSide = this.#part(this.#createLeaderSide(stamp));
     this.calls = this.#part(this.#createCalls(unavailable));
     this.saver = this.#part(this.#createSaver());
+    this.skipSnapshot = this.#part(
+      new SkipSnapshot(options, raft, {
+        appliedIndex: () => this.applier.index,
+        saveNow: () => this.saver.saveNow(),
+      }),
+    );
     this.notes = new LogNotes(raft, options.notes);
     this.#part({
       tick: () => {
@@ -225,6 +234,7 @@ export class Engine {
       applied: () => this.#position(),
       isReplaying: () => this.catchUp.isReplaying,
       replayTime: new ReplayTime(this.applier),
+      isAllowedAt: (entry) => this.skipSnapshot.allows(entry),
     });
   }
 
@@ -238,7 +248,11 @@ export class Engine {
 
   #createApplier(): Applier {
     const { runtime, options, applied, fatal } = this.context;
-    return new Applier(runtime, options.store, options.stateMachine, applied, {
+    const skips = new EntrySkips(options.skipEntries ?? [], runtime.environment, {
+      clusterId: () => this.raft.membership.clusterId,
+      inheritedIndex: () => this.raft.inheritedIndex,
+    });
+    return new Applier(runtime, options, skips, applied, {
       applied: (entry, result, isLast) => this.#applied(entry, result, isLast),
       isAwaited: () => this.proposals.length > 0,
       batchApplied: (index) => this.#batchApplied(index),
@@ -273,6 +287,7 @@ export class Engine {
   }
 
   #restored(snapshot: SnapshotMeta): void {
+    this.skipSnapshot.restored(snapshot);
     this.catchUp.restored();
     this.permit.allow('restore');
     this.saver.restored();

@@ -2,6 +2,7 @@ export * from './runtime/contract.ts';
 export type { CommandEvent } from './runtime/command-events.ts';
 export { defaultSettings } from './runtime/defaults.ts';
 export { replayStore, type ReplayedLog } from './disk/replay.ts';
+export { SKIP_TOKEN } from './disk/skip-token.ts';
 export { isToBeEmptied } from './members/member-upkeep.ts';
 export { KeptLog } from './runtime/kept-log.ts';
 export { createNode } from './node.ts';

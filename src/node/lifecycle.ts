@@ -320,6 +320,7 @@ export class Lifecycle {
       joined: () => this.#joined,
       agreement: () => this.#founding?.agreement ?? '',
       position: () => this.#position(recovered),
+      pendingSkips: () => this.#engine?.skipSnapshot.pending,
     });
     const peers = new Peers(this.#options, self, membership);
     this.#self = self;

@@ -307,6 +307,8 @@ export interface StatusReport {
   readonly machines?: readonly MachineReport[];
   /** Absent when none was dropped, and from a release that does not tell. */
   readonly droppedMachines?: readonly DroppedMachineReport[];
+  /** The tokens of all commands and timers that operators have had skipped. Absent: none. */
+  readonly skippedEntries?: readonly string[];
   /** See `Membership`. Absent below level 3. */
   readonly electionTimeoutMs?: number;
 }

@@ -231,11 +231,13 @@ function writeNews(writer: ByteWriter, status: StatusReport): void {
     .varint(machines.length);
   for (const machine of machines) writeMachine(writer, machine);
   writer.varint(electionTimeoutMs).boolean(status.plainNodes === true);
-  const { nearLimits = [], droppedMachines = [] } = status;
+  const { nearLimits = [], droppedMachines = [], skippedEntries = [] } = status;
   writer.varint(nearLimits.length);
   for (const text of nearLimits) writer.text(text);
   writer.varint(droppedMachines.length);
   for (const { name, isNeeded } of droppedMachines) writer.text(name).boolean(isNeeded);
+  writer.varint(skippedEntries.length);
+  for (const token of skippedEntries) writer.text(token);
 }
 
 function writeMachine(writer: ByteWriter, machine: MachineReport): void {
@@ -290,6 +292,7 @@ function readStatus(reader: ByteReader, version: number): StatusReport {
   const plainNodes = reader.remaining > 0 && reader.boolean();
   const near = readList(reader, line);
   const dropped = readList(reader, () => ({ name: line(reader), isNeeded: reader.boolean() }));
+  const skippedEntries = readList(reader, line);
   return {
     ...status,
     ...(open === '' ? {} : { open }),
@@ -304,6 +307,7 @@ function readStatus(reader: ByteReader, version: number): StatusReport {
     ...(plainNodes ? { plainNodes } : {}),
     ...(near.length === 0 ? {} : { nearLimits: near }),
     ...(dropped.length === 0 ? {} : { droppedMachines: dropped }),
+    ...(skippedEntries.length === 0 ? {} : { skippedEntries }),
   };
 }
 

@@ -21,7 +21,8 @@ import {
   openSession,
   unknownSession,
 } from './commands/sessions.ts';
-import { callMachine, fireTimer } from './commands/machines.ts';
+import { callMachine } from './commands/machines.ts';
+import { fireOrSkipTimer } from './commands/skips.ts';
 import { dropMachine } from './commands/machine-drop.ts';
 import { setMachines } from './commands/machine-versions.ts';
 import { changeMap } from './commands/maps.ts';
@@ -65,7 +66,7 @@ export function beginCommand(
   compaction.clean(state.budget.hasMuchGarbage ? CLEANED_WHEN_SHORT : undefined);
   if (store.expiry.due(store.time) === undefined) return carryOut(state, decoded, index);
   const command = 'code' in decoded ? undefined : decoded.command;
-  return after(expireDue(state, command, fireTimer), () => carryOut(state, decoded, index));
+  return after(expireDue(state, command, fireOrSkipTimer), () => carryOut(state, decoded, index));
 }
 
 function carryOut(state: RegistryState, decoded: ReadCommand, index: number): Progress {

@@ -2,6 +2,7 @@
 import type { CommandOf } from './act.ts';
 import { refuseJoined } from './acting-session.ts';
 import { beginCommand, notApplied } from './apply.ts';
+import { skipIfNamed } from './commands/skips.ts';
 import { applyEach } from './joined.ts';
 import type { Revision } from './language/basics.ts';
 import { writeResults } from './language/codec/joined.ts';
@@ -53,7 +54,9 @@ export class EntryApplier {
     isNeeded: boolean,
   ): Uint8Array | Steps<Uint8Array> {
     try {
-      const decoded = refuseJoined(this.#state.rights, readCommand(this.#state, command));
+      const state = this.#state;
+      const read = skipIfNamed(state, context, 0, command) ?? readCommand(state, command);
+      const decoded = refuseJoined(state.rights, read);
       const applied =
         'command' in decoded && decoded.command?.type === 'joined'
           ? begun(this.#applyEach(decoded.command, decoded.header, context, isNeeded))
@@ -83,8 +86,12 @@ export class EntryApplier {
     isNeeded: boolean,
   ): Steps<Uint8Array> {
     this.#before = { revision: this.revision, counts: this.counts };
-    const apply = (command: Uint8Array, hasRoom: boolean): Uint8Array | Steps<Uint8Array> =>
-      this.#applyOne(readPart(this.#state, command, login), context, isNeeded, hasRoom);
+    const state = this.#state;
+    let part = 0;
+    const apply = (command: Uint8Array, hasRoom: boolean): Uint8Array | Steps<Uint8Array> => {
+      const skipped = skipIfNamed(state, context, ++part, command, login);
+      return this.#applyOne(skipped ?? readPart(state, command, login), context, isNeeded, hasRoom);
+    };
     const results = yield* applyEach(commands, apply);
     return isNeeded ? this.#pool.encode(writeResults, results) : NO_RESULT;
   }

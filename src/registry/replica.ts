@@ -11,6 +11,8 @@ export interface RegistryContext {
   readonly term: number;
   /** Cluster time in ms. */
   readonly time: number;
+  /** See `EntryParts` of the node. Absent: nothing is skipped. */
+  readonly parts?: { begin(part: number | string): string | undefined } | undefined;
 }
 
 /** A revision with very many changes. */

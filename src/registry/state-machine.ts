@@ -1,5 +1,6 @@
 import { finish, FIRST_LEVEL, type StateEntry } from '../base/index.ts';
 import { EntryApplier } from './entry-applier.ts';
+import { skippedEntries } from './commands/skips.ts';
 import { checkBounds, checkLockName } from './queries/bounds.ts';
 import { type Guest, Guests, type GuestSize, type GuestVersions } from './guest.ts';
 import { raiseLevel } from './level.ts';
@@ -177,6 +178,11 @@ export class RegistryStateMachine {
   /** See `StateMachine.machines`. */
   get machines(): GuestVersions {
     return this.#state.guests.versions;
+  }
+
+  /** See `StateMachine.skippedEntries`. */
+  get skippedEntries(): readonly string[] {
+    return skippedEntries(this.#state);
   }
 
   /** One of the `machines` that it was made with. */

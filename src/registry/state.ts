@@ -1,6 +1,7 @@
 import { FIRST_LEVEL } from '../base/index.ts';
 import { Guests } from './guest.ts';
 import { MemoryBudget } from './memory-budget.ts';
+import type { RegistryContext } from './replica.ts';
 import { Compaction } from './store/compaction.ts';
 import { EndedSessions } from './store/ended-sessions.ts';
 import { HashTree } from './tree/hash-tree.ts';
@@ -50,6 +51,9 @@ export class RegistryState {
   readonly guests: Guests;
   /** The term of the log entry that is applied. */
   term = 0;
+  /** The parts of that entry, and which of them is the command under way: see `skips.ts`. */
+  parts: RegistryContext['parts'];
+  commandPart = 0;
 
   /** Makes an empty state whose history begins after `revision`. */
   constructor(

@@ -354,7 +354,7 @@ export class RegistryService {
   /** `login`: who asks. */
   statusReport(login: number = NODE): StatusReport {
     const { node, registry, clusterName, peerRule, tls, unhandled } = this.#options;
-    const { revision, machineSizes: machines } = registry;
+    const { revision, machineSizes: machines, skippedEntries } = registry;
     const certificate = tls?.warning;
     const around = { revision, clusterName, certificate, machines, unhandled };
     const near = mayName(registry, login) ? limitTexts(nearLimits(registry, this.#shares)) : [];
@@ -362,6 +362,7 @@ export class RegistryService {
       ...reportOf(node.status(), around),
       ...openDoor(peerRule, registry.rights.isOpen),
       ...(near.length === 0 ? {} : { nearLimits: near }),
+      ...(skippedEntries.length === 0 ? {} : { skippedEntries }),
     };
   }
 

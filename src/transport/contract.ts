@@ -63,6 +63,13 @@ export interface StateBudget {
   readonly totalBytes: number;
 }
 
+/** The log entries that a node was started to skip, by their tokens. */
+export interface SkipIdentity {
+  readonly given: readonly string[];
+  /** Those of `given` that the node's snapshot does not cover yet. */
+  readonly pending: readonly string[];
+}
+
 /** What a node tells about itself when a connection opens. */
 export interface PeerIdentity extends Credentials {
   readonly id: NodeId;
@@ -90,6 +97,8 @@ export interface PeerIdentity extends Credentials {
   readonly start?: StartIdentity;
   /** Absent when the node does not limit the state, as release 0.1.0 does not. */
   readonly stateBudget?: StateBudget | undefined;
+  /** Absent: the node skips nothing. */
+  readonly skips?: SkipIdentity | undefined;
 }
 
 /** Work that a follower forwards to the leader for its clients. */

@@ -5,6 +5,7 @@ import { FIRST_PROTOCOL_VERSION, PROTOCOL_VERSION } from '../wire/index.ts';
 import type {
   PeerIdentity,
   ReleaseIdentity,
+  SkipIdentity,
   StartIdentity,
   StateBudget,
   StorePosition,
@@ -38,6 +39,8 @@ const Field = {
   machineVersion: 26,
   machines: 27,
   electionTimeoutMs: 28,
+  givenSkips: 32,
+  pendingSkips: 33,
 } as const;
 
 /** `version` is the protocol version of the connection. */
@@ -54,7 +57,7 @@ export function encodeIdentity(
     .text(Field.address, identity.address)
     .text(Field.foundingPeers, identity.foundingPeers)
     .text(Field.configuration, identity.configuration);
-  const { founding, release, start, stateBudget } = identity;
+  const { founding, release, start, stateBudget, skips } = identity;
   if (founding !== undefined) {
     const writer = new ByteWriter();
     writeSnapshotMeta(writer, founding);
@@ -67,6 +70,10 @@ export function encodeIdentity(
     fields.number(Field.stateTotalBytes, stateBudget.totalBytes);
   }
   writeCredentials(fields, identity);
+  if (skips !== undefined) {
+    fields.text(Field.givenSkips, skips.given.join(','));
+    fields.text(Field.pendingSkips, skips.pending.join(','));
+  }
   return fields.finish();
 }
 
@@ -118,6 +125,7 @@ export function decodeIdentity(
     ...(fields.has(Field.release) ? { release: readRelease(fields) } : {}),
     ...(fields.has(Field.startId) ? { start: readStart(fields) } : {}),
     ...(fields.has(Field.stateHeapBytes) ? { stateBudget: readStateBudget(fields) } : {}),
+    ...(fields.has(Field.givenSkips) ? { skips: readSkips(fields) } : {}),
   };
 }
 
@@ -180,6 +188,11 @@ function readStart(fields: FieldReader): StartIdentity {
 function readStateBudget(fields: FieldReader): StateBudget {
   const heapBytes = fields.number(Field.stateHeapBytes);
   return { heapBytes, totalBytes: fields.number(Field.stateTotalBytes, heapBytes) };
+}
+
+function readSkips(fields: FieldReader): SkipIdentity {
+  const tokensIn = (field: number): string[] => fields.text(field).split(',').filter(Boolean);
+  return { given: tokensIn(Field.givenSkips), pending: tokensIn(Field.pendingSkips) };
 }
 
 /** The layout of release 0.1.0, which allows no further fields. */

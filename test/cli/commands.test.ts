@@ -39,6 +39,7 @@ const STATUS_FIELDS = [
   'clusterId',
   'machines',
   'electionTimeoutMs',
+  'skippedEntries',
 ];
 
 interface LockOutput {

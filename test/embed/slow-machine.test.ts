@@ -6,6 +6,7 @@ import { Texts } from './support/machines.ts';
 import { CallClock, defaultSettings, type Environment, type NodeId } from '../../src/node/index.ts';
 import { Reads } from '../../src/node/calls/reads.ts';
 import { Applier } from '../../src/node/disk/applier.ts';
+import { EntrySkips } from '../../src/node/disk/entry-skips.ts';
 import { Instruments } from '../../src/node/runtime/instruments.ts';
 import { failure } from '../../src/node/runtime/waiter.ts';
 import { makeEntry, type LogIndex, type Raft, type Term } from '../../src/raft/index.ts';
@@ -55,8 +56,8 @@ test('[OWN-3] commands that outlast the budget of a turn are applied one a turn'
   };
   const applier = new Applier(
     runtime,
-    new MemoryLogStore(),
-    machine,
+    { store: new MemoryLogStore(), stateMachine: machine },
+    new EntrySkips([], runtime.environment, { clusterId: () => '', inheritedIndex: () => 0 }),
     { index: 0 as LogIndex, time: 0, version: 1 },
     {
       applied: (entry) => void applied.push(entry.index),

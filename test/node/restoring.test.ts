@@ -5,6 +5,7 @@ import { World } from '../../jepsen-lite/simulation/world.ts';
 import { Life } from '../../jepsen-lite/simulation/life.ts';
 import { MemoryLogStore } from '../../src/log-store/index.ts';
 import { Applier } from '../../src/node/disk/applier.ts';
+import { EntrySkips } from '../../src/node/disk/entry-skips.ts';
 import { CallClock, defaultSettings } from '../../src/node/index.ts';
 import { Instruments } from '../../src/node/runtime/instruments.ts';
 import { emptyMembership } from '../../src/raft/membership.ts';
@@ -43,7 +44,11 @@ async function applierWith(index: number): Promise<{
     schedule: () => undefined,
   };
   const from = { index: 0 as LogIndex, time: 0, version: 1 };
-  const applier = new Applier(runtime, store, machine, from, {
+  const skips = new EntrySkips([], runtime.environment, {
+    clusterId: () => '',
+    inheritedIndex: () => 0,
+  });
+  const applier = new Applier(runtime, { store, stateMachine: machine }, skips, from, {
     applied: () => undefined,
     isAwaited: () => true,
     batchApplied: () => undefined,

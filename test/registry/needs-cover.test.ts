@@ -118,6 +118,7 @@ function mayChange(needs: Needs, { command, header }: Step, change: KeyVersion):
     case 'events':
     case 'timer':
     case 'level':
+    case 'skipped':
     case 'machines':
       return false;
     case 'rights':

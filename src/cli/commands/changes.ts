@@ -30,7 +30,7 @@ interface Flags {
 
 function changeJson(change: RegistryChange): Record<string, unknown> {
   const { type, cause, key, record, session, token, reason } = change;
-  const { map, table: inTable, eventsOf, timerOf, droppedMachine } = change;
+  const { map, table: inTable, eventsOf, timerOf, droppedMachine, skippedEntry } = change;
   return {
     type,
     cause,
@@ -40,6 +40,7 @@ function changeJson(change: RegistryChange): Record<string, unknown> {
     ...(eventsOf === undefined ? {} : { eventsOf }),
     ...(timerOf === undefined ? {} : { timerOf }),
     ...(droppedMachine === undefined ? {} : { droppedMachine }),
+    ...(skippedEntry === undefined ? {} : { skippedEntry }),
     ...(record === undefined ? {} : { record: recordJson(record) }),
     session: session?.id ?? null,
     ...clientJson(session),

@@ -19,6 +19,8 @@ interface RecoverFlags {
   readonly abandon?: string;
   readonly peers?: string;
   readonly cluster?: string;
+  readonly skipEntry?: string;
+  readonly verbose?: boolean;
 }
 
 export function addRecoverCommand(program: Command): void {
@@ -30,6 +32,8 @@ export function addRecoverCommand(program: Command): void {
     .option('--abandon <cluster-id>', 'id of the cluster to give up; without it nothing changes')
     .option('--peers <list>', 'every node of the new cluster (default: this node alone)')
     .option('--cluster <name>', 'name of the cluster; see serve', 'holdfast')
+    .option('--skip-entry <tokens>', 'leave out a log entry that cannot be applied; see serve')
+    .option('--verbose', 'print the token of each entry before it is applied')
     .addHelpText(
       'after',
       `
@@ -123,7 +127,16 @@ async function rescue(flags: RecoverFlags, data: string): Promise<Survivor> {
   const store = await createStore(durableKind(flags.store, data), resolve(data));
   const file = `${resolve(data)}.rescued.hfb`;
   const clusterName = flags.cluster ?? 'holdfast';
-  return { ...(await backupStore({ store, file, force: true, clusterName })), file, data };
+  const backup = await backupStore({
+    store,
+    file,
+    force: true,
+    clusterName,
+    skipEntries: flags.skipEntry?.split(',') ?? [],
+    logLevel: flags.verbose === true ? 'debug' : 'warn',
+    log: (level, line) => process.stderr.write(`${data}: ${level} ${line}\n`),
+  });
+  return { ...backup, file, data };
 }
 
 /**

@@ -39,6 +39,7 @@ function statusJson(endpoint: EndpointStatus): Record<string, unknown> {
       return { ...machine, waitsFor: waitsFor === '' ? null : waitsFor };
     }),
     electionTimeoutMs: status?.electionTimeoutMs ?? null,
+    skippedEntries: status?.skippedEntries ?? [],
   };
 }
 

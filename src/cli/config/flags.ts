@@ -23,6 +23,7 @@ export type FlagName =
   | 'advertise'
   | 'route'
   | 'hold-level'
+  | 'skip-entry'
   | 'tls-ca'
   | 'tls-cert'
   | 'tls-key'
@@ -71,6 +72,10 @@ const FLAGS: Readonly<Record<FlagName, Flag>> = {
   'hold-level': {
     flag: '--hold-level',
     help: 'do not let the cluster rise to a new level by itself; see `level`',
+  },
+  'skip-entry': {
+    flag: '--skip-entry <tokens>',
+    help: 'last resort for a log entry that stops every node; see docs/runbooks.md',
   },
   'tls-ca': {
     flag: '--tls-ca <file>',

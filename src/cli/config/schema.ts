@@ -59,6 +59,7 @@ const ofFlags = {
   advertise: addressSchema.optional(),
   route: addresses.optional(),
   'hold-level': yesOrNo.default(false),
+  'skip-entry': text.optional(),
   'tls-ca': text.optional(),
   'tls-cert': text.optional(),
   'tls-key': text.optional(),
@@ -94,6 +95,7 @@ export interface ConfigValues extends NumberValues {
   readonly advertise?: string | undefined;
   readonly route?: Readonly<Record<string, string>> | undefined;
   readonly 'hold-level': boolean;
+  readonly 'skip-entry'?: string | undefined;
   readonly 'tls-ca'?: string | undefined;
   readonly 'tls-cert'?: string | undefined;
   readonly 'tls-key'?: string | undefined;

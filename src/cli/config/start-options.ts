@@ -19,7 +19,7 @@ export type OptionsOfConfig = Omit<RegistryNodeOptions, 'store'>;
 
 /** Files are not read here: see `tlsOptions`. */
 export function startOptions(values: ConfigValues): OptionsOfConfig {
-  const { id, listen, join, peers, advertise, route } = values;
+  const { id, listen, join, peers, advertise, route, 'skip-entry': skipped } = values;
   return {
     id,
     listen,
@@ -31,6 +31,7 @@ export function startOptions(values: ConfigValues): OptionsOfConfig {
     limits: pick(values, GROUPS.limits),
     serviceLimits: pick(values, GROUPS.serviceLimits),
     holdLevel: values['hold-level'],
+    ...(skipped === undefined ? {} : { skipEntries: skipped.split(',') }),
     ...(values.audit === undefined ? {} : { audit: values.audit }),
     http: httpOf(values),
     etcd: values.etcd,

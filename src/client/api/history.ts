@@ -110,6 +110,8 @@ export interface RegistryChange {
   readonly timerOf?: string;
   /** The state machine that was dropped. It is no key, and `key` is a text about it. */
   readonly droppedMachine?: string;
+  /** The token of a command or timer that an operator had skipped. `key` is a text about it. */
+  readonly skippedEntry?: string;
   /** The key after a put. */
   readonly record: RegistryRecord | undefined;
   /** The session that has or had the lock, or that owned the deleted key. */

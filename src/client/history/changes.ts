@@ -138,7 +138,10 @@ class ChangeReader {
   }
 }
 
-type Owners = Pick<RegistryChange, 'map' | 'table' | 'eventsOf' | 'timerOf' | 'droppedMachine'>;
+type Owners = Pick<
+  RegistryChange,
+  'map' | 'table' | 'eventsOf' | 'timerOf' | 'droppedMachine' | 'skippedEntry'
+>;
 
 const OWNERS: ReadonlyMap<ReservedKind | undefined, keyof Owners> = new Map([
   ['mapEntry', 'map'],
@@ -153,6 +156,10 @@ function placeOf(key: string): Owners & { readonly name: string } {
   if (kind === 'dropped') {
     const machine = key.slice(KIND_LENGTH);
     return { name: `machine ${machine}`, droppedMachine: textOf(machine) };
+  }
+  if (kind === 'skipped') {
+    const token = key.slice(KIND_LENGTH);
+    return { name: `skipped entry ${token}`, skippedEntry: token };
   }
   const owner = OWNERS.get(kind);
   if (owner === undefined) return { name: key };

@@ -80,6 +80,8 @@ function describeKey(key: ByteString): string {
       return "the cluster's level";
     case 'dropped':
       return `machine ${name}: dropped`;
+    case 'skipped':
+      return `skipped entry ${name}`;
     case 'machines':
       return 'the state machines in force';
     case 'rights':

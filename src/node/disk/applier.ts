@@ -3,9 +3,11 @@ import { HoldfastError, invariant, MIB } from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import { decodeMembership } from '../../raft/index.ts';
 import type { Entry, LogIndex, SnapshotMeta } from '../../raft/index.ts';
+import type { EntrySkips } from './entry-skips.ts';
 import type { Progress } from './progress.ts';
 import { MachineCalls, NO_RESULT, type Result } from './machine-calls.ts';
 import { restoreError, restoreFrom, tellVersions } from './restore.ts';
+import type { NodeOptions } from '../runtime/contract.ts';
 import { MachinePace } from '../runtime/machine-pace.ts';
 import { settle } from '../runtime/runtime.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -51,6 +53,7 @@ export class Applier {
   readonly #stateMachine: StateMachine;
   readonly #handlers: ApplierHandlers;
   readonly #calls: MachineCalls;
+  readonly #skips: EntrySkips;
   readonly #pace: MachinePace;
   #queue: Entry[] = [];
   /** Entries of the queue that are already applied. The next one may be applied in part. */
@@ -78,8 +81,8 @@ export class Applier {
 
   constructor(
     runtime: Runtime,
-    store: LogStore,
-    stateMachine: StateMachine,
+    { store, stateMachine }: Pick<NodeOptions, 'store' | 'stateMachine'>,
+    skips: EntrySkips,
     from: { readonly index: LogIndex; readonly time: number; readonly version: number },
     handlers: ApplierHandlers,
   ) {
@@ -91,7 +94,8 @@ export class Applier {
     this.#time = from.time;
     this.#version = from.version;
     this.#handlers = handlers;
-    this.#calls = new MachineCalls(stateMachine, runtime.environment);
+    this.#skips = skips;
+    this.#calls = new MachineCalls(stateMachine, runtime.environment, skips);
     this.#pace = new MachinePace(runtime);
   }
 
@@ -255,6 +259,7 @@ export class Applier {
   #applyNext(): readonly Result[] | undefined {
     const entry = this.#queue[this.#head]!;
     invariant(entry.index === this.#index + 1, 'no entry is left out', entry.index);
+    this.#skips.open(entry);
     if (entry.type === 'membership') {
       const membership = decodeMembership(entry.data);
       this.#version = tellVersions(this.#stateMachine, { ...entry, membership });
@@ -267,7 +272,7 @@ export class Applier {
 
   #nextCommands(): readonly Entry[] {
     const next = this.#queue.slice(this.#head, this.#head + this.#batchSize);
-    const end = next.findIndex(({ type }) => type !== 'command');
+    const end = next.findIndex((entry) => !this.#calls.takesBatch(entry));
     return end === -1 ? next : next.slice(0, end);
   }
 

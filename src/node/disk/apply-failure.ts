@@ -1,5 +1,15 @@
 /** The errors of a node whose state machine fails. */
-import { HoldfastError, isPromise, messageOf } from '../../base/index.ts';
+import {
+  HoldfastError,
+  isPromise,
+  messageOf,
+  NewerFormatError,
+  oneLine,
+  WrongProgramError,
+} from '../../base/index.ts';
+
+/** Lines of the log are cut, and the token behind the cause has to stay. */
+const MAX_CAUSE_CHARS = 1000;
 
 /** Says what `apply` returned in place of bytes, and what it must do. */
 export function describeResult(result: unknown): string {
@@ -21,11 +31,26 @@ export function kindOf(result: unknown): string {
   return typeof result === 'object' ? 'an object' : `a ${typeof result}`;
 }
 
-/** Says why the node stops at this entry, and what to do. */
-export function applyFailure(index: number, error: unknown): HoldfastError {
+/**
+ * The error that stops the node at this entry, which says what to do. `tokens` skip the failing
+ * part; undefined when a batch has failed, and any of its entries may be the cause.
+ */
+export function applyFailure(
+  index: number,
+  error: unknown,
+  tokens: readonly string[] | undefined,
+): Error {
+  // Skipping a command of a newer program would make this replica differ from the others.
+  if (error instanceof NewerFormatError || error instanceof WrongProgramError) return error;
+  const skip =
+    tokens === undefined
+      ? 'a start with the log level debug names the entry to skip'
+      : `the last resort is --skip-entry ${tokens.join(',')} (the option skipEntries)`;
+  const why = oneLine(messageOf(error), MAX_CAUSE_CHARS);
   const text =
-    `the state machine could not apply log index ${index}: ${messageOf(error)}. ` +
+    `the state machine could not apply log index ${index}: ${why}. ` +
     'Nothing is lost: start the node again, and it applies the entry from its log. ' +
-    'If it stops there again, give it more memory, or code in which this is fixed';
+    'If it stops there again, give it more memory, or code in which this is fixed. ' +
+    `If every node stops there, ${skip}: see docs/runbooks.md#an-entry-stops-every-node`;
   return new HoldfastError('internal', text, { outcome: 'unknown', cause: error });
 }

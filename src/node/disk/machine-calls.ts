@@ -10,8 +10,10 @@ import {
 } from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';
 import type { Environment } from '../runtime/contract.ts';
-import type { AppliedCommand, StateMachine } from '../runtime/state-machine.ts';
+import type { AppliedCommand, EntryParts, StateMachine } from '../runtime/state-machine.ts';
 import { applyFailure, describeResult } from './apply-failure.ts';
+import type { EntrySkips } from './entry-skips.ts';
+import { WHOLE_COMMAND } from './skip-token.ts';
 
 /** A result that is an error is the same on every replica. */
 export type Result = Uint8Array | HoldfastError;
@@ -25,6 +27,9 @@ export const NO_RESULT: Uint8Array = new Uint8Array(0);
 export class MachineCalls {
   readonly #machine: StateMachine;
   readonly #environment: Environment;
+  readonly #skips: EntrySkips;
+  /** Whether the machine skips the parts of an entry by itself. */
+  readonly #hasParts: boolean;
   #hasToldOfResult = false;
   /** Until the machine throws. */
   #mayReadAhead = true;
@@ -33,14 +38,17 @@ export class MachineCalls {
   /** Commands up to this log index are applied one by one, because the machine refused a batch. */
   #oneByOneThrough = 0;
 
-  constructor(machine: StateMachine, environment: Environment) {
+  constructor(machine: StateMachine, environment: Environment, skips: EntrySkips) {
     this.#machine = machine;
     this.#environment = environment;
+    this.#skips = skips;
+    this.#hasParts = 'skippedEntries' in machine;
   }
 
   /** Whether the machine takes this command together with those that follow it. */
-  takesBatch({ index }: Entry): boolean {
-    return this.#machine.applyBatch !== undefined && index > this.#oneByOneThrough;
+  takesBatch(entry: Entry): boolean {
+    if (this.#machine.applyBatch === undefined || entry.type !== 'command') return false;
+    return entry.index > this.#oneByOneThrough && !this.#skips.concerns(entry);
   }
 
   /** Whether a command is applied in part. */
@@ -52,7 +60,7 @@ export class MachineCalls {
     const machine = this.#machine;
     if (machine.readAhead === undefined || !this.#mayReadAhead) return;
     const commands = entries
-      .filter(({ type }) => type === 'command')
+      .filter((entry) => entry.type === 'command' && !this.#skips.concerns(entry))
       .map(({ data }) => plainBytes(data));
     if (commands.length < 2) return;
     try {
@@ -73,11 +81,15 @@ export class MachineCalls {
     version: number,
     isAwaited: boolean,
   ): readonly Result[] | undefined {
-    const commands = entries.map((entry) => given(entry, version));
-    if (commands.length > 1) return this.#applyBatch(entries, commands);
+    if (entries.length > 1) return this.#applyBatch(entries, version);
     const entry = entries[0]!;
+    const skipped = this.#hasParts ? undefined : this.#skips.begin(WHOLE_COMMAND);
+    if (skipped !== undefined) {
+      return [new HoldfastError('invalid-command', `an operator had entry ${skipped} skipped`)];
+    }
+    const command = given(entry, version, this.#hasParts ? this.#skips : undefined);
     try {
-      const applied = applyCommand(this.#machine, commands[0]!, isAwaited);
+      const applied = applyCommand(this.#machine, command, isAwaited);
       if (!isUnfinished(applied)) return [this.#checked(entry, applied)];
       this.#rest = applied;
       return undefined;
@@ -104,24 +116,26 @@ export class MachineCalls {
     this.#rest = undefined;
   }
 
-  #applyBatch(entries: readonly Entry[], commands: readonly AppliedCommand[]): readonly Result[] {
+  #applyBatch(entries: readonly Entry[], version: number): readonly Result[] {
     let returned: unknown;
     try {
-      returned = this.#machine.applyBatch!(commands);
+      returned = this.#machine.applyBatch!(entries.map((entry) => given(entry, version)));
     } catch (error) {
-      throwUnlessRefusal(entries[0]!, error);
+      if (stopsNode(error)) throw applyFailure(entries[0]!.index, error, undefined);
       this.#oneByOneThrough = entries.at(-1)!.index;
       return [];
     }
     const results: readonly unknown[] = Array.isArray(returned) ? returned : [];
     return entries.map((entry, i) => {
       const result = results[i];
-      return result instanceof Error ? this.#refused(entry, result) : this.#checked(entry, result);
+      if (!(result instanceof Error)) return this.#checked(entry, result);
+      this.#skips.open(entry);
+      return this.#refused(entry, result);
     });
   }
 
   #refused(entry: Entry, error: unknown): HoldfastError {
-    throwUnlessRefusal(entry, error);
+    if (stopsNode(error)) throw applyFailure(entry.index, error, this.#skips.withPresentPart());
     const text = `the state machine threw at log index ${entry.index}: ${messageOf(error)}`;
     this.#environment.log('error', text);
     return new HoldfastError('invalid-command', text, { cause: error });
@@ -163,12 +177,15 @@ export function isUnfinished(
 }
 
 /** Errors that the other replicas may not have had stop this one. */
-function throwUnlessRefusal({ index }: Entry, error: unknown): void {
-  // Skipping a command of a newer program would make this replica differ from the others.
-  if (error instanceof NewerFormatError || error instanceof WrongProgramError) throw error;
-  if (!isRefusal(error)) throw applyFailure(index, error);
+function stopsNode(error: unknown): boolean {
+  return (
+    error instanceof NewerFormatError || error instanceof WrongProgramError || !isRefusal(error)
+  );
 }
 
-function given({ index, term, time, data }: Entry, version: number): AppliedCommand {
-  return { command: plainBytes(data), context: { index, term, time, version } };
+function given(entry: Entry, version: number, parts?: EntryParts): AppliedCommand {
+  const { index, term, time, data } = entry;
+  const context =
+    parts === undefined ? { index, term, time, version } : { index, term, time, version, parts };
+  return { command: plainBytes(data), context };
 }

@@ -7,6 +7,8 @@ import { noteIn } from '../runtime/log-note.ts';
 import { nextTurn } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 import { isSeed } from '../founding/seed.ts';
+import { applyFailure } from './apply-failure.ts';
+import { EntrySkips } from './entry-skips.ts';
 import { restoreFrom, tellVersions } from './restore.ts';
 
 const BATCH_BYTES = 4 * 1024 * 1024;
@@ -24,13 +26,14 @@ export interface ReplayedLog {
  * Gives a state machine everything that a stopped node's store holds, to the end of the log, and
  * `notes` what leaders have noted there. Nobody can tell which of the last entries a majority had:
  * they count here, since what is lost otherwise may have been acknowledged. The store is open
- * afterwards.
+ * afterwards. Only a machine that has `skippedEntries` follows `skipEntries`.
  */
 export async function replayStore(
   store: LogStore,
   machine: StateMachine,
   environment: Environment,
   notes?: Pick<LogNoteKeeper, 'read'>,
+  skipEntries: readonly string[] = [],
 ): Promise<ReplayedLog> {
   const newStoreId = environment.newId();
   const { storeId, snapshot, lastIndex } = await store.open({ newStoreId });
@@ -53,14 +56,23 @@ export async function replayStore(
   let membership = at?.membership;
   let index = at?.index ?? (0 as LogIndex);
   let term = at?.term ?? (0 as Term);
+  const parts = new EntrySkips(skipEntries, environment, {
+    clusterId: () => membership?.clusterId ?? '',
+    inheritedIndex: () => lastIndex,
+  });
   while (index < lastIndex) {
     for (const entry of await store.slice((index + 1) as LogIndex, lastIndex, BATCH_BYTES)) {
+      parts.open(entry);
       if (entry.type === 'membership') {
         membership = decodeMembership(entry.data);
         version = tellVersions(machine, { ...entry, membership });
       } else if (entry.type === 'command') {
         const { data, time } = entry;
-        machine.apply(data, { index: entry.index, term: entry.term, time, version });
+        try {
+          machine.apply(data, { index: entry.index, term: entry.term, time, version, parts });
+        } catch (error) {
+          throw applyFailure(entry.index, error, parts.withPresentPart());
+        }
       } else {
         const note = noteIn(entry);
         if (note !== undefined) notes?.read(note, entry.time, entry.index);

@@ -5,6 +5,7 @@ import type { Membership, NodeId, SnapshotMeta } from '../../raft/index.ts';
 import type {
   PeerIdentity,
   ReleaseIdentity,
+  SkipIdentity,
   StartIdentity,
   StorePosition,
 } from '../../transport/index.ts';
@@ -27,6 +28,8 @@ export interface IdentityHooks {
   /** See `StartIdentity`. */
   readonly agreement: () => string;
   readonly position: () => StorePosition;
+  /** See `SkipIdentity`; undefined before this node takes part in a cluster. */
+  readonly pendingSkips: () => readonly string[] | undefined;
 }
 
 /** Room for the configuration in a hello, beside everything else. */
@@ -81,6 +84,12 @@ export class OwnIdentity {
     return this.#hooks.membership()?.clusterId || this.#hooks.joined();
   }
 
+  /** Undefined without the option `skipEntries`. */
+  get skips(): SkipIdentity | undefined {
+    const { skipEntries: given = [] } = this.#options;
+    return given.length === 0 ? undefined : { given, pending: this.#hooks.pendingSkips() ?? given };
+  }
+
   seenBy(listener?: NodeId): PeerIdentity {
     const { id, clusterName, address } = this.#options;
     return {
@@ -95,6 +104,7 @@ export class OwnIdentity {
       release: this.release,
       start: this.#startFor(listener),
       stateBudget: this.#options.stateBudget,
+      skips: this.skips,
     };
   }
 

@@ -77,7 +77,7 @@ export class PeerAdmission {
     if (peer.storeId === this.#self.storeId) return this.#cloned(peer, membership);
     const outdated = this.#outdated(peer, membership);
     if (outdated !== undefined) return outdated;
-    const differences = this.#differences(peer, membership);
+    const differences = this.#differences(peer, membership) ?? this.#skips(peer);
     if (differences !== undefined) return differences;
     const foreign = this.#foreign(peer, membership);
     if (foreign !== undefined) return foreign;
@@ -187,6 +187,15 @@ export class PeerAdmission {
   }
 
   /**
+   * A node that is to skip an entry takes part only with nodes that skip it, too. A node learns
+   * from a leader what is committed, so it skips nothing unless a majority has the token.
+   */
+  #skips(peer: PeerIdentity): string | undefined {
+    const own = { id: this.#options.id, skips: this.#self.skips };
+    return missingSkip(own, peer) ?? missingSkip(peer, own);
+  }
+
+  /**
    * Refuses a second node under an id in use: two of them would take turns at being the one that
    * has lost its disk. The first to connect stays.
    *
@@ -205,4 +214,15 @@ export class PeerAdmission {
     if (this.#hooks.isLeader() && this.#hooks.isSilent(peer.id)) return undefined;
     return `duplicate node id: another node called ${peer.id} is connected`;
   }
+}
+
+type SkippingNode = Pick<PeerIdentity, 'id' | 'skips'>;
+
+function missingSkip(one: SkippingNode, other: SkippingNode): string | undefined {
+  const missing = one.skips?.pending.find((token) => other.skips?.given.includes(token) !== true);
+  if (missing === undefined) return undefined;
+  return (
+    `${one.id} is to skip ${missing} and ${other.id} is not, so their states would diverge: ` +
+    'start both with the same skipEntries (--skip-entry)'
+  );
 }

@@ -155,6 +155,8 @@ export interface NodeOptions {
   readonly stateBudget?: StateBudget | undefined;
   /** Keeps the cluster at its level until an operator raises it. */
   readonly holdLevel?: boolean;
+  /** The tokens of the parts of log entries that are not applied: see `EntrySkips`. */
+  readonly skipEntries?: readonly string[];
   /** The highest level that this node knows: for tests of clusters with two releases. */
   readonly newestLevel?: number;
   /**

@@ -12,6 +12,18 @@ export interface ApplyContext {
    * replica that applies this command.
    */
   readonly version?: number;
+  /** Only for machines that have `StateMachine.skippedEntries`. */
+  readonly parts?: EntryParts;
+}
+
+/** Lets an operator skip one part of an entry, such as one command of a batch. */
+export interface EntryParts {
+  /**
+   * To be called whenever work on a part begins or resumes. 0 is the entry's own command; other
+   * names are numbers, or up to 32 digits and lowercase letters. Returns a token if the part is to
+   * be skipped: the machine then leaves it out, and adds the token to `skippedEntries`.
+   */
+  begin(part: number | string): string | undefined;
 }
 
 /** A committed command, and where it stands. */
@@ -164,6 +176,12 @@ export interface StateMachine {
    * may be left out.
    */
   readAhead?(commands: readonly Uint8Array[]): void;
+  /**
+   * The tokens of all that was skipped by the option `skipEntries`, for machines that keep them in
+   * their state. Such a machine skips by itself, with `context.parts`, and has no `applyBatch`.
+   * Absent: the node skips whole entries, and only its log records that.
+   */
+  readonly skippedEntries?: readonly string[];
   /** Answers a read from the present state. The caller gets what it throws. */
   query(request: Uint8Array): Uint8Array;
   /**

@@ -35,6 +35,8 @@ interface SaverHooks {
   /** Whether it still applies what was in its store when it was started. */
   readonly isReplaying: () => boolean;
   readonly replayTime: ReplayTime;
+  /** Whether a snapshot may be taken at this entry; otherwise it waits for a later one. */
+  readonly isAllowedAt: (entry: Pick<SnapshotMeta, 'index' | 'term'>) => boolean;
 }
 
 /** The last snapshot that this node saved since its start. */
@@ -64,6 +66,7 @@ export class SnapshotSaver {
   readonly #stateMachine: StateMachine;
   readonly #applied: () => AppliedPosition;
   readonly #isReplaying: () => boolean;
+  readonly #isAllowedAt: SaverHooks['isAllowedAt'];
   readonly #replayTime: ReplayTime;
   readonly #points: SnapshotPoints;
   #saving = false;
@@ -91,7 +94,7 @@ export class SnapshotSaver {
     raft: Raft,
     store: LogStore,
     stateMachine: StateMachine,
-    { applied, isReplaying, replayTime }: SaverHooks,
+    { applied, isReplaying, replayTime, isAllowedAt }: SaverHooks,
   ) {
     this.#runtime = runtime;
     this.#raft = raft;
@@ -99,6 +102,7 @@ export class SnapshotSaver {
     this.#stateMachine = stateMachine;
     this.#applied = applied;
     this.#isReplaying = isReplaying;
+    this.#isAllowedAt = isAllowedAt;
     this.#replayTime = replayTime;
     const { snapshotEveryEntries, snapshotEveryBytes } = runtime.settings;
     this.#points = new SnapshotPoints(snapshotEveryEntries, snapshotEveryBytes, (index) => {
@@ -128,7 +132,7 @@ export class SnapshotSaver {
     this.#saveDrop();
     const joined = entry.type === 'command' ? this.#runtime.joinedIn?.(entry.data) : undefined;
     if (this.#points.passed(entry, bytes, joined?.length)) this.#duePoints += 1;
-    if (this.#duePoints === 0 || !isLast) return;
+    if (this.#duePoints === 0 || !isLast || !this.#isAllowedAt(entry)) return;
     if (this.#duePoints === 1 && isLarge(bytes) && this.#isReplaying()) return;
     this.#duePoints = 0;
     if (this.#saving) this.#points.missed();
@@ -170,8 +174,9 @@ export class SnapshotSaver {
 
   /** Saves a large state if a point was passed before, or if the next one stays away. */
   tick(): void {
+    this.serveRequests();
     const position = this.#saving || this.#isReplaying() ? undefined : this.#applied();
-    if (position === undefined) return;
+    if (position === undefined || !this.#isAllowedAt(position)) return;
     const nowMs = this.#runtime.environment.now();
     // An idle node does not ask the state machine for this over and over.
     this.#bytes ??= this.#stateBytes();
@@ -246,7 +251,7 @@ export class SnapshotSaver {
   serveRequests(): void {
     if (this.#requests.length === 0 || this.#saving) return;
     const position = this.#applied();
-    if (position === undefined) return;
+    if (position === undefined || !this.#isAllowedAt(position)) return;
     if (position.index > this.#raft.snapshotIndex) {
       this.#save(position);
       return;

@@ -69,6 +69,7 @@ function endOwned(endings: Endings, ending: Ending, entry: KeyEntry): Steps<void
     case 'level':
     case 'machines':
     case 'dropped':
+    case 'skipped':
     case 'rights':
     case undefined:
       removeOwned(endings, entry);

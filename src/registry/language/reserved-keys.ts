@@ -18,6 +18,7 @@
  *   \0L                              the cluster's level, from the second on
  *   \0V                              the state machines of users that are in force
  *   \0D machine                      says that such a machine was dropped, for ever
+ *   \0X token                        a command or timer that an operator had skipped, for ever
  *   \0A                              the last change of rights, and a digest of them
  *   \0s session                      no record: the key of a session in hash trees
  *
@@ -48,6 +49,8 @@ export const MACHINES_KEY: ByteString = '\0V';
 export const RIGHTS_KEY: ByteString = '\0A';
 /** The beginning of the keys that name dropped machines. */
 export const DROPPED_PREFIX: ByteString = '\0D';
+/** The beginning of the keys that name skipped commands and timers. */
+export const SKIPPED_PREFIX: ByteString = '\0X';
 /** The beginning of sessions' keys in hash trees. No record has such a key. */
 export const TREE_SESSIONS: ByteString = '\0s';
 
@@ -66,6 +69,7 @@ export type ReservedKind =
   | 'level'
   | 'machines'
   | 'dropped'
+  | 'skipped'
   | 'rights'
   | 'treeLock';
 
@@ -83,6 +87,7 @@ const KINDS: ReadonlyMap<string, ReservedKind> = new Map([
   ['L', 'level'],
   ['V', 'machines'],
   ['D', 'dropped'],
+  ['X', 'skipped'],
   ['A', 'rights'],
   ['h', 'treeLock'],
 ]);

@@ -25,6 +25,7 @@ const SHOWN: ReadonlySet<ReservedKind> = new Set([
   'events',
   'timer',
   'dropped',
+  'skipped',
 ]);
 /** The assumed size of a change or a revision, without its key and value. */
 const CHANGE_BYTES = 64;

@@ -97,6 +97,7 @@ export function assembleLife(life: LifeOptions): ServerLife {
     environment,
     settings,
     holdLevel: resolved.holdLevel,
+    skipEntries: resolved.skipEntries,
     stateBudget: stateBudget(settings.maxStateBytes),
     onApplied: () => {
       wallClock?.reached(registry.time);

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { FIRST_LEVEL, HoldfastError, LOG_LEVELS } from '../../base/index.ts';
 import {
   defaultSettings,
+  SKIP_TOKEN,
   type Environment,
   type LogLevel,
   type NodeId,
@@ -99,6 +100,12 @@ export interface ServerOptions {
    */
   readonly holdLevel?: boolean;
   /**
+   * The last resort when a log entry stops every node: the tokens of the commands or timers that
+   * are not applied, as the error of a node prints them. Every node needs the same ones. Follow
+   * "An entry stops every node" in docs/runbooks.md.
+   */
+  readonly skipEntries?: readonly string[];
+  /**
    * A file to which this node appends a line of JSON for each write of its clients: who, from
    * where, what and with which result, but no values. It may be renamed while the node runs.
    */
@@ -125,11 +132,14 @@ export interface ResolvedOptions {
   readonly limits: Partial<RegistryLimits>;
   readonly serviceLimits: Partial<ServiceLimits>;
   readonly holdLevel: boolean;
+  readonly skipEntries: readonly string[];
   readonly machines: readonly MachineSource[];
 }
 
 const DEFAULT_CLUSTER_NAME = 'holdfast';
 const MAX_CLUSTER_NAME = 64;
+/** The tokens are part of every hello. */
+const MAX_SKIP_ENTRIES = 32;
 const ANY_INTERFACE = new Set(['0.0.0.0', '::']);
 
 /** Limits that 0 turns off. */
@@ -139,6 +149,10 @@ const callable = z.custom<() => unknown>(
   (value) => typeof value === 'function',
   'a store has this method: it is a LogStore, for instance new FileLogStore({ path })',
 );
+const skipEntriesSchema = z
+  .array(z.string().regex(SKIP_TOKEN, 'a token looks like 1207-0-9f3a61c4: copy all of it'))
+  .max(MAX_SKIP_ENTRIES, `at most ${MAX_SKIP_ENTRIES} entries are skipped in one start`)
+  .optional();
 const serverOptions = z.object({
   id: nodeIdSchema,
   listen: addressSchema,
@@ -157,6 +171,7 @@ const serverOptions = z.object({
   settings: numbersOf(defaultSettings).optional(),
   serviceLimits: numbersOf(DEFAULT_SERVICE_LIMITS).optional(),
   holdLevel: z.boolean().optional(),
+  skipEntries: skipEntriesSchema,
   audit: z.string().min(1, 'audit is the path of a file').optional(),
   logLevel: z.enum(LOG_LEVELS, 'logLevel is debug, info, warn or error').optional(),
   tls: optionsSchema({
@@ -224,6 +239,7 @@ export function resolveOptions(options: ServerOptions): ResolvedOptions {
     settings,
     limits: options.limits ?? {},
     holdLevel: options.holdLevel === true,
+    skipEntries: [...(options.skipEntries ?? [])],
     machines: checkMachines(options.machines),
     serviceLimits: {
       maxCommandBytes: settings.maxCommandBytes,
@@ -232,6 +248,15 @@ export function resolveOptions(options: ServerOptions): ResolvedOptions {
       ...options.serviceLimits,
     },
   };
+}
+
+/** Checks the option `skipEntries` alone, for a replay without a node. */
+export function checkSkipEntries(skipEntries: readonly string[] | undefined): readonly string[] {
+  const parsed = z
+    .object({ skipEntries: skipEntriesSchema })
+    .safeParse({ skipEntries }, plainRules);
+  if (!parsed.success) throw invalid(describeIssues(parsed.error));
+  return skipEntries ?? [];
 }
 
 /** The same options with a free port instead of port 0. */

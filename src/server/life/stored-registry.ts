@@ -1,7 +1,7 @@
 import { replayStore, type Environment, type ReplayedLog } from '../../node/index.ts';
 import { RegistryStateMachine } from '../../registry/index.ts';
 import { checkMachines, guestsOf } from './machine-options.ts';
-import type { ServerOptions } from './server-options.ts';
+import { checkSkipEntries, type ServerOptions } from './server-options.ts';
 import { WallClock } from './wall-clock.ts';
 
 export interface StoredRegistry extends ReplayedLog {
@@ -16,12 +16,12 @@ export interface StoredRegistry extends ReplayedLog {
  * cluster's state machines, since the log has commands for them.
  */
 export async function readStoredRegistry(
-  { store, machines }: Pick<ServerOptions, 'store' | 'machines'>,
+  { store, machines, skipEntries }: Pick<ServerOptions, 'store' | 'machines' | 'skipEntries'>,
   environment: Environment,
 ): Promise<StoredRegistry> {
   const machine = new RegistryStateMachine({ machines: guestsOf(checkMachines(machines)) });
   const dates = new WallClock(() => Date.now(), machine);
-  const log = await replayStore(store, machine, environment, dates);
+  const log = await replayStore(store, machine, environment, dates, checkSkipEntries(skipEntries));
   const { revision, time } = machine;
   return { ...log, revision, time, chunks: machine.snapshot() };
 }

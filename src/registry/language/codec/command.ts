@@ -298,14 +298,7 @@ export function decodeWithin(
   const start = loginOfBatch === undefined ? behindLogin(bytes) : 0;
   const login = loginOfBatch ?? loginBefore(bytes, start);
   const reader = openReader(bytes, 'command', NEWEST_VERSION, start);
-  const header: CommandHeader = {
-    session: reader.varint() as SessionId,
-    sequence: reader.varint(),
-    acknowledged: reader.varint(),
-    node: reader.byteStringLike(lastNode),
-    login,
-  };
-  lastNode = header.node;
+  const header = readHeader(reader, login);
   const tag = reader.u8();
   const form = formsByNumber[tag] ?? unknown(tag);
   const version = bytes[start]!;
@@ -322,6 +315,30 @@ export function decodeWithin(
   if (version < versionOf(form, command)) unknown(tag);
   reader.end();
   return { header, command };
+}
+
+function readHeader(reader: ByteReader, login: number): CommandHeader {
+  const header: CommandHeader = {
+    session: reader.varint() as SessionId,
+    sequence: reader.varint(),
+    acknowledged: reader.varint(),
+    node: reader.byteStringLike(lastNode),
+    login,
+  };
+  lastNode = header.node;
+  return header;
+}
+
+/** Decodes only the header of a command, as `decodeWithin` does; undefined if it is unreadable. */
+export function headerOf(bytes: Uint8Array, loginOfBatch?: number): CommandHeader | undefined {
+  const start = loginOfBatch === undefined ? behindLogin(bytes) : 0;
+  try {
+    const login = loginOfBatch ?? loginBefore(bytes, start);
+    return readHeader(openReader(bytes, 'command', Infinity, start), login);
+  } catch (error) {
+    if (error instanceof MalformedBytesError) return undefined;
+    throw error;
+  }
 }
 
 /**

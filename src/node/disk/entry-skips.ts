@@ -1,0 +1,78 @@
+/** Knows which part of which entry is being applied, and whether an operator has it skipped. */
+import type { Entry } from '../../raft/index.ts';
+import type { Environment } from '../runtime/contract.ts';
+import type { EntryParts } from '../runtime/state-machine.ts';
+import { indexInToken, partInToken, tokensOf, WHOLE_COMMAND } from './skip-token.ts';
+
+/** What the skips need to know of the log that is applied. */
+interface AppliedLog {
+  readonly clusterId: () => string;
+  /** The last entry that was in the store at the start. */
+  readonly inheritedIndex: () => number;
+}
+
+export class EntrySkips implements EntryParts {
+  readonly #environment: Environment;
+  readonly #log: AppliedLog;
+  /** The option `skipEntries`, without the tokens that turned out to name nothing. */
+  readonly #tokens: Set<string>;
+  readonly #indexes: ReadonlySet<number>;
+  /** A command resumes after each timer, and its skip is logged once. */
+  readonly #logged = new Set<string>();
+  #entry: Entry | undefined;
+  #part: number | string = WHOLE_COMMAND;
+  /** Set only while an entry that `concerns` these skips is open: checksums take time. */
+  #tokenOf: ((part: number | string) => string) | undefined;
+
+  constructor(tokens: readonly string[], environment: Environment, log: AppliedLog) {
+    this.#environment = environment;
+    this.#log = log;
+    this.#tokens = new Set(tokens);
+    this.#indexes = new Set(tokens.map(indexInToken));
+  }
+
+  /** Whether an entry must reach the state machine alone: it may be skipped, or it is traced. */
+  concerns(entry: Entry): boolean {
+    return (this.#indexes.size > 0 && this.#indexes.has(entry.index)) || this.#isTraced(entry);
+  }
+
+  /** An entry that ends the process leaves no error, so the last debug line has to name it. */
+  #isTraced({ index }: Entry): boolean {
+    return this.#environment.logsDebug === true && index <= this.#log.inheritedIndex();
+  }
+
+  /** To be called before an entry of any type is applied. */
+  open(entry: Entry): void {
+    this.#entry = entry;
+    this.#part = WHOLE_COMMAND;
+    this.#tokenOf = undefined;
+    if (!this.concerns(entry)) return;
+    this.#tokenOf = tokensOf(this.#log.clusterId(), entry);
+    for (const token of this.#tokens) {
+      if (indexInToken(token) !== entry.index) continue;
+      if (token === this.#tokenOf(partInToken(token))) continue;
+      this.#tokens.delete(token);
+      const text = `skipEntries: ${token} does not match log index ${entry.index} of this cluster`;
+      this.#environment.log('warn', `${text}, so it skips nothing. Correct or remove it`);
+    }
+  }
+
+  begin(part: number | string): string | undefined {
+    this.#part = part;
+    if (this.#tokenOf === undefined) return undefined;
+    const token = this.#tokenOf(part);
+    if (!this.#tokens.has(token)) {
+      if (this.#isTraced(this.#entry!)) this.#environment.log('debug', `applies ${token}`);
+      return undefined;
+    }
+    if (!this.#logged.has(token)) this.#environment.log('error', `skips ${token} (skipEntries)`);
+    this.#logged.add(token);
+    return token;
+  }
+
+  /** The value of `skipEntries` with which the next start also skips the part that has begun. */
+  withPresentPart(): readonly string[] {
+    const token = tokensOf(this.#log.clusterId(), this.#entry!)(this.#part);
+    return [...new Set([...this.#tokens, token])];
+  }
+}

@@ -1,0 +1,104 @@
+/**
+ * Makes a skip permanent: takes a snapshot behind the skipped entry, and drops the log up to it.
+ *
+ * Until then the skip is pending, and the node connects only to nodes that have its token. So the
+ * leader of the present term has the token, and no node without it holds an entry of that term. The
+ * snapshot waits for such an entry. The log of a node without the token then matches no entry that
+ * a leader still has. That node gets the snapshot, and never applies the entry from its own log.
+ */
+import { HoldfastError } from '../../base/index.ts';
+import type { Raft, SnapshotMeta } from '../../raft/index.ts';
+import type { NodeOptions } from '../runtime/contract.ts';
+import { indexInToken } from './skip-token.ts';
+
+/** A snapshot that failed is requested again after this long. */
+const RETRY_MS = 5000;
+
+interface SnapshotHooks {
+  readonly appliedIndex: () => number;
+  readonly saveNow: () => Promise<unknown>;
+}
+
+export class SkipSnapshot {
+  readonly #options: NodeOptions;
+  readonly #raft: Raft;
+  readonly #hooks: SnapshotHooks;
+  /** The index of the snapshot that the store had at the start. */
+  readonly #startIndex: number;
+  #pending: readonly string[];
+  #isRestored: boolean;
+  #isReported: boolean;
+  #saveAt = 0;
+
+  constructor(options: NodeOptions, raft: Raft, hooks: SnapshotHooks) {
+    this.#options = options;
+    this.#raft = raft;
+    this.#hooks = hooks;
+    this.#startIndex = raft.snapshotIndex;
+    this.#pending = options.skipEntries ?? [];
+    this.#isRestored = raft.snapshotIndex === 0;
+    this.#isReported = this.#pending.length === 0;
+    // The process may have ended between saving the snapshot and dropping the log.
+    this.#dropLog();
+  }
+
+  /** The tokens whose entries this node may still apply, or send to other nodes. */
+  get pending(): readonly string[] {
+    return this.#pending;
+  }
+
+  /** Whether a snapshot may be taken at this entry. */
+  allows({ index, term }: Pick<SnapshotMeta, 'index' | 'term'>): boolean {
+    if (!this.#isPastPending(index)) return true;
+    return this.#raft.leader !== undefined && term === this.#raft.term;
+  }
+
+  /** Throws if the node was started on a state that has applied an entry which it is to skip. */
+  restored({ index }: SnapshotMeta): void {
+    this.#isRestored = true;
+    if (index !== this.#startIndex) return;
+    const { id, skipEntries = [], stateMachine } = this.#options;
+    const unrecorded = skipEntries.find(
+      (token) => indexInToken(token) <= index && !stateMachine.skippedEntries?.includes(token),
+    );
+    if (unrecorded === undefined) return;
+    const text =
+      `skipEntries: the snapshot of ${id} is past ${unrecorded}, and has no record that it was ` +
+      `skipped. Start ${id} without this token. If the other nodes skip the entry, they replace ` +
+      'its state by theirs';
+    throw new HoldfastError('configuration-mismatch', text);
+  }
+
+  tick(now: number): void {
+    if (this.#isReported || !this.#isRestored) return;
+    this.#dropLog();
+    const { id, environment } = this.#options;
+    if (this.#pending.length === 0) {
+      this.#isReported = true;
+      const remedy = 'remove the option once every node that has it has logged this';
+      environment.log('warn', `${id} no longer needs skipEntries: ${remedy}`);
+    } else if (now >= this.#saveAt && this.#isPastPending(this.#hooks.appliedIndex())) {
+      this.#save();
+    }
+  }
+
+  #save(): void {
+    this.#saveAt = Infinity;
+    const saveAgainIn = (delayMs: number) => (): void => {
+      this.#saveAt = this.#options.environment.now() + delayMs;
+    };
+    // The saver logs why a snapshot failed.
+    this.#hooks.saveNow().then(saveAgainIn(0), saveAgainIn(RETRY_MS));
+  }
+
+  #isPastPending(index: number): boolean {
+    return this.#pending.some((token) => indexInToken(token) <= index);
+  }
+
+  #dropLog(): void {
+    const { snapshotIndex } = this.#raft;
+    if (!this.#isPastPending(snapshotIndex)) return;
+    this.#raft.compact(snapshotIndex);
+    this.#pending = this.#pending.filter((token) => indexInToken(token) > snapshotIndex);
+  }
+}

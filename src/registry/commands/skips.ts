@@ -1,0 +1,78 @@
+/**
+ * Leaves out the commands and timers that an operator has had skipped, and keeps a record of each.
+ *
+ * This needs no level. The record is an ordinary key, which every release carries along. Only nodes
+ * with the same token take part in a skip, and all others get the state by a snapshot.
+ */
+import { byteStringToBytes, finish } from '../../base/index.ts';
+import { NO_SESSION, type ByteString } from '../language/basics.ts';
+import { headerOf } from '../language/codec/command.ts';
+import { behindName, nameIn, SKIPPED_PREFIX } from '../language/reserved-keys.ts';
+import type { ReadCommand } from '../read-command.ts';
+import { refuse } from '../refusal.ts';
+import type { RegistryContext } from '../replica.ts';
+import type { RegistryState } from '../state.ts';
+import type { KeyEntry } from '../store/key-version.ts';
+import { liveWithPrefix } from './live-keys.ts';
+import { fireTimer } from './machines.ts';
+
+/** The tokens on record, in the order of their keys. */
+export function skippedEntries({ store }: RegistryState): readonly string[] {
+  const records = finish(liveWithPrefix(store, SKIPPED_PREFIX));
+  return records.map(({ key }) => key.slice(SKIPPED_PREFIX.length));
+}
+
+/**
+ * Begins a command: part 0 of its entry, or from 1 on a command of a batch. If it is to be skipped,
+ * records that, and returns what takes its place. The rejection passes through the session's
+ * window, so a retry gets it, too, and is not carried out.
+ */
+export function skipIfNamed(
+  state: RegistryState,
+  { parts, index, time }: RegistryContext,
+  part: number,
+  bytes: Uint8Array,
+  loginOfBatch?: number,
+): ReadCommand | undefined {
+  state.parts = parts;
+  state.commandPart = part;
+  const token = parts?.begin(part);
+  if (token === undefined) return undefined;
+  const { store } = state;
+  store.time = Math.max(store.time, Math.floor(time));
+  store.index = index;
+  const header = headerOf(bytes, loginOfBatch);
+  // The command itself may hold secrets, and its client learns that it was not applied.
+  const text = `command of ${bytes.length} bytes, session ${header?.session ?? NO_SESSION}`;
+  record(state, token, byteStringToBytes(text));
+  const rejection = refuse('invalid-command', `an operator had this command skipped (${token})`);
+  return header === undefined ? rejection : { header, rejection };
+}
+
+/** Fires a timer that is due. A skipped timer is removed, and its record keeps its command. */
+export function fireOrSkipTimer(state: RegistryState, timer: KeyEntry): void {
+  const { parts, store } = state;
+  const id = behindName(timer.key);
+  const token = parts?.begin(`t${id}`);
+  if (token === undefined) {
+    fireTimer(state, timer);
+  } else {
+    const text = byteStringToBytes(`timer ${id} of ${nameIn(timer.key)}: `);
+    const { value: command } = timer.latest;
+    const value = new Uint8Array(text.length + command.length);
+    value.set(text);
+    value.set(command, text.length);
+    store.remove(timer, 'request', '');
+    record(state, token, value);
+  }
+  parts?.begin(state.commandPart);
+}
+
+function record(state: RegistryState, token: ByteString, value: Uint8Array): void {
+  const { store } = state;
+  const stored = store.values.store(value);
+  const key = SKIPPED_PREFIX + token;
+  store.actor = NO_SESSION;
+  store.put({ key, stored, session: NO_SESSION, expiresAt: undefined, node: '' });
+  state.commit();
+}
