@@ -75,7 +75,7 @@ export class PacedRequests {
     return this.#handled < REQUESTS_PER_TURN && this.takesResults;
   }
 
-  /** Calls `goOn` in a later turn, after those that wait already. */
+  /** Calls `goOn` later, after those that wait already and once a turn has room. */
   wait(goOn: GoOn): void {
     this.#waiting.push(goOn);
     this.#schedule();
@@ -92,13 +92,12 @@ export class PacedRequests {
     this.#handled = 0;
     this.#resultBytes = 0;
     this.turn += 1;
-    const waiting = this.#waiting;
-    this.#waiting = [];
     let done = 0;
     try {
-      while (done < waiting.length && this.hasRoom) waiting[done++]!();
+      // A connection that waits again joins the end, and may still get more of this turn.
+      while (done < this.#waiting.length && this.hasRoom) this.#waiting[done++]!();
     } finally {
-      this.#waiting = [...waiting.slice(done), ...this.#waiting];
+      this.#waiting = this.#waiting.slice(done);
       if (this.#waiting.length > 0) this.#schedule();
     }
   };

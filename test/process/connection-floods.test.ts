@@ -27,6 +27,8 @@ const MAX_HEAP_BYTES = 64 * MIB;
 const OPENING = RawClient.opening();
 /** For the node to work on what it has received. */
 const SETTLE_MS = 1_500;
+/** Opening 40,000 watches takes long on a busy machine. */
+const CUT_PATIENCE_MS = 120_000;
 /** Enough for a hello, or to show the protocol. */
 const FIRST_BYTES = 64;
 
@@ -38,6 +40,7 @@ interface Flood {
   readonly reads?: boolean;
   /** The number of keys that the registry has before. */
   readonly keys?: number;
+  readonly settlesMs?: number;
   readonly logs?: RegExp;
 }
 
@@ -145,7 +148,8 @@ const FLOODS: readonly Flood[] = [
         OPENING,
         times(50, (call) => grpcCall(call, 'KV/Range', RANGE)),
       ),
-    logs: BACKLOG,
+    // Those that find no room are refused, and their connections stay.
+    settlesMs: 10_000,
   },
   {
     name: 'incomplete bodies',
@@ -231,7 +235,7 @@ const SETUP = {
   serviceLimits: { maxBacklogBytes: MAX_BACKLOG_BYTES },
 } as const;
 
-for (const { name, connections, sends, reads, keys = 0, logs } of FLOODS) {
+for (const { name, connections, sends, reads, keys = 0, settlesMs = SETTLE_MS, logs } of FLOODS) {
   test(`[CONN-3] [CONN-4] the leader stays and serves others beside ${name}`, async () => {
     const bytes = sends();
     await using cluster = await SmallCluster.start(SETUP);
@@ -249,8 +253,8 @@ for (const { name, connections, sends, reads, keys = 0, logs } of FLOODS) {
       const isLogged = (line: string): boolean => logs!.test(line);
       const { leader } = cluster;
       if (logs !== undefined)
-        await until(() => leader.log.some(isLogged) || !leader.lives, 'a cut');
-      await sleep(SETTLE_MS);
+        await until(() => leader.log.some(isLogged) || !leader.lives, 'a cut', CUT_PATIENCE_MS);
+      await sleep(settlesMs);
       const { peaks } = await leader.report();
       assert.ok(peaks['holdfast_connection_memory_bytes backlog']! < 1.25 * MAX_BACKLOG_BYTES);
       assert.ok(peaks['holdfast_connection_memory_bytes heap']! < 1.25 * MAX_HEAP_BYTES);

@@ -32,10 +32,14 @@ function setTimer(delayMs: number, callback: () => void): () => void {
   return () => clearTimeout(timer);
 }
 
-export async function until(holds: () => boolean, what: string): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
+export async function until(
+  holds: () => boolean,
+  what: string,
+  patienceMs: number = PATIENCE_MS,
+): Promise<void> {
+  const deadline = performance.now() + patienceMs;
   while (!holds()) {
-    if (performance.now() > deadline) throw new Error(`waited ${PATIENCE_MS} ms for ${what}`);
+    if (performance.now() > deadline) throw new Error(`waited ${patienceMs} ms for ${what}`);
     await sleep(5);
   }
 }

@@ -1,7 +1,7 @@
 import type { Outlet } from './conversation-context.ts';
 import type { OpenRequest } from './open-request.ts';
 
-/** After so many bytes of results, a client that had to wait for its turn waits for the next. */
+/** After so many bytes of results, a client lets the others that wait go first. */
 const TURN_BYTES = 1024 * 1024;
 
 export interface HeldQuery {
