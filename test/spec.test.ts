@@ -39,6 +39,7 @@ const AREAS = [
   'PLAN',
   'ETCD',
   'HTTP2',
+  'CONN',
 ];
 const ID = new RegExp(`\\[((?:${AREAS.join('|')})-\\d+|[LMTBH]\\d+)\\]`, 'g');
 

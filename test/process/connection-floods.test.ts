@@ -40,7 +40,8 @@ interface Flood {
   readonly reads?: boolean;
   /** The number of keys that the registry has before. */
   readonly keys?: number;
-  readonly settlesMs?: number;
+  /** What a client receives, where requests are rejected and their connection stays. */
+  readonly receives?: RegExp;
   readonly logs?: RegExp;
 }
 
@@ -148,8 +149,7 @@ const FLOODS: readonly Flood[] = [
         OPENING,
         times(50, (call) => grpcCall(call, 'KV/Range', RANGE)),
       ),
-    // Those that find no room are refused, and their connections stay.
-    settlesMs: 10_000,
+    receives: /too many requests/,
   },
   {
     name: 'incomplete bodies',
@@ -235,16 +235,21 @@ const SETUP = {
   serviceLimits: { maxBacklogBytes: MAX_BACKLOG_BYTES },
 } as const;
 
-for (const { name, connections, sends, reads, keys = 0, settlesMs = SETTLE_MS, logs } of FLOODS) {
+for (const { name, connections, sends, reads, keys = 0, receives, logs } of FLOODS) {
   test(`[CONN-3] [CONN-4] the leader stays and serves others beside ${name}`, async () => {
     const bytes = sends();
     await using cluster = await SmallCluster.start(SETUP);
     await cluster.fill(keys);
     await cluster.survives(async () => {
       const sockets: Socket[] = [];
+      let hasReceived = receives === undefined;
+      const onData = (data: Buffer): void => {
+        hasReceived ||= receives!.test(data.toString('latin1'));
+      };
       while (sockets.length < connections) {
         const socket = await cluster.dial();
         sockets.push(reads === true ? socket.resume() : socket);
+        if (receives !== undefined) socket.on('data', onData);
         socket.write(bytes.subarray(0, FIRST_BYTES));
       }
       // The node has accepted all of them after this, so the rest of all arrives together.
@@ -254,7 +259,8 @@ for (const { name, connections, sends, reads, keys = 0, settlesMs = SETTLE_MS, l
       const { leader } = cluster;
       if (logs !== undefined)
         await until(() => leader.log.some(isLogged) || !leader.lives, 'a cut', CUT_PATIENCE_MS);
-      await sleep(settlesMs);
+      await until(() => hasReceived || !leader.lives, 'a rejection', CUT_PATIENCE_MS);
+      await sleep(SETTLE_MS);
       const { peaks } = await leader.report();
       assert.ok(peaks['holdfast_connection_memory_bytes backlog']! < 1.25 * MAX_BACKLOG_BYTES);
       assert.ok(peaks['holdfast_connection_memory_bytes heap']! < 1.25 * MAX_HEAP_BYTES);
