@@ -24,6 +24,7 @@ const fixtures = readdirSync(join(here, 'data'), { withFileTypes: true })
 const parts = [
   ['cli', 'cli/main.mjs'],
   ['cli/one-node', 'cli/one-node.mjs'],
+  ['cli/access', 'cli/access.mjs'],
   ['api/conformance', 'api/conformance.mjs'],
   ...fixtures.map((release) => [`data/${release}`, 'data/check.mjs', release]),
   ['api/jepsen-lite', 'api/jepsen-lite.mjs'],
@@ -34,6 +35,9 @@ const parts = [
   ['api/stores', 'api/stores.mjs'],
   ['api/locks', 'api/locks.mjs'],
   ['api/machines', 'api/machines.mjs'],
+  ['api/hosted-machines', 'api/hosted-machines.mjs'],
+  ['api/access', 'api/access.mjs'],
+  ['api/routes', 'api/routes.mjs'],
   ['api/operations', 'api/operations.mjs'],
   ['api/history', 'api/history.mjs'],
   ['api/changes', 'api/changes.mjs'],

@@ -23,12 +23,29 @@ const historyOf = (output) =>
     `{"process":2,"f":"get","key":"k","call":10,"return":19,"type":"ok","output":"${output}"}`,
   ].join('\n');
 
+function txnOf(call, step, done = step) {
+  const times = { call, return: call + 1 };
+  return JSON.stringify({
+    process: 1,
+    f: 'txn',
+    value: [step],
+    ...times,
+    type: 'ok',
+    output: [done],
+  });
+}
+
 async function histories() {
   writeFileSync(join(directory, 'good.jsonl'), historyOf(7));
   writeFileSync(join(directory, 'bad.jsonl'), historyOf(8));
   const options = '--time-limit 5s --skew 1ms --drift 0.01 --margin 10s -w json';
   ok(json('check', await jepsenLite(0, `check good.jsonl --model register ${options}`)));
   await jepsenLite(1, 'check bad.jsonl --model register');
+  await jepsenLite(0, 'check good.jsonl --model register --initial null --report check.html');
+  ok(has('check.html'));
+  const txns = [txnOf(1, ['append', 'k', '1']), txnOf(3, ['r', 'k', null], ['r', 'k', ['1']])];
+  writeFileSync(join(directory, 'txn.jsonl'), txns.join('\n'));
+  await jepsenLite(0, 'check txn.jsonl --model transactions --level serializable');
 }
 
 async function mutants() {
@@ -54,10 +71,50 @@ async function realClusters() {
   ok(has('run.jsonl') && has('real.html'));
 }
 
+async function orders() {
+  const faults =
+    'timeouts reads crashes slow-writes cuts losses repeats transfers changes';
+  const counts = `${faults} snapshots ticks`.split(' ').map((name) => `--${name} 0`);
+  const bounds = '--nodes 3 --commands 1 --single-entries --surprises 1 --time 60s --memory 200';
+  ok(json('explore', await jepsenLite(0, `explore ${bounds} ${counts.join(' ')} -w json`)));
+  await jepsenLite(0, 'explore --empty --nodes 1 --surprises 0');
+  await jepsenLite(2, 'explore --mutant nonsense --file bugs.json --steps 0');
+}
+
+/** A server of one process that keeps its keys in memory, and the plan that tests it. */
+const SERVER = `
+import { createServer } from 'node:http';
+const values = new Map();
+createServer(({ url }, response) => {
+  const [, key, value] = url.split('/');
+  if (value !== undefined) values.set(key, value);
+  response.end(JSON.stringify(values.get(key) ?? null));
+}).listen(Number(process.argv[2]), '127.0.0.1');`;
+const PLAN = `
+const call = async (port, path) => (await fetch('http://127.0.0.1:' + port + '/' + path)).json();
+export default {
+  start: ({ port }) => [process.execPath, 'server.mjs', String(port)],
+  client: ({ port }) => ({
+    put: ({ key, value }) => call(port, key + '/' + value),
+    get: ({ key }) => call(port, key),
+  }),
+};`;
+
+async function plans() {
+  writeFileSync(join(directory, 'server.mjs'), SERVER);
+  writeFileSync(join(directory, 'plan.mjs'), PLAN);
+  const options = '--seed 1 --time 1s --every 400ms --clients 2 --faults pause --ready 60s';
+  const files = '--history plan.jsonl --report plan.html -w json';
+  ok(json('run', await jepsenLite(0, `run plan.mjs ${options} ${files}`)));
+  ok(has('plan.jsonl') && has('plan.html'));
+}
+
 export async function checkJepsenLite() {
   await check('jepsen-lite simulate, replay', simulations);
   await check('jepsen-lite check', histories);
   await check('jepsen-lite mutants', mutants);
   await check('jepsen-lite crash-images', realDisks);
   await check('jepsen-lite real', realClusters);
+  await check('jepsen-lite explore', orders);
+  await check('jepsen-lite run', plans);
 }

@@ -18,6 +18,7 @@ import {
 } from './clusters.mjs';
 import { readMachines, startMachines } from './machines.mjs';
 import { read, readRestored } from './read.mjs';
+import { checkShared, checkSharedBackup } from './shared-clusters.mjs';
 import { simulation } from './simulation.mjs';
 
 const LONGEST_SHOWN = 600;
@@ -170,6 +171,11 @@ for (const name of Object.keys(expected.clusters)) await check(name, () => check
 // Releases before 0.2.0 stored neither.
 for (const name of Object.keys(expected.machines ?? {})) {
   await check(name, () => checkMachines(name));
+}
+// Releases before 0.3.0 had none of these.
+for (const [name, before] of Object.entries(expected.shared ?? {})) {
+  await check(name, () => checkShared(name, directory, before));
+  await check(`the backup of ${name}`, () => checkSharedBackup(name, directory, before));
 }
 if (expected.restored !== undefined) await check('a restored cluster', checkRestored);
 await check('the backup', checkBackup);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { FileLogStore, Holdfast } from 'holdfast';
 import { LevelLogStore } from 'holdfast/adapters/level';
 import { SqliteLogStore } from 'holdfast/adapters/sqlite';
+import { until } from '../checks.mjs';
 
 const at = (port) => `127.0.0.1:${port}`;
 
@@ -27,8 +28,13 @@ export const MACHINES = {
   machines: { a: ['file', at(24630)], b: ['sqlite', at(24631)], c: ['level', at(24632)] },
   'machine-raw': { a: ['sqlite', at(24606)] },
 };
+/** The registry with state machines, users, quotas and leases: see `shared-clusters.mjs`. */
+export const SHARED = {
+  'shared-log': { a: ['file', at(24607)] },
+  shared: { a: ['file', at(24614)], b: ['sqlite', at(24615)], c: ['level', at(24616)] },
+};
 export const ADDRESSES = [
-  ...Object.values({ ...CLUSTERS, ...MACHINES }).flatMap(Object.values),
+  ...Object.values({ ...CLUSTERS, ...MACHINES, ...SHARED }).flatMap(Object.values),
   LEARNER,
   RESTORED,
 ].map(([, address]) => address);
@@ -74,6 +80,13 @@ export function startCluster(name, directory) {
   return Promise.all(
     Object.entries(founders).map(([id, how]) => start(name, id, directory, how, peers)),
   );
+}
+
+/** Stops them once all have what was committed. */
+export async function stopTogether(nodes) {
+  const { commitIndex } = nodes[0].status();
+  await until('all nodes', () => nodes.every((one) => one.status().appliedIndex >= commitIndex));
+  await Promise.all(nodes.map((one) => one.stop()));
 }
 
 export const startLearner = (directory) => start('three', 'd', directory, LEARNER, {});

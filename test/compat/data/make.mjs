@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { inspectBackup, restoreBackup, saveBackup } from 'holdfast';
 import { simulate } from 'holdfast/jepsen-lite';
 import { takeTurn } from '../addresses.mjs';
-import { check, finish, hasFailed, scratch, until } from '../checks.mjs';
+import { check, finish, hasFailed, scratch } from '../checks.mjs';
 import {
   ADDRESSES,
   CLUSTERS,
@@ -14,30 +14,27 @@ import {
   LEARNER,
   MACHINES,
   RESTORED,
+  SHARED,
   startCluster,
   startLearner,
   startRestored,
+  stopTogether,
   storeOf,
 } from './clusters.mjs';
 import { fill } from './fill.mjs';
 import { fillMachines, readMachines, startMachines } from './machines.mjs';
 import { read, readRestored } from './read.mjs';
+import { makeShared } from './shared-clusters.mjs';
 import { simulation } from './simulation.mjs';
 
 const WRITES_BEFORE_THE_KILL = 60;
 
 const [out] = process.argv.slice(2);
 const directory = scratch();
-for (const name of Object.keys({ ...CLUSTERS, ...MACHINES })) mkdirSync(join(directory, name));
-const expected = { clusters: {}, machines: {} };
+for (const name of Object.keys({ ...CLUSTERS, ...MACHINES, ...SHARED }))
+  mkdirSync(join(directory, name));
+const expected = { clusters: {}, machines: {}, shared: {} };
 const membersOf = (node) => node.members().map(({ id, address, role }) => ({ id, address, role }));
-
-/** Stops them once all have what was committed. */
-async function stopTogether(nodes) {
-  const { commitIndex } = nodes[0].status();
-  await until('all nodes', () => nodes.every((one) => one.status().appliedIndex >= commitIndex));
-  await Promise.all(nodes.map((one) => one.stop()));
-}
 
 async function makeCluster(name) {
   const nodes = await startCluster(name, directory);
@@ -122,6 +119,9 @@ for (const name of Object.keys(CLUSTERS)) {
 }
 await check('a restored cluster', makeRestored);
 for (const name of Object.keys(MACHINES)) await check(name, () => makeMachines(name));
+for (const name of Object.keys(SHARED)) {
+  await check(name, async () => (expected.shared[name] = await makeShared(name, directory)));
+}
 await check('a history and a replay file', makeRun);
 if (!hasFailed()) {
   mkdirSync(out);

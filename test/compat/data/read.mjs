@@ -84,13 +84,16 @@ async function mapsOf(registry) {
   );
 }
 
+export const readRecords = (registry) =>
+  all(registry.records(), (one) => ({ ...shown(one), lock: one.lock ?? null }));
+
 /** A later release may add parts; those that stored data were read with must stay as they are. */
 export async function read(registry, { historyFrom }) {
   const revision = await registry.revision();
   const sessions = await registry.sessions();
   return {
     revision,
-    records: await all(registry.records(), (one) => ({ ...shown(one), lock: one.lock ?? null })),
+    records: await readRecords(registry),
     past: await all(registry.records({ revision: historyFrom }), shown),
     sessions: sessions.map((one) => pick(one, 'id ttlMs label openedAt trapExits keys')),
     locks: await locksOf(registry),
