@@ -4,18 +4,19 @@
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type connect, type HoldfastClient } from '../../src/client/index.ts';
+import { type connect, type HoldfastClient, type HoldfastError } from '../../src/client/index.ts';
 import { SecuredCluster } from '../cli/secured-cluster.ts';
 import { AccessWork, PREFIX } from './counting.ts';
 import { cliOf, clientEntryOf, type Build } from '../upgrade/builds.ts';
 import type { Finding } from '../upgrade/findings.ts';
+import { runSteps, type NamedStep } from '../upgrade/named-steps.ts';
 
 const IDS = ['a', 'b', 'c'];
 /** The certificates of clients: an admin, a user with few rights, and somebody without a login. */
 const [ADMIN, ADA, STRANGER] = ['me', 'ada', 'stranger'] as const;
 /** Clients have certificates for the same host as nodes, so only the names tell them apart. */
 const NEW_NODES = ['--peer-certificates', 'id', '--hold-level'];
-/** What clients of earlier releases show, who know neither users nor these errors. */
+/** Code and message. Clients before 0.3.0 do not know these codes, and put them in the message. */
 const REFUSALS = [
   [ADA, /denied: user "ada" may not write key "other\/1"/],
   [STRANGER, /not-logged-in: .*log in/],
@@ -26,23 +27,11 @@ const POLL_MS = 50;
 export async function closeAccess(from: Build, tell: (finding: Finding) => void): Promise<void> {
   await using cluster = new SecuredCluster(undefined);
   const clients = new AccessClients(cluster, from);
-  for (const [what, act] of stepsOf(cluster, clients)) {
-    const begunMs = performance.now();
-    try {
-      await act();
-    } catch (error) {
-      tell({ what, isGood: false, why: String(error) });
-      break;
-    }
-    const seconds = ((performance.now() - begunMs) / 1_000).toFixed(1);
-    tell({ what: `${what} (${seconds} s)`, isGood: true, why: '' });
-  }
+  await runSteps(stepsOf(cluster, clients), tell);
   await clients.end();
 }
 
-type Step = readonly [what: string, act: () => Promise<unknown>];
-
-function stepsOf(cluster: SecuredCluster, clients: AccessClients): readonly Step[] {
+function stepsOf(cluster: SecuredCluster, clients: AccessClients): readonly NamedStep[] {
   const { older } = clients;
   return [
     [`three nodes of ${older.name} found a cluster with certificates`, () => found(cluster, older)],
@@ -155,7 +144,7 @@ class AccessClients {
       await using client = await this.#connectOlder(name);
       const refusal = await client.registry.put('other/1', 'x').then(
         () => 'nothing was refused',
-        (error: unknown) => String(error),
+        ({ code, message }: HoldfastError) => `${code}: ${message}`,
       );
       if (!readable.test(refusal)) throw new Error(`${name} was told: ${refusal}`);
     }

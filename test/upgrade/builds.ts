@@ -37,6 +37,11 @@ export function clientEntryOf({ directory }: Build): string {
   return createRequire(join(directory, 'package.json')).resolve('holdfast/client');
 }
 
+/** The file that `import 'holdfast'` leads to. */
+export function entryOf({ directory }: Build): string {
+  return createRequire(join(directory, 'package.json')).resolve('holdfast');
+}
+
 /** False in a shallow clone, and where there is no repository. */
 export function isInHistory({ commit }: Release): boolean {
   try {

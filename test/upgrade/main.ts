@@ -1,8 +1,8 @@
 /**
  * `npm run test:upgrade`: clusters of every earlier release come to this build node by node, under
  * load, and then a cluster of this build gets a state machine. Exits 1 when anything went wrong.
- * `--from VERSION`, `--store KIND`, `--machines`, `--access`: only these; `--to DIRECTORY`: to the
- * build in there.
+ * `--from VERSION`, `--store KIND`, `--machines`, `--access`, `--embedded`: only these;
+ * `--to DIRECTORY`: to the build in there.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -11,7 +11,9 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { gte } from 'semver';
 import { buildOf, isInHistory, type Build, type Origin } from './builds.ts';
+import { FIRST_WITH_MACHINES, upgradeEmbedded } from './embedded/run.ts';
 import type { Finding } from './findings.ts';
 import { upgradeMachines } from './machines/run.ts';
 import type { Store } from './nodes.ts';
@@ -32,6 +34,7 @@ const { values } = parseArgs({
     to: text,
     machines: { type: 'boolean' },
     access: { type: 'boolean' },
+    embedded: { type: 'boolean' },
   },
 });
 const to: Build = { name: 'the new build', directory: resolve(values.to ?? '.') };
@@ -70,12 +73,15 @@ const cases = releases.flatMap((release) =>
     ...one,
   })),
 );
-async function addMachines(): Promise<void> {
-  const title = 'a state machine';
+
+/** A run that reports its own steps. An error outside of them is a failure, too. */
+async function runTitled(
+  title: string,
+  run: (directory: string, tell: (finding: Finding) => void) => Promise<void>,
+): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-upgrade-'));
-  // The step that failed has been told.
-  await upgradeMachines(directory, (finding) => tell(title, finding)).catch(() => {
-    counts.failed ||= 1;
+  await run(directory, (finding) => tell(title, finding)).catch((error: unknown) => {
+    tell(title, { what: 'it comes to its end', isGood: false, why: String(error) });
   });
 }
 
@@ -89,18 +95,27 @@ async function closeAccessAfter({ version }: Release): Promise<void> {
   if (code !== 0) tell(title, { what: 'it comes to its end', isGood: false, why: `code ${code}` });
 }
 
-const onlyMachines = values.machines === true;
-const onlyAccess = values.access === true;
-if (!onlyMachines && !onlyAccess) {
+const parts = (['access', 'embedded', 'machines'] as const).filter((part) => values[part]);
+/** A part runs if it is named, or if none is and no other option excludes it. */
+function runs(part: (typeof parts)[number], excludedBy: string | undefined): boolean {
+  return parts.length > 0 ? parts.includes(part) : excludedBy === undefined;
+}
+
+if (parts.length === 0) {
   for (const { release, store, origin } of cases) await upgradeFrom(release, store, origin);
 }
-if (onlyAccess || (!onlyMachines && (values.store ?? values.to) === undefined)) {
-  for (const release of releases) {
-    await closeAccessAfter(release);
+if (runs('access', values.store ?? values.to)) {
+  for (const release of releases) await closeAccessAfter(release);
+}
+if (runs('embedded', values.store)) {
+  for (const release of releases.filter(({ version }) => gte(version, FIRST_WITH_MACHINES))) {
+    await runTitled(`embedded nodes of ${release.version}`, async (directory, report) =>
+      upgradeEmbedded({ from: buildOf(release, 'packed'), to, directory }, report),
+    );
   }
 }
-if (onlyMachines || (!onlyAccess && (values.from ?? values.store ?? values.to) === undefined)) {
-  await addMachines();
+if (runs('machines', values.from ?? values.store ?? values.to)) {
+  await runTitled('a state machine', upgradeMachines);
 }
 console.log(`${counts.passed} passed, ${counts.failed} failed`);
 process.exitCode = counts.failed === 0 && counts.passed > 0 ? 0 : 1;

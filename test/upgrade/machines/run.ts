@@ -2,9 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Guard } from '../../../jepsen-lite/real/guard.ts';
 import type { Finding } from '../findings.ts';
-import { ProgramNodes } from './program-nodes.ts';
+import { runSteps, type NamedStep } from '../named-steps.ts';
+import { ProgramNodes } from '../program-nodes.ts';
 import { Work } from './work.ts';
 
+const MAIN = new URL('./node-main.js', import.meta.url);
 const FOUNDERS = ['a', 'b', 'c'];
 /** A learner. */
 const LEARNER = 'd';
@@ -18,21 +20,19 @@ export async function upgradeMachines(
   tell: (finding: Finding) => void,
 ): Promise<void> {
   const guard = Guard.start(directory);
-  const nodes = await ProgramNodes.prepare(guard, directory, FOUNDERS, [LEARNER, LATE]);
+  const nodes = await ProgramNodes.prepare<number>({
+    guard,
+    directory,
+    main: MAIN,
+    founders: FOUNDERS,
+    later: [LEARNER, LATE],
+  });
   let work: Work | undefined;
   try {
     for (const id of FOUNDERS) nodes.start(id, 0);
     for (const id of FOUNDERS) await nodes.ready(id);
     work = await Work.begin(FOUNDERS.map((id) => nodes.addressOf(id)));
-    for (const [what, act] of stepsOf(nodes, work)) {
-      const begunMs = performance.now();
-      await act().catch((error: unknown) => {
-        tell({ what, isGood: false, why: String(error) });
-        throw error;
-      });
-      const seconds = ((performance.now() - begunMs) / 1_000).toFixed(1);
-      tell({ what: `${what} (${seconds} s)`, isGood: true, why: '' });
-    }
+    await runSteps(stepsOf(nodes, work), tell);
   } finally {
     await work?.client.close();
     await nodes.stop();
@@ -40,9 +40,7 @@ export async function upgradeMachines(
   }
 }
 
-type Step = readonly [what: string, act: () => Promise<void>];
-
-function stepsOf(nodes: ProgramNodes, work: Work): readonly Step[] {
+function stepsOf(nodes: ProgramNodes<number>, work: Work): readonly NamedStep[] {
   const { client } = work;
   const add = async (id: string): Promise<void> => {
     await client.addMember({ id, address: nodes.addressOf(id), promote: false });
@@ -114,12 +112,16 @@ interface Seen {
   readonly waitsFor: string;
 }
 
-async function machineAt(nodes: ProgramNodes): Promise<Seen> {
+async function machineAt(nodes: ProgramNodes<number>): Promise<Seen> {
   const status = await nodes.statusOf('a');
   return status?.machines?.[0] ?? { version: 0, waitsFor: '' };
 }
 
-async function holdsUp(nodes: ProgramNodes, reason: string, version: number): Promise<void> {
+async function holdsUp(
+  nodes: ProgramNodes<number>,
+  reason: string,
+  version: number,
+): Promise<void> {
   await sleep(LONG_ENOUGH_MS);
   const seen = await machineAt(nodes);
   if (seen.version === version && seen.waitsFor === reason) return;
@@ -127,7 +129,7 @@ async function holdsUp(nodes: ProgramNodes, reason: string, version: number): Pr
 }
 
 async function refuses(
-  nodes: ProgramNodes,
+  nodes: ProgramNodes<number>,
   id: string,
   version: number,
   reason: string,

@@ -3,14 +3,12 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
-import type { Guard } from '../../../jepsen-lite/real/guard.ts';
-import { freePorts } from '../../../jepsen-lite/real/process-cluster.ts';
-import { statusOf, type StatusReport } from '../../../src/client/index.ts';
-import type { Ending } from '../nodes.ts';
-import type { ProgramSettings } from './node-main.ts';
+import type { Guard } from '../../jepsen-lite/real/guard.ts';
+import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { statusOf, type StatusReport } from '../../src/client/index.ts';
+import type { Ending } from './nodes.ts';
+import type { ProgramSettings } from './node-program.ts';
 
-const MAIN = fileURLToPath(new URL('./node-main.js', import.meta.url));
 const PATIENCE_MS = 30_000;
 const POLL_MS = 50;
 
@@ -20,60 +18,55 @@ interface Running {
   said: string;
 }
 
-export class ProgramNodes {
-  readonly #guard: Guard;
-  readonly #directory: string;
+export interface ProgramNodesOptions {
+  readonly guard: Guard;
+  readonly directory: string;
+  /** The module that each process runs; it calls `runNode`. */
+  readonly main: URL;
+  readonly founders: readonly string[];
+  /** Nodes that may join later. */
+  readonly later: readonly string[];
+}
+
+/** `Variant` is passed to the module, and says which program a node runs. */
+export class ProgramNodes<Variant> {
+  readonly #options: ProgramNodesOptions;
   readonly #addresses: ReadonlyMap<string, string>;
-  readonly #founders: readonly string[];
   readonly #running = new Map<string, Running>();
 
-  private constructor(
-    guard: Guard,
-    directory: string,
-    founders: readonly string[],
-    addresses: ReadonlyMap<string, string>,
-  ) {
-    this.#guard = guard;
-    this.#directory = directory;
-    this.#founders = founders;
+  private constructor(options: ProgramNodesOptions, addresses: ReadonlyMap<string, string>) {
+    this.#options = options;
     this.#addresses = addresses;
   }
 
-  /** `later` may join. No node runs yet. */
-  static async prepare(
-    guard: Guard,
-    directory: string,
-    founders: readonly string[],
-    later: readonly string[],
-  ): Promise<ProgramNodes> {
-    const ids = [...founders, ...later];
+  /** No node runs yet. */
+  static async prepare<Variant>(options: ProgramNodesOptions): Promise<ProgramNodes<Variant>> {
+    const ids = [...options.founders, ...options.later];
     const ports = await freePorts(ids.length);
     const addresses = new Map(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
-    return new ProgramNodes(guard, directory, founders, addresses);
+    return new ProgramNodes(options, addresses);
   }
 
   addressOf(id: string): string {
     return this.#addresses.get(id)!;
   }
 
-  /** Starts a node whose program has this version of the machine; with 0 it has none. */
-  start(id: string, version: number): void {
-    const isFounder = this.#founders.includes(id);
-    const settings: ProgramSettings = {
+  start(id: string, variant: Variant): void {
+    const { guard, directory, main, founders } = this.#options;
+    const isFounder = founders.includes(id);
+    const settings: ProgramSettings<Variant> = {
       id,
-      version,
+      variant,
       listen: this.addressOf(id),
-      peers: isFounder
-        ? Object.fromEntries(this.#founders.map((one) => [one, this.addressOf(one)]))
-        : {},
-      path: join(this.#directory, id),
+      peers: isFounder ? Object.fromEntries(founders.map((one) => [one, this.addressOf(one)])) : {},
+      path: join(directory, id),
     };
-    const child = fork(MAIN, [JSON.stringify(settings)], { silent: true });
+    const child = fork(main, [JSON.stringify(settings)], { silent: true });
     const running: Running = { process: child, said: '' };
     const { pid } = child;
     if (pid !== undefined) {
-      this.#guard.begun(pid);
-      child.once('exit', () => this.#guard.ended(pid));
+      guard.begun(pid);
+      child.once('exit', () => guard.ended(pid));
     }
     child.stderr!.setEncoding('utf8').on('data', (text: string) => {
       running.said += text;
@@ -90,9 +83,9 @@ export class ProgramNodes {
     await over;
   }
 
-  async restart(id: string, version: number, ending?: Ending): Promise<void> {
+  async restart(id: string, variant: Variant, ending?: Ending): Promise<void> {
     await this.end(id, ending);
-    this.start(id, version);
+    this.start(id, variant);
     await this.ready(id);
   }
 
@@ -101,8 +94,8 @@ export class ProgramNodes {
   }
 
   /** Starts a node that has to end by itself; resolves to what it says. */
-  async lastWordsOf(id: string, version: number): Promise<string> {
-    this.start(id, version);
+  async lastWordsOf(id: string, variant: Variant): Promise<string> {
+    this.start(id, variant);
     const running = this.#running.get(id)!;
     await this.until(`${id} to end`, () => running.process.exitCode !== null);
     this.#running.delete(id);
