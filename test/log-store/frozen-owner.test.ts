@@ -26,7 +26,7 @@ class Owner {
 
   /** With `locks: false`, as on a system without the command `flock`. */
   constructor(exportName: string, directory: string, { locks }: { readonly locks: boolean }) {
-    const args = [PROGRAM, exportName, directory];
+    const args = ['--disable-warning=HOLDFAST_NO_KERNEL_LOCK', PROGRAM, exportName, directory];
     this.child = spawn(process.execPath, args, {
       stdio: ['pipe', 'pipe', 'inherit'],
       env: { ...process.env, PATH: locks ? process.env['PATH'] : delimiter },

@@ -36,7 +36,9 @@ const server = net.Server.prototype as unknown as {
 };
 const { listen } = server;
 server.listen = function elsewhere(options) {
-  return listen.call(this, { ...options, path: `${options.path} ${network}` });
+  // The length of the name stays the same.
+  const path = options.path.replace('holdfast', String(process.pid).padStart(8, '0'));
+  return listen.call(this, { ...options, path });
 };
 syncBuiltinESMExports();
 

@@ -57,14 +57,14 @@ function held(file: number, beforeClosing: () => void): KernelLock {
 
 async function lockByCommand(path: string): Promise<KernelLock | undefined> {
   const command = findCommand();
-  if (command === undefined) return undefined;
+  if (command === undefined) return noLock(path, 'the command `flock` is not in the PATH');
   for (;;) {
     const file = openFile(path);
     if (file === undefined) return undefined;
     let isLocked = false;
     try {
       const outcome = await runFlock(command, file);
-      if (outcome === 'unavailable') return undefined;
+      if (outcome === 'unavailable') return noLock(path, 'the command `flock` has failed on it');
       if (outcome === 'taken') {
         throw Object.assign(new Error(`EAGAIN: ${path} is locked`), { code: 'EAGAIN' });
       }
@@ -75,6 +75,18 @@ async function lockByCommand(path: string): Promise<KernelLock | undefined> {
     }
     if (isLocked) return held(file, () => isAt(path, file) && rmSync(path, { force: true }));
   }
+}
+
+let hasWarned = false;
+
+/** Warns once in a process, since all of its stores usually have the same reason. */
+function noLock(path: string, reason: string): undefined {
+  if (hasWarned) return;
+  hasWarned = true;
+  const text =
+    `the kernel does not lock ${path}: ${reason}. If this process is frozen for 2 s, a process ` +
+    'in another container or on another machine can take its store over, and this one then stops';
+  process.emitWarning(text, { type: 'HoldfastWarning', code: 'HOLDFAST_NO_KERNEL_LOCK' });
 }
 
 function findCommand(): string | undefined {

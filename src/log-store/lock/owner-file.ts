@@ -34,11 +34,15 @@ const SILENT_MS = 2_000;
 const LOOK_MS = 50;
 const COUNT_DIGITS = 12;
 
-/** Identifies the network in which this process sees names, as far as the system tells. */
+/**
+ * Identifies the names that this process sees, as far as the system tells: its network, and the
+ * form of the name. Releases before 0.4.0 state no form, and theirs depends on the version of
+ * Node.js. So between them and later ones a free name never proves that the owner has ended.
+ */
 function ownNetwork(): string {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
-    return `${boot} ${readlinkSync('/proc/self/ns/net')}`;
+    return `${boot} ${readlinkSync('/proc/self/ns/net')} padded`;
   } catch {
     // On other systems all processes of the machine see the same names. On Linux nobody knows.
     return process.platform === 'linux' ? randomUUID() : `${process.platform} ${hostname()}`;

@@ -3,19 +3,18 @@
  * - The kernel's lock on a file beside the store: see `kernel-lock.ts`. A frozen owner keeps it.
  * - A name that the system gives to one process and takes back when it ends. It works where there
  *   is no such lock, and earlier releases look at it. Processes in different networks, such as two
- *   containers with one volume, do not see each other's names.
+ *   containers with one volume, do not see each other's names. See `system-name.ts`.
  * - An owner file beside the store, for all who see neither: see `owner-file.ts`.
  *
  * The locks of POSIX are not enough: a process loses them when it closes any descriptor of the
  * file, for instance after copying the file.
  */
-import { once } from 'node:events';
 import { statSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { HoldfastError } from '../../base/index.ts';
 import { unusablePlace } from '../directory.ts';
 import { lockFile, type KernelLock } from './kernel-lock.ts';
 import { becomesSilent, OwnerFile } from './owner-file.ts';
+import { claimName } from './system-name.ts';
 
 const TAKEN: ReadonlySet<unknown> = new Set(['EADDRINUSE', 'EAGAIN', 'EWOULDBLOCK']);
 
@@ -84,32 +83,4 @@ async function orInUse<T>(place: string, claim: Promise<T>): Promise<T> {
 function inUse(place: string, cause?: unknown): HoldfastError {
   const message = `another process, or this one, has ${place} open; stop it first`;
   return new HoldfastError('data-in-use', message, { cause });
-}
-
-interface Name {
-  /** May be repeated. */
-  release(): Promise<void>;
-}
-
-/** Elsewhere the kernel's lock, which every process can take there, is enough. */
-async function claimName(placeId: string): Promise<Name> {
-  const name = `holdfast-${placeId}`;
-  if (process.platform === 'linux') return claimSocket(`\0${name}`);
-  if (process.platform === 'win32') return claimSocket(`\\\\.\\pipe\\${name}`);
-  return { release: async () => undefined };
-}
-
-async function claimSocket(name: string): Promise<Name> {
-  const server = createServer((socket) => socket.destroy());
-  // `exclusive`, because a worker of node:cluster must not share the name with the others.
-  server.listen({ path: name, exclusive: true });
-  await once(server, 'listening');
-  server.unref();
-  const closed = once(server, 'close');
-  return {
-    release: async () => {
-      server.close();
-      await closed;
-    },
-  };
 }

@@ -1,0 +1,71 @@
+/** A name that the system gives to one process at a time, and takes back when the process ends. */
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+
+/** The size of `sun_path` in the address of a Unix socket on Linux. */
+const ADDRESS_BYTES = 108;
+
+export interface SystemName {
+  /** May be repeated. */
+  release(): Promise<void>;
+}
+
+/**
+ * Claims the name of a place. Systems other than Linux and Windows need none, since every process
+ * can take the kernel's lock there.
+ *
+ * @throws the system's error, with the code `EADDRINUSE` when the name is taken
+ */
+export async function claimName(placeId: string): Promise<SystemName> {
+  const name = `holdfast-${placeId}`;
+  if (process.platform === 'linux') return claimAbstractName(`\0${name}`);
+  if (process.platform === 'win32') return claimSocket(`\\\\.\\pipe\\${name}`);
+  return { release: async () => undefined };
+}
+
+/**
+ * Node.js 20 pads the name of an abstract socket with zeros, and Node.js 22 does not (libuv pull
+ * request 4266). Linux takes the two for different names. Every version can bind the padded one.
+ * The short one is claimed too where possible, because releases before 0.4.0 use it on Node.js 22.
+ */
+async function claimAbstractName(name: string): Promise<SystemName> {
+  const padded = await claimSocket(pad(name));
+  try {
+    const short = await claimSocket(name);
+    return { release: async () => void (await Promise.all([short.release(), padded.release()])) };
+  } catch (error) {
+    if (await padsNames()) return padded;
+    await padded.release();
+    throw error;
+  }
+}
+
+function pad(name: string): string {
+  return name.padEnd(ADDRESS_BYTES, '\0');
+}
+
+/** Tries it out, since distributions link Node.js with other versions of libuv. */
+async function padsNames(): Promise<boolean> {
+  const name = `\0holdfast-${randomUUID()}`;
+  const [padded, short] = await Promise.allSettled([claimSocket(pad(name)), claimSocket(name)]);
+  for (const claim of [padded, short]) {
+    if (claim.status === 'fulfilled') await claim.value.release();
+  }
+  return padded.status === 'fulfilled' && short.status === 'rejected';
+}
+
+async function claimSocket(name: string): Promise<SystemName> {
+  const server = createServer((socket) => socket.destroy());
+  // `exclusive`, because a worker of node:cluster must not share the name with the others.
+  server.listen({ path: name, exclusive: true });
+  await once(server, 'listening');
+  server.unref();
+  const closed = once(server, 'close');
+  return {
+    release: async () => {
+      server.close();
+      await closed;
+    },
+  };
+}
