@@ -51,7 +51,8 @@ const CLONE_MESSAGE = 'Data cannot be cloned, out of memory.';
  * else, as the registry does.
  */
 export function isRefusal(error: unknown): boolean {
-  const isReported = causes(error).some(
+  const isReported = someCause(
+    error,
     (one) => one instanceof HoldfastError && one.code === 'internal',
   );
   return !isReported && !comesFromProcess(error);
@@ -62,9 +63,19 @@ export function isRefusal(error: unknown): boolean {
  * every message and property of an exception, so its class and its origin have to fit as well.
  */
 export function comesFromProcess(error: unknown): boolean {
-  return causes(error).some(
+  return someCause(
+    error,
     (one) => sqliteLacksMemory(one) || (describesProcess(one) && isMadeByPlatform(one)),
   );
+}
+
+/** An exception whose getters throw is made by the user's code, and so passes no test. */
+function someCause(error: unknown, test: (cause: Thrown) => boolean): boolean {
+  try {
+    return causes(error).some(test);
+  } catch {
+    return false;
+  }
 }
 
 /** The exception and its causes, since machines wrap the exceptions they catch. */

@@ -1,4 +1,5 @@
 import { HoldfastError, isPromise } from '../base/index.ts';
+import { unawaited } from '../system/index.ts';
 import type { RawMachineCommand } from '../client/index.ts';
 import { encodeCommand } from './messages.ts';
 import type { StateMachineOptions } from './options.ts';
@@ -13,7 +14,8 @@ export function requestOf<S extends object, I, C, R, Q, A, E, V>(
   command: I,
 ): RawMachineCommand | Promise<RawMachineCommand> {
   const encoded = (value: C): RawMachineCommand => {
-    return { body: encodeCommand(value, codec), needs: checkNeeds(needs?.(value) ?? 1, version) };
+    const body = encodeCommand(value, codec);
+    return { body, needs: checkNeeds(unawaited('`needs`', needs?.(value)) ?? 1, version) };
   };
   // Without a schema a command is proposed as it is.
   const checked = schema === undefined ? (command as unknown as C) : checkedBy(schema, command);

@@ -1,6 +1,7 @@
 /** Reads the commands of the log. Any client may have made them, so none of its checks count. */
 import { HoldfastError } from '../base/index.ts';
 import { readsJson } from '../client/values/codecs.ts';
+import { unawaited } from '../system/index.ts';
 import { CHECKED_LEVEL, checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
 import { decodeMessage, refuseUnlessJson, type CommandCodec } from './messages.ts';
 import { MAX_DEPTH } from './state/json.ts';
@@ -24,7 +25,7 @@ export class CommandDecoder<C> {
     const codec = this.#codec;
     if (codec === undefined) return this.#json(bytes, level) as C;
     if (level >= CHECKED_LEVEL && readsJson(codec)) this.#check(bytes, MAX_VALUE_DEPTH);
-    return codec.decode(bytes.subarray(1));
+    return unawaited('a codec', codec.decode(bytes.subarray(1)));
   }
 
   /** The ids of effects that are done. */

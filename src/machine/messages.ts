@@ -3,6 +3,7 @@
  * kind. Commands stay in the log, so a released kind keeps its meaning.
  */
 import { HoldfastError, isBytes, messageOf } from '../base/index.ts';
+import { unawaited } from '../system/index.ts';
 import { checkJsonLimits } from './json-limits.ts';
 import { checkJson, MAX_DEPTH } from './state/json.ts';
 
@@ -55,7 +56,7 @@ export function encodeCommand<C>(command: C, codec: CommandCodec<C> | undefined)
     refuseUnlessJson(command, 'the command');
     return encodeMessage(CommandKind.own, command);
   }
-  const body = codec.encode(command);
+  const body = unawaited('a codec', codec.encode(command));
   if (!isBytes(body)) {
     throw new HoldfastError('invalid-value', 'the codec must make a Uint8Array of a command');
   }

@@ -9,6 +9,7 @@ import {
   MalformedBytesError,
   messageOf,
 } from '../../base/index.ts';
+import { unawaited } from '../../system/index.ts';
 import type { ReadSnapshot, SnapshotSummary } from '../../registry/language/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { BackupDecoder, type BackupMetadata } from '../../protocol/index.ts';
@@ -93,7 +94,7 @@ async function writeTo(
     for await (const piece of backup) {
       await handle.writeFile(piece);
       bytes += piece.length;
-      onProgress?.(bytes);
+      unawaited('`onProgress` of `saveBackup`', onProgress?.(bytes));
     }
     if ((await handle.stat()).isFile()) await handle.sync();
     return bytes;

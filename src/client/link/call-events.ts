@@ -1,6 +1,7 @@
 /** Tells subscribers of `node:diagnostics_channel` when a client's call begins and ends. */
 import { channel } from 'node:diagnostics_channel';
 import type { HoldfastError } from '../../base/index.ts';
+import { publishGuarded } from '../../system/index.ts';
 import { decodeCommand, decodeQuery } from '../../registry/language/index.ts';
 import type { CallOutcome, LinkAnswer, LinkRequest } from './link.ts';
 
@@ -33,17 +34,17 @@ class ObservedCall implements CallOutcome {
   constructor(request: LinkRequest, outcome: CallOutcome) {
     this.#event = eventOf(request);
     this.#outcome = outcome;
-    start.publish(this.#event);
+    publishGuarded(start, this.#event);
   }
 
   answered(answer: LinkAnswer): void {
-    end.publish(this.#event);
+    publishGuarded(end, this.#event);
     this.#outcome.answered(answer);
   }
 
   failed(error: HoldfastError): void {
     this.#event.error = error;
-    end.publish(this.#event);
+    publishGuarded(end, this.#event);
     this.#outcome.failed(error);
   }
 }

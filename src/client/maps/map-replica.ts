@@ -1,6 +1,6 @@
 /** The local copy of a map: its decoded values, including changes made by this process. */
 import { utf8ToByteString } from '../../base/index.ts';
-import { queueMicrotask } from '../../system/index.ts';
+import { callGuarded, queueMicrotask } from '../../system/index.ts';
 import type { MapChange } from './map-changes.ts';
 import type { InvalidMapEntry, MapEntry } from '../api/maps.ts';
 
@@ -135,12 +135,10 @@ export class MapReplica<T> {
     }
   }
 
-  /**
-   * Calls the user's function in a microtask of its own, so that its errors do not disturb the
-   * replica.
-   */
+  /** Calls the user's function in a microtask of its own, so that it finds the replica whole. */
   #report(change: MapChange<T>): void {
-    if (change.type === 'invalid') queueMicrotask(() => this.#onInvalid(change.entry));
+    if (change.type !== 'invalid') return;
+    queueMicrotask(() => callGuarded('`onInvalid` of a map', () => this.#onInvalid(change.entry)));
   }
 
   #passed(revision: number): void {

@@ -1,6 +1,7 @@
 /** Converts the values of a map to bytes and back, and checks them. */
 import { z } from 'zod';
-import { HoldfastError, isBytes, type ValueIssue } from '../../base/index.ts';
+import { HoldfastError, isBytes, messageOf, type ValueIssue } from '../../base/index.ts';
+import { unawaited } from '../../system/index.ts';
 import { codecs } from '../values/codecs.ts';
 import { jsonText } from '../values/json-text.ts';
 import type { ValueRules } from '../api/any-map-options.ts';
@@ -18,7 +19,7 @@ function jsonCodec(undefinedIsAbsent: boolean): Codec<unknown> {
       try {
         return encoder.encode(jsonText(value, undefinedIsAbsent));
       } catch (cause) {
-        const why = cause instanceof Error ? cause.message : String(cause);
+        const why = messageOf(cause);
         throw new HoldfastError('invalid-value', `it cannot be stored as JSON: ${why}`, { cause });
       }
     },
@@ -56,7 +57,7 @@ export class MapValues<Out, In> {
     let bytes: Uint8Array;
     try {
       // The codec may return the caller's buffer, or one that it uses again.
-      bytes = copyOf(this.#codec.encode(value));
+      bytes = copyOf(unawaited('a codec', this.#codec.encode(value)));
     } catch (cause) {
       throw refusal(what, invalid(cause));
     }
@@ -65,15 +66,14 @@ export class MapValues<Out, In> {
 
   /** Decodes and checks a stored value. Never throws, not even if the schema or codec does. */
   decode(bytes: Uint8Array): Decoded<Out> {
-    let raw: unknown;
     try {
-      raw = this.#codec.decode(bytes);
+      const checked = this.#check(unawaited('a codec', this.#codec.decode(bytes)));
+      // Freezing runs the getters of the value.
+      if (checked.type === 'value') deepFreeze(checked.value);
+      return checked;
     } catch (cause) {
       return invalid(cause);
     }
-    const checked = this.#check(raw);
-    if (checked.type === 'value') deepFreeze(checked.value);
-    return checked;
   }
 
   /**
@@ -87,7 +87,7 @@ export class MapValues<Out, In> {
 
   #check(value: unknown): Decoded<Out> {
     try {
-      if (this.#validate !== undefined && this.#validate(value) !== true) {
+      if (this.#validate !== undefined && unawaited('`validate`', this.#validate(value)) !== true) {
         return issue('the validate function of the map refuses it', undefined);
       }
       if (this.#schema === undefined) return { type: 'value', value: value as Out };
@@ -109,7 +109,7 @@ function invalid(cause: unknown): Extract<Decoded<never>, { type: 'invalid' }> {
   if (cause instanceof HoldfastError && cause.issues !== undefined) {
     return { type: 'invalid', issues: cause.issues, cause };
   }
-  return issue(cause instanceof Error ? cause.message : String(cause), cause);
+  return issue(messageOf(cause), cause);
 }
 
 function issue(message: string, cause: unknown): Extract<Decoded<never>, { type: 'invalid' }> {

@@ -1,5 +1,6 @@
 /** Checks and repairs replicas by calls to each member. */
 import { HoldfastError } from '../../base/index.ts';
+import { unawaited } from '../../system/index.ts';
 import type { MaintainAction, StatusReport } from '../../protocol/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { parseDuration, wholeNumber } from '../values/arguments.ts';
@@ -55,7 +56,7 @@ export class Replicas implements ReplicaCare {
       values,
       maxDifferences: wholeNumber(maxDifferences, 'maxDifferences'),
       deadline,
-      progress: (progress) => onProgress?.(progress),
+      progress: (progress) => unawaited('`onProgress` of `verify`', onProgress?.(progress)),
     }).run();
   }
 

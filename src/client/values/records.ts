@@ -3,12 +3,13 @@
  * users see.
  */
 import {
-  byteStringToBytes,
   bytesToByteString,
+  byteStringToBytes,
   HoldfastError,
-  utf8ToByteString,
   isBytes,
+  messageOf,
   prefixEnd,
+  utf8ToByteString,
 } from '../../base/index.ts';
 import {
   FIRST_CLIENT_KEY,
@@ -106,7 +107,7 @@ export function encodeValue(value: Value, what = 'value'): Uint8Array {
   try {
     return encoder.encode(jsonText(value));
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause);
+    const why = messageOf(cause);
     throw new HoldfastError('invalid-argument', `${what}: ${VALUE_RULE} (${why})`, { cause });
   }
 }

@@ -1,3 +1,4 @@
+import { unawaited } from '../../system/index.ts';
 import type { Codec, Key } from '../api/common.ts';
 import type { GetOptions, PutOptions, RegistryRecord, WriteOptions } from '../api/keys.ts';
 import type { Registry } from '../api/registry.ts';
@@ -56,7 +57,10 @@ export class CodecRegistry<T> implements TypedRegistry<T> {
 
   constructor(registry: UntypedRegistry, codec: Codec<T>) {
     this.#registry = registry;
-    this.#codec = codec;
+    this.#codec = {
+      encode: (value) => unawaited('a codec', codec.encode(value)),
+      decode: (bytes) => codec.decode(bytes),
+    };
   }
 
   async get(key: Key, options?: GetOptions): Promise<TypedRecord<T> | undefined> {

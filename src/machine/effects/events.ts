@@ -3,6 +3,7 @@
  * subscriber each of these functions costs one comparison.
  */
 import { channel } from 'node:diagnostics_channel';
+import { publishGuarded } from '../../system/index.ts';
 import type { PendingEffect } from './effect.ts';
 
 /** What the channels `holdfast:effect:start` and `:end` publish for each call of a handler. */
@@ -18,9 +19,9 @@ const start = channel('holdfast:effect:start');
 const end = channel('holdfast:effect:end');
 
 export function handlerCalled({ id, effect }: PendingEffect<unknown>): void {
-  if (start.hasSubscribers) start.publish({ id, effect } satisfies EffectEvent);
+  if (start.hasSubscribers) publishGuarded(start, { id, effect } satisfies EffectEvent);
 }
 
 export function handlerEnded({ id, effect }: PendingEffect<unknown>, done: boolean): void {
-  if (end.hasSubscribers) end.publish({ id, effect, done } satisfies EffectEvent);
+  if (end.hasSubscribers) publishGuarded(end, { id, effect, done } satisfies EffectEvent);
 }

@@ -1,5 +1,5 @@
 import { messageOf } from '../../base/index.ts';
-import { clearTimeout, setTimeout } from '../../system/index.ts';
+import { callGuarded, clearTimeout, setTimeout } from '../../system/index.ts';
 import type { Acknowledgements } from './acknowledgements.ts';
 import type { PendingEffect } from './effect.ts';
 import { handlerCalled, handlerEnded } from './events.ts';
@@ -121,7 +121,7 @@ export class EffectRunner<E> {
     } catch (error) {
       handlerEnded(pending, false);
       this.#pause({ pending, attempt: attempt + 1 });
-      (this.#options.onError ?? warn)(error, call);
+      callGuarded('`onError` of `effects`', () => (this.#options.onError ?? warn)(error, call));
     } finally {
       this.#running -= 1;
       this.start();

@@ -3,6 +3,7 @@
  * a subscriber each of these functions costs one comparison.
  */
 import { channel } from 'node:diagnostics_channel';
+import { publishGuarded } from '../../system/index.ts';
 import type { Entry } from '../../raft/index.ts';
 import type { Runtime } from './runtime.ts';
 
@@ -34,7 +35,7 @@ function partsOf({ joinedIn, sentAs }: Publisher, command: Uint8Array): readonly
 export function commandReceived(node: Publisher, whole: Uint8Array): void {
   if (!received.hasSubscribers) return;
   for (const command of partsOf(node, whole)) {
-    received.publish({ node: node.id, command } satisfies CommandEvent);
+    publishGuarded(received, { node: node.id, command } satisfies CommandEvent);
   }
 }
 
@@ -48,7 +49,7 @@ export function commandsAppended(
   for (let i = 0; i < count; i++) {
     for (const command of partsOf(node, commands[i]!)) {
       const event: CommandEvent = { node: node.id, command, index: firstIndex + i, term };
-      appended.publish(event);
+      publishGuarded(appended, event);
     }
   }
 }
@@ -58,7 +59,7 @@ export function entriesCommitted(node: Publisher, entries: readonly Entry[]): vo
   for (const { type, data, index, term } of entries) {
     if (type !== 'command') continue;
     for (const command of partsOf(node, data)) {
-      committed.publish({ node: node.id, command, index, term } satisfies CommandEvent);
+      publishGuarded(committed, { node: node.id, command, index, term } satisfies CommandEvent);
     }
   }
 }

@@ -1,6 +1,6 @@
 /** The log of a node: it keeps the newest lines, and its level may change while the node runs. */
 import { HoldfastError, LOG_LEVELS, oneLine, type LogLevel } from '../../base/index.ts';
-import { dateNow } from '../../system/index.ts';
+import { callGuarded, dateNow } from '../../system/index.ts';
 
 interface KeptLogOptions {
   /** Receives the lines too; absent: nobody else reads them. */
@@ -57,11 +57,8 @@ export class KeptLog {
     // Names of nodes and reasons come from outside: they must not begin a new line of the log.
     const text = oneLine(line);
     this.#keep({ at: dateNow(), level, text });
-    try {
-      this.#options.log?.(level, text);
-    } catch {
-      // The disk of the log may be full. A node in the middle of its work goes on without it.
-    }
+    // The disk of the log may be full. A node in the middle of its work goes on without it.
+    callGuarded('`log`', () => this.#options.log?.(level, text));
   };
 
   /** The newest line of this level. */

@@ -59,11 +59,18 @@ export async function startServer(
   const resolved = await resolvePort(resolveOptions(options));
   refuseAborted(options.signal);
   const log = hooks.log ?? new KeptLog(options);
-  const startLog = new StartLog(resolved.id, log, options);
   const environment = options.environment ?? systemEnvironment(log);
   const { audit: path } = options;
   const audit = path === undefined ? undefined : await AuditFile.open(path, environment);
-  const server = new Server(options, resolved, { ...hooks, environment, audit });
+  let server: Server;
+  try {
+    // It calls `state` of the user's machines.
+    server = new Server(options, resolved, { ...hooks, environment, audit });
+  } catch (error) {
+    await audit?.close();
+    throw error;
+  }
+  const startLog = new StartLog(resolved.id, log, options);
   const abort = (): void => void server.stop();
   addAbortListener(options.signal, abort);
   try {

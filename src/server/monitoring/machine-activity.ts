@@ -3,6 +3,7 @@ import { byteStringToUtf8, messageOf, oneLine } from '../../base/index.ts';
 import { gauge, LabelledCounter, type Metric } from '../../metrics/index.ts';
 import type { Environment } from '../../node/index.ts';
 import type { GuestObserver, GuestSize } from '../../registry/index.ts';
+import { callGuarded } from '../../system/index.ts';
 
 /** Failures of one kind are logged at most so often. */
 const LOG_AGAIN_MS = 1_000;
@@ -46,7 +47,9 @@ export class MachineActivity implements GuestObserver {
   /** What callers get names no line of `apply`. Other classes of errors are refusals on purpose. */
   threw(machine: string, error: unknown): void {
     if (!(error instanceof TypeError || error instanceof ReferenceError)) return;
-    this.#warn(`machine ${machine} threw`, () => placeOf(error));
+    const place = (): string | undefined =>
+      callGuarded('a getter of an error', () => placeOf(error));
+    this.#warn(`machine ${machine} threw`, () => place() ?? messageOf(error));
   }
 
   timerFailed(machine: string, why: string): void {
