@@ -1,7 +1,7 @@
 /**
  * `npm run test:upgrade`: clusters of every earlier release come to this build node by node, under
  * load, and then a cluster of this build gets a state machine. Exits 1 when anything went wrong.
- * `--from VERSION`, `--store KIND`, `--machines`, `--access`, `--embedded`: only these;
+ * `--from VERSION`, `--store KIND`, `--machines`, `--access`, `--embedded`, `--stuck`: only these;
  * `--to DIRECTORY`: to the build in there.
  */
 import { fork } from 'node:child_process';
@@ -18,6 +18,8 @@ import type { Finding } from './findings.ts';
 import { upgradeMachines } from './machines/run.ts';
 import type { Store } from './nodes.ts';
 import { RELEASES, type Release } from './releases.ts';
+import { CAUSES } from './stuck/causes.ts';
+import { startStuck, STUCK_RELEASE } from './stuck/run.ts';
 import { upgrade } from './upgrade.ts';
 
 /** Each store has the old release from another place, so that both are tried. */
@@ -35,6 +37,7 @@ const { values } = parseArgs({
     machines: { type: 'boolean' },
     access: { type: 'boolean' },
     embedded: { type: 'boolean' },
+    stuck: { type: 'boolean' },
   },
 });
 const to: Build = { name: 'the new build', directory: resolve(values.to ?? '.') };
@@ -95,7 +98,7 @@ async function closeAccessAfter({ version }: Release): Promise<void> {
   if (code !== 0) tell(title, { what: 'it comes to its end', isGood: false, why: `code ${code}` });
 }
 
-const parts = (['access', 'embedded', 'machines'] as const).filter((part) => values[part]);
+const parts = (['access', 'embedded', 'machines', 'stuck'] as const).filter((part) => values[part]);
 /** A part runs if it is named, or if none is and no other option excludes it. */
 function runs(part: (typeof parts)[number], excludedBy: string | undefined): boolean {
   return parts.length > 0 ? parts.includes(part) : excludedBy === undefined;
@@ -111,6 +114,14 @@ if (runs('embedded', values.store)) {
   for (const release of releases.filter(({ version }) => gte(version, FIRST_WITH_MACHINES))) {
     await runTitled(`embedded nodes of ${release.version}`, async (directory, report) =>
       upgradeEmbedded({ from: buildOf(release, 'packed'), to, directory }, report),
+    );
+  }
+}
+const stuck = releases.find(({ version }) => version === STUCK_RELEASE);
+if (stuck !== undefined && runs('stuck', values.store)) {
+  for (const cause of CAUSES) {
+    await runTitled(cause.name, async (directory, report) =>
+      startStuck(cause, { from: buildOf(stuck, 'packed'), to, directory }, report),
     );
   }
 }

@@ -26,6 +26,10 @@ export interface ProgramNodesOptions {
   readonly founders: readonly string[];
   /** Nodes that may join later. */
   readonly later: readonly string[];
+  /** Options of Node.js for each process. */
+  readonly execArgv?: readonly string[];
+  /** How long `until` waits. */
+  readonly patienceMs?: number;
 }
 
 /** `Variant` is passed to the module, and says which program a node runs. */
@@ -52,7 +56,7 @@ export class ProgramNodes<Variant> {
   }
 
   start(id: string, variant: Variant): void {
-    const { guard, directory, main, founders } = this.#options;
+    const { guard, directory, main, founders, execArgv = process.execArgv } = this.#options;
     const isFounder = founders.includes(id);
     const settings: ProgramSettings<Variant> = {
       id,
@@ -61,7 +65,7 @@ export class ProgramNodes<Variant> {
       peers: isFounder ? Object.fromEntries(founders.map((one) => [one, this.addressOf(one)])) : {},
       path: join(directory, id),
     };
-    const child = fork(main, [JSON.stringify(settings)], { silent: true });
+    const child = fork(main, [JSON.stringify(settings)], { silent: true, execArgv: [...execArgv] });
     const running: Running = { process: child, said: '' };
     const { pid } = child;
     if (pid !== undefined) {
@@ -89,6 +93,10 @@ export class ProgramNodes<Variant> {
     await this.ready(id);
   }
 
+  signal(id: string, signal: NodeJS.Signals): void {
+    this.#running.get(id)!.process.kill(signal);
+  }
+
   async ready(id: string): Promise<void> {
     await this.until(`${id} to be ready`, async () => (await this.statusOf(id))?.ready === true);
   }
@@ -102,13 +110,19 @@ export class ProgramNodes<Variant> {
     return running.said;
   }
 
+  /** What a node wrote to stderr, if it has ended by itself. */
+  outputIfEnded(id: string): string | undefined {
+    const { process: child, said } = this.#running.get(id)!;
+    return child.exitCode === null && child.signalCode === null ? undefined : said;
+  }
+
   async statusOf(id: string): Promise<StatusReport | undefined> {
     const [endpoint] = await statusOf({ endpoints: [this.addressOf(id)], requestTimeout: '2s' });
     return endpoint?.status;
   }
 
   async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-    const endAt = performance.now() + PATIENCE_MS;
+    const endAt = performance.now() + (this.#options.patienceMs ?? PATIENCE_MS);
     while (!(await holds())) {
       if (performance.now() > endAt) throw new Error(`waited too long for ${what}${this.#ended()}`);
       await sleep(POLL_MS);
@@ -118,7 +132,7 @@ export class ProgramNodes<Variant> {
   /** The nodes that ended without being told to. */
   #ended(): string {
     return Array.from(this.#running)
-      .filter(([, { process: child }]) => child.exitCode !== null)
+      .filter(([id]) => this.outputIfEnded(id) !== undefined)
       .map(([id, { said }]) => `; ${id} has ended: ${said}`)
       .join('');
   }
