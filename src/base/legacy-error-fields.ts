@@ -38,7 +38,6 @@ const TEMPLATES: Readonly<Partial<Record<ErrorCode, readonly Template[]>>> = {
     `session {n} has {n} edges and unacknowledged notices: ${THE_LIMIT}`,
     `sequence {n} is more than ${LIMIT} above {n}, the last acknowledged`,
     'unacknowledged answers of the session exceed {limitValue} bytes ({limit})',
-    'the nodes are short of memory for results, so {words} ({limit})',
     '{limit} ({limitValue}) are pending here',
     '{limitValue} backups are being taken from this node ({limit}): wait',
     'this client has {limitValue} {words}, the limit ({limit}): wait until some have ended',

@@ -3,7 +3,7 @@
  * that a client writes are proposed, stored and applied unchanged.
  */
 
-import type { Consistency, LogLevel } from '../base/index.ts';
+import type { Consistency, ErrorFields, LogLevel } from '../base/index.ts';
 import type { KeyEvent, LockPlaceRef } from '../registry/language/index.ts';
 import type { LoginStep } from './login-codec.ts';
 
@@ -324,6 +324,8 @@ export type Response =
       readonly outcome: 'not-applied' | 'unknown';
       /** Address of the leader, or ''. */
       readonly leader: string;
+      /** Absent if the error has none, and from releases before 0.4.0. */
+      readonly fields?: ErrorFields;
     }
   | { readonly type: 'status'; readonly id: number; readonly status: StatusReport }
   /**

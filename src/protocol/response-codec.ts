@@ -5,7 +5,9 @@ import {
   ByteWriter,
   MalformedBytesError,
   oneLine,
+  readErrorFields,
   unreachable,
+  writeErrorFields,
 } from '../base/index.ts';
 import { CLIENT_PROTOCOL_VERSION } from '../wire/index.ts';
 import { REQUEST_OVERHEAD_BYTES } from './limits.ts';
@@ -62,6 +64,7 @@ function writeFields(writer: ByteWriter, response: Response, version: number): v
       writer.text(mayHoldMore(version) ? response.code : firstCode(response.code));
       writer.text(response.message).u8(OUTCOMES.indexOf(response.outcome));
       writer.text(response.leader);
+      if (mayHoldMore(version) && response.fields) writeErrorFields(writer, response.fields);
       return;
     case 'status':
       writeHeader(writer, version, STATUS, response.id);
@@ -145,7 +148,9 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
       const code = reader.text();
       const message = reader.text();
       const outcome = oneOf(OUTCOMES, reader.u8());
-      return { type: 'error', id, code, message, outcome, leader: reader.text() };
+      const error = { type: 'error', id, code, message, outcome, leader: reader.text() } as const;
+      const hasFields = mayHoldMore(version) && reader.remaining > 0;
+      return hasFields ? { ...error, fields: readErrorFields(reader) } : error;
     }
     case STATUS:
       return { type: 'status', id, status: readStatus(reader, version) };

@@ -1,5 +1,6 @@
 import {
   HoldfastError,
+  limitFields,
   messageOf,
   NewerFormatError,
   unreachable,
@@ -8,6 +9,7 @@ import {
 import type { Act, CommandOf } from './act.ts';
 import { refuseLogin } from './acting-session.ts';
 import { type DecodedCommand, isReservedForLeader } from './language/codec/command.ts';
+import { atLevel } from './language/codec/error-fields.ts';
 import { expireDue } from './commands/expiry.ts';
 import { checkGrowth } from './commands/growth.ts';
 import { persist, put, remove } from './commands/keys.ts';
@@ -118,10 +120,14 @@ function admit(
   memory.answers(window.heapBytes - before);
   const verdict = session.window.judge(header.sequence, state.limits);
   if (verdict.type === 'answered') return verdict.result;
-  if (verdict.type === 'refused') return refuse(verdict.code, verdict.message);
+  if (verdict.type === 'refused') return refuse(verdict.code, verdict.message, verdict.fields);
   if (header.sequence > window.floor + 1 && state.budget.freeResultBytes <= 0) {
     const rule = 'a session has one unacknowledged write at a time (maxWindowBytes)';
-    return refuse('overloaded', `the nodes are short of memory for results, so ${rule}`);
+    return refuse(
+      'overloaded',
+      `the nodes are short of memory for results, so ${rule}`,
+      limitFields('maxWindowBytes', state.limits.maxWindowBytes),
+    );
   }
   const result = permitted(act, decoded, isJudged);
   if (result.type !== 'unfinished') return keepAnswer(state, session, header, result);
@@ -156,13 +162,13 @@ function authorize(
 }
 
 function keepAnswer(
-  { store }: RegistryState,
+  { store, level }: RegistryState,
   session: Session,
   { sequence }: CommandHeader,
   result: RegistryResult,
 ): RegistryResult {
   const kept = session.window.heapBytes;
-  session.window.record(sequence, result);
+  session.window.record(sequence, atLevel<RegistryResult>(result, level));
   // A command that ended its own session has taken the answers with it.
   if (store.sessions.get(session.id) === session) {
     store.memory.answers(session.window.heapBytes - kept);

@@ -5,6 +5,7 @@ import { beginCommand, notApplied } from './apply.ts';
 import { skipIfNamed } from './commands/skips.ts';
 import { applyEach } from './joined.ts';
 import type { Revision } from './language/basics.ts';
+import { atLevel } from './language/codec/error-fields.ts';
 import { writeResults } from './language/codec/joined.ts';
 import { encodeTxnResult, writePutResult, writeResult } from './language/codec/result.ts';
 import { hasManyRecords } from './language/codec/txn.ts';
@@ -129,6 +130,9 @@ export class EntryApplier {
     // A kept answer is written in full, because its number may have belonged to another command.
     const isNew = result.type === 'key' && result.revision > before;
     const write = isPut && isNew ? writePutResult : writeResult;
-    return this.#pool.encode<RegistryResult>(write, result);
+    return this.#pool.encode<RegistryResult>(
+      write,
+      atLevel<RegistryResult>(result, this.#state.level),
+    );
   }
 }

@@ -22,11 +22,9 @@ export const LOG_IN = 'log in, with --user NAME or connect({ user, password })';
 export function refuse(
   code: RegistryErrorCode,
   message: string,
-  fields?: ErrorFields,
+  fields: ErrorFields = {},
 ): RegistryRefusal {
-  return fields === undefined
-    ? { type: 'error', code, message }
-    : { type: 'error', code, message, fields };
+  return { type: 'error', code, message, fields };
 }
 
 /**

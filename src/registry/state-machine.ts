@@ -6,6 +6,7 @@ import { type Guest, Guests, type GuestSize, type GuestVersions } from './guest.
 import { raiseLevel } from './level.ts';
 import { writeAnswer } from './language/codec/answer.ts';
 import { joinedIn } from './language/codec/command.ts';
+import { atLevel } from './language/codec/error-fields.ts';
 import { withoutLogin } from './language/codec/login.ts';
 import type { EventsSince } from './store/history.ts';
 import type { Session } from './store/session-table.ts';
@@ -248,7 +249,8 @@ export class RegistryStateMachine {
 
   /** Answers an encoded query with an encoded `RegistryAnswer`, which may be an error. */
   query(request: Uint8Array, login: number = NODE): Uint8Array {
-    return this.#pool.encode<RegistryAnswer>(writeAnswer, this.#answer(request, login));
+    const answer = atLevel<RegistryAnswer>(this.#answer(request, login), this.level);
+    return this.#pool.encode<RegistryAnswer>(writeAnswer, answer);
   }
 
   #answer(request: Uint8Array, login: number): RegistryAnswer {

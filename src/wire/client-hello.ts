@@ -38,6 +38,8 @@ export interface ClientHello {
   readonly clusterName: string;
   /** For the log of the node. Clients of earlier releases leave it out. */
   readonly program?: ClientProgram | undefined;
+  /** Whether the client reads the fields of the registry's errors, as it does from 0.4.0 on. */
+  readonly readsErrorFields?: boolean;
 }
 
 /** What a node tells a client that it accepts. */
@@ -55,7 +57,14 @@ export interface ClientWelcome {
 }
 
 /** The numbers of the fields, sent from protocol version 4 on. */
-const HelloField = { clientProtocolVersion: 1, clusterName: 2, name: 3, host: 4, pid: 5 } as const;
+const HelloField = {
+  clientProtocolVersion: 1,
+  clusterName: 2,
+  name: 3,
+  host: 4,
+  pid: 5,
+  readsErrorFields: 6,
+} as const;
 const WelcomeField = {
   clientProtocolVersion: 1,
   nodeId: 2,
@@ -77,6 +86,7 @@ export function encodeClientHello(
   const fields = new FieldWriter()
     .number(HelloField.clientProtocolVersion, clientProtocolVersion)
     .text(HelloField.clusterName, clusterName);
+  if (hello.readsErrorFields === true) fields.number(HelloField.readsErrorFields, 1);
   if (program !== undefined) {
     const { name, host, pid } = program;
     fields.text(HelloField.name, name).text(HelloField.host, host).number(HelloField.pid, pid);
@@ -100,6 +110,7 @@ export function decodeClientHello(
   const hello = {
     clientProtocolVersion: Math.min(highest, CLIENT_PROTOCOL_VERSION),
     clusterName: fields.text(HelloField.clusterName),
+    ...(fields.has(HelloField.readsErrorFields) ? { readsErrorFields: true } : {}),
   };
   if (!fields.has(HelloField.name)) return hello;
   const program = {

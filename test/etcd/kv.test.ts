@@ -194,7 +194,7 @@ test("[ETCD-4] refusals have etcd's own codes and texts", async () => {
     [() => etcd.call('Put', { key, ignore_value: true }), 3, 'key not found'],
     [() => etcd.call('Put', { key, value: key, ignore_value: true }), 3, 'value is provided'],
     [() => etcd.call('Put', { key, lease: 5n, ignore_lease: true }), 3, 'lease is provided'],
-    [() => etcd.call('Put', { key, lease: 5n }), 5, 'requested lease not found'],
+    [() => etcd.call('Put', { key, lease: 5000n }), 5, 'requested lease not found'],
     [() => etcd.call('Put', { key, value: new Uint8Array(1_600_000) }), 3, 'request is too large'],
     [() => etcd.call('Range', { key, sort_target: 9 }), 3, 'invalid sort option'],
     [

@@ -51,7 +51,7 @@ const QUOTING: Record<string, (text: string) => unknown> = {
 };
 
 for (const [what, use] of Object.entries(QUOTING)) {
-  test(`[NODE-11] an error of ${what} that quotes a command refuses it`, () => {
+  test(`[API-903] an error of ${what} that quotes a command refuses it`, () => {
     TEXTS.forEach(applier(use));
   });
 }
@@ -95,12 +95,12 @@ const THROWING: Record<string, (data: { message?: string } | null) => unknown> =
 };
 
 for (const [what, make] of Object.entries(THROWING)) {
-  test(`[NODE-11] a machine that ${what} refuses the command`, () => {
+  test(`[API-903] a machine that ${what} refuses the command`, () => {
     DATA.forEach(applier((text) => raise(make(JSON.parse(text)))));
   });
 }
 
-test('[NODE-11] every thrown value has a message, and arrays keep that of `String`', () => {
+test('[API-903] every thrown value has a message, and arrays keep that of `String`', () => {
   const circular: unknown[] = [1];
   circular.push(circular, [circular]);
   const shared = [2];

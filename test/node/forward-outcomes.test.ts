@@ -1,8 +1,8 @@
 /** The outcome of forwarded work when the leader does not know it either. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeAnswers } from '../../src/node/calls/forward-codec.ts';
-import { failure } from '../../src/node/runtime/waiter.ts';
+import { decodeAnswers, encodeAnswers } from '../../src/node/calls/forward-codec.ts';
+import { failure, tooManyPending } from '../../src/node/runtime/waiter.ts';
 import { Cluster, resultOf } from './support/cluster.ts';
 
 const overtaken = failure('not-leader', 'a snapshot overtook it', { outcome: 'unknown' });
@@ -51,4 +51,17 @@ test('[NODE-14] a command waits for the next leader when the last one was restar
   const call = cluster.propose(follower, 'after');
   await cluster.answered(call);
   assert.match(resultOf(call), /^after#1@/);
+});
+
+function fieldsAt(level: number, answer: typeof overtaken): unknown {
+  const arrived = decodeAnswers(encodeAnswers([{ slot: 0, answer }], level))[0]!.answer;
+  return arrived.type === 'error' && arrived.error.fields;
+}
+
+test('[API-900] a forwarded error keeps its fields, by its message below level 4', () => {
+  const pending = { type: 'error', error: tooManyPending('maxPendingBytes', 7) } as const;
+  const fields = { limit: 'maxPendingBytes', limitValue: 7 };
+  assert.deepEqual([fieldsAt(3, pending), fieldsAt(4, pending)], [fields, fields]);
+  const reworded = failure('overloaded', 'other words', { fields });
+  assert.deepEqual([fieldsAt(3, reworded), fieldsAt(4, reworded)], [undefined, fields]);
 });

@@ -49,7 +49,8 @@ test('[LEVEL-20] a log in which the level rises gets the answers of the model', 
         rig.time += step.advanceMs;
         const result = rig.do(step.command, step.header);
         const expected = model.apply(step.header, step.command, rig.index, rig.time);
-        const shown = result.type === 'error' ? { ...result, message: '' } : result;
+        const shown =
+          result.type === 'error' ? { type: result.type, code: result.code, message: '' } : result;
         assert.deepEqual(shown, expected);
         if (at % 16 === 0) compareReads(rig, model);
       }

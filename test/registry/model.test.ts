@@ -35,7 +35,7 @@ const MAX_STEPS = 120;
 const COMMANDS_PER_LOOK = 16;
 
 function withoutMessage(result: RegistryResult): RegistryResult {
-  return result.type === 'error' ? { ...result, message: '' } : result;
+  return result.type === 'error' ? { type: result.type, code: result.code, message: '' } : result;
 }
 
 function act(rig: Rig, step: Step): RegistryResult {

@@ -134,7 +134,12 @@ class TcpEndpoint implements Channel {
   #greet(socket: Socket, version: number): void {
     const { environment, connectTimeoutMs, clusterName, program } = this.#options;
     if (this.#closed) return;
-    const hello = { clientProtocolVersion: CLIENT_PROTOCOL_VERSION, clusterName, program };
+    const hello = {
+      clientProtocolVersion: CLIENT_PROTOCOL_VERSION,
+      clusterName,
+      program,
+      readsErrorFields: true,
+    };
     const payload = encodeClientHello(hello, version);
     const setTimer = environment.setTimer.bind(environment);
     const handshake = { timeoutMs: connectTimeoutMs, setTimer };

@@ -2,6 +2,7 @@ import { MalformedBytesError } from '../../base/index.ts';
 import { encodeCommand, BARE_HEADER } from '../language/codec/command.ts';
 import { decodeLeaseQuery, encodeLeaseAnswer, splitLeaseLogin } from '../language/codec/lease.ts';
 import { MAX_COMMAND_ITEMS } from '../language/codec/item-limit.ts';
+import { atLevel } from '../language/codec/error-fields.ts';
 import { encodeResult } from '../language/codec/result.ts';
 import { refuseLogin } from '../acting-session.ts';
 import type { RegistryState } from '../state.ts';
@@ -112,13 +113,13 @@ export class SessionLeases {
    * that of a command.
    */
   query(request: Uint8Array, time: number): Uint8Array {
-    const { rights, store, limits } = this.#state();
+    const { rights, store, limits, level } = this.#state();
     const maxIds = Math.max(MAX_COMMAND_ITEMS, limits.maxSessions, store.sessions.size);
     const { login, query } = readQuery(request, maxIds);
     this.#now = time;
     const isJudged = !rights.isOpen && login !== NODE;
     const refusal = isJudged ? refuseLogin(rights, login, undefined) : undefined;
-    if (refusal !== undefined) return encodeResult(refusal);
+    if (refusal !== undefined) return encodeResult(atLevel(refusal, level));
     const isOwn = (session: SessionId): boolean => rights.may(login, { type: 'session', session });
     if (query.type === 'keepAlive') {
       const ttlMs = query.sessions.map((one) => (isOwn(one) ? this.#renew(one, time) : 0));

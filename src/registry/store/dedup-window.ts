@@ -1,4 +1,4 @@
-import { unreachable } from '../../base/index.ts';
+import { limitFields, unreachable, type ErrorFields } from '../../base/index.ts';
 import { KeyVersion, valueBytes } from './key-version.ts';
 import type {
   KeyView,
@@ -30,7 +30,12 @@ export function heapOfResults(bytes: number, parts: number): number {
 export type Verdict =
   | { readonly type: 'new' }
   | { readonly type: 'answered'; readonly result: RegistryResult }
-  | { readonly type: 'refused'; readonly code: RegistryErrorCode; readonly message: string };
+  | {
+      readonly type: 'refused';
+      readonly code: RegistryErrorCode;
+      readonly message: string;
+      readonly fields?: ErrorFields;
+    };
 
 const NEW: Verdict = { type: 'new' };
 
@@ -102,7 +107,7 @@ export class DedupWindow {
     if (this.#ring.length > 4 * used) this.#resize(acknowledged + used);
   }
 
-  /** Clients recognize a full window by the limits that these messages name. */
+  /** Clients recognize a full window by its limits; older ones read them from these messages. */
   judge(sequence: number, limits: RegistryLimits): Verdict {
     if (sequence <= this.#floor) {
       const message = `sequence ${sequence} was acknowledged (all up to ${this.#floor} are)`;
@@ -114,13 +119,15 @@ export class DedupWindow {
       const message =
         `sequence ${sequence} is more than ${limits.maxWindow} (maxWindow) above ` +
         `${this.#floor}, the last acknowledged`;
-      return { type: 'refused', code: 'overloaded', message };
+      const fields = limitFields('maxWindow', limits.maxWindow);
+      return { type: 'refused', code: 'overloaded', message, fields };
     }
     if (this.#bytes >= limits.maxWindowBytes) {
       const message =
         `unacknowledged answers of the session exceed ${limits.maxWindowBytes} bytes ` +
         '(maxWindowBytes)';
-      return { type: 'refused', code: 'overloaded', message };
+      const fields = limitFields('maxWindowBytes', limits.maxWindowBytes);
+      return { type: 'refused', code: 'overloaded', message, fields };
     }
     return NEW;
   }

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { InvariantError, type HoldfastError } from '../../base/index.ts';
+import { InvariantError, limitFields, type HoldfastError } from '../../base/index.ts';
 import {
   connectionOf,
   GROUP_SIZE,
@@ -323,7 +323,8 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
   #sendTooLarge(id: number): void {
     const limit = this.#maxAnswerBytes;
     const message = `the answer is over ${limit} bytes (maxFrameBytes): ask for less at once`;
-    const error = { type: 'error', id, code: 'too-large', message } as const;
+    const fields = limitFields('maxFrameBytes', limit);
+    const error = { type: 'error', id, code: 'too-large', message, fields } as const;
     const response = { ...error, outcome: 'unknown', leader: '' } as const;
     frameResponse(this.#frames, response, this.#version);
   }

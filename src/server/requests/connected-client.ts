@@ -23,6 +23,8 @@ export interface ConnectedClient {
   readonly user?: string | undefined;
   /** A role of the user wants its reads in the audit file. */
   readonly auditsReads?: boolean;
+  /** A client before release 0.4.0, which cannot read the fields of the registry's errors. */
+  readonly lacksErrorFields?: boolean;
 }
 
 const NAME_IN_PROCESS = 'the program of this node';
@@ -34,7 +36,8 @@ export const CLIENT_IN_PROCESS: ConnectedClient = {
 };
 
 export function clientAt({ socket, hello }: ClientConnection): ConnectedClient {
-  return clientOn(socket, hello.program);
+  const client = clientOn(socket, hello.program);
+  return hello.readsErrorFields === true ? client : { ...client, lacksErrorFields: true };
 }
 
 /** @param program undefined if the client does not say it */

@@ -27,6 +27,7 @@ import { describeClient, type ConnectedClient } from './connected-client.ts';
 import type { ConversationContext, Outlet } from './conversation-context.ts';
 import { HeldQueries, type HeldQuery } from './held-queries.ts';
 import { LongRequests, type RequestEnds } from './long-requests.ts';
+import { withoutErrorFields } from './older-clients.ts';
 import { operatorAction } from './operator-actions.ts';
 import { isWatch, openRequest, type OpenRequest } from './open-request.ts';
 import { demandLatest, denialOf } from './permission.ts';
@@ -34,6 +35,7 @@ import {
   asHoldfast,
   callOptions,
   canMove,
+  errorOfRejection,
   named,
   queryOptions,
   refusedInQuarantine,
@@ -378,9 +380,9 @@ export class Conversation implements RequestEnds {
     this.finish(this.#error(id, error));
   }
 
-  #error(id: number, { code, message, outcome }: HoldfastError): Response {
+  #error(id: number, { code, message, outcome, fields }: HoldfastError): Response {
     const leader = this.#context.leaderAddress();
-    return { type: 'error', id, code, message, outcome, leader };
+    return { type: 'error', id, code, message, outcome, leader, ...(fields && { fields }) };
   }
 
   answer(id: number, payload: Uint8Array): void {
@@ -390,7 +392,7 @@ export class Conversation implements RequestEnds {
   #result(id: number, payload: Uint8Array): Response {
     const denial = denialIn(payload);
     if (denial === undefined) return { type: 'ok', id, payload };
-    return this.#error(id, new HoldfastError(denial.code, denial.message));
+    return this.#error(id, errorOfRejection(denial));
   }
 
   isOpen(id: number, open: OpenRequest): boolean {
@@ -400,7 +402,8 @@ export class Conversation implements RequestEnds {
   finish(response: Response): void {
     const open = this.#settle(response.id);
     if (open !== undefined) this.#context.ended(open, response, this.#client);
-    this.#outlet.send(response);
+    const isOlder = this.#outlet.client.lacksErrorFields === true;
+    this.#outlet.send(isOlder ? withoutErrorFields(open, response) : response);
   }
 
   get #client(): ConnectedClient {

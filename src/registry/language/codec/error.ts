@@ -1,4 +1,10 @@
-import { ByteReader, MalformedBytesError, type ByteWriter } from '../../../base/index.ts';
+import {
+  ByteReader,
+  MalformedBytesError,
+  readErrorFields,
+  writeErrorFields,
+  type ByteWriter,
+} from '../../../base/index.ts';
 import type { RegistryErrorCode, RegistryRefusal } from '../types.ts';
 
 /** A code's number is its index here: add new ones at the end. */
@@ -27,8 +33,12 @@ const CODES: readonly (RegistryErrorCode | undefined)[] = [
   'rights-changed',
 ];
 
-export function writeRefusal(writer: ByteWriter, refusal: RegistryRefusal): void {
-  writer.u8(CODES.indexOf(refusal.code)).byteString(refusal.message);
+/** Added to the number of the code if fields follow the message. */
+const HAS_FIELDS = 0x80;
+
+export function writeRefusal(writer: ByteWriter, { code, message, fields }: RegistryRefusal): void {
+  writer.u8(CODES.indexOf(code) + (fields === undefined ? 0 : HAS_FIELDS)).byteString(message);
+  if (fields !== undefined) writeErrorFields(writer, fields);
 }
 
 /**
@@ -37,14 +47,15 @@ export function writeRefusal(writer: ByteWriter, refusal: RegistryRefusal): void
  */
 export function denialIn(payload: Uint8Array): RegistryRefusal | undefined {
   const isError = payload[1] === 0;
-  const code = isError ? CODES[payload[2] ?? CODES.length] : undefined;
+  const code = isError ? CODES[(payload[2] ?? CODES.length) % HAS_FIELDS] : undefined;
   if (code !== 'denied' && code !== 'not-logged-in') return undefined;
   return readRefusal(new ByteReader(payload.subarray(2)));
 }
 
 export function readRefusal(reader: ByteReader): RegistryRefusal {
   const number = reader.u8();
-  const code = CODES[number];
+  const code = CODES[number % HAS_FIELDS];
   if (code === undefined) throw new MalformedBytesError(`no error code has the number ${number}`);
-  return { type: 'error', code, message: reader.byteString() };
+  const refusal = { type: 'error', code, message: reader.byteString() } as const;
+  return number < HAS_FIELDS ? refusal : { ...refusal, fields: readErrorFields(reader) };
 }

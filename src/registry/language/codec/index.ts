@@ -22,6 +22,7 @@ export {
   withLeaseLogin,
 } from './lease.ts';
 export { denialIn } from './error.ts';
+export { encodedWithoutFields, resultsWithoutFields } from './error-fields.ts';
 export { decodeQuery, encodeQuery, isQuickQuery, isTreeQuery } from './query.ts';
 export { JOINING_LEVEL, resultsIn, splitResults } from './joined.ts';
 export { withLogin, withoutLogin } from './login.ts';

@@ -1,0 +1,42 @@
+/** Programs, metrics and remedies go by the fields of an error, not by names that it quotes. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { connect, Holdfast, HoldfastError, MemoryLogStore } from '../../src/index.ts';
+import { RELEASED } from '../registry/released-errors.ts';
+
+async function errorOf(call: Promise<unknown>): Promise<HoldfastError> {
+  const error: unknown = await call.then(
+    () => undefined,
+    (thrown: unknown) => thrown,
+  );
+  assert.ok(error instanceof HoldfastError, String(error));
+  return error;
+}
+
+test('[API-900] [API-901] only a limit counts as a limit, whatever a lock is called', async () => {
+  await using node = await Holdfast.start({
+    id: 'a',
+    listen: '127.0.0.1:0',
+    store: new MemoryLogStore(),
+    limits: { maxValueBytes: 7 },
+  });
+  await using client = await connect({ endpoints: [node.address] });
+  const counted = (): unknown[] =>
+    node
+      .metrics()
+      .find(({ name }) => name === 'holdfast_limit_refusals_total')!
+      .samples.flatMap(({ labels, value }) => (value === 0 ? [] : [[labels?.['limit'], value]]));
+  const session = await node.registry.openSession();
+  for (const name of ['config/maxSessions', ...RELEASED.map(([, message]) => message)]) {
+    await node.registry.lock(name, { session });
+    const { code, fields, message } = await errorOf(client.registry.put(name, ''));
+    assert.deepEqual([code, fields], ['locked', { holder: session.id }]);
+    assert.match(message, /with token \d+$/, 'it has no remedy for a limit');
+  }
+  assert.deepEqual(counted(), []);
+
+  const tooLong = await errorOf(client.registry.put('maxSessions', 'more than 7'));
+  assert.deepEqual(tooLong.fields, { limit: 'maxValueBytes', limitValue: 7 });
+  assert.match(tooLong.message, /`holdfast limits set maxValueBytes=N` changes this limit$/);
+  assert.deepEqual(counted(), [['maxValueBytes', 1]]);
+});

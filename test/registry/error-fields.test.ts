@@ -1,0 +1,98 @@
+/** Refusals of the registry have fields from level 4 on, and the bytes of 0.3.0 below it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { ByteWriter, fieldsOf } from '../../src/base/index.ts';
+import {
+  encodeCommand,
+  type RegistryCommand,
+  type RegistryLimits,
+  type RegistryRefusal,
+  resultsIn,
+  resultsWithoutFields,
+  type SessionId,
+} from '../../src/registry/index.ts';
+import { decodeResult } from '../../src/registry/language/index.ts';
+import { RELEASED } from './released-errors.ts';
+import { everyLog } from './generate.ts';
+import { bytes, resultOf, Rig } from './rig.ts';
+
+function rigAt(level: number, limits: Partial<RegistryLimits> = {}): Rig {
+  const rig = new Rig(limits);
+  rig.machine.levelRaised(level, { index: rig.index, term: 1, time: rig.time });
+  return rig;
+}
+
+function put(key: string, text = ''): RegistryCommand {
+  return { type: 'put', key, value: bytes(text), ttlMs: 0, ephemeral: false, lock: false };
+}
+
+/** Whether the bytes end with the message, as older releases require. */
+function endsWithMessage(encoded: Uint8Array, { message }: RegistryRefusal): boolean {
+  return Buffer.from(new ByteWriter().byteString(message).finish()).equals(encoded.subarray(3));
+}
+
+test('[API-900] the fields of a refusal are those that its message yields below level 4', () => {
+  const small = { maxValueBytes: 3, maxKeyBytes: 3, maxTxnOps: 3, maxSessions: 5, maxWindow: 2 };
+  const seen = new Set<string>();
+  fc.assert(
+    fc.property(everyLog(60), fc.constantFrom({}, small), (log, limits) => {
+      const rig = rigAt(4, limits);
+      for (const { header, command, advanceMs } of log) {
+        rig.time += advanceMs;
+        const result = rig.do(command, header);
+        if (result.type !== 'error') continue;
+        const { code, message, fields } = result;
+        assert.deepEqual(fields, fieldsOf({ code, message }), message);
+        for (const name of Object.keys(fields)) seen.add(name);
+      }
+    }),
+    { numRuns: 100, seed: 1 },
+  );
+  assert.ok(['limit', 'reason', 'session'].every((name) => seen.has(name)));
+});
+
+for (const level of [3, 4]) {
+  test(`[API-901] error texts as names of locks change no field at level ${level}`, () => {
+    const rig = rigAt(level);
+    const holder = rig.open();
+    for (const name of ['config/maxSessions', ...RELEASED.map(([, message]) => message)]) {
+      rig.token(name, holder);
+      const refusal = resultOf(rig.do(put(name)), 'error');
+      assert.deepEqual(fieldsOf(refusal), { holder }, name);
+      assert.equal(refusal.fields !== undefined, level === 4);
+    }
+  });
+}
+
+test('[API-902] a refusal that was kept below level 4 stays without fields on all replicas', () => {
+  const rig = rigAt(3, { maxValueBytes: 3 });
+  const header = { session: rig.open(), sequence: 1, acknowledged: 0, node: 'a' };
+  const command = encodeCommand(header, put('k', 'long'));
+  const first = new Uint8Array(rig.applyBytes(command));
+  assert.ok(endsWithMessage(first, resultOf(decodeResult(first), 'error')));
+  const replicas = [rig, rig.restored(rig.snapshot())];
+  for (const replica of replicas) {
+    replica.raise();
+    assert.deepEqual(new Uint8Array(replica.applyBytes(command)), first);
+    replica.do(put('k', 'long'), { ...header, sequence: 2 });
+  }
+  assert.deepEqual(replicas[0]!.snapshot(), replicas[1]!.snapshot());
+  const retried = rig.restored(rig.snapshot()).do(put('k'), { ...header, sequence: 2 });
+  assert.deepEqual(resultOf(retried, 'error').fields, { limit: 'maxValueBytes', limitValue: 3 });
+});
+
+test('[API-902] without their fields, the results of a batch are those of level 3', () => {
+  const [older, newer] = [3, 4].map((level) => {
+    const rig = rigAt(level, { maxValueBytes: 3 });
+    const session = rig.open();
+    const commands = [put('a', 'long'), put('b'), put('')].map((command, i) =>
+      encodeCommand({ session, sequence: i + 1, acknowledged: 0, node: 'a' }, command),
+    );
+    const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a' };
+    return new Uint8Array(rig.applyBytes(encodeCommand(header, { type: 'joined', commands })));
+  });
+  assert.equal(resultsIn(newer!).length, 3);
+  assert.notDeepEqual(newer, older);
+  assert.deepEqual(new Uint8Array(resultsWithoutFields(newer!)), older);
+});
