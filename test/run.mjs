@@ -51,6 +51,7 @@ const LONG = [
   'test/jepsen-lite/seed-runs.test.ts',
   'test/jepsen-lite/simulation-bounds.test.ts',
   'test/jepsen-lite/simulation-certificates.test.ts',
+  'test/jepsen-lite/simulation-extremes.test.ts',
   'test/jepsen-lite/simulation-hash-trees.test.ts',
   'test/jepsen-lite/simulation-levels.test.ts',
   'test/jepsen-lite/simulation-operator.test.ts',

@@ -5,11 +5,15 @@ export const levelMutants: readonly Mutant[] = [
   {
     id: '55',
     breaks: 'a command of the second level is let into the log and carried out before it rose',
-    file: 'src/server/requests/conversation.js',
-    text: 'const isTooEarly = levelForCommand(request.command) > this.#context.registry.level;',
-    replacement: 'const isTooEarly = false;',
+    file: 'src/server/requests/command-rules.js',
+    text: 'if (needed > registry.level)',
+    replacement: 'if (false)',
     also: [
-      { file: 'src/registry/apply.js', text: 'if (needed > level) {', replacement: 'if (false) {' },
+      {
+        file: 'src/registry/read-command.js',
+        text: 'if (needed > level) {',
+        replacement: 'if (false) {',
+      },
     ],
     workload: 'levels',
   },

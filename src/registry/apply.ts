@@ -14,7 +14,7 @@ import { expireDue } from './commands/expiry.ts';
 import { checkGrowth } from './commands/growth.ts';
 import { persist, put, remove } from './commands/keys.ts';
 import { breakLock, lock, unlock } from './commands/locks.ts';
-import { changeLimits, setLimits, setMemoryLimit } from './commands/limits.ts';
+import { changeLimits } from './commands/limits.ts';
 import { checkLabel, refuse } from './refusal.ts';
 import {
   closeSession,
@@ -221,9 +221,7 @@ function execute(act: Act, command: RegistryCommand): Progress {
     case 'tick':
       return { type: 'done', revision: act.state.commit() };
     case 'setLimits':
-      return setLimits(act, command);
     case 'setMemoryLimit':
-      return setMemoryLimit(act, command);
     case 'changeLimits':
       return changeLimits(act, command);
     case 'compact':

@@ -9,7 +9,7 @@ import type { RegistryResult } from '../language/types.ts';
  * stays. So do the other limits, which operators may have changed: a leader proposes its options
  * again before it has applied its whole log, and new ones once the cluster's level has risen.
  */
-export function setLimits({ state }: Act, { limits }: CommandOf<'setLimits'>): RegistryResult {
+function setLimits({ state }: Act, { limits }: CommandOf<'setLimits'>): RegistryResult {
   const fault = limitsFault(limits);
   if (fault !== undefined) return refuse('invalid-argument', fault);
   const kept = { ...state.limits, ...changesBetween(state.configuredLimits, limits) };
@@ -25,19 +25,19 @@ function changesBetween(before: RegistryLimits, after: RegistryLimits): Partial<
 }
 
 /** What is stored beyond a lowered limit stays. */
-export function setMemoryLimit(
-  { state }: Act,
-  { limit }: CommandOf<'setMemoryLimit'>,
+export function changeLimits(
+  act: Act,
+  command: CommandOf<'setLimits' | 'setMemoryLimit' | 'changeLimits'>,
 ): RegistryResult {
-  state.budget.limit = limit;
-  return { type: 'done', revision: state.store.revision };
-}
-
-export function changeLimits(act: Act, command: CommandOf<'changeLimits'>): RegistryResult {
   const { state } = act;
-  const limits = { ...state.limits, ...command.limits };
-  const fault = limitsFault(limits);
-  if (fault !== undefined) return refuse('invalid-argument', fault);
-  state.limits = limits;
+  if (command.type === 'setLimits') return setLimits(act, command);
+  if (command.type === 'setMemoryLimit') {
+    state.budget.limit = command.limit;
+  } else {
+    const limits = { ...state.limits, ...command.limits };
+    const fault = limitsFault(limits);
+    if (fault !== undefined) return refuse('invalid-argument', fault);
+    state.limits = limits;
+  }
   return { type: 'done', revision: state.store.revision };
 }

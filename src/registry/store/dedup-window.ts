@@ -18,12 +18,12 @@ const PART_BYTES = 16;
 const IDLE_CAPACITY = 64;
 /** The heap for each sequence number above the floor, with the ring's spare places. */
 const PLACE_HEAP_BYTES = 64;
-/** The heap for the objects of one operation's result, or of one record that a range returned. */
+/** The heap for the objects of a result, of one of its operations, or of a record in a range. */
 const PART_HEAP_BYTES = 200;
 
 /** The heap of kept results that `maxWindowBytes` counts as `bytes`, with so many parts. */
 export function heapOfResults(bytes: number, parts: number): number {
-  return 2 * bytes + PART_HEAP_BYTES * parts;
+  return bytes + PART_HEAP_BYTES * parts;
 }
 
 /** Whether a sequence number is new, has a kept answer, or is refused. */
@@ -52,7 +52,7 @@ export class DedupWindow {
   /** The highest sequence number answered or acknowledged. */
   #highest = 0;
   #bytes = 0;
-  /** The parts of transactions in all answers; see `countKept`. */
+  /** The number of answers, with the parts of transactions in them; see `countKept`. */
   #parts = 0;
   /** A snapshot reads this window, so the next change must be made to a copy. */
   shared = false;
@@ -98,7 +98,7 @@ export class DedupWindow {
       this.#bytes -= this.#costs[place]!;
       this.#costs[place] = 0;
       const forgotten = this.#ring[place];
-      if (forgotten !== undefined) this.#parts -= countKept(forgotten, -1);
+      if (forgotten !== undefined) this.#parts -= 1 + countKept(forgotten, -1);
       this.#ring[place] = undefined;
     }
     this.#floor = acknowledged;
@@ -138,7 +138,7 @@ export class DedupWindow {
     const place = sequence % this.#ring.length;
     const cost = costOf(result);
     this.#ring[place] = result;
-    this.#parts += countKept(result, 1);
+    this.#parts += 1 + countKept(result, 1);
     this.#costs[place] = cost;
     this.#bytes += cost;
     if (sequence > this.#highest) this.#highest = sequence;

@@ -24,19 +24,19 @@ type Generators = {
 const JOINABLE: readonly Type[] = ['put', 'delete', 'lock', 'unlock', 'txn', 'machine', 'mapPut'];
 const EDGES = ['link', 'forward_link', 'backward_link', 'monitor'] as const;
 
-const at = (s: Source) => s.whole<Revision>(0, s.known.revision);
+const at = (s: Source) => s.whole(0, s.known.revision) as Revision;
 const newId = (s: Source) => (s.flag() ? 0 : id(s));
 const newName = (s: Source) => s.text([`n${s.known.sequence}`], 255);
 const place = (s: Source) => ({ table: name(s), key: key(s) });
 const edge = (s: Source) => ({ edge: s.pick(EDGES), peer: session(s) });
 const map = (s: Source) => ({ map: name(s), created: at(s) });
-const connection = (s: Source) => s.whole<ConnectionId>(1 + s.below(500));
+const connection = (s: Source) => s.whole(1 + s.below(500)) as ConnectionId;
 const hash = (s: Source) => s.bytes(['h'.repeat(32)], 32);
 const roles = (s: Source) => s.list(1001, 2, () => s.whole(1));
 const lockName = (s: Source) => s.text(['lock'], s.known.limits.maxKeyBytes);
 const lockToken = (s: Source) => ({
   name: lockName(s),
-  token: s.whole<FencingToken>(s.known.token),
+  token: s.whole(s.known.token) as FencingToken,
 });
 
 function opening(s: Source) {
@@ -100,7 +100,7 @@ const GENERATORS: Generators = {
     metadata: metadata(s),
     terms: terms(s),
   }),
-  unlock: (s) => ({ ...lockToken(s), session: s.whole<SessionId>(s.known.sessions.at(-1)!) }),
+  unlock: (s) => ({ ...lockToken(s), session: s.whole(s.known.sessions.at(-1)!) as SessionId }),
   breakLock: (s) => ({ ...lockToken(s), reason: label(s) }),
   openSession: opening,
   openLease: (s) => ({ ...opening(s), lease: lease(s) }),

@@ -17,13 +17,14 @@ export const name = (s: Source): string => s.text(['a'], 255);
 export const label = (s: Source): string => s.text(['', 'label'], s.known.limits.maxLabelBytes);
 export const metadata = (s: Source): Uint8Array => Buffer.from(label(s), 'latin1');
 export const value = (s: Source): Uint8Array => s.bytes(VALUES, s.known.limits.maxValueBytes);
-export const session = (s: Source): SessionId => s.whole(s.pick(s.known.sessions.slice(-3)));
+export const session = (s: Source): SessionId =>
+  s.whole(s.pick(s.known.sessions.slice(-3))) as SessionId;
 export const id = (s: Source): number => s.whole(s.pick(s.known.ids.slice(-3)));
 export const limit = (s: Source): number => s.whole(s.pick([0, 1, 100]));
 
 export function revision(s: Source): Revision {
   const latest = s.known.revision;
-  return s.whole(s.pick([0, 0, latest, 1 + s.below(latest)]), latest);
+  return s.whole(s.pick([0, 0, latest, 1 + s.below(latest)]), latest) as Revision;
 }
 
 export function lease(s: Source): LeaseId {
@@ -55,10 +56,10 @@ export function rangeQuery(s: Source): RangeQuery {
     countOnly: s.flag(),
     sortBy: s.pick(['key', 'version', 'createRevision', 'modRevision', 'value'] as const),
     descending: s.flag(),
-    minModRevision: s.whole<Revision>(0),
+    minModRevision: s.whole(0) as Revision,
     maxModRevision: revision(s),
-    minCreateRevision: s.whole<Revision>(0),
-    maxCreateRevision: s.whole<Revision>(0),
+    minCreateRevision: s.whole(0) as Revision,
+    maxCreateRevision: s.whole(0) as Revision,
   };
   return { ...plain, select };
 }

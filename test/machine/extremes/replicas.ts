@@ -57,12 +57,13 @@ export function rigAt(level: number): Rig {
   return rig;
 }
 
+function put(i: number): TxnOp {
+  const value = Buffer.from(`${(i * 7919) % 100_003}`);
+  return { type: 'put', key: `k/${i}`, value, ttlMs: 0, ephemeral: false };
+}
+
 /** Puts so many keys under `k/`, with values in another order than theirs. */
 export function fill(rig: Rig, count: number): void {
-  const put = (i: number): TxnOp => {
-    const value = Buffer.from(`${(i * 7919) % 100_003}`);
-    return { type: 'put', key: `k/${i}`, value, ttlMs: 0, ephemeral: false };
-  };
   for (let from = 0; from < count; from += 1000) {
     const success = Array.from({ length: 1000 }, (_, i) => put(from + i));
     rig.do({ type: 'txn', compares: [], success, failure: [] });

@@ -81,8 +81,8 @@ export class Source {
   }
 
   /** `usual`, or a whole number at an edge. */
-  whole<T extends number>(usual: number, limit = 0): T {
-    return (this.isWild() ? this.pick([...NUMBERS, limit, limit + 1]) : usual) as T;
+  whole(usual: number, limit = 0): number {
+    return this.isWild() ? this.pick([...NUMBERS, limit, limit + 1]) : usual;
   }
 
   /** `usual`, or any number that eight bytes can hold. */

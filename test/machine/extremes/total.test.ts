@@ -51,6 +51,8 @@ function newKnown(): Known {
   };
 }
 
+const quickest = (ask: () => unknown): number => Math.min(timed(ask).ms, timed(ask).ms);
+
 class Trial {
   readonly known = newKnown();
   readonly source: Source;
@@ -159,7 +161,6 @@ class Trial {
   queries(): number {
     const { source, login } = this;
     const { machine, time } = this.replicas.first;
-    const quickest = (ask: () => unknown): number => Math.min(timed(ask).ms, timed(ask).ms);
     source.begin(MIB);
     const query = anyQuery(source);
     source.begin(MIB);

@@ -63,8 +63,8 @@ function compare(s: Source): TxnCompare {
 }
 
 export function nest(success: readonly TxnOp[], depth: number): TxnCommand {
-  const txn: TxnCommand = { type: 'txn', compares: [], success, failure: [] };
-  return depth <= 1 ? txn : nest([txn], depth - 1);
+  const inner: TxnCommand = { type: 'txn', compares: [], success, failure: [] };
+  return depth <= 1 ? inner : nest([inner], depth - 1);
 }
 
 export function txn(s: Source): TxnCommand {

@@ -68,7 +68,7 @@ const CASES: Record<string, readonly [RegistryCommand | Uint8Array, string]> = {
   'all keys, sorted by revision': [nest([sorted('modRevision')], 1), 'txn'],
   'the last key, again and again': [full(() => sorted('key', 1)), 'too-large'],
   'compares of all keys': [
-    { ...nest([], 1), compares: Array(maxTxnOps).fill(compare) },
+    { ...nest([], 1), compares: Array.from({ length: maxTxnOps }, () => compare) },
     'too-large',
   ],
   'puts beside range deletes, with long keys': [
@@ -83,13 +83,13 @@ const CASES: Record<string, readonly [RegistryCommand | Uint8Array, string]> = {
   'the longest value, compared again and again': [
     batch(200, {
       ...nest([], 1),
-      compares: Array(50).fill({
+      compares: Array.from({ length: 50 }, () => ({
         start: 'long',
         end: 'long\0',
         target: 'value',
         operator: 'greater',
         operand: Uint8Array.of(0),
-      }),
+      })),
     }),
     'batch',
   ],
