@@ -21,6 +21,7 @@ import {
   type StateMachine,
   type StateVerification,
 } from '../node/index.ts';
+import { guardedMachine } from './guarded-machine.ts';
 import { openFront, type FrontOptions, type HttpFront } from './http-front.ts';
 import { machineView } from './http-view.ts';
 import { Leaderships } from './leaderships.ts';
@@ -234,7 +235,7 @@ function assemble(
     peers,
     store,
     transport,
-    stateMachine,
+    stateMachine: guardedMachine(stateMachine),
     environment,
     settings,
     skipEntries: resolved.skipEntries,

@@ -141,6 +141,40 @@ const onChannel =
     assert.notEqual(seen.length, 0, 'the next subscriber is called');
   };
 
+/** Runs a node with a `StateMachine` that has these members, which has to go on applying. */
+async function useOwnMachine(members: object, called: () => Promise<void>): Promise<void> {
+  const stateMachine: hf.StateMachine = {
+    apply: (command) => command.slice(),
+    query: (request) => request,
+    async *snapshot() {},
+    restore: () => Promise.resolve(),
+    ...members,
+  };
+  const own = await hf.Holdfast.start({ ...place, store: new hf.MemoryLogStore(), stateMachine });
+  const command = Uint8Array.of(1);
+  // The node adapts the size of its batches, so one round may not cause a batch.
+  for (let round = 0; round < 5; round++) {
+    const proposals = Array.from({ length: 8 }, () => own.propose(command));
+    await Promise.allSettled([...proposals, own.query(command)]);
+  }
+  await Promise.allSettled([own.saveSnapshot()]);
+  assert.deepEqual([...(await own.propose(command))], [1]);
+  await own.stop();
+  assert.equal(await own.stopped, undefined);
+  await called();
+}
+
+const ofMachine =
+  (method: keyof hf.StateMachine): Use =>
+  (fail, called) =>
+    useOwnMachine({ [method]: fail }, called);
+const ofLeader =
+  (method: keyof hf.LeaderSide): Use =>
+  (fail, called) => {
+    const idle = { elected() {}, deposed() {}, due() {}, query: (request: unknown) => request };
+    return useOwnMachine({ leaderSide: { ...idle, [method]: fail } }, called);
+  };
+
 function openFiles(): readonly string[] {
   const links = readdirSync('/proc/self/fd').map((name) => `/proc/self/fd/${name}`);
   // The descriptor that listed them is closed by now.
@@ -209,6 +243,14 @@ const CALLBACKS: Readonly<Record<string, Use>> = {
     handleMail(throwing, {}),
   ),
   'a subscriber of effect:end': onChannel('holdfast:effect:end', mail),
+  'query of a StateMachine': ofMachine('query'),
+  'snapshot of a StateMachine': ofMachine('snapshot'),
+  'readAhead of a StateMachine': ofMachine('readAhead'),
+  'applyBatch of a StateMachine': ofMachine('applyBatch'),
+  'opening of a LeaderSide': ofLeader('opening'),
+  'elected of a LeaderSide': ofLeader('elected'),
+  'deposed of a LeaderSide': ofLeader('deposed'),
+  'due of a LeaderSide': ofLeader('due'),
 };
 
 // The test runner fails a test during which an exception is uncaught or a rejection unhandled.

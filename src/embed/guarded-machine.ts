@@ -1,0 +1,42 @@
+/** Keeps errors of a user's `StateMachine` that belong to no command from ending the process. */
+import type { LeaderSide, StateMachine } from '../node/index.ts';
+import { callGuarded, unawaited } from '../system/index.ts';
+
+type Guard = (name: string, call: () => unknown) => unknown;
+type Method = (...parameters: unknown[]) => unknown;
+
+/** The node handles what these throw, but awaits none of them. */
+const SYNCHRONOUS: readonly (keyof StateMachine)[] = [
+  'applyBatch',
+  'applyUnanswered',
+  'entriesToCompare',
+  'levelRaised',
+  'readAhead',
+  'snapshot',
+];
+/** These change no replicated state, and one that throws would stop each leader in turn. */
+const OF_LEADERS: readonly (keyof LeaderSide)[] = ['opening', 'elected', 'deposed', 'due'];
+
+/** Returns a view of the machine for its node. */
+export function guardedMachine(machine: StateMachine): StateMachine {
+  const view = guarded(machine, SYNCHRONOUS, (name, call) => unawaited(name, call()));
+  const { leaderSide } = machine;
+  if (leaderSide === undefined) return view;
+  return Object.create(view, {
+    leaderSide: { value: guarded(leaderSide, OF_LEADERS, callGuarded) },
+  });
+}
+
+/** All methods run with `target` as `this`, and those in `names` also run inside `guard`. */
+function guarded<T extends object>(target: T, names: readonly PropertyKey[], guard: Guard): T {
+  const get = (_: object, key: string | symbol): unknown => {
+    const value: unknown = Reflect.get(target, key);
+    if (typeof value !== 'function') return value;
+    const method = (value as Method).bind(target);
+    if (!names.includes(key)) return method;
+    const name = `\`${String(key)}\` of the state machine`;
+    return (...parameters: unknown[]) => guard(name, () => method(...parameters));
+  };
+  // The proxy of a frozen object could not return other functions than the object has.
+  return new Proxy({}, { get }) as T;
+}
