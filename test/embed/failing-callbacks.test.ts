@@ -255,7 +255,7 @@ const CALLBACKS: Readonly<Record<string, Use>> = {
 
 // The test runner fails a test during which an exception is uncaught or a rejection unhandled.
 for (const [name, use] of Object.entries(CALLBACKS)) {
-  test(`the process and the node go on when ${name} throws or rejects`, async () => {
+  test(`[API-560] the process and the node go on when ${name} throws or rejects`, async () => {
     for (const failure of FAILURES) {
       let calls = 0;
       const fail = (): never => {
@@ -275,7 +275,7 @@ for (const [name, use] of Object.entries(CALLBACKS)) {
   });
 }
 
-test('an error that no caller receives becomes one warning', async () => {
+test('[API-560] an error that no caller receives becomes one warning', async () => {
   for (const [at, failure] of FAILURES.entries()) {
     for (let i = 0; i < 2; i++) callGuarded(`callback ${at}`, failure);
   }

@@ -56,7 +56,7 @@ const KEEPS_SHORT_NAMES = `
     return listen.call(this, { ...options, path });
   };`;
 
-test('the padded and the short name each exclude another process', options, async () => {
+test('[LOG-514] the padded and the short name each exclude another process', options, async () => {
   const [padded, short, free] = [newPlace(), newPlace(), newPlace()];
   const names = [
     `\0holdfast-${padded.id}`.padEnd(ADDRESS_BYTES, '\0'),
@@ -72,7 +72,7 @@ test('the padded and the short name each exclude another process', options, asyn
   assert.equal(stdout, 'data-in-use\ndata-in-use\nlocked\n');
 });
 
-test('a running owner of an earlier release keeps its store', options, async () => {
+test('[LOG-514] a running owner of an earlier release keeps its store', options, async () => {
   const { path, id } = newPlace();
   let count = 0;
   const touch = (): void =>
@@ -88,7 +88,7 @@ test('a running owner of an earlier release keeps its store', options, async () 
   }
 });
 
-test('an earlier release does not rely on the name of this one', options, async () => {
+test('[LOG-514] an earlier release does not rely on the name of this one', options, async () => {
   const { path } = newPlace();
   const lock = await lockDirectory(path);
   const [, network] = readFileSync(join(path, 'lock'), 'utf8').split('\n');
@@ -96,7 +96,7 @@ test('an earlier release does not rely on the name of this one', options, async 
   assert.notEqual(network, earlierNetwork());
 });
 
-test('a process without `flock` warns once of what that means', options, async () => {
+test('[LOG-515] a process without `flock` warns once of what that means', options, async () => {
   const { stdout, stderr } = await lockWithoutFlock([newPlace().path, newPlace().path]);
   assert.equal(stdout, 'locked\nlocked\n');
   const warnings = stderr.split('\n').filter((line) => line.includes('HOLDFAST_NO_KERNEL_LOCK'));
