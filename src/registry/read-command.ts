@@ -78,12 +78,12 @@ export function checkItems(state: RegistryState, bytes: Uint8Array): RegistryRef
 function tooManyItems({ isTxn, items, maxItems }: OversizedCommand): RegistryRefusal {
   if (!isTxn) {
     const rule = `the limit is ${maxItems}; send several commands`;
-    return refuse('too-large', `command with lists of ${items} items or more: ${rule}`);
+    return refuse('too-large', `command with lists of at least ${items} items: ${rule}`);
   }
   const rule = `the limit is ${maxItems} (maxTxnOps)`;
   return refuse(
     'too-large',
-    `transaction of ${items} compares and operations or more: ${rule}`,
+    `transaction of at least ${items} compares and operations: ${rule}`,
     limitFields('maxTxnOps', maxItems),
   );
 }

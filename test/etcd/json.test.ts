@@ -77,7 +77,7 @@ test('[ETCD-22] what is refused has the code and text of etcd, and a status of H
   };
   assert.deepEqual(await refused('/v3/kv/put', {}), [400, 3, 'key is not provided']);
   const noLease = [404, 5, 'requested lease not found'];
-  assert.deepEqual(await refused('/v3/lease/revoke', { ID: '7' }), noLease);
+  assert.deepEqual(await refused('/v3/lease/revoke', { ID: '7000' }), noLease);
   const future = [400, 11, 'mvcc: required revision is a future revision'];
   assert.deepEqual(await refused('/v3/kv/range', { ...ALL, revision: '999999' }), future);
   const wrong: readonly [object, RegExp][] = [

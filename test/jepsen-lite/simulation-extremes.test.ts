@@ -5,7 +5,7 @@ import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 for (const seed of [2, 4]) {
-  test(`[REG-121] no node stops at the requests of the workload extremes, seed ${seed}`, async () => {
+  test(`[REG-121] no node stops at extreme requests, seed ${seed}`, async () => {
     const wishes = { workload: 'extremes', extras: ['memory'], faultsMs: 10_000 } as const;
     const { record } = await runSimulation({ seed, wishes });
     assert.equal(outcomeOf(record), 'passed', record.violation?.message);

@@ -78,7 +78,7 @@ for (const isRefused of [false, true]) {
     const context = { index: rig.index + 1, term: 1, time: rig.time };
     const steps = rig.machine.applyInSteps(command, context, true);
     assert.ok(!(steps instanceof Uint8Array), 'it takes several turns');
-    steps.next();
+    while (leaked.count === 0) assert.equal(steps.next().done, false);
     assert.throws(() => leaked.map.set('late', 1), /only `apply` may change the state/);
     assert.throws(() => (leaked.count = 7), /only `apply` may change the state/);
     const later: unknown[] = [];

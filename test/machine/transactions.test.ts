@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  decodeResult,
   encodeCommand as encode,
   levelForCommand,
   queueKey,
@@ -191,8 +192,8 @@ test('[SM-55] a transaction with a command of a machine needs level 3', () => {
   for (const version of [5, 6]) {
     const older = encode(header, nested);
     older[0] = version;
-    const result = rig.applyBytes(older);
-    assert.match(Buffer.from(result).toString(), /no operation has the number 9$/);
+    const result = decodeResult(rig.applyBytes(older));
+    assert.match(refused(result, 'invalid-command'), /no operation has the number 9$/);
   }
 });
 

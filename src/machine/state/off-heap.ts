@@ -3,18 +3,12 @@
  * commands that let a state outgrow the heap. No replica may reject them, so they have to fit.
  * Each process decides by its own heap, and `apply` sees no difference.
  */
-import { KIB, MIB } from '../../base/index.ts';
-import { processMemory, usedHeapBytes } from '../../system/index.ts';
+import { MIB } from '../../base/index.ts';
+import { heapGauge } from './heap-gauge.ts';
 import { noteSource } from './strings.ts';
 
 /** A shorter entry takes no more heap than the objects that would refer to its bytes. */
 export const LONG_ENTRY_BYTES = 256;
-/** A state within its budget takes less than half of the heap. */
-const FULL_SHARE = 0.6;
-/** A smaller map stays in the heap, since something else has filled that. */
-const MAP_SHARE = 1 / 32;
-/** The heap is measured again after so many bytes of long entries. */
-const MEASURE_BYTES = 64 * KIB;
 /** A query that reads all values must not bring them all into the heap. */
 export const QUERY_KEPT_BYTES: number = MIB;
 
@@ -39,27 +33,6 @@ export class OffHeapValue {
     return JSON.parse(jsonOf(this));
   }
 }
-
-/** Tells whether the heap is too full for further long values. */
-class HeapGauge {
-  #limitBytes: number | undefined = undefined;
-  #unmeasuredBytes = Infinity;
-  #isFull = false;
-
-  /** `size` is that of the new entry, and `mapBytes` the heap of its map. */
-  isFull(size: number, mapBytes: number): boolean {
-    const limitBytes = (this.#limitBytes ??= processMemory().heapBytes);
-    if (mapBytes < MAP_SHARE * limitBytes) return false;
-    this.#unmeasuredBytes += size;
-    if (this.#unmeasuredBytes >= MEASURE_BYTES) {
-      this.#unmeasuredBytes = 0;
-      this.#isFull = usedHeapBytes() > FULL_SHARE * limitBytes;
-    }
-    return this.#isFull;
-  }
-}
-
-export const heapGauge: HeapGauge = new HeapGauge();
 
 /** Returns what a map stores for a sealed value. `size` is that of the entry in a snapshot. */
 export function storedValue(value: unknown, size: number, map: { heapBytes: number }): unknown {

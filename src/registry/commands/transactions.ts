@@ -65,7 +65,7 @@ function* changesOf({ steps }: Plan, machines?: OpenMachines): Generator<LengthC
   if (machines !== undefined) yield* machines.lengthChanges();
 }
 
-/** Whether the transaction may concern more keys than it names, copies values, or runs a machine. */
+/** Whether the transaction has ranges, copies values, or runs a machine. */
 function mayTakeLong({ compares, success, failure }: TxnCommand): boolean {
   const isLong = (op: TxnOp): boolean => {
     if (op.type === 'txn') return mayTakeLong(op);

@@ -63,7 +63,7 @@ export type Step =
 type PlainStep = Exclude<KeyStep, { type: 'deleteRange' }>;
 
 const NO_PAYLOAD = new Uint8Array(0);
-/** A longer value is no number, even with leading zeros, so an increment does not read all of it. */
+/** A longer value is no number, even with leading zeros. An increment reads only this much. */
 const MAX_NUMBER_BYTES = 1024;
 const WHOLE_NUMBER = /^-?[0-9]+$/;
 

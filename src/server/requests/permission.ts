@@ -1,5 +1,5 @@
 /** Decides what a client may ask of this node, beside commands and queries. */
-import { HoldfastError } from '../../base/index.ts';
+import type { HoldfastError } from '../../base/index.ts';
 import type { RaftNode } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
 import { judge, NODE, RIGHTS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts';

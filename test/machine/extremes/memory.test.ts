@@ -175,7 +175,7 @@ test('[REG-122] a timer that finds the state full fires once there is room', () 
   assert.deepEqual(size(), [[true, 0]]);
 });
 
-test('[REG-121] a leader puts the memory of the smallest member into the log, from level 4 on', () => {
+test('[REG-121] a leader puts the memory limit into the log, from level 4 on', () => {
   const memoryLimit = { heapBytes: LIMIT, totalBytes: 2 * LIMIT };
   const proposed = (rig: Rig, level: number) =>
     rig.machine.leaderSide

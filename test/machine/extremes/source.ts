@@ -6,7 +6,7 @@ import type { RegistryLimits } from '../../../src/registry/index.ts';
 export const COMMAND_BYTES: number = 2 * MIB;
 const NUMBERS = [0, 1, 2, 127, 128, 2 ** 16, 2 ** 31, 2 ** 32, 2 ** 53 - 1];
 const ODD_NUMBERS = [-0, -1, 0.5, NaN, Infinity, -Infinity, 1e308, 2 ** 53];
-/** Texts that the platform uses when it lacks memory or stack, and that parsers of ours look for. */
+/** Texts of the platform for a lack of memory or stack, and texts with a meaning for Holdfast. */
 const PHRASES = [
   'out of memory',
   'Array buffer allocation failed',
