@@ -89,11 +89,15 @@ export class EntryApplier {
     this.#before = { revision: this.revision, counts: this.counts };
     const state = this.#state;
     let part = 0;
+    let isOfMachine = false;
     const apply = (command: Uint8Array, hasRoom: boolean): Uint8Array | Steps<Uint8Array> => {
       const skipped = skipIfNamed(state, context, ++part, command, login);
-      return this.#applyOne(skipped ?? readPart(state, command, login), context, isNeeded, hasRoom);
+      const read = skipped ?? readPart(state, command, login);
+      // However short the command is, the machine may parse the longest value for it.
+      isOfMachine = 'command' in read && read.command?.type === 'machine';
+      return this.#applyOne(read, context, isNeeded, hasRoom);
     };
-    const results = yield* applyEach(commands, apply);
+    const results = yield* applyEach(commands, apply, () => isOfMachine);
     return isNeeded ? this.#pool.encode(writeResults, results) : NO_RESULT;
   }
 

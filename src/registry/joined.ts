@@ -12,11 +12,13 @@ const MAX_RESULTS_BYTES = 8 * MIB;
 
 /**
  * Applies commands one after another, and returns their results. Where `apply` has no room, only
- * refusals are returned, and other results are empty.
+ * refusals are returned, and other results are empty. `wasCostly` is asked after each command, and
+ * ends the step.
  */
 export function* applyEach(
   commands: readonly Uint8Array[],
   apply: (command: Uint8Array, hasRoom: boolean) => Uint8Array | Steps<Uint8Array>,
+  wasCostly: () => boolean,
 ): Steps<readonly Uint8Array[]> {
   const results: Uint8Array[] = [];
   let bytes = 0;
@@ -25,7 +27,8 @@ export function* applyEach(
     const result = applied instanceof Uint8Array ? applied : yield* applied;
     results.push(result);
     bytes += result.length;
-    const isStepOver = applied !== result || results.length % COMMANDS_PER_STEP === 0;
+    const isStepOver =
+      applied !== result || wasCostly() || results.length % COMMANDS_PER_STEP === 0;
     if (isStepOver && results.length < commands.length) yield;
   }
   return results;

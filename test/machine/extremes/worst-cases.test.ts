@@ -112,6 +112,15 @@ const CASES: Record<string, readonly [RegistryCommand | Uint8Array, string]> = {
   'a range delete': [nest([{ type: 'deleteRange', start: 'k/1', end: 'k/18' }], 1), 'txn'],
 };
 
+test('[REG-120] each command of a machine in a batch is a step of its own', () => {
+  const rig = rigAt(NEWEST_LEVEL);
+  const bytes = batch(10, hoard({ way: 'parse', name: 'k', size: 0 }));
+  const steps = rig.machine.applyInSteps(bytes, { index: 9, term: 1, time: rig.time }, true);
+  assert.ok(!(steps instanceof Uint8Array));
+  // The first step was taken at once, and the last one returns the results.
+  assert.equal([...steps].length, 8);
+});
+
 test('[REG-120] the largest commands are carried out in short steps', (t) => {
   const rig = rigAt(NEWEST_LEVEL);
   fill(rig, KEYS);
