@@ -46,8 +46,10 @@ export const LEVELS: readonly Level[] = [
     level: 4,
     release: '0.4.0',
     brings: [
-      'limits of commands are checked before anything else',
-      'the memory limit holds after each entry',
+      'the size of a command is checked before anything else',
+      'the memory limit holds after each command, and a timer that exceeds it is tried again',
+      'limits for the JSON that state machines read, and for all permissions together',
+      'ranges of earlier revisions count against maxTxnScanned, and increments read 1 KiB at most',
       'errors of the registry have fields',
     ],
   },
