@@ -18,6 +18,7 @@ export { finish } from './finish.ts';
 export { IdTable } from './id-table.ts';
 export { isBytes, plainBytes } from './is-bytes.ts';
 export { isPromise } from './is-promise.ts';
+export { endOfJsonString } from './json-string.ts';
 export { fieldsOf } from './legacy-error-fields.ts';
 export * from './levels.ts';
 export * from './log-level.ts';

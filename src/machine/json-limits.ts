@@ -3,7 +3,7 @@
  * overflow the stack in the user's code, which stops the node, and very many objects would hold
  * its thread. From level 4 on `apply` rejects by them, so other figures need a new level.
  */
-import { HoldfastError } from '../base/index.ts';
+import { endOfJsonString, HoldfastError } from '../base/index.ts';
 
 /** Below this level commands and values are not checked, since release 0.3.0 accepts them. */
 export const CHECKED_LEVEL = 4;
@@ -12,10 +12,8 @@ export const MAX_VALUE_DEPTH = 256;
 /** Objects, arrays and properties together. Elements of arrays cost far less. */
 export const MAX_JSON_PARTS = 100_000;
 
-const [QUOTE, BACKSLASH, COLON] = [0x22, 0x5c, 0x3a];
+const [QUOTE, COLON] = [0x22, 0x3a];
 const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
-/** Beyond this length a native search finds the end of a string sooner than a loop. */
-const SHORT_STRING = 32;
 
 /**
  * Returns `partsBefore` plus the number of objects, arrays and properties. Bytes that are no JSON
@@ -33,7 +31,7 @@ export function checkJsonLimits(
   let depth = 0;
   for (let at = 0; at < bytes.length && parts <= MAX_JSON_PARTS; at++) {
     const byte = bytes[at]!;
-    if (byte === QUOTE) at = endOfString(bytes, at + 1);
+    if (byte === QUOTE) at = endOfJsonString(bytes, at);
     else if (byte === COLON) parts += 1;
     else if (byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) depth -= 1;
     else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) {
@@ -45,20 +43,6 @@ export function checkJsonLimits(
   if (parts <= MAX_JSON_PARTS) return parts;
   const others = partsBefore > 0 ? ', with those before it in its transaction' : '';
   throw beyond(what, `has more than ${MAX_JSON_PARTS} objects, arrays and properties${others}`);
-}
-
-/** The offset of the quote that ends a string, or one at or behind the end of the bytes. */
-function endOfString(bytes: Uint8Array, from: number): number {
-  let at = from;
-  for (; at < bytes.length && bytes[at] !== QUOTE; at++) {
-    if (bytes[at] === BACKSLASH) at += 1;
-    else if (at - from === SHORT_STRING) {
-      const quote = bytes.indexOf(QUOTE, at);
-      if (quote === -1) return bytes.length;
-      if (bytes[quote - 1] !== BACKSLASH) return quote;
-    }
-  }
-  return at;
 }
 
 function beyond(what: string, why: string): HoldfastError {

@@ -1,5 +1,5 @@
 /** Parses JSON from clients, whose cost `JSON.parse` alone does not bound. */
-import { MalformedBytesError, messageOf } from '../base/index.ts';
+import { endOfJsonString, MalformedBytesError, messageOf } from '../base/index.ts';
 
 export interface JsonBounds {
   /** Arrays and objects within each other. */
@@ -13,7 +13,6 @@ export interface JsonBounds {
 const QUOTE = 0x22;
 const COMMA = 0x2c;
 const COLON = 0x3a;
-const BACKSLASH = 0x5c;
 const OPEN_ARRAY = 0x5b;
 const CLOSE_ARRAY = 0x5d;
 const OPEN_OBJECT = 0x7b;
@@ -94,14 +93,4 @@ function endOfNumber(bytes: Buffer, start: number): number {
 function isLongNumber(bytes: Buffer, start: number, end: number): boolean {
   if (end - start < MIN_LONG_NUMBER_BYTES) return false;
   return LONG_NUMBER.test(bytes.toString('latin1', start, end));
-}
-
-/** The offset of the quote that closes the string at `start`, or the length if there is none. */
-export function endOfJsonString(bytes: Uint8Array, start: number): number {
-  for (let at = start + 1; at < bytes.length; at++) {
-    const byte = bytes[at];
-    if (byte === QUOTE) return at;
-    if (byte === BACKSLASH) at++;
-  }
-  return bytes.length;
 }

@@ -1,4 +1,4 @@
-export { endOfJsonString, parseBoundedJson } from './bounded-json.ts';
+export { parseBoundedJson } from './bounded-json.ts';
 export {
   decodeAnswer,
   decodeEvents,

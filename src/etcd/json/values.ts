@@ -1,4 +1,4 @@
-import { endOfJsonString } from '../../protocol/index.ts';
+import { endOfJsonString } from '../../base/index.ts';
 
 const QUOTE = 0x22;
 const OPEN = 0x7b;
