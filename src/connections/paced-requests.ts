@@ -3,7 +3,8 @@
  *
  * A client may send ten thousand requests at once. Handling one takes 5 to 10 us, so all of them
  * would hold the node for up to 100 ms. After about a thousand, clients that have sent more wait
- * for later turns. Meanwhile the node hears the other nodes and other clients.
+ * for later turns. Meanwhile the node serves the other nodes and other clients. Time spent on
+ * parsing and the bytes of large results count against a turn, too.
  */
 import { machineClock, setImmediate } from '../system/index.ts';
 
@@ -21,13 +22,13 @@ const RESULT_BYTES_PER_TURN = 4 * 1024 * 1024;
 /** Smaller results are not counted: the number of waiting reads bounds their sum. */
 const LARGE_RESULT_BYTES = 4096;
 
-type GoOn = () => void;
+type Resume = () => void;
 
 export class PacedRequests {
   readonly #defer: (callback: () => void) => unknown;
   #handled = 0;
   #resultBytes = 0;
-  #waiting: GoOn[] = [];
+  #waiting: Resume[] = [];
   #isScheduled = false;
   /** Counts the turns in which anything was counted. */
   turn = 0;
@@ -37,11 +38,11 @@ export class PacedRequests {
     this.#defer = defer;
   }
 
-  /** Counts a group that is being handled. Returns whether this turn has room for more. */
-  hasRoomAfterGroup(size: number = GROUP_SIZE): boolean {
+  /** Counts a group that is being handled. Returns whether this turn has capacity for more. */
+  hasCapacityAfterGroup(size: number = GROUP_SIZE): boolean {
     this.#schedule();
     this.#handled += size;
-    return this.hasRoom;
+    return this.hasCapacity;
   }
 
   /** Counts work that took this long. */
@@ -71,13 +72,13 @@ export class PacedRequests {
     return this.#resultBytes < RESULT_BYTES_PER_TURN;
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#handled < REQUESTS_PER_TURN && this.takesResults;
   }
 
-  /** Calls `goOn` later, after those that wait already and once a turn has room. */
-  wait(goOn: GoOn): void {
-    this.#waiting.push(goOn);
+  /** Calls `resume` later, after those that wait already and once a turn has capacity. */
+  wait(resume: Resume): void {
+    this.#waiting.push(resume);
     this.#schedule();
   }
 
@@ -95,7 +96,7 @@ export class PacedRequests {
     let done = 0;
     try {
       // A connection that waits again joins the end, and may still get more of this turn.
-      while (done < this.#waiting.length && this.hasRoom) this.#waiting[done++]!();
+      while (done < this.#waiting.length && this.hasCapacity) this.#waiting[done++]!();
     } finally {
       this.#waiting = this.#waiting.slice(done);
       if (this.#waiting.length > 0) this.#schedule();

@@ -50,7 +50,7 @@ export class PacedWork {
 
   /** One small message a turn never waits, so that leases are renewed beside expensive requests. */
   #mayRunNow(bytes: number): boolean {
-    if (this.#pace.hasRoom) return true;
+    if (this.#pace.hasCapacity) return true;
     if (bytes >= SMALL_MESSAGE_BYTES || this.#aheadInTurn === this.#pace.turn) return false;
     this.#aheadInTurn = this.#pace.turn;
     return true;
@@ -62,7 +62,7 @@ export class PacedWork {
       if (job === undefined) return;
       this.waitingBytes -= job.bytes;
       job.start();
-    } while (this.#pace.hasRoom);
+    } while (this.#pace.hasCapacity);
     if (this.#queue.length > 0) this.#pace.wait(this.#continue);
   };
 

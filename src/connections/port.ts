@@ -136,7 +136,7 @@ export class Port {
       accepted(connection);
     });
     server.on('tlsClientError', (error, socket) => {
-      this.#endHandshake(socket)?.cut('protocol', `TLS failed: ${plainly(error)}`);
+      this.#endHandshake(socket)?.cut('protocol', `TLS failed: ${tlsFailureText(error)}`);
       socket.destroy();
     });
     return server;
@@ -153,7 +153,7 @@ export class Port {
 }
 
 /** The text of OpenSSL, or its most likely meaning. */
-function plainly(error: Error): string {
+function tlsFailureText(error: Error): string {
   if (!/wrong version number|http request/.test(error.message)) return error.message.trim();
   return 'plain speech to a port with TLS';
 }

@@ -5,7 +5,7 @@ import { MAX_HELLO_BYTES } from '../wire/index.ts';
 import { deadlineMs, timeoutReason, WaitClock } from './deadlines.ts';
 import type { Activity, CutCause, Phase, Protocol, ProtocolHandler } from './handler.ts';
 import type { ConnectionLimits } from './limits.ts';
-import type { Account, MemoryBudget } from './memory-budget.ts';
+import type { Account, ConnectionBudget } from './connection-budget.ts';
 import type { PacedRequests } from './paced-requests.ts';
 import { PacedWork } from './paced-work.ts';
 import { queuedWrites, sentBytes } from './socket-queue.ts';
@@ -21,8 +21,8 @@ const HANGING_AFTER_MS = 1_000;
 /** The tracker, as its connections need it. */
 export interface ConnectionOwner {
   readonly limits: ConnectionLimits;
-  readonly backlog: MemoryBudget;
-  readonly heap: MemoryBudget;
+  readonly backlog: ConnectionBudget;
+  readonly heap: ConnectionBudget;
   readonly pace: PacedRequests;
   /** Returns why the client is rejected; undefined if it counts as a client now. */
   admit(connection: TrackedConnection): string | undefined;

@@ -15,7 +15,7 @@ import { AddressGroups } from './address-groups.ts';
 import { CutLog, type Log } from './cut-log.ts';
 import type { CutCause } from './handler.ts';
 import { withDefaults, type ConnectionLimits } from './limits.ts';
-import { MemoryBudget } from './memory-budget.ts';
+import { ConnectionBudget } from './connection-budget.ts';
 import { PacedRequests } from './paced-requests.ts';
 import { TrackedConnection, type ConnectionOwner } from './tracked-connection.ts';
 
@@ -27,8 +27,8 @@ const LINES_FOR_CLIENTS = 5;
 
 export class ConnectionTracker implements ConnectionOwner {
   readonly limits: ConnectionLimits;
-  readonly backlog: MemoryBudget;
-  readonly heap: MemoryBudget;
+  readonly backlog: ConnectionBudget;
+  readonly heap: ConnectionBudget;
   readonly pace: PacedRequests = new PacedRequests();
   readonly #log: CutLog;
   readonly #all = new Set<TrackedConnection>();
@@ -47,11 +47,11 @@ export class ConnectionTracker implements ConnectionOwner {
   constructor(log: Log, limits: Partial<ConnectionLimits> = {}) {
     this.limits = withDefaults(limits);
     const { maxBacklogBytes, maxHeapBytes, clientStallMs, clientIdleMs } = this.limits;
-    this.backlog = new MemoryBudget(
+    this.backlog = new ConnectionBudget(
       maxBacklogBytes,
       `more than ${maxBacklogBytes} bytes wait for all clients (maxBacklogBytes)`,
     );
-    this.heap = new MemoryBudget(
+    this.heap = new ConnectionBudget(
       maxHeapBytes,
       `the streams, requests and watches of all clients take over ${maxHeapBytes} bytes of heap`,
     );

@@ -45,7 +45,7 @@ export class HttpDoor {
   constructor(options: DoorOptions) {
     this.#options = options;
     // This server never listens itself, and keeps no deadline: the connection tracker does.
-    // `keepAliveTimeout` is for the header that tells it to clients.
+    // `keepAliveTimeout` only sets the header `Keep-Alive`.
     this.#server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
       const connection = this.#connections.get(request.socket);
       connection?.begin(request, response, (body) => {

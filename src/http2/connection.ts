@@ -171,9 +171,9 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     this.#uncounted += cost;
     if (this.#uncounted < GROUP_SIZE) return true;
     const { pace } = this.tracked;
-    const hasRoom = pace.hasRoomAfterGroup(this.#uncounted);
+    const hasCapacity = pace.hasCapacityAfterGroup(this.#uncounted);
     this.#uncounted = 0;
-    if (hasRoom) return true;
+    if (hasCapacity) return true;
     this.#waitsForTurn = true;
     this.#socket.pause();
     pace.wait(() => {

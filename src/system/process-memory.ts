@@ -30,7 +30,7 @@ export function usedHeapBytes(): number {
 }
 
 /**
- * V8 tells one limit, which includes the space of young objects. That takes 48 MiB by default in
+ * V8 reports one limit, which includes the space of young objects. That takes 48 MiB by default in
  * Node.js 20, 192 in 24 and 96 in 26, also beside a small `--max-old-space-size`. On machines with
  * little memory, it takes less.
  */

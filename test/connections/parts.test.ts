@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AddressGroups } from '../../src/connections/address-groups.ts';
 import { CutLog } from '../../src/connections/cut-log.ts';
-import { MemoryBudget, type Account } from '../../src/connections/memory-budget.ts';
+import { ConnectionBudget, type Account } from '../../src/connections/connection-budget.ts';
 import { PacedRequests } from '../../src/connections/paced-requests.ts';
 import { PacedWork } from '../../src/connections/paced-work.ts';
 
@@ -27,7 +27,7 @@ test('[CONN-7] repeats are counted in one line, and so are very many kinds', () 
 });
 
 test('[CONN-3] the budget cuts large holders without progress, and spares small ones', () => {
-  const budget = new MemoryBudget(10 * MB, 'full');
+  const budget = new ConnectionBudget(10 * MB, 'full');
   const cut: string[] = [];
   const accounts = Object.entries({ small: 1000, reading: 4 * MB, stuck: 4 * MB, new: 4 * MB }).map(
     ([name, bytes]) => {

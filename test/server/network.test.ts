@@ -91,7 +91,7 @@ test('[SRV-62] requests that wait are handled though their client has gone', asy
 });
 
 test('[SRV-62] a client that sends few requests at a time is not counted', async (t) => {
-  const counted = t.mock.method(PacedRequests.prototype, 'hasRoomAfterGroup');
+  const counted = t.mock.method(PacedRequests.prototype, 'hasCapacityAfterGroup');
   await using service = await NetworkService.start();
   using client = await NetworkClient.connect(service);
   for (let id = 1; id <= 100; id++) {

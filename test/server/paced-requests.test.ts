@@ -6,9 +6,9 @@ import { PacedRequests } from '../../src/connections/paced-requests.ts';
 const GROUPS_PER_TURN = 32;
 
 function handle(paced: PacedRequests, groups: number): boolean {
-  let hasRoom = true;
-  for (let i = 0; i < groups; i++) hasRoom = paced.hasRoomAfterGroup();
-  return hasRoom;
+  let hasCapacity = true;
+  for (let i = 0; i < groups; i++) hasCapacity = paced.hasCapacityAfterGroup();
+  return hasCapacity;
 }
 
 test('[SRV-62] clients with many requests go on one after the other', async () => {

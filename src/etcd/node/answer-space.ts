@@ -9,12 +9,12 @@ export function bytesOf(one: KeyAndValue | undefined): number {
   return (one?.key?.length ?? 0) + (one?.value?.length ?? 0);
 }
 
-/** The heap that a record takes beside its key, until its answer is encoded. */
+/** The heap that a record takes beside its key, until its response is encoded. */
 const RECORD_HEAP_BYTES = 400;
 
-/** The memory of one answer that is being put together. */
-interface AnswerShare {
-  /** @throws StatusError if there is no room for these keys */
+/** The memory of one response that is being put together. */
+interface ResponseShare {
+  /** @throws StatusError if these keys exceed a limit */
   take(keys: readonly KeyAndValue[]): void;
   release(): void;
 }
@@ -30,7 +30,7 @@ export class AnswerSpace {
     this.#maxHeapBytes = maxHeapBytes;
   }
 
-  begin(): AnswerShare {
+  begin(): ResponseShare {
     const used = this.#used;
     const own = { bytes: 0, heapBytes: 0 };
     return {

@@ -35,7 +35,7 @@ const LOOK_MS = 50;
 const COUNT_DIGITS = 12;
 
 /**
- * Identifies the names that this process sees, as far as the system tells: its network, and the
+ * Identifies the names that this process sees, as far as the system shows: its network, and the
  * form of the name. Releases before 0.4.0 state no form, and theirs depends on the version of
  * Node.js. So between them and later ones a free name never proves that the owner has ended.
  */

@@ -27,9 +27,9 @@ const MAX_USERS = 10_000;
 const MAX_LOGINS = 100;
 const MAX_QUOTAS = 1_000;
 /**
- * From the fourth level on, all permissions together may take so many bytes, or this share of the
- * memory limit if that is less. They have room of their own, so that admins can log in to a full
- * cluster.
+ * From level 4 on, all permissions together may take so many bytes, or this share of the
+ * memory limit if that is less. They have a reserve of their own, so that admins can log in to a
+ * full cluster.
  */
 const MAX_BYTES = 4 * MIB;
 const MEMORY_SHARE = 0.01;

@@ -295,7 +295,7 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
   #pace(cost: number): void {
     const { pace } = this.connection;
     this.#uncounted = 0;
-    if (pace.hasRoomAfterGroup(cost) || this.#waitsForTurn) return;
+    if (pace.hasCapacityAfterGroup(cost) || this.#waitsForTurn) return;
     this.#waitsForTurn = true;
     this.#socket.pause();
     pace.wait(() => {

@@ -11,19 +11,19 @@ export interface HeldQuery {
 }
 
 /**
- * The queries of one client that are ready to be answered. A result may be far larger than its
+ * The queries of one client that are ready to run. A result may be far larger than its
  * query, so it is made only when the client can take it and this turn of the event loop has time.
  */
 export class HeldQueries {
   readonly #outlet: Outlet;
-  readonly #answer: (query: HeldQuery) => void;
+  readonly #respond: (query: HeldQuery) => void;
   readonly #queries: HeldQuery[] = [];
   #resultBytes = 0;
   #waitsForTurn = false;
 
-  constructor(outlet: Outlet, answer: (query: HeldQuery) => void) {
+  constructor(outlet: Outlet, respond: (query: HeldQuery) => void) {
     this.#outlet = outlet;
-    this.#answer = answer;
+    this.#respond = respond;
   }
 
   get takesResults(): boolean {
@@ -41,26 +41,26 @@ export class HeldQueries {
     this.#awaitTurn();
   }
 
-  /** Answers as many as possible. */
+  /** Responds to as many queries as possible. */
   release(): void {
     if (this.#waitsForTurn) return;
     const pace = this.#outlet.connection?.pace;
     const untilBytes = this.#resultBytes + TURN_BYTES;
     while (this.#queries.length > 0 && this.#outlet.writable) {
-      if (pace === undefined) this.#answerNext();
-      else if (pace.hasRoom && this.#resultBytes < untilBytes) pace.measure(this.#answerNext);
+      if (pace === undefined) this.#runNext();
+      else if (pace.hasCapacity && this.#resultBytes < untilBytes) pace.measure(this.#runNext);
       else break;
     }
     if (this.#queries.length > 0) this.#awaitTurn();
   }
 
-  readonly #answerNext = (): void => this.#answer(this.#queries.shift()!);
+  readonly #runNext = (): void => this.#respond(this.#queries.shift()!);
 
   clear(): void {
     this.#queries.length = 0;
   }
 
-  /** An outlet that is full calls `release` itself once it has room. */
+  /** An outlet that is full calls `release` itself once it has drained. */
   #awaitTurn(): void {
     const { connection, writable } = this.#outlet;
     if (this.#waitsForTurn || !writable || connection === undefined) return;

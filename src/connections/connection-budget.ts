@@ -13,7 +13,7 @@ export interface Account {
 }
 
 /** Memory that all connections of a node share. */
-export class MemoryBudget {
+export class ConnectionBudget {
   readonly maxBytes: number;
   readonly #rule: string;
   #usedBytes = 0;
