@@ -2,7 +2,7 @@
  * Runs the tests of the tree, or those whose path contains one of the arguments:
  * `node test/run.mjs raft registry`. The list comes from the sources, so a stale compiled test
  * never runs. With `--long` it runs what takes long, at full length: the files in `LONG`, and those
- * that do less unless HOLDFAST_LONG is set.
+ * that do less unless HOLDFAST_LONG is set. `--extremes` does so for those in `EXTREMES`.
  * Properties are tried with the same values each time; `PROPERTY_SEED=17` tries others.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,9 +13,10 @@ import { spec } from 'node:test/reporters';
 import { pathToFileURL } from 'node:url';
 
 const roots = ['test', 'jepsen-lite'];
-const wanted = process.argv.slice(2).filter((one) => one !== '--long');
+const wanted = process.argv.slice(2).filter((one) => !['--long', '--extremes'].includes(one));
 const isLong = process.argv.includes('--long');
-if (isLong) process.env.HOLDFAST_LONG = '1';
+const isExtreme = process.argv.includes('--extremes');
+if (isLong || isExtreme) process.env.HOLDFAST_LONG = '1';
 /** These run with `--long`, or when an argument chooses them. */
 const LONG = [
   'test/cli/backup-streams.test.ts',
@@ -71,8 +72,15 @@ const LONG = [
   'test/process/connection-floods.test.ts',
   'test/process/skip-runbook.test.ts',
 ];
+/** At full length these bound how long a node is busy, so they run one at a time. */
+const EXTREMES = [
+  'test/machine/extremes/total.test.ts',
+  'test/machine/extremes/worst-cases.test.ts',
+  'test/process/connection-floods.test.ts',
+  'test/process/connection-table.test.ts',
+];
 /** Two for each of two cores, since tests wait for disks, timers and elections half of the time. */
-const PROCESSES = 4;
+const PROCESSES = isExtreme ? 1 : 4;
 /** What takes longest begins first, or one process would work alone at the end. */
 const FIRST = ['process', 'examples', 'jepsen-lite', 'log-store', 'node', 'cli', 'embed'];
 /** The files of these areas take long, or count what their process has open. */
@@ -146,6 +154,8 @@ function entryOf(paths, number) {
 
 function isWanted(path) {
   if (wanted.length > 0 && !wanted.some((part) => path.includes(part))) return false;
+  if (isExtreme) return EXTREMES.includes(path);
+  if (isLong && EXTREMES.includes(path)) return false;
   if (isLong) return LONG.includes(path) || readFileSync(path, 'utf8').includes('HOLDFAST_LONG');
   return wanted.length > 0 || !LONG.includes(path);
 }

@@ -57,7 +57,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: '84',
     breaks: 'a replica skips a command that it lacks memory for',
     file: 'src/node/disk/machine-calls.js',
-    text: 'throw applyFailure(index, error);',
+    text: 'throw applyFailure(entry.index, error, this.#skips.withPresentPart());',
     replacement: '{ }',
     extras: ['apply'],
   },

@@ -131,7 +131,9 @@ for (const [name, next] of Object.entries(BURSTS)) {
 }
 
 function fillUp(rig: Rig): void {
-  for (let i = 0; rig.do(put(`full/${i}`, new Uint8Array(5000))).type !== 'error'; i++);
+  for (let i = 0; rig.do(put(`full/${i}`, new Uint8Array(5000))).type !== 'error'; i++) {
+    assert.ok(i * 5000 < LIMIT, 'the state is full by now');
+  }
 }
 
 test('[REG-121] a full state takes what makes it smaller, and then grows again', () => {
