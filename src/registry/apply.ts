@@ -1,6 +1,5 @@
 import {
   HoldfastError,
-  limitFields,
   messageOf,
   NewerFormatError,
   unreachable,
@@ -122,12 +121,11 @@ function admit(
   if (verdict.type === 'answered') return verdict.result;
   if (verdict.type === 'refused') return refuse(verdict.code, verdict.message, verdict.fields);
   if (header.sequence > window.floor + 1 && state.budget.freeResultBytes <= 0) {
+    // Clients of release 0.3 repeat a write if the message names this limit.
     const rule = 'a session has one unacknowledged write at a time (maxWindowBytes)';
-    return refuse(
-      'overloaded',
-      `the nodes are short of memory for results, so ${rule}`,
-      limitFields('maxWindowBytes', state.limits.maxWindowBytes),
-    );
+    return refuse('overloaded', `the nodes are short of memory for results, so ${rule}`, {
+      limit: 'maxStateBytes',
+    });
   }
   const result = permitted(act, decoded, isJudged);
   if (result.type !== 'unfinished') return keepAnswer(state, session, header, result);

@@ -52,3 +52,21 @@ test('[SM-113] a machine that fills the memory can be emptied, and then goes on'
     ),
   );
 });
+
+test('[REG-121] a burst of deletes empties a full state, whatever its results take', async () => {
+  await using node = await Holdfast.start({
+    id: 'a',
+    listen: '127.0.0.1:0',
+    store: new MemoryLogStore(),
+    settings: { ...SETTINGS, maxStateBytes: 500_000 },
+  });
+  const keys: string[] = [];
+  await assert.rejects(async () => {
+    while (keys.length < 200) {
+      await node.registry.put(`k${keys.length}`, 'x'.repeat(5000));
+      keys.push(`k${keys.length}`);
+    }
+  }, isFull);
+  const deleted = await Promise.all(keys.map((key) => node.registry.delete(key)));
+  assert.equal(deleted.filter((record) => record !== undefined).length, keys.length);
+});

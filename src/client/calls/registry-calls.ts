@@ -45,10 +45,14 @@ const NOT_KEPT: ReadonlySet<string> = new Set([
   'overloaded',
 ]);
 /**
- * The limits of a session's window. It has room again once answers are acknowledged, so the write
- * is repeated. Other limits do not clear by themselves.
+ * The limits that close a session's window. It has room again once answers are acknowledged, so the
+ * write is repeated. Other limits do not clear by themselves.
  */
-const WINDOW_LIMITS: ReadonlySet<string | undefined> = new Set(['maxWindow', 'maxWindowBytes']);
+const WINDOW_LIMITS: ReadonlySet<string | undefined> = new Set([
+  'maxWindow',
+  'maxWindowBytes',
+  'maxStateBytes',
+]);
 /** Pause before a write is sent with another number because its session's window was full. */
 const WINDOW_PAUSE_MS = 5;
 

@@ -197,3 +197,17 @@ test('[REG-121] a leader puts the memory limit into the log, from level 4 on', (
   });
   assert.deepEqual(decodeCommand(due!).command, { type: 'setMemoryLimit', limit: lower });
 });
+
+test("[REG-121] while kept results fill their reserve, a session's writes go singly", () => {
+  const rig = limited();
+  const session = rig.open();
+  fillUp(rig);
+  const write = (sequence: number, acknowledged: number) =>
+    rig.do({ type: 'persist', key: `full/${sequence}` }, { session, sequence, acknowledged });
+  let sequence = 1;
+  while (write(sequence, 0).type === 'key') assert.ok(sequence++ < 200, 'the reserve is used up');
+  const rejection = write(sequence, 0);
+  assert.match(refused(rejection, 'overloaded'), /\(maxWindowBytes\)$/);
+  assert.deepEqual(resultOf(rejection, 'error').fields, { limit: 'maxStateBytes' });
+  resultOf(write(sequence, sequence - 1), 'key');
+});
