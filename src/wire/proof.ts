@@ -54,6 +54,8 @@ const COST = { log2N: 15, blockSize: 8, parallelism: 1 } as const;
 /** A client hashes with at most this much memory, whatever a node asks for. */
 const MAX_HASH_BYTES = 256 * 1024 * 1024;
 const MAX_PARALLELISM = 16;
+/** Longer passwords are hashed as they are: normalizing a run of accents takes quadratic time. */
+const MAX_NORMALIZED_CHARS = 1024;
 
 /** How the next password is hashed, with a salt of its own. */
 export function newPasswordHash(): PasswordHash {
@@ -89,7 +91,7 @@ export function keysOfPassword(password: string, hash: PasswordHash): Promise<Lo
     maxmem: 2 * memoryOf(hash),
   };
   // Keyboards differ in how they send a letter with an accent.
-  const text = password.normalize('NFC');
+  const text = password.length > MAX_NORMALIZED_CHARS ? password : password.normalize('NFC');
   return new Promise((resolve, reject) => {
     scrypt(text, salt, HASH_BYTES, options, (error, key) => {
       if (error === null) resolve(keysOf(key));

@@ -42,6 +42,14 @@ test('[SRV-71] a password gives these keys and proofs, however it is written', a
   assert.ok(isNodesProof(NODES_PROOF, { server: SERVER }, TERMS));
 });
 
+test('[SRV-71] a long password is not normalized, which would hold up the node', async () => {
+  const cheap = { ...HASH, log2N: 1, parallelism: 1 };
+  const keys = (password: string) => keysOfPassword(password, cheap);
+  const accents = 'e\u0301'.repeat(512);
+  assert.deepEqual(await keys(accents), await keys(accents.normalize('NFC')));
+  assert.notDeepEqual(await keys(`${accents}x`), await keys(`${accents.normalize('NFC')}x`));
+});
+
 test('[SRV-71] a proof is good for one cluster, name and pair of nonces', () => {
   const keys = keysOf(new Uint8Array(32).fill(7));
   const verifier = verifierOf(keys);
