@@ -120,7 +120,7 @@ function admit(
   const verdict = session.window.judge(header.sequence, state.limits);
   if (verdict.type === 'answered') return verdict.result;
   if (verdict.type === 'refused') return refuse(verdict.code, verdict.message, verdict.fields);
-  if (header.sequence > window.floor + 1 && state.budget.freeResultBytes <= 0) {
+  if (header.sequence > window.floor + 1 && !state.budget.admitsConcurrentWrites) {
     // Clients of release 0.3 repeat a write if the message names this limit.
     const rule = 'a session has one unacknowledged write at a time (maxWindowBytes)';
     return refuse('overloaded', `the nodes are short of memory for results, so ${rule}`, {

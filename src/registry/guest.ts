@@ -132,6 +132,8 @@ export interface GuestObserver {
   threw(machine: ByteString, error: unknown): void;
   /** The command of a timer was refused, and the timer is gone. */
   timerFailed(machine: ByteString, why: ByteString): void;
+  /** The command of a timer found the state full, and the timer was set again. */
+  timerPostponed(machine: ByteString, why: ByteString): void;
 }
 
 /** The machines of one replica. */

@@ -48,8 +48,20 @@ export class MemoryBudget {
   /** The heap that further results may take while they are kept for retries. */
   get freeResultBytes(): number {
     if (this.limit === undefined) return Infinity;
-    const reserve = RESULTS_SHARE * Math.min(this.limit.heapBytes, this.limit.totalBytes);
-    return Math.max(this.freeBytes(), reserve - this.#state.store.memory.resultBytes);
+    return Math.max(this.freeBytes(), this.#freeResultReserve);
+  }
+
+  /**
+   * Whether sessions may keep the results of several writes. Large results of idle sessions may use
+   * up `freeResultBytes`, which must not slow down the clients that empty the state.
+   */
+  get admitsConcurrentWrites(): boolean {
+    return this.freeBytes(SESSIONS_SHARE + RESULTS_SHARE) > 0 || this.#freeResultReserve > 0;
+  }
+
+  get #freeResultReserve(): number {
+    const { heapBytes, totalBytes } = this.limit!;
+    return RESULTS_SHARE * Math.min(heapBytes, totalBytes) - this.#state.store.memory.resultBytes;
   }
 
   /** Returns a rejection if a result that takes so much of the heap cannot be kept. */

@@ -29,8 +29,11 @@ import { GuestTimers } from './guest-timers.ts';
 /** Refusals are kept for repetitions, so what a machine throws is cut to this length. */
 const MAX_MESSAGE_CHARS = 1000;
 
-/** A timer whose command finds the state full is due again after this long. */
-const TIMER_RETRY_MS = 1000;
+/**
+ * A timer whose command finds the state full is due again after a second, or later if the machine
+ * has many. Each attempt takes two revisions, so 200 a second at most leave history to others.
+ */
+const TIMER_RETRY = { minMs: 1000, perTimerMs: 5 };
 
 const SEE_STATUS = '`holdfast status` shows what the cluster waits for';
 
@@ -317,7 +320,9 @@ export function fireTimer(state: RegistryState, timer: KeyEntry): void {
     state.guests.observer?.timerFailed(machine, result.message);
     return;
   }
-  const expiresAt = store.time + TIMER_RETRY_MS;
+  state.guests.observer?.timerPostponed(machine, result.message);
+  const { minMs, perTimerMs } = TIMER_RETRY;
+  const expiresAt = store.time + Math.max(minMs, perTimerMs * store.timers.of(machine));
   store.put({ key, stored: store.values.store(body), session: NO_SESSION, expiresAt, node: '' });
   state.commit();
 }

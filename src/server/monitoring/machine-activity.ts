@@ -57,6 +57,10 @@ export class MachineActivity implements GuestObserver {
     this.#warn('a timer is gone without effect', () => byteStringToUtf8(why));
   }
 
+  timerPostponed(_machine: string, why: string): void {
+    this.#warn('a timer is postponed', () => byteStringToUtf8(why));
+  }
+
   #warn(event: string, describe: () => string): void {
     if (!this.#isLeader()) return;
     const now = this.#environment.now();

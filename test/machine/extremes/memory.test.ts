@@ -211,3 +211,30 @@ test("[REG-121] while kept results fill their reserve, a session's writes go sin
   assert.deepEqual(resultOf(rejection, 'error').fields, { limit: 'maxStateBytes' });
   resultOf(write(sequence, sequence - 1), 'key');
 });
+
+test('[REG-121] large results of idle sessions do not hold back concurrent deletes', () => {
+  const rig = limited();
+  const [idle, busy] = [rig.open(), rig.open()];
+  rig.do(put('large', new Uint8Array(LIMIT / 8)));
+  rig.do({ type: 'delete', key: 'large' }, { session: idle, sequence: 1 });
+  fillUp(rig);
+  for (let sequence = 1; sequence <= 100; sequence++) {
+    const remove = { type: 'delete', key: `full/${sequence}` } as const;
+    resultOf(rig.do(remove, { session: busy, sequence }), 'key');
+  }
+});
+
+test('[REG-122] the more timers find the state full, the longer each waits', () => {
+  const rig = limited();
+  for (let i = 0; i < 1000; i++) rig.do(hoard({ way: 'later', name: `${i}`, size: SIZE }));
+  fillUp(rig);
+  const revisionsWithin = (ms: number): number => {
+    const before = rig.machine.revision;
+    rig.time += ms;
+    rig.tick();
+    return rig.machine.revision - before;
+  };
+  assert.equal(revisionsWithin(1), 2000);
+  assert.equal(revisionsWithin(4000), 0);
+  assert.equal(revisionsWithin(1000), 2000);
+});
