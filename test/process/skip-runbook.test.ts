@@ -82,6 +82,7 @@ test('[SKIP-10] the last debug line names an entry that ends the process', async
   await cluster.printed(/no longer needs skipEntries/);
   more = {};
   await cluster.restart();
+  await cluster.printed(/ [abc] leads in term/);
   const statuses = (await results).map(({ status }) => status);
   assert.deepEqual(statuses, ['fulfilled', 'rejected', 'fulfilled']);
   assert.deepEqual(await words.query(undefined, { timeout: '30s' }), ['first', 'before', 'after']);
