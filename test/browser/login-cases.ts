@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Page } from 'playwright-core';
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { browser, shows } from './browser.ts';
 
@@ -19,7 +20,7 @@ before(async () => {
   });
   const { registry } = node;
   const { access } = registry;
-  while (node.status().level?.level !== 3) await new Promise(setImmediate);
+  while (node.status().level?.level !== NEWEST_LEVEL) await new Promise(setImmediate);
   await access.addRole('jobs');
   await access.grant('jobs', { to: ['read', 'write'], prefix: 'jobs/' });
   await access.addUser('ops', { roles: ['root'], password: 'o' });
