@@ -38,7 +38,6 @@ test('[CLI-120] snapshot save writes a file, and replaces one only when told to'
   assert.equal(first.code, 0, first.stderr);
   assert.match(first.stdout, /saved\.hfb: \d+ bytes\n$/);
   assert.match(first.stderr, /MiB in .* s\n$/);
-  const { length } = await readFile(saved);
   const again = await save(saved);
   assert.equal(again.code, 2);
   assert.match(again.stderr, /exists already.*force/);
@@ -46,6 +45,7 @@ test('[CLI-120] snapshot save writes a file, and replaces one only when told to'
   assert.equal(nowhere.code, 2);
   assert.match(nowhere.stderr, /cannot write the backup .*ENOENT/);
   const forced = await save(saved, '--force', '--local', '-w', 'json');
+  const { length } = await readFile(saved);
   assert.deepEqual(JSON.parse(forced.stdout), { file: saved, bytes: length });
   assert.deepEqual(await readdir(directory), ['saved.hfb']);
 });
