@@ -24,6 +24,7 @@ const TEMPLATES: Readonly<Partial<Record<ErrorCode, readonly Template[]>>> = {
     `{n} notices to acknowledge: ${THE_LIMIT}`,
     `transactions nested {n} deep: ${THE_LIMIT}`,
     `transaction of {n} compares and {words}: ${THE_LIMIT}`,
+    `transaction of at least {n} compares and {words}: ${THE_LIMIT}`,
     'transaction whose ranges visit more than {limitValue} keys ({limit})',
     'transaction that deletes more than {limitValue} keys by ranges ({limit})',
     'a command sets and cancels at most {limitValue} timers ({limit})',

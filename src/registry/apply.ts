@@ -1,5 +1,6 @@
 import {
   HoldfastError,
+  limitFields,
   messageOf,
   NewerFormatError,
   unreachable,
@@ -123,9 +124,11 @@ function admit(
   if (header.sequence > window.floor + 1 && !state.budget.admitsConcurrentWrites) {
     // Clients of release 0.3 repeat a write if the message names this limit.
     const rule = 'a session has one unacknowledged write at a time (maxWindowBytes)';
-    return refuse('overloaded', `the nodes are short of memory for results, so ${rule}`, {
-      limit: 'maxStateBytes',
-    });
+    return refuse(
+      'overloaded',
+      `the nodes are short of memory for results, so ${rule}`,
+      limitFields('maxStateBytes', state.budget.limit!.heapBytes),
+    );
   }
   const result = permitted(act, decoded, isJudged);
   if (result.type !== 'unfinished') return keepAnswer(state, session, header, result);

@@ -208,7 +208,10 @@ test("[REG-121] while kept results fill their reserve, a session's writes go sin
   while (write(sequence, 0).type === 'key') assert.ok(sequence++ < 200, 'the reserve is used up');
   const rejection = write(sequence, 0);
   assert.match(refused(rejection, 'overloaded'), /\(maxWindowBytes\)$/);
-  assert.deepEqual(resultOf(rejection, 'error').fields, { limit: 'maxStateBytes' });
+  assert.deepEqual(resultOf(rejection, 'error').fields, {
+    limit: 'maxStateBytes',
+    limitValue: LIMIT,
+  });
   resultOf(write(sequence, sequence - 1), 'key');
 });
 
