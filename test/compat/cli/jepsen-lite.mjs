@@ -72,8 +72,7 @@ async function realClusters() {
 }
 
 async function orders() {
-  const faults =
-    'timeouts reads crashes slow-writes cuts losses repeats transfers changes';
+  const faults = 'timeouts reads crashes slow-writes cuts losses repeats transfers changes';
   const counts = `${faults} snapshots ticks`.split(' ').map((name) => `--${name} 0`);
   const bounds = '--nodes 3 --commands 1 --single-entries --surprises 1 --time 60s --memory 200';
   ok(json('explore', await jepsenLite(0, `explore ${bounds} ${counts.join(' ')} -w json`)));
