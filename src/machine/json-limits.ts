@@ -7,7 +7,7 @@ import { endOfJsonString, HoldfastError } from '../base/index.ts';
 
 /** Below this level commands and values are not checked, since release 0.3.0 accepts them. */
 export const CHECKED_LEVEL = 4;
-/** Of values of keys and of commands with a JSON codec, which no client limits. */
+/** The depth of keys' values and of commands with a JSON codec, which no client limits. */
 export const MAX_VALUE_DEPTH = 256;
 /** Objects, arrays and properties together. Elements of arrays cost far less. */
 export const MAX_JSON_PARTS = 100_000;

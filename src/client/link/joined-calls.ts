@@ -1,12 +1,15 @@
 /** Sends the writes that a program makes in one tick as one request. */
 import type { HoldfastError } from '../../base/index.ts';
-import { encodeJoined, JOINING_LEVEL, splitResults } from '../../registry/language/index.ts';
+import {
+  encodeJoined,
+  JOINING_LEVEL,
+  MAX_PART_BYTES,
+  splitResults,
+} from '../../registry/language/index.ts';
 import { addAbortListener, queueMicrotask, removeAbortListener } from '../../system/index.ts';
 import { abortedBy, copyOf, PASSING, readAnswer } from './errors.ts';
 import type { CallOutcome, LinkAnswer, LinkCall, LinkRequest } from './link.ts';
 
-/** Longer commands gain nothing from company. */
-const MAX_COMMAND_BYTES = 4 * 1024;
 /** A request up to this size is sent like any other; see `LONG_COMMAND_BYTES` of the link. */
 const MAX_REQUEST_BYTES = 60 * 1024;
 /** Calls that end together may differ by this much, since they end when the last of them does. */
@@ -69,7 +72,7 @@ export function mayBeJoined(call: LinkCall, level: number): call is JoiningCall 
     joins === true &&
     level >= JOINING_LEVEL &&
     request.type === 'propose' &&
-    request.command.length <= MAX_COMMAND_BYTES
+    request.command.length <= MAX_PART_BYTES
   );
 }
 

@@ -67,7 +67,7 @@ export class Listener {
       isHttp: false,
       tls,
       requestCert: tls?.requestClientCertificate === true,
-      // Of those that the client knows too, the first is taken: browsers get HTTP/1.1.
+      // TLS selects the first protocol that the client offers too: browsers get HTTP/1.1.
       protocols: http && ['http/1.1', 'h2'],
       accepted: (connection) => this.#accepted(connection),
       failed: (error) => notice(`cannot accept a connection: ${error.message}`),
