@@ -63,6 +63,8 @@ export interface HttpLogins {
   readonly isOpen: boolean;
   /** The revision of the last change of rights; 0 before the first. */
   readonly changedAt: number;
+  /** Resolves once the node knows the permissions, which takes a leader after some restarts. */
+  whenReady(): Promise<void>;
   byCertificate(socket: Socket): number;
   /** Rejects with `not-logged-in` or `overloaded`. */
   bySecret(secret: Secret, host: string): Promise<number>;

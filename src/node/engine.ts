@@ -11,6 +11,7 @@ import { CommitDelay } from './calls/commit-delay.ts';
 import type { Answer, NodeOptions } from './runtime/contract.ts';
 import { DiskHealth } from './disk/disk-health.ts';
 import { DiskWriter } from './disk/disk-writer.ts';
+import { EarlierRuns } from './disk/earlier-runs.ts';
 import { EntryReader } from './disk/entry-reader.ts';
 import { EntrySkips } from './disk/entry-skips.ts';
 import { SkipSnapshot } from './disk/skip-snapshot.ts';
@@ -80,6 +81,7 @@ export class Engine {
   readonly health: DiskHealth;
   readonly applier: Applier;
   readonly catchUp: CatchUp;
+  readonly earlierRuns: EarlierRuns;
   readonly entryReader: EntryReader;
   readonly proposals: Proposals;
   readonly delay: CommitDelay;
@@ -123,6 +125,7 @@ export class Engine {
     this.health = this.#part(new DiskHealth(runtime, raft, this.writer, this.permit));
     this.applier = this.#createApplier();
     this.catchUp = new CatchUp(runtime, raft, this.applier);
+    this.earlierRuns = new EarlierRuns(runtime, raft, this.applier, store, context.storeId);
     this.entryReader = this.#part(
       new EntryReader(runtime, raft, store, {
         applierBusy: () => this.applier.hasBacklog,

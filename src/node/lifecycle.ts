@@ -61,6 +61,7 @@ export class Lifecycle {
   /** The id of the cluster this node has decided to join, while it knows nothing else of it. */
   #joined = '';
   #abortStart: ((error: HoldfastError) => void) | undefined;
+  #hasRestored = false;
   #storeId = '';
   #self: OwnIdentity | undefined;
   #peers: Peers | undefined;
@@ -110,6 +111,11 @@ export class Lifecycle {
 
   get storeId(): string {
     return this.#storeId;
+  }
+
+  /** The start is complete, so the state is at least that of the stored snapshot. */
+  get hasRestored(): boolean {
+    return this.#hasRestored;
   }
 
   /** What this node does while its store is opened, in words that follow its name. */
@@ -208,6 +214,7 @@ export class Lifecycle {
     this.#loop.schedule();
     await this.#restore(recovered.snapshot);
     this.#checkStillStarting();
+    this.#hasRestored = true;
     this.#phase = 'running';
   }
 

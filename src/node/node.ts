@@ -2,7 +2,7 @@
 import { HoldfastError, limitFields, type Consistency } from '../base/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import { levelOf, memberOf } from '../raft/index.ts';
-import type { Membership, NodeId } from '../raft/index.ts';
+import type { Entry, Membership, NodeId } from '../raft/index.ts';
 import type {
   Answer,
   CallOptions,
@@ -62,6 +62,15 @@ class HoldfastNode implements RaftNode {
   get level(): number | undefined {
     const engine = this.#lifecycle.engine;
     return engine && levelOf(engine.raft.membership);
+  }
+
+  get replayTarget(): number {
+    const { engine, hasRestored } = this.#lifecycle;
+    return hasRestored ? engine!.earlierRuns.target : Infinity;
+  }
+
+  async *unreplayed(): AsyncGenerator<readonly Entry[]> {
+    yield* this.#lifecycle.engine?.earlierRuns.unreplayed() ?? [];
   }
 
   get members(): Membership['members'] | undefined {

@@ -19,6 +19,7 @@ import { pastLocks, pastQueue } from './queries/past-locks.ts';
 import { Page } from './queries/page.ts';
 import {
   authors,
+  maySeeSession,
   openSession,
   owners,
   pastSessions,
@@ -58,7 +59,7 @@ export function answerQuery(
     ? undefined
     : judge(rights, login, needsOfQuery(query, new PresentCircumstances(state)));
   if (refusal !== undefined) return refusal;
-  if (query.type !== 'rights') return answer(state, leases, query);
+  if (query.type !== 'rights') return answer(state, leases, query, login);
   return shownRights(state, timeOf(state, leases), login, query);
 }
 
@@ -66,6 +67,7 @@ function answer(
   state: RegistryState,
   leases: Leases,
   query: Exclude<RegistryQuery, { type: 'rights' }>,
+  login: number,
 ): RegistryAnswer {
   const { store } = state;
   const { revision } = store;
@@ -105,7 +107,9 @@ function answer(
     case 'timeline':
       return timeline(state, timeOf(state, leases), query);
     case 'changes':
-      return listChanges(state, timeOf(state, leases), query);
+      return listChanges(state, timeOf(state, leases), query, (id) =>
+        maySeeSession(state, login, id),
+      );
     case 'authors':
       return authors(state, query);
     case 'owners':

@@ -57,6 +57,8 @@ export interface RegistryServiceOptions {
   readonly examine?: Examine | undefined;
   /** Which certificates are accepted from nodes; undefined when none are required. */
   readonly peerRule?: PeerCertificates | undefined;
+  /** The level that the node had applied before it was reinstalled; undefined if it was not. */
+  readonly previousLevel?: number | undefined;
   readonly tls?: Pick<RenewableTls, 'warning'> | undefined;
   /** Receives who did what; undefined: nobody asked for it. */
   readonly audit?: AuditLog | undefined;
@@ -357,7 +359,9 @@ export class RegistryService {
     const { revision, machineSizes: machines, skippedEntries } = registry;
     const certificate = tls?.warning;
     const around = { revision, clusterName, certificate, machines, unhandled };
-    const near = mayName(registry, login) ? limitTexts(nearLimits(registry, this.#shares)) : [];
+    const isAuthorized = login === NODE || this.#context.logins.recovery.canAuthorize;
+    const seesNames = isAuthorized && mayName(registry, login);
+    const near = seesNames ? limitTexts(nearLimits(registry, this.#shares)) : [];
     return {
       ...reportOf(node.status(), around),
       ...openDoor(peerRule, registry.rights.isOpen),

@@ -46,6 +46,7 @@ export class Visitors {
       if (trust === 'stranger') throw strangerError();
       return visitorAt(request, GUEST, NO_USERS, { key: '', isKnown: true, hasCookie: false });
     }
+    await logins.whenReady();
     const proven = await this.#proven(request, trust, logins);
     if (proven === undefined && trust === 'stranger') throw refusalFor(logins);
     const { login, token } = proven ?? { login: logins.byCertificate(socket) };

@@ -5,7 +5,7 @@
 import type { Consistency, HoldfastError, LogLevel, StateVerification } from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import type { Metric } from '../../metrics/index.ts';
-import type { Member, Membership, NodeId, Role } from '../../raft/index.ts';
+import type { Entry, Member, Membership, NodeId, Role } from '../../raft/index.ts';
 import type { StateBudget, Transport } from '../../transport/index.ts';
 import type { CallClock } from './call-clock.ts';
 import type { StateMachine } from './state-machine.ts';
@@ -418,6 +418,16 @@ export interface RaftNode {
    * Absent: not known.
    */
   readonly level?: number | undefined;
+  /**
+   * The highest index that an earlier run of this node may have applied. `Infinity` while the node
+   * starts, and on an empty store until the cluster has filled it. Absent: 0.
+   */
+  readonly replayTarget?: number;
+  /**
+   * Reads the entries up to a finite `replayTarget` that are not applied yet, in batches. Rejects
+   * if the store cannot read them.
+   */
+  unreplayed?(): AsyncIterable<readonly Entry[]>;
   /** The members by their ids. Another object after each change. Absent: not known. */
   readonly members?: Membership['members'] | undefined;
   /** Resolves when this node knows a leader; rejects with `no-leader` after the timeout. */

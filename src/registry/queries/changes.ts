@@ -30,10 +30,12 @@ const SHOWN: ReadonlySet<ReservedKind> = new Set([
 /** The assumed size of a change or a revision, without its key and value. */
 const CHANGE_BYTES = 64;
 
+/** `isShown` selects the sessions whose labels and clients the response may describe. */
 export function listChanges(
   state: RegistryState,
   now: number,
   query: Extract<PastQuery, { type: 'changes' }>,
+  isShown: (session: SessionId) => boolean,
 ): RegistryAnswer {
   const refusal = checkKeyRange(query) ?? checkBounds(state, query);
   if (refusal !== undefined) return refusal;
@@ -50,7 +52,7 @@ export function listChanges(
     knownAfter: ended.knownAfter,
     clock: state.clock.steps(now),
     revisions: reader.revisions,
-    sessions: reader.sessions(),
+    sessions: reader.sessions(isShown),
     next: (revision >= first ? revision + 1 : 0) as Revision,
   };
 }
@@ -107,8 +109,8 @@ class ChangeReader {
   }
 
   /** The sessions in the revisions, as far as they are known. */
-  sessions(): PastSession[] {
-    return findSessions(this.#state, this.#named);
+  sessions(isShown: (session: SessionId) => boolean): PastSession[] {
+    return findSessions(this.#state, new Set([...this.#named].filter(isShown)));
   }
 
   /** `left`: the number of places in queues that were not looked at. */

@@ -34,6 +34,18 @@ export function findSessions(state: RegistryState, ids: ReadonlySet<SessionId>):
   return sessions;
 }
 
+/** Whether a login may see a session, open or ended: one of its own user, or any with the right. */
+export function maySeeSession(
+  { store, ended, rights }: RegistryState,
+  login: number,
+  id: SessionId,
+): boolean {
+  if (rights.may(login, { type: 'power', power: 'sessions' })) return true;
+  const user = rights.userOf(login);
+  // Guests are unrelated clients that share one user.
+  return user !== GUEST && (store.sessions.get(id) ?? ended.get(id))?.owner === user;
+}
+
 /** Tells which session made each revision. */
 export function authors(
   state: RegistryState,

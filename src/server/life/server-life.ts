@@ -67,6 +67,8 @@ export interface LifeOptions {
   readonly peers: ReadonlyMap<NodeId, string>;
   /** See `NodeOptions`. */
   readonly joins: NodeOptions['joins'];
+  /** See `RegistryServiceOptions`. */
+  readonly previousLevel: number | undefined;
   readonly maintain: Maintain;
   readonly fatal: (error: HoldfastError) => void;
   readonly hooks: ServerHooks;
@@ -127,6 +129,7 @@ export function assembleLife(life: LifeOptions): ServerLife {
     maintain,
     examine: hooks.examine,
     peerRule: ruleOf(secured.tls, id),
+    previousLevel: life.previousLevel,
     tls: secured.tls,
     audit: life.audit,
     activity,

@@ -200,17 +200,24 @@ class Server implements RunningServer {
     const { clusterId, membership } = this.#life.node.status();
     const known = Object.entries(membership?.members ?? {});
     const members = new Map(known.map(([id, { address }]) => [id as NodeId, address]));
-    this.#life = this.#assemble(new Map(), clusterId === '' ? undefined : { clusterId, members });
+    const joins = clusterId === '' ? undefined : { clusterId, members };
+    const { level } = this.#life.registry;
+    this.#life = this.#assemble(new Map(), joins, level);
     await this.#life.node.start();
   }
 
-  #assemble(peers: ReadonlyMap<NodeId, string>, joins?: NodeOptions['joins']): ServerLife {
+  #assemble(
+    peers: ReadonlyMap<NodeId, string>,
+    joins?: NodeOptions['joins'],
+    previousLevel?: number,
+  ): ServerLife {
     return assembleLife({
       options: this.#options,
       resolved: this.#resolved,
       environment: this.#environment,
       peers,
       joins,
+      previousLevel,
       maintain: (action, options) => this.#maintenance.maintain(action, options),
       fatal: (error) => this.#fail(error),
       hooks: this.#hooks,

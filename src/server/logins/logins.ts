@@ -5,26 +5,31 @@ import { RIGHTS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts
 import { dateNow } from '../../system/index.ts';
 import type { PeerCertificates } from '../../transport/index.ts';
 import { keysOf, type LoginKeys } from '../../wire/index.ts';
+import { RightsRecovery, type RecoveringNode } from './rights-recovery.ts';
 import { WrongProofs } from './wrong-proofs.ts';
 
 export interface LoginsOptions {
-  readonly node: Pick<RaftNode, 'level' | 'readBarrier' | 'status'>;
+  readonly node: RecoveringNode & Pick<RaftNode, 'status'>;
   readonly registry: Pick<RegistryStateMachine, 'level' | 'rights'>;
   readonly environment: Pick<Environment, 'date' | 'log' | 'now' | 'setTimer'>;
   /** See `RegistryServiceOptions`. */
   readonly peerRule?: PeerCertificates | undefined;
+  /** See `RegistryServiceOptions`. */
+  readonly previousLevel?: number | undefined;
 }
 
 /** Wrong proofs are judged again by the latest rights, which this node may not have heard of. */
 const BARRIER_MS = 2_000;
 
 export class Logins {
+  readonly recovery: RightsRecovery;
   readonly #options: LoginsOptions;
   readonly #wrong = new WrongProofs();
   #hasCaughtUp = false;
 
   constructor(options: LoginsOptions) {
     this.#options = options;
+    this.recovery = new RightsRecovery(options.node, options.registry);
   }
 
   get registry(): LoginsOptions['registry'] {
@@ -61,10 +66,18 @@ export class Logins {
     return !this.#hasCaughtUp;
   }
 
-  /** Whether the cluster has users, and this node has yet to apply the entry that says so. */
+  /** Whether every member is known to read the login in front of a command. */
+  get mayNameLogins(): boolean {
+    const { registry, previousLevel = 0 } = this.#options;
+    return registry.level >= RIGHTS_LEVEL || previousLevel >= RIGHTS_LEVEL;
+  }
+
+  /** Whether the cluster may have users, and this node has yet to apply the entry that says so. */
   get awaitsUsers(): boolean {
-    const { node, registry } = this.#options;
-    return registry.level < RIGHTS_LEVEL && (node.level ?? 0) >= RIGHTS_LEVEL;
+    const { node, registry, previousLevel } = this.#options;
+    if (registry.level >= RIGHTS_LEVEL) return false;
+    if (previousLevel === undefined && this.recovery.isBlank) return true;
+    return Math.max(node.level ?? 0, previousLevel ?? 0) >= RIGHTS_LEVEL;
   }
 
   /** Calls `done` once this node has applied everything that was committed before. */
@@ -74,6 +87,7 @@ export class Logins {
   ): void {
     const learnt = (error: HoldfastError | undefined): void => {
       this.#hasCaughtUp ||= error === undefined;
+      if (error === undefined) this.recovery.caughtUp();
       done(error);
     };
     this.#options.node.readBarrier('linearizable', learnt, options);

@@ -65,7 +65,18 @@ export class WebLogins {
 
   /** Guests have all rights. */
   get isOpen(): boolean {
-    return this.#logins.registry.rights.isOpen;
+    return this.#logins.recovery.isOpen;
+  }
+
+  /** Resolves once the node can authorize requests; see `RightsRecovery`. */
+  whenReady(): Promise<void> {
+    return this.#recovered('canAuthorize');
+  }
+
+  #recovered(property: 'canAuthorize' | 'isComplete'): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#logins.recovery.when(property, (error) => (error ? reject(error) : resolve()));
+    });
   }
 
   /** The revision of the last change of rights. */
@@ -99,6 +110,7 @@ export class WebLogins {
    * @param host the IP address of the client
    */
   async bySecret(secret: WebSecret, host: string): Promise<number> {
+    await this.#recovered('isComplete');
     const proven = secret.way === 'token' ? this.#prove(secret, host) : this.#enter(secret, host);
     return (await proven).login;
   }
@@ -112,6 +124,7 @@ export class WebLogins {
       const { id, secret } = readLoginToken(text);
       return await this.bySecret({ way: 'token', name: id, secret }, host);
     }
+    await this.#recovered('isComplete');
     const login = this.#openPass(text);
     if (login !== undefined) return login;
     // The password may be new here.
@@ -126,6 +139,7 @@ export class WebLogins {
    * to log in. Rejects as `bySecret` does.
    */
   async passFor(user: Password, host: string): Promise<string | undefined> {
+    await this.#recovered('isComplete');
     if (this.isOpen) await this.#catchUp();
     return this.isOpen ? undefined : (await this.#enter(user, host)).pass;
   }

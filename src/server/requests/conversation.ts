@@ -14,8 +14,9 @@ import type { Answer, NodeId, ReadOptions } from '../../node/index.ts';
 import { checkRequest, type Request, type Response } from '../../protocol/index.ts';
 import {
   denialIn,
+  GUEST,
   hasLeaseLogin,
-  RIGHTS_LEVEL,
+  NODE,
   useOfCommand,
   withLeaseLogin,
   withLogin,
@@ -30,7 +31,7 @@ import { LongRequests, type RequestEnds } from './long-requests.ts';
 import { withoutErrorFields } from './older-clients.ts';
 import { operatorAction } from './operator-actions.ts';
 import { isWatch, openRequest, type OpenRequest } from './open-request.ts';
-import { demandLatest, denialOf } from './permission.ts';
+import { demandLatest, denialOf, isAuthorizedLocally } from './permission.ts';
 import {
   asHoldfast,
   callOptions,
@@ -103,15 +104,38 @@ export class Conversation implements RequestEnds {
     if (this.#open.has(request.id)) {
       return this.#outlet.abandon(`request id ${request.id} is in use already`);
     }
-    const { clock } = this.#context.node;
-    const open = openRequest(request, clock.ticks);
+    const open = openRequest(request, this.#context.node.clock.ticks);
     if (isWatch(open)) this.#share.addWatch(open);
     this.#open.set(request.id, open);
+    const refusal = this.#unavailable(request) ?? this.#share.refusal(open);
+    if (refusal !== undefined) return this.fail(request.id, refusal);
+    const { recovery } = this.#context.logins;
+    const awaited = recovery.isComplete ? undefined : this.#awaitedFor(request);
+    if (awaited === undefined) return this.#admit(request, open);
+    this.#share.begin(open);
+    recovery.when(awaited, (error) => {
+      this.#share.end(open);
+      if (!this.isOpen(request.id, open)) return;
+      const late = error ?? this.#unavailable(request);
+      if (late === undefined) this.#admit(request, open);
+      else this.fail(request.id, late);
+    });
+  }
+
+  /** What a request waits for at a node that has just started; see `RightsRecovery`. */
+  #awaitedFor(request: Request): 'canAuthorize' | 'isComplete' | undefined {
+    if (this.login === NODE || request.type === 'status') return undefined;
+    // The state may lack the login, or have one that has ended.
+    if (request.type === 'login' || this.#login.refusal() !== undefined) return 'isComplete';
+    return isAuthorizedLocally(request) ? 'canAuthorize' : undefined;
+  }
+
+  #admit(request: Request, open: OpenRequest): void {
     const refusal = this.#refusal(request, open);
     if (refusal !== undefined) return this.fail(request.id, refusal);
     this.#start(request, open);
     // The node has just read its clock to set the deadline of the request.
-    if (open.type === 'call') open.begunAt = clock.ticks;
+    if (open.type === 'call') open.begunAt = this.#context.node.clock.ticks;
   }
 
   /** Sends a response of a watch, or a final response. The watch hub calls it, too. */
@@ -170,8 +194,7 @@ export class Conversation implements RequestEnds {
     if (isFirst) this.#share.close();
   }
 
-  #refusal(request: Request, open: OpenRequest): HoldfastError | undefined {
-    const { limits } = this.#context;
+  #unavailable(request: Request): HoldfastError | undefined {
     if (this.#state === 'stopping') {
       return new HoldfastError('stopped', 'this node is stopping; use another node');
     }
@@ -184,8 +207,18 @@ export class Conversation implements RequestEnds {
     if (isRemote && this.#context.node.isBehind === true && canMove(request)) {
       return new HoldfastError('timeout', 'this node still applies its log; use another node');
     }
+    // The log of a node that is being filled may still name a member that was removed since.
+    const isMember = isRemote && this.login === NODE && request.type !== 'status';
+    if (isMember && this.#context.logins.recovery.isBlank) {
+      return new HoldfastError('no-leader', 'this node has yet to catch up; use another node');
+    }
+    return undefined;
+  }
+
+  #refusal(request: Request, open: OpenRequest): HoldfastError | undefined {
+    const { limits } = this.#context;
     const needsLogin = request.type !== 'login' && request.type !== 'status';
-    const refusal = this.#share.refusal(open) ?? (needsLogin ? this.#login.refusal() : undefined);
+    const refusal = needsLogin ? this.#login.refusal() : undefined;
     if (refusal !== undefined) return refusal;
     if (request.type === 'propose') {
       const use = useOfCommand(request.command);
@@ -211,7 +244,7 @@ export class Conversation implements RequestEnds {
       case 'query':
         return this.#query(request, open);
       case 'leaderQuery':
-        if (!this.#login.isUncertain) return this.#askLeader(request, open);
+        if (!this.#isUncertain) return this.#askLeader(request, open);
         return this.#onceCurrent(request, open, () => this.#askLeader(request, open));
       case 'watch':
         this.#context.watches(request, this.#client);
@@ -254,7 +287,7 @@ export class Conversation implements RequestEnds {
   #propose(request: RequestOf<'propose'>, open: OpenRequest): void {
     const check = (): HoldfastError | undefined =>
       checkForLog(this.#context.registry, request.command);
-    if (!this.#login.isUncertain && check() === undefined) return this.#proposeNow(request, open);
+    if (!this.#isUncertain && check() === undefined) return this.#proposeNow(request, open);
     this.#onceCurrent(request, open, () => {
       const rejection = check();
       if (rejection === undefined) this.#proposeNow(request, open);
@@ -264,7 +297,15 @@ export class Conversation implements RequestEnds {
 
   /** Below the level of rights a login would be unreadable. */
   get #mayNameLogin(): boolean {
-    return this.#context.registry.level >= RIGHTS_LEVEL;
+    return this.#context.logins.mayNameLogins;
+  }
+
+  /**
+   * Whether the node has to catch up before it can name the client's login. The program of a node
+   * that is being reinstalled need not wait, so its sessions are renewed meanwhile.
+   */
+  get #isUncertain(): boolean {
+    return this.#login.isUncertain && (this.login === GUEST || !this.#mayNameLogin);
   }
 
   #proposeNow(request: RequestOf<'propose'>, open: OpenRequest): void {

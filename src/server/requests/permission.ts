@@ -9,6 +9,16 @@ import { errorOfRejection } from './request-rules.ts';
 /** How long an operator waits who asks something of a node that is cut off. */
 const CUT_OFF_MS = 500;
 
+/**
+ * Whether the node may authorize a request by its own state, without a read barrier. Commands and
+ * renewals are authorized in the order of the log, and by the leader.
+ */
+export function isAuthorizedLocally(request: Request): boolean {
+  if (request.type === 'query') return request.consistency === 'local';
+  if (request.type === 'examine') return request.examination.type !== 'metrics';
+  return request.type !== 'propose' && request.type !== 'leaderQuery' && request.type !== 'status';
+}
+
 /** Why a login may not do this, by the rights that this node knows. */
 export function denialOf(
   registry: RegistryStateMachine,

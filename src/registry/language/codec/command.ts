@@ -230,6 +230,8 @@ const forms: CommandForms<RegistryCommand> = {
 const formsByNumber: (CommandForm<RegistryCommand> | undefined)[] = [];
 for (const form of Object.values(forms)) formsByNumber[form.number] = form;
 
+const formsOfRights = new Set<unknown>(Object.values(rightsForms));
+
 /** The header of commands in which no session acts: the leader's own, and joined ones. */
 export const BARE_HEADER: CommandHeader = {
   session: 0 as SessionId,
@@ -381,6 +383,13 @@ function isSoundBatch(bytes: Uint8Array): boolean {
     formsByNumber[ownTagOf(part) ?? 0]?.mayJoin === true &&
     part[0]! <= bytes[0]!;
   return bytes.length <= MAX_BATCH_BYTES && joinedIn(bytes)?.every(mayJoin) === true;
+}
+
+/** Whether a command of the log changes the roles of guests, other permissions, or neither. */
+export function rightsChangeIn(bytes: Uint8Array): 'guests' | 'users' | undefined {
+  const form = formsByNumber[afterHeader(bytes, behindLogin(bytes), (reader) => reader.u8()) ?? 0];
+  if (form === forms.setGuest) return 'guests';
+  return form !== forms.putQuota && formsOfRights.has(form) ? 'users' : undefined;
 }
 
 /** Whether a command may be a part of a joined one. */

@@ -7,6 +7,7 @@ export {
   isJoinable,
   joinedIn,
   levelForCommand,
+  rightsChangeIn,
   useOfCommand,
   type DecodedCommand,
 } from './command.ts';

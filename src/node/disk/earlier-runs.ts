@@ -1,0 +1,62 @@
+/** How far earlier runs of this node may have applied the log. */
+import { MIB } from '../../base/index.ts';
+import type { LogStore } from '../../log-store/index.ts';
+import { givenUp, memberOf } from '../../raft/index.ts';
+import type { Entry, LogIndex, Membership, Raft } from '../../raft/index.ts';
+import { nextTurn, type Runtime } from '../runtime/runtime.ts';
+import type { Applier } from './applier.ts';
+
+const BATCH_BYTES = MIB;
+
+/**
+ * A node starts from its snapshot, and applies its log only once a leader says what is committed.
+ * Until then its state may be older than one that it has shown before.
+ */
+export class EarlierRuns {
+  readonly #runtime: Runtime;
+  readonly #raft: Raft;
+  readonly #applier: Applier;
+  readonly #store: LogStore;
+  readonly #storeId: string;
+  /**
+   * The log holds the entry that admitted this store. It follows all entries that the node can have
+   * applied on another store.
+   */
+  #isAdmitted: boolean;
+
+  constructor(runtime: Runtime, raft: Raft, applier: Applier, store: LogStore, storeId: string) {
+    this.#runtime = runtime;
+    this.#raft = raft;
+    this.#applier = applier;
+    this.#store = store;
+    this.#storeId = storeId;
+    this.#isAdmitted = this.#namesStore(raft.membership);
+  }
+
+  /** See `RaftNode.replayTarget`. */
+  get target(): number {
+    const { index } = this.#applier;
+    // Below the snapshot, `membershipAt` returns the membership of the snapshot.
+    this.#isAdmitted ||=
+      index >= this.#raft.snapshotIndex && this.#namesStore(this.#raft.membershipAt(index));
+    return this.#isAdmitted ? this.#raft.inheritedIndex : Infinity;
+  }
+
+  #namesStore(membership: Membership): boolean {
+    const recorded = memberOf(membership, this.#runtime.id)?.storeId;
+    return recorded === this.#storeId || recorded === givenUp(this.#storeId);
+  }
+
+  /** See `RaftNode.unreplayed`. */
+  async *unreplayed(): AsyncGenerator<readonly Entry[]> {
+    for (let read = 0; ;) {
+      const from = (Math.max(read, this.#applier.index) + 1) as LogIndex;
+      const through = this.#raft.inheritedIndex;
+      if (from > through) return;
+      const entries = await this.#store.slice(from, through, BATCH_BYTES);
+      yield entries;
+      read = entries.at(-1)!.index;
+      await nextTurn(this.#runtime.environment);
+    }
+  }
+}

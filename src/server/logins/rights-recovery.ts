@@ -1,0 +1,113 @@
+/**
+ * Keeps a node from enforcing older permissions than it did before a restart or a reinstall.
+ *
+ * The state of a node that has just started is its snapshot, or empty. Requests that the node
+ * authorizes by itself wait until it has applied every change of permissions that an earlier run
+ * may have applied. That takes a leader. A node whose log has no such change behind the snapshot
+ * needs none, so it still serves local reads and operators during an outage.
+ */
+import { HoldfastError } from '../../base/index.ts';
+import type { RaftNode } from '../../node/index.ts';
+import { RIGHTS_LEVEL, rightsChangeIn, type RegistryStateMachine } from '../../registry/index.ts';
+
+export type RecoveringNode = Pick<
+  RaftNode,
+  'appliedIndex' | 'level' | 'readBarrier' | 'replayTarget' | 'unreplayed'
+>;
+
+/** The indexes of the last changes in the log that is to be replayed; 0 if it has none. */
+interface LastChanges {
+  any: number;
+  ofGuests: number;
+}
+
+type Done = (error: HoldfastError | undefined) => void;
+
+/** Short, so that clients have time left to try another node. */
+const BARRIER_MS = 2_000;
+const NOT_READ: LastChanges = { any: Infinity, ofGuests: Infinity };
+
+export class RightsRecovery {
+  readonly #node: RecoveringNode;
+  readonly #registry: Pick<RegistryStateMachine, 'rights'>;
+  #isComplete = false;
+  #lastChanges = NOT_READ;
+  #reading: Promise<void> | undefined = undefined;
+
+  constructor(node: RecoveringNode, registry: Pick<RegistryStateMachine, 'rights'>) {
+    this.#node = node;
+    this.#registry = registry;
+  }
+
+  /** The permissions and logins in the state are at least as new as in any earlier run. */
+  get isComplete(): boolean {
+    return (this.#isComplete ||= this.#hasApplied(this.#lastChanges.any));
+  }
+
+  /** Guests have all permissions, and no earlier run can have applied a change of that. */
+  get isOpen(): boolean {
+    const { isOpen } = this.#registry.rights;
+    return isOpen && (this.isComplete || this.#hasApplied(this.#lastChanges.ofGuests));
+  }
+
+  /** The state may be used to authorize requests. */
+  get canAuthorize(): boolean {
+    return this.isComplete || this.isOpen;
+  }
+
+  /** The node has yet to learn from its cluster what an earlier store may have held. */
+  get isBlank(): boolean {
+    return !this.isComplete && this.#node.replayTarget === Infinity;
+  }
+
+  #hasApplied(lastChange: number): boolean {
+    const { replayTarget = 0, appliedIndex, level = 0 } = this.#node;
+    if (replayTarget === Infinity) return false;
+    return level < RIGHTS_LEVEL || appliedIndex >= Math.min(replayTarget, lastChange);
+  }
+
+  /** The node has passed a linearizable read barrier. */
+  caughtUp(): void {
+    this.#isComplete = true;
+  }
+
+  /** Calls `done` once the property is true, or with the reason why it is not. */
+  when(property: 'canAuthorize' | 'isComplete', done: Done): void {
+    if (this[property]) return done(undefined);
+    const goOn = (): void => (this[property] ? done(undefined) : this.#awaitLeader(done));
+    if (this.isBlank || this.#lastChanges !== NOT_READ) return goOn();
+    this.#reading ??= this.#readLog();
+    void this.#reading.then(goOn);
+  }
+
+  async #readLog(): Promise<void> {
+    const last = { any: 0, ofGuests: 0 };
+    try {
+      for await (const entries of this.#node.unreplayed!()) {
+        for (const { type, data, index } of entries) {
+          const change = type === 'command' ? rightsChangeIn(data) : undefined;
+          if (change !== undefined) last.any = index;
+          if (change === 'guests') last.ofGuests = index;
+        }
+      }
+      this.#lastChanges = last;
+    } catch {
+      // The node reports a store that fails. The next request reads the log again.
+      this.#reading = undefined;
+    }
+  }
+
+  #awaitLeader(done: Done): void {
+    const passed: Done = (error) => {
+      if (error === undefined) this.caughtUp();
+      done(error === undefined || this.isComplete ? undefined : notRecovered(error));
+    };
+    this.#node.readBarrier('linearizable', passed, { timeoutMs: BARRIER_MS });
+  }
+}
+
+function notRecovered(cause: HoldfastError): HoldfastError {
+  const rule = 'this node serves no clients until it has learned the permissions from a leader';
+  const { code, message, fields } = cause;
+  return new HoldfastError(code, `${rule}: ${message}`, { fields, cause });
+}
