@@ -31,6 +31,7 @@ export { brieflyUsedBytes } from './slab.ts';
 export { comesFromProcess, isRefusal } from './refusals.ts';
 export * from './slow-link.ts';
 export type * from './state-entries.ts';
+export * from './unicode.ts';
 export * from './units.ts';
 export * from './unreachable.ts';
 export * from './wrong-program.ts';

@@ -1,10 +1,12 @@
 /** `serve --admin-file`: lets an admin in again who has lost every other way. */
 import { statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { HoldfastError, messageOf } from '../base/index.ts';
+import { composed, HoldfastError, messageOf } from '../base/index.ts';
 import type { HoldfastNode } from '../index.ts';
 import { usageError } from './exit.ts';
+import { newPasswordOf } from './secret-text.ts';
 import { readText } from './text-file.ts';
+import { checkNewName } from './user-names.ts';
 
 export interface Admin {
   readonly name: string;
@@ -23,9 +25,12 @@ export async function readAdmin(file: string): Promise<Admin> {
   if (process.platform !== 'win32' && (statSync(file).mode & OTHERS) !== 0) {
     throw usageError(`others may use the admin file '${file}': run \`chmod 600\` on it first`);
   }
-  const [name = '', password = '', ...more] = text.replace(/\r?\n$/, '').split(/\r?\n/);
-  if (name !== '' && password !== '' && more.length === 0) return { name, password };
-  throw usageError(`the admin file '${file}' has two lines: the name of a user, and a password`);
+  const [name = '', password = '', ...more] = text.split(/\r\n?|\n/);
+  if (name === '' || password === '' || more.some((line) => line !== '')) {
+    throw usageError(`the admin file '${file}' has two lines: the name of a user, and a password`);
+  }
+  checkNewName('user', name);
+  return { name, password: newPasswordOf({ text: password, place: `in '${file}'` }) };
 }
 
 /**
@@ -57,11 +62,11 @@ export async function restoreAdmin(node: HoldfastNode, admin: Admin): Promise<vo
 
 async function makeAdmin(node: HoldfastNode, { name, password }: Admin): Promise<void> {
   const { access } = node.registry;
-  const user = (await access.users()).find((one) => one.name === name);
-  if (user === undefined) {
+  const exists = (await access.users()).some((one) => composed(one.name) === composed(name));
+  if (!exists) {
     await access.addUser(name, { password, roles: [ROOT] });
     return;
   }
-  if (!user.roles.includes(ROOT)) await access.grantRole(name, ROOT);
+  await access.grantRole(name, ROOT);
   await access.setPassword(name, password);
 }

@@ -190,7 +190,7 @@ function nameOf(command: Command): string {
 /** The same as `clientTarget`, with the login. */
 export async function loginTarget(command: Command): ReturnType<typeof clientTarget> {
   const { options, target } = await clientTarget(command);
-  return { options, target: { ...target, ...(await readLogin(command)) } };
+  return { options, target: { ...target, ...(await readLogin(command, target)) } };
 }
 
 /** The global options, and the part of them that `connect` needs to ask for a status. */

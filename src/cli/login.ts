@@ -1,8 +1,11 @@
 /** The options by which every command logs in. */
 import type { Command } from 'commander';
-import type { LoginOptions } from '../client/index.ts';
+import { HoldfastError } from '../base/index.ts';
+import type { ConnectOptions, LoginOptions } from '../client/index.ts';
 import { usageError } from './exit.ts';
-import { askPassword, refuseColon, secretIn } from './passwords.ts';
+import { askPassword } from './passwords.ts';
+import { encodingFault, secretIn, type Secret } from './secret-text.ts';
+import { checkNoPassword } from './user-names.ts';
 
 interface LoginFlags {
   readonly user?: string;
@@ -27,22 +30,64 @@ export function withLoginOptions(program: Command): Command {
  * Reads the secret that the options name, or asks for it. What the options say counts before any
  * variable.
  */
-export async function readLogin(command: Command): Promise<LoginOptions> {
+export async function readLogin(command: Command, target: ConnectOptions): Promise<LoginOptions> {
   const flags = command.optsWithGlobals<LoginFlags>();
   if (flags.user !== undefined && flags.userTokenFile !== undefined) {
     throw usageError('--user and --user-token-file are two ways to log in: give one of them');
   }
   const isGiven = flags.user !== undefined || flags.userTokenFile !== undefined;
   const { user, userTokenFile } = isGiven ? flags : fromEnvironment();
-  if (userTokenFile !== undefined) return { token: await secretIn(userTokenFile, 'token') };
+  if (userTokenFile !== undefined) return { token: (await secretIn(userTokenFile, 'token')).text };
   if (user === undefined) {
     if (flags.passwordFile === undefined) return {};
     throw usageError('--password-file takes --user, whose password it is');
   }
-  refuseColon(user);
   const file = flags.passwordFile ?? variable('HOLDFAST_PASSWORD_FILE');
-  const password = file === undefined ? askPassword(user) : secretIn(file, 'password');
-  return { user, password: await password };
+  if (file === undefined) checkNoPassword(user, '--password-file');
+  const secret = await (file === undefined ? askPassword(user) : secretIn(file, 'password'));
+  return { user, password: await storedForm(secret, { ...target, user }) };
+}
+
+/**
+ * Release 0.3.0 stored some passwords as it had misread them, and they go on working. If the input
+ * is of that kind, a trial login finds out which reading the cluster has.
+ */
+async function storedForm(secret: Secret, target: ConnectOptions): Promise<string> {
+  const { text, undecoded, place } = secret;
+  const fault = encodingFault(secret);
+  if (fault === undefined && undecoded === text) return text;
+  let rejection = '';
+  for (const password of new Set([text, undecoded])) {
+    const error = await loginError({ ...target, password });
+    if (error === undefined) {
+      if (password !== text || fault !== undefined) warnOfMisreading(place);
+      return password;
+    }
+    // The command itself reports a cluster that cannot be reached.
+    if (error.code !== 'not-logged-in') return text;
+    rejection = error.message;
+  }
+  throw new HoldfastError(
+    'not-logged-in',
+    fault === undefined ? rejection : `${fault}; ${rejection}`,
+  );
+}
+
+async function loginError(options: ConnectOptions): Promise<HoldfastError | undefined> {
+  const { connect } = await import('../client/index.ts');
+  try {
+    await (await connect({ ...options, exactlyOnce: false })).close();
+    return undefined;
+  } catch (error) {
+    if (error instanceof HoldfastError) return error;
+    throw error;
+  }
+}
+
+function warnOfMisreading(place: string): void {
+  const rule = 'was stored with a byte order mark or in a wrong encoding';
+  const remedy = 'set it again with `holdfast user password`';
+  process.stderr.write(`warning: the password ${place} ${rule}: ${remedy}\n`);
 }
 
 function fromEnvironment(): LoginFlags {

@@ -1,65 +1,24 @@
-/** Reads passwords and tokens from files, standard input, or the terminal: never from arguments. */
-import { statSync } from 'node:fs';
+/** Asks for passwords and confirmations on the terminal. */
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
+import { composed } from '../base/index.ts';
 import { ExitError, usageError } from './exit.ts';
-import { isStandard } from './standard-streams.ts';
-import { readStdin } from './stdin.ts';
-import { readText } from './text-file.ts';
+import { typedSecret, type Secret } from './secret-text.ts';
 
 /** What a shell reports of a program that ended by Ctrl-C. */
 const INTERRUPTED = 130;
 
-/** The right of everybody to read a file. */
-const EVERYBODY = 0o004;
-
-/** The first line of a file, or of standard input for `-`. `what` names it, such as `password`. */
-export async function secretIn(file: string, what: string): Promise<string> {
-  const isStdin = isStandard('stdin', file);
-  const text = isStdin
-    ? (await readStdin()).toString('utf8')
-    : await readText(file, `${what} file`);
-  const secret = text.replace(/\r?\n$/, '');
-  const place = isStdin ? 'standard input' : `'${file}'`;
-  if (secret === '') throw usageError(`there is no ${what} in ${place}`);
-  if (/[\r\n]/.test(secret)) throw usageError(`${place} has several lines: a ${what} has one`);
-  if (!isStdin && isPublic(file)) {
-    const remedy = 'run `chmod 600` on it, and make a new one if others use this machine';
-    process.stderr.write(`warning: everybody can read the ${what} in '${file}': ${remedy}\n`);
-  }
-  return secret;
-}
-
-/** Windows has other rights, which Node.js does not show. */
-function isPublic(file: string): boolean {
-  if (process.platform === 'win32') return false;
-  const found = statSync(file, { throwIfNoEntry: false });
-  return found?.isFile() === true && (found.mode & EVERYBODY) !== 0;
-}
-
-/**
- * Refuses `NAME:PASSWORD`, as `etcdctl` takes it: nodes write names into their logs.
- *
- * @throws ExitError without the password
- */
-export function refuseColon(user: string): void {
-  const colon = user.indexOf(':');
-  if (colon === -1) return;
-  const name = user.slice(0, colon);
-  const remedy = `give the name '${name}' alone, and the password at the prompt or in a file`;
-  throw usageError(`a user's name has no colon: ${remedy} (--password-file FILE)`);
-}
-
 /** Asks for a password that is in use. */
-export async function askPassword(user: string): Promise<string> {
-  return await ask(`password of ${user}: `);
+export async function askPassword(user: string): Promise<Secret> {
+  return typedSecret(await ask(`password of ${user}: `));
 }
 
 /** Asks twice, since nobody sees what is typed. */
-export async function askNewPassword(user: string): Promise<string> {
-  const first = await ask(`new password of ${user}: `);
-  if (first === '') throw usageError('a password has at least one character');
-  if ((await ask('the same again: ')) === first) return first;
+export async function askNewPassword(user: string): Promise<Secret> {
+  const first = typedSecret(await ask(`new password of ${user}: `));
+  if (first.text === '') throw usageError('a password has at least one character');
+  const second = typedSecret(await ask('the same again: '));
+  if (composed(second.text) === composed(first.text)) return first;
   throw usageError('these two passwords differ: nothing was changed');
 }
 

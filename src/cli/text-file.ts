@@ -5,13 +5,25 @@ import { ExitError, usageError } from './exit.ts';
 import { utf8Chunks } from './import/input-text.ts';
 
 /** @throws ExitError that names the file; `what` says what it is for */
-export async function readText(file: string, what: string): Promise<string> {
+export function readText(file: string, what: string): Promise<string> {
+  return decodeText(createReadStream(file), `the ${what} '${file}'`);
+}
+
+/**
+ * Bytes that are not UTF-8 become U+FFFD, since they do no harm in a comment.
+ *
+ * @throws ExitError that names `source`
+ */
+export async function decodeText(
+  input: AsyncIterable<Buffer> | Iterable<Buffer>,
+  source: string,
+): Promise<string> {
   const chunks: Buffer[] = [];
   try {
-    for await (const chunk of utf8Chunks(createReadStream(file), undefined)) chunks.push(chunk);
+    for await (const chunk of utf8Chunks(input, undefined)) chunks.push(chunk);
   } catch (error) {
     const reason = error instanceof ExitError ? 'it is not text in UTF-8' : messageOf(error);
-    throw usageError(`cannot read the ${what} '${file}': ${reason}`);
+    throw usageError(`cannot read ${source}: ${reason}`);
   }
   return Buffer.concat(chunks).toString();
 }

@@ -30,8 +30,10 @@ export const addressSchema: z.ZodType<string> = z
   .max(MAX_ADDRESS_BYTES, `an address has at most ${MAX_ADDRESS_BYTES} characters`)
   .refine((address) => hostOf(address) !== undefined, {
     error: ({ input }) =>
-      'an address is host:port with a port up to 65535, like 10.0.0.1:7400 or [::1]:7400, ' +
-      `not '${oneLine(String(input), 100)}'`,
+      String(input).includes('@')
+        ? 'an address is host:port, without a user or password: these have options of their own'
+        : 'an address is host:port with a port up to 65535, like 10.0.0.1:7400 or [::1]:7400, ' +
+          `not '${oneLine(String(input), 100)}'`,
   });
 
 /** The name that the other side's certificate must have. Only host names work here. */

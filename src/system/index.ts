@@ -14,3 +14,4 @@ export {
   setImmediate,
   setTimeout,
 } from './timers.ts';
+export { warnOnce } from './warnings.ts';

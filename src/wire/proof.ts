@@ -16,7 +16,7 @@ import {
   timingSafeEqual,
   type ScryptOptions,
 } from 'node:crypto';
-import { ByteWriter, HoldfastError } from '../base/index.ts';
+import { ByteWriter, composed, HoldfastError } from '../base/index.ts';
 
 /** What it costs to try one password: `log2N` doubles the time and the memory with each step. */
 export interface PasswordHash {
@@ -54,17 +54,18 @@ const COST = { log2N: 15, blockSize: 8, parallelism: 1 } as const;
 /** A client hashes with at most this much memory, whatever a node asks for. */
 const MAX_HASH_BYTES = 256 * 1024 * 1024;
 const MAX_PARALLELISM = 16;
-/** Longer passwords are hashed as they are: normalizing a run of accents takes quadratic time. */
-const MAX_NORMALIZED_CHARS = 1024;
 
 /** How the next password is hashed, with a salt of its own. */
 export function newPasswordHash(): PasswordHash {
   return { salt: randomBytes(SALT_BYTES), ...COST };
 }
 
-/** How the password of a user who does not exist seems to be hashed: always in the same way. */
+/**
+ * How the password of a user who does not exist seems to be hashed: always in the same way, and in
+ * both Unicode forms of the name, as for a user who exists.
+ */
 export function strangersHash(secret: Uint8Array, name: string): PasswordHash {
-  return { salt: hmac(secret, name).subarray(0, SALT_BYTES), ...COST };
+  return { salt: hmac(secret, composed(name)).subarray(0, SALT_BYTES), ...COST };
 }
 
 /**
@@ -91,7 +92,7 @@ export function keysOfPassword(password: string, hash: PasswordHash): Promise<Lo
     maxmem: 2 * memoryOf(hash),
   };
   // Keyboards differ in how they send a letter with an accent.
-  const text = password.length > MAX_NORMALIZED_CHARS ? password : password.normalize('NFC');
+  const text = composed(password);
   return new Promise((resolve, reject) => {
     scrypt(text, salt, HASH_BYTES, options, (error, key) => {
       if (error === null) resolve(keysOf(key));

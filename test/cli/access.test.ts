@@ -116,9 +116,9 @@ test('[CLI-523] commands log in by options or variables, with a password or a to
   await refused(1, /no user 'ada' with this/, 'whoami', ...OPS_BY_PASSWORD, '--user', 'ada');
   await refused(2, /two ways to log in/, 'whoami', ...ADA, '--user', 'ada');
   await refused(2, /takes --user/, 'whoami', '--password-file', token);
-  const asInEtcd = /^(?!.*secret).*no colon: give the name 'ops' alone/s;
+  const asInEtcd = /^(?!.*secret).*never an argument: give the name 'ops' alone/s;
   await refused(2, asInEtcd, 'whoami', '--user', 'ops:secret');
-  await refused(2, asInEtcd, 'user', 'add', 'ops:secret', '--no-password');
+  await refused(2, asInEtcd, 'user', 'add', 'ops:secret');
   await refused(2, /no password in '/, 'whoami', '--user', 'a', '--password-file', file('e', '\n'));
 });
 

@@ -23,7 +23,11 @@ export interface RunningCli {
  * Starts the built `holdfast ...args` with this stdin, as a user would. `program` is the file of
  * another release.
  */
-export function startCli(args: readonly string[], stdin = '', program: string = MAIN): RunningCli {
+export function startCli(
+  args: readonly string[],
+  stdin: Uint8Array | string = '',
+  program: string = MAIN,
+): RunningCli {
   const child = spawn(process.execPath, [program, ...args], { stdio: ['pipe', 'pipe', 'pipe'] });
   let stdout = '';
   let stderr = '';

@@ -18,7 +18,7 @@ import {
   type Verb,
 } from '../../src/registry/index.ts';
 import { anyGrant, anyRightsCommand, NAMES } from './rights-generate.ts';
-import { answerOf, bytes, refused, resultOf } from './rig.ts';
+import { answerOf, bytes, refused, resultOf, Rig } from './rig.ts';
 import { idOf, keys, RightsRig, ROOT_ROLE } from './rights-rig.ts';
 import { NOBODY } from './table-rig.ts';
 
@@ -106,9 +106,15 @@ test('[SM-121] a change names the last one that it knows, and ids never return',
   refused(rig.putUser({ id: 99, name: 'other' }), 'not-found');
 });
 
-test('[SM-138] names of users have no colon, and the role root stays', () => {
+test('[SM-138] names of users may have a colon from level 4 on, and the role root stays', () => {
+  const older = new Rig();
+  older.machine.levelRaised(3, { index: older.index, term: 1, time: older.time });
+  const user = { id: 0, name: 'ops:pw', roles: [], maxSessions: 0, writesPerSecond: 0 };
+  const put = older.do({ type: 'putUser', at: older.machine.rights.at, user });
+  assert.match(refused(put, 'invalid-argument'), /no colon/);
   const rig = new RightsRig();
-  assert.match(refused(rig.putUser({ name: 'ops:pw' }), 'invalid-argument'), /no colon/);
+  rig.putUser({ name: 'system:master' });
+  assert.equal(rig.rights.userNamed('system:master')?.name, 'system:master');
   const drop = rig.do({ type: 'dropRole', at: rig.rights.at, id: ROOT_ROLE });
   assert.match(refused(drop, 'invalid-argument'), /built in/);
 });

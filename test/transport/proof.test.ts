@@ -42,12 +42,16 @@ test('[SRV-71] a password gives these keys and proofs, however it is written', a
   assert.ok(isNodesProof(NODES_PROOF, { server: SERVER }, TERMS));
 });
 
-test('[SRV-71] a long password is not normalized, which would hold up the node', async () => {
+test('[SRV-71] a long password is normalized, unless that would hold up the node', async () => {
   const cheap = { ...HASH, log2N: 1, parallelism: 1 };
   const keys = (password: string) => keysOfPassword(password, cheap);
-  const accents = 'e\u0301'.repeat(512);
-  assert.deepEqual(await keys(accents), await keys(accents.normalize('NFC')));
-  assert.notDeepEqual(await keys(`${accents}x`), await keys(`${accents.normalize('NFC')}x`));
+  const run = '\u0301\u0323'.repeat(512);
+  for (const password of ['e\u0301'.repeat(100_000), run, `${'x'.repeat(2000)}${run}`]) {
+    assert.deepEqual(await keys(password), await keys(password.normalize('NFC')));
+  }
+  for (const password of [`e${run}\u0323`, `e${run}e${run}`]) {
+    assert.notDeepEqual(await keys(password), await keys(password.normalize('NFC')));
+  }
 });
 
 test('[SRV-71] a proof is good for one cluster, name and pair of nonces', () => {

@@ -6,6 +6,7 @@ import { withClient } from '../context.ts';
 import { examples } from '../help.ts';
 import { printJson, printText, table, type Row } from '../output.ts';
 import { EVERYBODY, rightIn, rightRows, rightText, type RightFlags } from '../right-text.ts';
+import { checkNewName } from '../user-names.ts';
 
 const RIGHTS = `
 RIGHT is
@@ -58,6 +59,7 @@ export function addRoleCommands(program: Command): void {
     .option('--audit-reads', 'write what its users read into the files of `serve --audit`')
     .addHelpText('after', examples('holdfast role add billing'))
     .action(async (name: string, flags: { auditReads?: boolean }, command: Command) => {
+      checkNewName('role', name);
       const auditsReads = flags.auditReads === true;
       await changeAccess(command, { role: name, auditsReads, change: 'added' }, (access) =>
         access.addRole(name, { auditsReads }),

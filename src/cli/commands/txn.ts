@@ -1,9 +1,10 @@
 /** The commands txn, cas and compact. */
+import { isUtf8 } from 'node:buffer';
 import type { Command } from 'commander';
 import { printable } from '../../base/index.ts';
 import type { Operation, Registry, RegistryRecord, Transaction } from '../../client/index.ts';
 import { numberOption, sessionFlag, withClient } from '../context.ts';
-import { EXIT, ExitError, refused } from '../exit.ts';
+import { EXIT, ExitError, refused, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import {
   type Format,
@@ -16,6 +17,7 @@ import {
   valueForPeople,
 } from '../output.ts';
 import { readStdin } from '../stdin.ts';
+import { decodeText } from '../text-file.ts';
 import type { OpOutcome, TxnScript, TypedOp } from '../txn-syntax.ts';
 
 const TXN_HELP = `
@@ -33,6 +35,14 @@ Examples:
   holdfast txn 'if value stock/7 = 3' 'then put stock/7 2' 'then increment sold' 'else get stock/7'
   holdfast txn -w json < release.txn`;
 
+async function pipedStatements(): Promise<readonly string[]> {
+  const bytes = await readStdin();
+  const lines = (await decodeText([bytes], 'standard input')).split(/\r?\n/);
+  const damaged = isUtf8(bytes) ? -1 : lines.findIndex((line) => line.includes('\ufffd'));
+  if (damaged === -1) return lines;
+  throw usageError(`line ${damaged + 1} is not UTF-8: save the statements in UTF-8 or UTF-16`);
+}
+
 function addTxn(program: Command): void {
   program
     .command('txn [statements...]')
@@ -40,7 +50,7 @@ function addTxn(program: Command): void {
     .option('--session <id>', 'act as this session')
     .addHelpText('after', TXN_HELP)
     .action(async (given: string[], options: { session?: string }, command: Command) => {
-      const statements = given.length > 0 ? given : (await readStdin()).toString().split('\n');
+      const statements = given.length > 0 ? given : await pipedStatements();
       const { parseTxn } = await import('../txn-syntax.ts');
       const script = parseTxn(statements);
       await withClient(command, async ({ client, options: { format } }) => {

@@ -13,8 +13,10 @@ import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { dateText } from '../moment.ts';
 import { printJson, printResult, printText, table, type Row } from '../output.ts';
-import { askNewPassword, refuseColon, secretIn } from '../passwords.ts';
+import { askNewPassword } from '../passwords.ts';
 import { EVERYBODY, rightRows } from '../right-text.ts';
+import { newPasswordOf, secretIn } from '../secret-text.ts';
+import { checkNewName, checkNoPassword } from '../user-names.ts';
 
 /**
  * The program has an option of the same name, for the password of the one who gives the command.
@@ -31,8 +33,10 @@ interface PasswordFlag {
   readonly newPasswordFile?: string;
 }
 
-function newPassword(user: string, { newPasswordFile: file }: PasswordFlag): Promise<string> {
-  return file === undefined ? askNewPassword(user) : secretIn(file, 'password');
+async function newPassword(user: string, { newPasswordFile: file }: PasswordFlag): Promise<string> {
+  return newPasswordOf(
+    await (file === undefined ? askNewPassword(user) : secretIn(file, 'password')),
+  );
 }
 
 const WHOSE = `
@@ -86,10 +90,13 @@ ${examples(
 )}`,
     )
     .action(async (name: string, flags: AddFlags, command: Command) => {
-      refuseColon(name);
       const { role: roles = [], certificate, password } = flags;
       const needsNone = certificate !== undefined || password === false;
       const hasFile = flags.newPasswordFile !== undefined;
+      if (!needsNone && !hasFile) {
+        checkNoPassword(name, '--password-file, --certificate or --no-password');
+      }
+      checkNewName('user', name);
       await changeAccess(command, { user: name, roles, change: 'added' }, async (access) => {
         const options: NewUserOptions = {
           roles,

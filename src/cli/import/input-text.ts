@@ -21,7 +21,7 @@ type Decode = (chunk: Uint8Array | undefined) => string;
  * @throws ExitError for an encoding that does not exist, or that the bytes do not follow
  */
 export async function* utf8Chunks(
-  input: AsyncIterable<Buffer>,
+  input: AsyncIterable<Buffer> | Iterable<Buffer>,
   encoding: string | undefined,
 ): AsyncGenerator<Buffer> {
   if (encoding !== undefined) createDecoder(encoding);

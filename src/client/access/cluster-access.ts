@@ -106,6 +106,7 @@ export class ClientAccess implements ClusterAccess {
     if (password !== undefined) ways.push(await passwordLogin(password));
     if (certificate !== undefined) ways.push(certificateWay(certificate));
     const id = await this.#change(deadline, (rights) => {
+      rights.checkNewName('user', user.name);
       return {
         type: 'putUser',
         user: { ...user, roles: roles.map((role) => rights.role(role).id) },
@@ -241,7 +242,10 @@ export class ClientAccess implements ClusterAccess {
       auditsReads,
       grants: [],
     };
-    await this.#change(deadline, () => ({ type: 'putRole', role }));
+    await this.#change(deadline, (rights) => {
+      rights.checkNewName('role', role.name);
+      return { type: 'putRole', role };
+    });
   }
 
   removeRole(name: string, options?: CallOptions): Promise<void> {
@@ -326,7 +330,7 @@ export class ClientAccess implements ClusterAccess {
 
   /** Whether the client has logged in as this user, and so needs no right to read the others. */
   async #isOwn(user: string, deadline: CallDeadline): Promise<boolean> {
-    return (await this.#read(false, {}, deadline)).identity.user === user;
+    return (await this.#read(false, {}, deadline)).isOwn(user);
   }
 
   #own(options: ReadOptions): Promise<KnownRights> {

@@ -1,8 +1,11 @@
-import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
+import { HoldfastError } from '../../base/index.ts';
 import {
+  findNamed,
   GUEST,
+  isOwnName,
   NODE,
   ROOT,
+  type ByteString,
   type Login,
   type RightsAnswer,
   type Revision,
@@ -88,21 +91,33 @@ export class KnownRights {
 
   /** @throws HoldfastError `not-found` */
   user(name: string): User {
-    const user = this.userNamed(name);
+    const user = findNamed(this.#answer.rights.users.values(), name);
     if (user !== undefined) return user;
     throw new HoldfastError('not-found', `there is no user ${JSON.stringify(name)}`);
   }
 
-  userNamed(name: string): User | undefined {
-    const wanted = utf8ToByteString(name);
-    return [...this.#answer.rights.users.values()].find((user) => user.name === wanted);
+  /** Whether this name means the client's own user. */
+  isOwn(name: string): boolean {
+    return isOwnName(this.#answer.rights, this.#answer.user, name);
+  }
+
+  /**
+   * The cluster rejects a name that exists, but does not compare Unicode forms.
+   *
+   * @throws HoldfastError `invalid-argument` if the name exists in another form
+   */
+  checkNewName(what: 'user' | 'role', name: ByteString): void {
+    const { users, roles } = this.#answer.rights;
+    const records: Iterable<Role | User> = (what === 'user' ? users : roles).values();
+    const same = findNamed(records, textOf(name));
+    if (same === undefined || same.name === name) return;
+    const rule = `there is a ${what} ${JSON.stringify(textOf(same.name))} already`;
+    throw new HoldfastError('invalid-argument', `${rule}, in another Unicode form of the name`);
   }
 
   /** @throws HoldfastError `not-found` */
   role(name: string): Role {
-    const wanted = utf8ToByteString(name);
-    const roles = [ROOT, ...this.#answer.rights.roles.values()];
-    const role = roles.find((one) => one.name === wanted);
+    const role = findNamed([ROOT, ...this.#answer.rights.roles.values()], name);
     if (role !== undefined) return role;
     throw new HoldfastError('not-found', `there is no role ${JSON.stringify(name)}`);
   }

@@ -1,5 +1,7 @@
 /** Makes what the cluster keeps of a password or token. The secret itself stays with the client. */
+import { decodingFault } from '../../base/index.ts';
 import type { LoginWay } from '../../registry/language/index.ts';
+import { warnOnce } from '../../system/index.ts';
 import {
   keysOf,
   loginTokenText,
@@ -10,7 +12,17 @@ import {
 
 /** Hashes the password, which takes about 0.1 s. */
 export async function passwordLogin(password: string): Promise<LoginWay> {
-  return { type: 'password', ...(await newVerifier(password)) };
+  const verifier = await newVerifier(password);
+  const fault = decodingFault(password) ?? (/[\r\n]$/.test(password) && 'ends with a line break');
+  // No error, since a program that always reads the password in the same way can log in.
+  if (fault !== false) {
+    const remedy = 'If it comes from a file, save that as UTF-8 and `trim()` its text';
+    warnOnce(
+      'HOLDFAST_UNTYPABLE_PASSWORD',
+      `a new password ${fault}: nobody can type it. ${remedy}`,
+    );
+  }
+  return { type: 'password', ...verifier };
 }
 
 export interface TokenLogin {

@@ -1,6 +1,7 @@
 /** Reads who may do what, and changes it for one of its admins. */
-import { byteStringToUtf8, HoldfastError, utf8ToByteString } from '../../base/index.ts';
+import { byteStringToUtf8, decodingFault, HoldfastError } from '../../base/index.ts';
 import {
+  findNamed,
   ROOT,
   type Revision,
   type RightsAnswer,
@@ -11,6 +12,7 @@ import {
   type User,
 } from '../../registry/language/index.ts';
 import { etcdError, type Draft } from '../api/index.ts';
+import { StatusCode, StatusError } from '../grpc/index.ts';
 import type { Client } from '../node/index.ts';
 
 type WithoutAt<One> = One extends unknown ? Omit<One, 'at'> : never;
@@ -83,14 +85,25 @@ function sendChange(
   return calls.propose('rights', command, timeoutMs);
 }
 
+/**
+ * Clients send the bytes that they were given, and all bytes that are not UTF-8 decode alike.
+ *
+ * @throws StatusError for a new name or password that was not decoded as it was meant
+ */
+export function checkDecoded(what: 'name' | 'password', text: string): void {
+  const fault = decodingFault(text);
+  if (fault === undefined) return;
+  const rule = `etcdserver: the ${what} ${fault}; send it as plain UTF-8`;
+  throw new StatusError(StatusCode.invalidArgument, rule);
+}
+
 /** Whether clients have to log in. */
 export function isClosed({ guest }: RightsRecords): boolean {
   return !guest.includes(ROOT.id);
 }
 
 export function findUser({ users }: RightsRecords, name: string): User | undefined {
-  const wanted = utf8ToByteString(name);
-  return [...users.values()].find((user) => user.name === wanted);
+  return findNamed(users.values(), name);
 }
 
 /** @throws StatusError */
@@ -101,8 +114,7 @@ export function userNamed(rights: RightsRecords, name: string): User {
 }
 
 export function findRole({ roles }: RightsRecords, name: string): Role | undefined {
-  const wanted = utf8ToByteString(name);
-  return [ROOT, ...roles.values()].find((role) => role.name === wanted);
+  return findNamed([ROOT, ...roles.values()], name);
 }
 
 /** @throws StatusError */

@@ -13,6 +13,7 @@ import { unary, type Service } from '../services/index.ts';
 import { isSameRange, permissionOf, rangeOf, verbsOf } from './permissions.ts';
 import {
   changeRights,
+  checkDecoded,
   findRole,
   namesOf,
   readOwnOrAll,
@@ -37,6 +38,7 @@ function add(
 ): Promise<Draft<'HeaderResponse'>> {
   const put = (rights: RightsRecords): Change | undefined => {
     if (name === '') throw etcdError('roleEmpty');
+    checkDecoded('name', name);
     const known = findRole(rights, name);
     // Scripts that set up etcd add this role first. Here it is built in.
     if (known === ROOT) return undefined;

@@ -1,6 +1,8 @@
 /** The methods of etcd's service Auth that are about users. */
 import { byteStringToUtf8, utf8ToByteString } from '../../base/index.ts';
 import {
+  isOwnName,
+  NameIndex,
   ROOT,
   type LoginWay,
   type RightsRecords,
@@ -13,6 +15,7 @@ import { unary, type Service } from '../services/index.ts';
 import {
   changeAnyTime,
   changeRights,
+  checkDecoded,
   findRole,
   findUser,
   isClosed,
@@ -44,6 +47,7 @@ async function add(
   timeoutMs: number,
 ): Promise<Draft<'HeaderResponse'>> {
   if (name === '') throw etcdError('userEmpty');
+  checkDecoded('name', name);
   const { rights } = await readRights(client, true, timeoutMs);
   if (findUser(rights, name) !== undefined) throw etcdError('userExists');
   const ways: LoginWay[] = [];
@@ -64,6 +68,7 @@ async function add(
 
 /** It is empty, too, where a client sends `hashedPassword`. Nodes cannot check those of etcd. */
 function passwordLogin({ node }: Client, password: string): Promise<LoginWay> {
+  checkDecoded('password', password);
   if (password !== '') return node.logins.hashPassword(password);
   const rule = 'etcdserver: the field password must not be empty; hashedPassword is not read';
   throw new StatusError(StatusCode.invalidArgument, rule);
@@ -71,7 +76,10 @@ function passwordLogin({ node }: Client, password: string): Promise<LoginWay> {
 
 /** Whether a certificate with this name stands for somebody already. */
 function isTaken(name: string, { logins }: RightsRecords): boolean {
-  return [...logins.values()].some(({ way }) => way.type === 'certificate' && way.name === name);
+  const names = [...logins.values()].flatMap(({ way }) =>
+    way.type === 'certificate' ? [[way.name, way] as const] : [],
+  );
+  return new NameIndex(names).find(name) !== undefined;
 }
 
 async function get(
@@ -79,7 +87,7 @@ async function get(
   { name }: Message<'AuthUserNameRequest'>,
   timeoutMs: number,
 ): Promise<Draft<'AuthUserGetResponse'>> {
-  const rights = await readOwnOrAll(client, (own) => isCalled(own, name), timeoutMs);
+  const rights = await readOwnOrAll(client, isCalled(name), timeoutMs);
   const { roles } = userNamed(rights, name);
   const all = roles.flatMap((id) => (id === ROOT.id ? ROOT : (rights.roles.get(id) ?? [])));
   return { header: client.headers.at(), roles: namesOf(all) };
@@ -112,7 +120,7 @@ async function changePassword(
   { name, password }: Message<'AuthUserChangePasswordRequest'>,
   timeoutMs: number,
 ): Promise<Draft<'HeaderResponse'>> {
-  const rights = await readOwnOrAll(client, (own) => isCalled(own, name), timeoutMs);
+  const rights = await readOwnOrAll(client, isCalled(name), timeoutMs);
   const { id: user } = userNamed(rights, name);
   const way = await passwordLogin(client, password);
   const old = [...rights.logins.values()].find(
@@ -154,6 +162,6 @@ function revokeRole(
   return changeRights(client, revoke, timeoutMs);
 }
 
-function isCalled(user: User | undefined, name: string): boolean {
-  return user?.name === utf8ToByteString(name);
+function isCalled(name: string): (user: User | undefined, own: RightsRecords) => boolean {
+  return (user, own) => user !== undefined && isOwnName(own, user.id, name);
 }

@@ -1,9 +1,14 @@
 /** What requests say to prove who sends them: passwords, tokens and cookies. */
+import { isUtf8 } from 'node:buffer';
 import type { IncomingMessage } from 'node:http';
 import { TLSSocket } from 'node:tls';
+import { HoldfastError } from '../../base/index.ts';
 import { readLoginToken } from '../../wire/index.ts';
-import type { Secret } from '../http-node.ts';
+import type { HttpLogins, Secret } from '../http-node.ts';
 import { HttpError } from '../reply.ts';
+
+/** `lossy` has U+FFFD for bytes that are not UTF-8, as release 0.3.0 stored such a password. */
+type SentSecret = Secret & { readonly lossy?: Secret };
 
 /** Clusters on one host have different ports, and browsers send cookies to all ports. */
 export function cookieName(clusterId: string): string {
@@ -26,7 +31,7 @@ export function cookieFor(
  *
  * @throws HttpError for a header that is neither Basic nor Bearer, or damaged
  */
-export function secretIn({ headers }: IncomingMessage, cookie: string): Secret | undefined {
+export function secretIn({ headers }: IncomingMessage, cookie: string): SentSecret | undefined {
   const { authorization, cookie: cookies = '' } = headers;
   if (authorization !== undefined) return secretOf(authorization);
   const kept = cookies.split(';').map((one) => one.trim());
@@ -34,18 +39,39 @@ export function secretIn({ headers }: IncomingMessage, cookie: string): Secret |
   return token === undefined || token === '' ? undefined : tokenSecret(token);
 }
 
-function secretOf(authorization: string): Secret {
+function secretOf(authorization: string): SentSecret {
   const [scheme = '', value = ''] = authorization.trim().split(/ +/);
   if (scheme.toLowerCase() === 'bearer') return tokenSecret(value);
-  const text = Buffer.from(value, 'base64').toString();
-  const colon = text.indexOf(':');
-  if (scheme.toLowerCase() !== 'basic' || colon < 1) {
+  const bytes = Buffer.from(value, 'base64');
+  if (scheme.toLowerCase() !== 'basic' || bytes.indexOf(':') < 1) {
     throw new HttpError(
       401,
       'Authorization is Basic with user and password, or Bearer with a token',
     );
   }
+  const secret = passwordSecret(bytes.toString());
+  // Basic names no encoding, and some clients, such as Python's requests, send Latin-1.
+  return isUtf8(bytes) ? secret : { ...passwordSecret(bytes.toString('latin1')), lossy: secret };
+}
+
+function passwordSecret(text: string): Secret {
+  const colon = text.indexOf(':');
   return { way: 'password', name: text.slice(0, colon), password: text.slice(colon + 1) };
+}
+
+/** Resolves to the login of a request's secret. Rejects as `HttpLogins.bySecret` does. */
+export async function loginBy(
+  secret: SentSecret,
+  logins: HttpLogins,
+  host: string,
+): Promise<number> {
+  try {
+    return await logins.bySecret(secret, host);
+  } catch (error) {
+    const isWrong = error instanceof HoldfastError && error.code === 'not-logged-in';
+    if (!isWrong || secret.lossy === undefined) throw error;
+    return await logins.bySecret(secret.lossy, host);
+  }
 }
 
 /** @throws HoldfastError `invalid-argument` */

@@ -7,7 +7,7 @@ import type { HttpLogins, HttpNode, LoginAccess, PageUser } from '../http-node.t
 import { HttpError, json, type Reply } from '../reply.ts';
 import { strangerError, type Trust } from '../rights.ts';
 import { PageTokens } from './page-tokens.ts';
-import { cookieFor, cookieName, secretIn } from './secrets.ts';
+import { cookieFor, cookieName, loginBy, secretIn } from './secrets.ts';
 
 /** As whom a request acts, and what to show. */
 export interface Visitor extends PageUser, LoginAccess {
@@ -73,7 +73,7 @@ export class Visitors {
       if (secret === undefined) return undefined;
       // A password may be meant for a proxy in front of the node.
       if (!isNeeded && secret.way === 'password') return undefined;
-      const login = await logins.bySecret(secret, hostOf(request));
+      const login = await loginBy(secret, logins, hostOf(request));
       return secret.way === 'token' ? { login, token: secret.text } : { login };
     } catch (error) {
       if (!isNeeded) return undefined;

@@ -42,6 +42,8 @@ const MAX_SALT_BYTES = 64;
  * eight times as long as usual.
  */
 const MAX_HASH_WORK = 2 ** 21;
+/** From this level on a user's name may have a colon, as `system:master` in Kubernetes has. */
+const COLONS_FIRST_LEVEL = 4;
 const ROOT_STAYS = 'the role "root" is built in, and never changes';
 
 /** What a command changes, and the id of its record. */
@@ -139,7 +141,7 @@ function putUser({ state, index }: Act, { user }: CommandOf<'putUser'>): Change 
   if (user.id !== 0 && !users.has(user.id)) return unknown('user', user.id);
   const refusal =
     checkName('user', user.name) ??
-    checkColon(user) ??
+    (state.level < COLONS_FIRST_LEVEL ? checkColon(user) : undefined) ??
     checkFree('user', user, users.values()) ??
     checkCount(user.id === 0 ? users.size + 1 : 0, MAX_USERS, 'users') ??
     checkRoles(state.rights, user.roles);
@@ -148,7 +150,6 @@ function putUser({ state, index }: Act, { user }: CommandOf<'putUser'>): Change 
   return { id, records: { users: new Map(users).set(id, { ...user, id }) } };
 }
 
-/** HTTP and other clients write `USER:PASSWORD`, so such a user could not log in there. */
 function checkColon({ name }: User): RegistryRefusal | undefined {
   if (!name.includes(':')) return undefined;
   return refuse('invalid-argument', `a user's name has no colon, unlike ${show(name)}`);
@@ -166,7 +167,9 @@ function putLogin(act: Act, { login }: CommandOf<'putLogin'>): Change | Registry
     return unknown(`login of user ${login.user}`, login.id);
   }
   if (way.type === 'certificate') {
-    const same = rights.certificateLogin(way.name);
+    const same = [...logins.values()].find(
+      (one) => one.way.type === 'certificate' && one.way.name === way.name,
+    );
     if (same !== undefined && same.id !== login.id) {
       const whose = `the name ${show(way.name)} in certificates`;
       const user = show(users.get(same.user)!.name);

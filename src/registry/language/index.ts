@@ -50,6 +50,7 @@ export {
   tableKey,
   TREE_SESSIONS,
 } from './reserved-keys.ts';
+export { findNamed, isOwnName, NameIndex } from './names.ts';
 export type * from './rights-types.ts';
 export type * from './snapshot-types.ts';
 export type * from './table-types.ts';

@@ -1,6 +1,7 @@
 import { ByteWriter, crc32, unreachable } from '../../base/index.ts';
 import { writeRights } from '../language/codec/rights.ts';
 import { GUEST, NODE, ROOT } from '../language/built-in-rights.ts';
+import { NameIndex } from '../language/names.ts';
 import type { Login, Need, RightsRecords, Role, User } from '../language/rights-types.ts';
 import type { ByteString, Revision, SessionId } from '../language/basics.ts';
 import { Access } from './access.ts';
@@ -45,8 +46,8 @@ export class Rights {
   /** By the ids of users, made at their first use. */
   readonly #accesses: Map<number, Access>;
   /** The next three are made at their first use. */
-  #usersByName: ReadonlyMap<ByteString, User> | undefined;
-  #certificates: ReadonlyMap<ByteString, Login> | undefined;
+  #usersByName: NameIndex<User> | undefined;
+  #certificates: NameIndex<Login> | undefined;
   #known: Size | undefined;
   /** One command asks several times, and most have the login of the one before. */
   #lastHolder: Holder | undefined = undefined;
@@ -134,11 +135,12 @@ export class Rights {
     return id === ROOT.id ? ROOT : this.records.roles.get(id);
   }
 
+  /** Accepts both Unicode forms of a name, so `apply` must not use it. */
   userNamed(name: ByteString): User | undefined {
-    this.#usersByName ??= new Map(
-      Array.from(this.records.users.values(), (one) => [one.name, one]),
+    this.#usersByName ??= new NameIndex(
+      Array.from(this.records.users.values(), (one) => [one.name, one] as const),
     );
-    return this.#usersByName.get(name);
+    return this.#usersByName.find(name);
   }
 
   /** The ways in for a user; none if there is no such user. */
@@ -147,10 +149,10 @@ export class Rights {
     return [...this.records.logins.values()].filter((login) => login.user === user);
   }
 
-  /** The login of clients with a certificate that has this name. */
+  /** The login of clients with a certificate that has this name, in either Unicode form. */
   certificateLogin(name: ByteString): Login | undefined {
     this.#certificates ??= certificatesOf(this.records.logins.values());
-    return this.#certificates.get(name);
+    return this.#certificates.find(name);
   }
 
   /** The login whose time is over first; undefined if none has an end. */
@@ -196,10 +198,10 @@ export class Rights {
   }
 }
 
-function certificatesOf(logins: Iterable<Login>): ReadonlyMap<ByteString, Login> {
+function certificatesOf(logins: Iterable<Login>): NameIndex<Login> {
   const found = new Map<ByteString, Login>();
   for (const login of logins) {
     if (login.way.type === 'certificate') found.set(login.way.name, login);
   }
-  return found;
+  return new NameIndex(found);
 }

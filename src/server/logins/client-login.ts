@@ -227,7 +227,8 @@ export function tokenOf(rights: Rights, id: string): Login | undefined {
 
 /** Says the same of a user who does not exist and of a wrong password. */
 export function refusalOf({ way, name }: Pick<Begin, 'way' | 'name'>): HoldfastError {
-  const shown = oneLine(name);
+  // `USER:PASSWORD` is a common mistake for a name, and this text goes into the log.
+  const shown = oneLine(name.replace(/:.*/s, ':...'));
   const text =
     way === 'token'
       ? `token ${shown} is unknown, or has ended: make a new one`

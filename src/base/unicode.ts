@@ -1,0 +1,30 @@
+/** Compares and checks text that people type, which keyboards and programs encode differently. */
+
+/** Runs of combining marks. Shorter ones cost no more than other text. */
+const MARK_RUN = /\p{M}{8,1025}/gu;
+/** Normalization sorts each run in quadratic time. Any 1,024 characters are within this. */
+const MAX_SORT_STEPS = 1024 ** 2;
+
+/**
+ * Returns the text in Unicode's composed form (NFC), in linear time. Text with runs of combining
+ * marks that no language has, and that would take too long, is returned unchanged.
+ *
+ * The result depends on the Unicode version of Node.js, so it must not decide what `apply` does.
+ */
+export function composed(text: string): string {
+  let steps = 0;
+  for (const [run] of text.matchAll(MARK_RUN)) {
+    steps += run.length ** 2;
+    if (steps > MAX_SORT_STEPS) return text;
+  }
+  return text.normalize('NFC');
+}
+
+/**
+ * Describes the trace that a wrong decoding has left in a new password or name, so that nobody
+ * could type it; undefined if there is none.
+ */
+export function decodingFault(text: string): string | undefined {
+  if (text.startsWith('\ufeff')) return 'begins with a byte order mark';
+  return /[\ufffd\p{Surrogate}]/u.test(text) ? 'is not valid UTF-8' : undefined;
+}
