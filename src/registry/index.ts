@@ -9,7 +9,7 @@ export { judge } from './needs/judge.ts';
 export { ADMIN, BACKUP, NOTHING, OPERATE, own, seeLock, type Requirements } from './needs/need.ts';
 export { READ_ALL, readKey, readRange } from './needs/raw-keys.ts';
 export { joinedIn } from './language/codec/command.ts';
-export { RIGHTS_LEVEL } from './language/codec/rights.ts';
+export { LOGIN_TERMS_LEVEL, RIGHTS_LEVEL } from './language/codec/rights.ts';
 export type { LargeRevision, RegistryContext, RegistryCounts } from './replica.ts';
 export { RegistryStateMachine } from './state-machine.ts';
 export { type EventsSince } from './store/history.ts';

@@ -1,5 +1,7 @@
 /** Converts the state when the cluster's level rises; see `LEVELS`. */
 import { FIRST_LEVEL } from '../base/index.ts';
+import { storeEndDates } from './commands/login-terms.ts';
+import { LOGIN_TERMS_LEVEL } from './language/codec/rights.ts';
 import { placeInKey, placeKey } from './language/place-keys.ts';
 import { LEVEL_KEY } from './language/reserved-keys.ts';
 import type { RegistryState } from './state.ts';
@@ -11,6 +13,7 @@ import { NO_SESSION, type Revision } from './language/basics.ts';
  */
 export function raiseLevel(state: RegistryState, level: number): void {
   if (state.level === FIRST_LEVEL) movePlaces(state);
+  if (state.level < LOGIN_TERMS_LEVEL && level >= LOGIN_TERMS_LEVEL) storeEndDates(state);
   state.setLevel(level);
   recordLevel(state);
 }

@@ -21,6 +21,7 @@ import { beginningAt } from './snapshot/seed.ts';
 import { drain, SnapshotReader } from './snapshot/snapshot-reader.ts';
 import { SnapshotCuts } from './snapshot/snapshot-cuts.ts';
 import { toAsyncIterable, writeInPlace, writeSnapshot } from './snapshot/snapshot-writer.ts';
+import type { LoginEnds } from './store/login-ends.ts';
 import type { NotedDates } from './store/noted-dates.ts';
 import { ResultPool } from './result-pool.ts';
 import type { LimitedUse } from './store/quota-tallies.ts';
@@ -194,6 +195,11 @@ export class RegistryStateMachine {
   /** Says who may do what, as of the last applied command. */
   get rights(): Rights {
     return this.#state.rights;
+  }
+
+  /** When logins end by the calendar. */
+  get loginEnds(): Pick<LoginEnds, 'dateOf' | 'sorted'> {
+    return this.#state.loginEnds;
   }
 
   /** What the keys of quotas and the users take now. */
@@ -421,6 +427,7 @@ export class RegistryStateMachine {
 
   #replaceState(state: RegistryState): void {
     state.clock = this.#state.clock;
+    state.loginEnds.inherit(this.#state.loginEnds);
     state.guests.observer = this.#state.guests.observer;
     state.ended.knownAfter = state.store.revision;
     this.#state = state;

@@ -5,6 +5,7 @@ import type { RegistryContext } from './replica.ts';
 import { Compaction } from './store/compaction.ts';
 import { EndedSessions } from './store/ended-sessions.ts';
 import { HashTree } from './tree/hash-tree.ts';
+import { LoginEnds } from './store/login-ends.ts';
 import { MvccStore, RECORD_OVERHEAD_BYTES } from './store/mvcc-store.ts';
 import { NotedDates } from './store/noted-dates.ts';
 import { Rights } from './store/rights.ts';
@@ -46,6 +47,7 @@ export class RegistryState {
   readonly tree: HashTree;
   /** Not part of the replicated state either. */
   readonly ended: EndedSessions = new EndedSessions();
+  readonly loginEnds: LoginEnds = new LoginEnds(this);
   clock: WallClock = UNDATED;
   /** State machines of users. */
   readonly guests: Guests;

@@ -22,6 +22,7 @@ import type { ConversationContext, Examine, Maintain } from './requests/conversa
 import { Grants } from './requests/grants.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServiceLimits } from './limits.ts';
 import { LimitRefusals } from './monitoring/limit-refusals.ts';
+import { LoginExpiry } from './logins/login-expiry.ts';
 import { Logins } from './logins/logins.ts';
 import { WebLogins } from './logins/web-logins.ts';
 import { LocalChannel, type LocalChannelHooks } from './connections/local-channel.ts';
@@ -91,6 +92,7 @@ export class RegistryService {
   readonly #refusals = new LimitRefusals();
   readonly #clients = new Set<ClientEnd>();
   readonly #ofMembers: MemberConnections;
+  readonly #expiry: LoginExpiry;
   #leaderAddress: string;
   #quarantined: string | undefined = undefined;
   /** The registry's level at the last check. */
@@ -119,6 +121,7 @@ export class RegistryService {
     const users = new ClientUsers(options.registry);
     const logins = new Logins(options);
     this.webLogins = new WebLogins(logins, (socket) => this.#isMember(socket));
+    this.#expiry = new LoginExpiry(logins, options.environment, () => this.#reauthorize());
     const { room = defaultSettings } = options;
     this.#shares = new UserShares(options.registry, limits, room, () => options.environment.now());
     this.#context = {
@@ -315,8 +318,14 @@ export class RegistryService {
       }
     }
     this.#ofMembers.judge();
+    this.#expiry.check();
     this.#tellClients();
     this.#context.backups.applied();
+  }
+
+  #reauthorize(): void {
+    this.#context.hub.reauthorize();
+    this.#context.backups.reauthorize();
   }
 
   /** Tells of changes, in several turns if there is very much to tell. */
@@ -385,6 +394,7 @@ export class RegistryService {
   stopAccepting(): void {
     if (this.#state !== 'open') return;
     this.#state = 'stopping';
+    this.#expiry.stop();
     for (const client of this.#clients) client.conversation.stopAccepting();
     this.#context.hub.stop();
     this.#context.grants.stop('the node stops');

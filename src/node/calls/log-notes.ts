@@ -15,8 +15,8 @@ const LEAST_GAP_MS = 1_000;
 export class LogNotes {
   readonly #raft: Raft;
   readonly #keeper: LogNoteKeeper | undefined;
-  /** Cluster time of the last note, or of the beginning of the term. */
-  #lastTime = 0;
+  /** Cluster time of the last note, which the first entry of a term usually is. */
+  #lastTime = -Infinity;
 
   constructor(raft: Raft, keeper: LogNoteKeeper | undefined) {
     this.#raft = raft;
@@ -28,8 +28,9 @@ export class LogNotes {
     const { type, data, time, index } = entry;
     const note = noteIn(entry);
     if (type !== 'noop' || (data.length > 0 && note === undefined)) return false;
+    if (note === undefined) return true;
     this.#lastTime = time;
-    if (note !== undefined) this.#keeper?.read(note, time, index);
+    this.#keeper?.read(note, time, index);
     return true;
   }
 

@@ -24,8 +24,8 @@ export interface Environment {
    */
   leaptAt?(): number;
   /**
-   * Ms since 1970. Used only for log indexes that must grow between clusters restored from the same
-   * backup. Absent: the backup alone decides.
+   * Ms since 1970. Used for the ends of logins, and for log indexes that must grow between clusters
+   * restored from the same backup. Absent: the backup alone decides about these indexes.
    */
   date?(): number;
   /** Calls `callback` once, not before `delayMs` has passed; returns a function that cancels it. */

@@ -17,6 +17,7 @@ import type { RegistryRefusal, RegistryResult } from '../language/types.ts';
 import { checkKey, checkName, refuse, show } from '../refusal.ts';
 import { after, type Progress } from '../steps.ts';
 import { GUEST, type Rights, ROOT } from '../store/rights.ts';
+import { withoutOrphans, withTerms } from './login-terms.ts';
 import { countKeys } from './quotas.ts';
 
 /** Each change copies its list, and snapshots begin with all of them. */
@@ -77,6 +78,7 @@ export function changeRights(act: Act, command: RightsCommand): Progress {
     return refuse('invalid-argument', `nobody could change rights any more: ${remedy}`);
   }
   state.rights = changed;
+  state.loginEnds.update(store.time);
   const stored = changed.digest;
   store.put({ key: RIGHTS_KEY, stored, session: NO_SESSION, expiresAt: undefined, node: '' });
   const result: RegistryResult = { type: 'rights', revision: state.commit(), id: change.id };
@@ -156,7 +158,8 @@ function checkColon({ name }: User): RegistryRefusal | undefined {
 }
 
 /** A changed password is a new login, so whoever came in by the old one has to log in again. */
-function putLogin(act: Act, { login }: CommandOf<'putLogin'>): Change | RegistryRefusal {
+function putLogin(act: Act, command: CommandOf<'putLogin'>): Change | RegistryRefusal {
+  const login = withTerms(act, command.login);
   const { rights } = act.state;
   const { logins, users } = rights.records;
   if (!users.has(login.user)) return unknown('user', login.user);
@@ -179,20 +182,25 @@ function putLogin(act: Act, { login }: CommandOf<'putLogin'>): Change | Registry
   const changed = new Map(logins);
   changed.delete(login.id);
   const own = [...changed.values()].filter(({ user }) => user === login.user);
-  const first = own.length < MAX_LOGINS ? undefined : firstToEnd(own, login.endsAt);
+  const first = own.length < MAX_LOGINS ? undefined : firstToEnd(own, login);
   if (first !== undefined) changed.delete(first.id);
   const refusal = first ? undefined : checkCount(own.length + 1, MAX_LOGINS, 'logins of one user');
   if (refusal !== undefined) return refusal;
   const id = newId(rights.records, act.index);
-  return { id, records: { logins: changed.set(id, { ...login, id }) } };
+  const left = withoutOrphans(changed.set(id, { ...login, id }));
+  if (left.has(id)) return { id, records: { logins: left } };
+  return refuse('invalid-argument', 'a token cannot replace a login with which it would end');
 }
 
 /**
  * Browsers and scripts make a login for some hours each time. So one that would end before the new
- * one makes room for it.
+ * one makes room for it, unless other logins would end with it.
  */
-function firstToEnd(logins: readonly Login[], before: number): Login | undefined {
-  const ending = logins.filter(({ endsAt }) => endsAt > 0 && endsAt <= before);
+function firstToEnd(logins: readonly Login[], added: Login): Login | undefined {
+  const parents = new Set([...logins, added].map(({ parent }) => parent));
+  const ending = logins.filter(
+    ({ id, endsAt }) => endsAt > 0 && endsAt <= added.endsAt && !parents.has(id),
+  );
   return ending.toSorted((a, b) => a.endsAt - b.endsAt)[0];
 }
 
@@ -227,14 +235,14 @@ function dropUser({ users, logins }: RightsRecords, id: number): Change | Regist
   const left = new Map(users);
   left.delete(id);
   const others = [...logins].filter(([, { user }]) => user !== id);
-  return { id, records: { users: left, logins: new Map(others) } };
+  return { id, records: { users: left, logins: withoutOrphans(new Map(others)) } };
 }
 
 function dropLogin({ logins }: RightsRecords, id: number): Change | RegistryRefusal {
   if (!logins.has(id)) return unknown('login', id);
   const left = new Map(logins);
   left.delete(id);
-  return { id, records: { logins: left } };
+  return { id, records: { logins: withoutOrphans(left) } };
 }
 
 function setGuest({ state }: Act, command: CommandOf<'setGuest'>): Change | RegistryRefusal {

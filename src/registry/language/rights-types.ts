@@ -83,6 +83,10 @@ export interface Login {
   /** Cluster time in ms; 0: it has no end. */
   readonly endsAt: number;
   readonly way: LoginWay;
+  /** The end in ms since 1970. Like `parent`, it is set by `apply` from level 4 on. */
+  readonly endDate?: number;
+  /** The id of the token that created this one, and whose end also ends it. */
+  readonly parent?: number;
 }
 
 /** All that is stored. The built-in role is not in the list of roles. */

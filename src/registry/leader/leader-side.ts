@@ -178,8 +178,8 @@ export class RegistryLeaderSide {
   /** The command that ends the first login whose time is over. */
   #loginDue(time: number): Uint8Array | undefined {
     if (!this.#leading) return undefined;
-    const { nextToEnd } = this.#state().rights;
-    if (nextToEnd === undefined || time < nextToEnd.endsAt) return undefined;
+    const [nextToEnd] = this.#state().loginEnds.sorted;
+    if (nextToEnd === undefined || time < nextToEnd.time) return undefined;
     const { id } = nextToEnd;
     const { id: last, at } = this.#endedLogin;
     if (id === last && time < at + PROPOSE_AGAIN_MS) return undefined;

@@ -12,16 +12,19 @@ const NO_BYTES = new Uint8Array(0);
 
 /** Answers who asks, and what rights there are. What logins are checked by is never shown. */
 export function shownRights(
-  { rights, store }: RegistryState,
-  time: number,
+  { rights, store, clock, loginEnds }: RegistryState,
+  now: number,
   login: number,
   { all }: RightsQuery,
 ): RightsAnswer | RegistryRefusal {
   const user = rights.userOf(login);
   if (user === undefined) return refuse('not-logged-in', 'this login has ended: log in again');
   const shown = all ? rights.records : ownPart(rights.records, user);
+  // Clients add a token's lifetime to this, and a follower only knows the time of its last entry.
+  const time = clock.present(now);
+  const ends = new Map(loginEnds.sorted.map((end) => [end.id, Math.max(1, end.time)]));
   const logins = Array.from(shown.logins, ([id, one]) => {
-    return [id, { ...one, way: withoutSecrets(one.way) }] as const;
+    return [id, { ...one, endsAt: ends.get(id) ?? 0, way: withoutSecrets(one.way) }] as const;
   });
   const records = { ...shown, secret: NO_BYTES, logins: new Map(logins) };
   const taken = Array.from(records.quotas.keys(), (prefix) => {

@@ -9,7 +9,8 @@ import {
 import { causeOf } from '../language/codec/events.ts';
 import { readLimits } from '../language/codec/limits.ts';
 import { readMemoryLimit } from '../language/codec/memory-limit.ts';
-import { readRights, RIGHTS_LEVEL } from '../language/codec/rights.ts';
+import { rightsChangedAt } from '../commands/login-terms.ts';
+import { readLoginTerms, readRights, RIGHTS_LEVEL } from '../language/codec/rights.ts';
 import { readRecord } from '../language/codec/record.ts';
 import { decodeResult } from '../language/codec/result.ts';
 import { copyVersion } from '../store/key-version.ts';
@@ -88,6 +89,7 @@ export class SnapshotReader {
     if (this.#buffered.length > 0) this.#damaged('it is cut off');
     if (state === undefined || !this.#ended) this.#damaged('it is missing, with all that follow');
     state.store.locks.restoreOrder();
+    state.loginEnds.update(rightsChangedAt(state));
     readMachines(state);
     return state;
   }
@@ -200,7 +202,9 @@ export class SnapshotReader {
     if (version >= withLevel) this.#readLevel(reader, this.#state);
     if (version < withMachines) return;
     this.#machines.guests.lastIndex = reader.varint();
-    this.#state.rights = this.#state.rights.with(readRights(reader));
+    const rights = readRights(reader);
+    const records = version > withMachines ? readLoginTerms(reader, rights) : rights;
+    this.#state.rights = this.#state.rights.with(records);
     if (version > withMachines) this.#state.budget.limit = readMemoryLimit(reader);
   }
 

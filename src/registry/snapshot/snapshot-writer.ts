@@ -4,7 +4,12 @@ import { writeLimits } from '../language/codec/limits.ts';
 import { MEMORY_LIMIT_LEVEL, writeMemoryLimit } from '../language/codec/memory-limit.ts';
 import { writeRecord } from '../language/codec/record.ts';
 import { encodeResult } from '../language/codec/result.ts';
-import { RIGHTS_LEVEL, writeRights } from '../language/codec/rights.ts';
+import {
+  LOGIN_TERMS_LEVEL,
+  RIGHTS_LEVEL,
+  writeLoginTerms,
+  writeRights,
+} from '../language/codec/rights.ts';
 import type { DedupWindow } from '../store/dedup-window.ts';
 import { changeAt, changeCount } from '../store/history.ts';
 import type { KeyEntry } from '../store/key-version.ts';
@@ -161,6 +166,7 @@ function writeMeta(items: ByteWriter, cut: SnapshotCut): void {
   if (cut.level >= DATED_LEVEL) writeDates(items, cut.dates);
   if (cut.level >= MACHINES_LEVEL) items.varint(cut.lastMachineIndex);
   if (cut.level >= RIGHTS_LEVEL) writeRights(items, cut.rights);
+  if (cut.level >= LOGIN_TERMS_LEVEL) writeLoginTerms(items, cut.rights);
   if (cut.level >= MEMORY_LIMIT_LEVEL) writeMemoryLimit(items, cut.memoryLimit);
 }
 

@@ -63,7 +63,7 @@ export class ClientLogin {
   /** Why the client has to log in anew before anything else; undefined if it need not. */
   refusal(): HoldfastError | undefined {
     this.#judge();
-    if (!this.#hasEnded) return undefined;
+    if (!this.#hasEnded && !this.#logins.hasExpired(this.#id)) return undefined;
     const message = 'this login has ended, or its user was removed: log in anew';
     return new HoldfastError('not-logged-in', message);
   }
@@ -85,8 +85,7 @@ export class ClientLogin {
 
   /** A client that logs in once more was refused elsewhere: this node is behind. */
   get #mayHaveEnded(): boolean {
-    this.#judge();
-    return this.#proven !== undefined && this.#proven !== GUEST && !this.#hasEnded;
+    return this.#proven !== undefined && this.#proven !== GUEST && this.refusal() === undefined;
   }
 
   #judge(): void {
@@ -136,7 +135,7 @@ export class ClientLogin {
    */
   #actFor(login: number): LoginAnswer | HoldfastError {
     const isAllowed = this.id === NODE || this.id === login;
-    if (!isAllowed || this.#logins.registry.rights.userOf(login) === undefined) {
+    if (!isAllowed || this.#logins.userOf(login) === undefined) {
       const rule = 'only a node may act for other logins, and only for those that have not ended';
       return new HoldfastError('not-logged-in', rule);
     }
@@ -148,7 +147,7 @@ export class ClientLogin {
   #find({ way, name }: Begin): Login | undefined {
     const { rights } = this.#logins.registry;
     if (way === 'password') return passwordOf(rights, name);
-    return name === String(NODE) ? this.#loginOfNodes() : tokenOf(rights, name);
+    return name === String(NODE) ? this.#loginOfNodes() : tokenOf(this.#logins, name);
   }
 
   /** Where any certificate may join as a node, it takes one here, too. */
@@ -190,24 +189,25 @@ export class ClientLogin {
       answer(accepted);
       return;
     }
+    const { begin, login } = challenge;
+    const reject = (): void => {
+      const refusal = refusalOf(begin);
+      this.#logins.refused(host, `${this.#client.describe()} could not log in: ${refusal.message}`);
+      answer(refusal);
+    };
+    if (isExpiredToken(this.#logins, begin)) return reject();
     this.#logins.catchUp((error) => {
       if (error !== undefined) answer(error);
       // The user, the password or the token may be new.
-      else if (this.#find(challenge.begin)?.id !== challenge.login?.id) {
-        answer(this.#begin(challenge.begin));
-      } else {
-        const refusal = refusalOf(challenge.begin);
-        const who = this.#client.describe();
-        this.#logins.refused(host, `${who} could not log in: ${refusal.message}`);
-        answer(refusal);
-      }
+      else if (this.#find(begin)?.id !== login?.id) answer(this.#begin(begin));
+      else reject();
     });
   }
 
   #accept(proof: Uint8Array, { login, terms }: Challenge): LoginAnswer | undefined {
     if (login === undefined || login.way.type === 'certificate') return undefined;
     if (!isProof(proof, login.way, terms)) return undefined;
-    if (this.#logins.registry.rights.userOf(login.id) === undefined) return undefined;
+    if (this.#logins.userOf(login.id) === undefined) return undefined;
     this.#proven = login.id;
     this.#judgedBy = undefined;
     return { type: 'accepted', proof: proveNode(login.way, terms) };
@@ -220,9 +220,17 @@ export function passwordOf(rights: Rights, name: string): Login | undefined {
   return logins.findLast(({ way }) => way.type === 'password');
 }
 
-export function tokenOf(rights: Rights, id: string): Login | undefined {
-  const login = rights.records.logins.get(Number(id));
+export function tokenOf(logins: Logins, id: string): Login | undefined {
+  const login = logins.registry.rights.records.logins.get(logins.effective(Number(id)));
   return login?.way.type === 'token' ? login : undefined;
+}
+
+/** No later entry of the log makes such a token valid, so it is rejected without a leader, too. */
+export function isExpiredToken(
+  logins: Logins,
+  { way, name }: Pick<Begin, 'way' | 'name'>,
+): boolean {
+  return way === 'token' && logins.hasExpired(Number(name));
 }
 
 /** Says the same of a user who does not exist and of a wrong password. */

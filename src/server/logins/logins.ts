@@ -1,7 +1,7 @@
 /** What the logins of all clients of a node share. */
 import type { HoldfastError } from '../../base/index.ts';
 import type { Environment, RaftNode, ReadOptions } from '../../node/index.ts';
-import { RIGHTS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts';
+import { NODE, RIGHTS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts';
 import { dateNow } from '../../system/index.ts';
 import type { PeerCertificates } from '../../transport/index.ts';
 import { keysOf, type LoginKeys } from '../../wire/index.ts';
@@ -10,7 +10,7 @@ import { WrongProofs } from './wrong-proofs.ts';
 
 export interface LoginsOptions {
   readonly node: RecoveringNode & Pick<RaftNode, 'status'>;
-  readonly registry: Pick<RegistryStateMachine, 'level' | 'rights'>;
+  readonly registry: Pick<RegistryStateMachine, 'level' | 'loginEnds' | 'rights'>;
   readonly environment: Pick<Environment, 'date' | 'log' | 'now' | 'setTimer'>;
   /** See `RegistryServiceOptions`. */
   readonly peerRule?: PeerCertificates | undefined;
@@ -20,6 +20,9 @@ export interface LoginsOptions {
 
 /** Wrong proofs are judged again by the latest rights, which this node may not have heard of. */
 const BARRIER_MS = 2_000;
+
+/** A login that nobody has, so that whatever takes a right is rejected. */
+const ENDED = Number.MAX_SAFE_INTEGER;
 
 export class Logins {
   readonly recovery: RightsRecovery;
@@ -59,6 +62,23 @@ export class Logins {
   /** The time by the clock on the wall, in ms. */
   get date(): number {
     return this.#options.environment.date?.() ?? dateNow();
+  }
+
+  /** Whether a login's end date has passed by this node's clock. The leader removes it later. */
+  hasExpired(login: number): boolean {
+    if (login <= NODE) return false;
+    const date = this.registry.loginEnds.dateOf(login);
+    return date !== Infinity && date <= this.date;
+  }
+
+  /** The login by which to authorize a request: one without any rights after the end date. */
+  effective(login: number): number {
+    return this.hasExpired(login) ? ENDED : login;
+  }
+
+  /** The id of the login's user; undefined if the login was removed or has expired. */
+  userOf(login: number): number | undefined {
+    return this.registry.rights.userOf(this.effective(login));
   }
 
   /** Whether this node may lack logins that others have, since it was just started. */

@@ -13,7 +13,7 @@ import {
   verifierOf,
   type LoginKeys,
 } from '../../wire/index.ts';
-import { passwordOf, refusalOf, tokenOf } from './client-login.ts';
+import { isExpiredToken, passwordOf, refusalOf, tokenOf } from './client-login.ts';
 import { KnownPasswords } from './known-passwords.ts';
 import type { Logins } from './logins.ts';
 import { isPass, openPass, sealPass } from './passes.ts';
@@ -166,7 +166,7 @@ export class WebLogins {
   }
 
   async #prove(secret: WebSecret, host: string): Promise<Proven> {
-    for (;;) {
+    while (!isExpiredToken(this.#logins, secret)) {
       const known = this.#find(secret);
       const keys = await this.#keysOf(secret, known);
       if (known !== undefined && known.way.type !== 'certificate') {
@@ -198,7 +198,7 @@ export class WebLogins {
 
   #find({ way, name }: WebSecret): Login | undefined {
     const { rights } = this.#logins.registry;
-    return way === 'token' ? tokenOf(rights, name) : passwordOf(rights, name);
+    return way === 'token' ? tokenOf(this.#logins, name) : passwordOf(rights, name);
   }
 
   async #keysOf(secret: WebSecret, login: Login | undefined): Promise<LoginKeys> {
@@ -230,7 +230,7 @@ export class WebLogins {
   /** Undefined for a login that has ended. */
   accessOf(login: number): WebAccess | undefined {
     const { rights } = this.#logins.registry;
-    const id = rights.userOf(login);
+    const id = this.#logins.userOf(login);
     if (id === undefined) return undefined;
     const name = rights.records.users.get(id)?.name;
     const user = name === undefined ? undefined : decoder.decode(byteStringToBytes(name));

@@ -148,6 +148,14 @@ export class Backups {
     }
   }
 
+  /** Ends the backups whose clients may no longer have them, although the rights are the same. */
+  reauthorize(): void {
+    for (const backup of this.#underWay) {
+      const denial = backup.target.denial();
+      if (denial !== undefined) this.#end(backup, denial);
+    }
+  }
+
   /** Returns false when the backup has ended, because the client may no longer have it. */
   #isAllowed(backup: Backup): boolean {
     const { rights } = this.#registry;

@@ -22,6 +22,7 @@ import {
   withLogin,
 } from '../../registry/index.ts';
 import { ClientLogin, type Visitor } from '../logins/client-login.ts';
+import { checkNewToken } from './new-tokens.ts';
 import { ClientShare } from './client-share.ts';
 import { checkForLog, commandRefusal, notForClients } from './command-rules.ts';
 import { describeClient, type ConnectedClient } from './connected-client.ts';
@@ -77,9 +78,9 @@ export class Conversation implements RequestEnds {
     this.#long = new LongRequests(context, outlet, this.#share, this);
   }
 
-  /** The login of the client; `GUEST` until it logs in. */
+  /** The login of the client; `GUEST` until it logs in. See `Logins.effective`. */
   get login(): number {
-    return this.#login.id;
+    return this.#context.logins.effective(this.#login.id);
   }
 
   /** No request or watch is open. */
@@ -216,7 +217,7 @@ export class Conversation implements RequestEnds {
   }
 
   #refusal(request: Request, open: OpenRequest): HoldfastError | undefined {
-    const { limits } = this.#context;
+    const { limits, registry } = this.#context;
     const needsLogin = request.type !== 'login' && request.type !== 'status';
     const refusal = needsLogin ? this.#login.refusal() : undefined;
     if (refusal !== undefined) return refusal;
@@ -225,6 +226,7 @@ export class Conversation implements RequestEnds {
       if (use === 'logged') this.#nameAction(request, open);
       return (
         commandRefusal(request.command, use, limits.maxCommandBytes) ??
+        (use === 'logged' ? checkNewToken(registry, this.login, request.command) : undefined) ??
         this.#share.writeRefusal(request.command)
       );
     }
@@ -448,7 +450,7 @@ export class Conversation implements RequestEnds {
   }
 
   get #client(): ConnectedClient {
-    return this.#context.named(this.#outlet.client, this.login);
+    return this.#context.named(this.#outlet.client, this.#login.id);
   }
 
   #nameAction(request: Request, open: OpenRequest): void {

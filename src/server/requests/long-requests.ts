@@ -54,7 +54,7 @@ export class LongRequests {
 
   /** Why a login may not do this, by the rights that this node knows. */
   #denial(request: Request, login: number): HoldfastError | undefined {
-    return denialOf(this.#context.registry, login, request);
+    return denialOf(this.#context.registry, this.#context.logins.effective(login), request);
   }
 
   /**

@@ -357,6 +357,15 @@ export class WatchHub {
     const { rights } = this.#source;
     if (watcher.rights === rights) return true;
     watcher.rights = rights;
+    return this.#authorize(watcher);
+  }
+
+  /** Ends the watches that are no longer allowed, although the rights are the same. */
+  reauthorize(): void {
+    for (const watcher of this.#watchers) this.#authorize(watcher);
+  }
+
+  #authorize(watcher: Watcher): boolean {
     if (watcher.isAllowed()) return true;
     this.#end(watcher, 'stopped', 'its client may no longer read all of its range');
     return false;

@@ -20,6 +20,8 @@ import { readCount, readNumbers, readOptional, writeNumbers, writeOptional } fro
 
 /** The level from which on the log may hold rights and logins. */
 export const RIGHTS_LEVEL = 3;
+/** The level from which on logins have an end date and a parent. */
+export const LOGIN_TERMS_LEVEL = 4;
 /** This number goes on the wire and into snapshots. */
 export const RightsResultTag = { rights: 14 } as const;
 /** The number of a query, and of its answer. */
@@ -203,6 +205,24 @@ export function readRights(reader: ByteReader): RightsRecords {
   const logins = readAll(reader, readLogin, idOf);
   const quotas = readAll(reader, readQuota, ({ prefix }) => prefix);
   return { at, lastId, guest, secret, roles, users, logins, quotas };
+}
+
+/** Writes what level 4 has added to logins. Only snapshots contain it. */
+export function writeLoginTerms(writer: ByteWriter, { logins }: RightsRecords): void {
+  for (const { endDate = 0, parent = 0 } of logins.values()) writer.varint(endDate).varint(parent);
+}
+
+export function readLoginTerms(reader: ByteReader, rights: RightsRecords): RightsRecords {
+  const logins = new Map(rights.logins);
+  for (const login of logins.values()) {
+    const [endDate, parent] = [reader.varint(), reader.varint()];
+    logins.set(login.id, {
+      ...login,
+      ...(endDate === 0 ? {} : { endDate }),
+      ...(parent === 0 ? {} : { parent }),
+    });
+  }
+  return { ...rights, logins };
 }
 
 function writeAll<T>(

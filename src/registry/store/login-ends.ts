@@ -1,0 +1,110 @@
+/**
+ * The dates at which logins end.
+ *
+ * Clients give the end of a login in cluster time, which stands still while no node leads. A login
+ * has to end by the calendar, so its end is converted to a date when the login is created, by the
+ * date that the leader has noted in the log.
+ */
+import type { Login } from '../language/rights-types.ts';
+import type { DatedSpan, NotedDates } from './noted-dates.ts';
+import type { Rights } from './rights.ts';
+
+interface DatedRights {
+  readonly rights: Rights;
+  readonly dates: NotedDates;
+}
+
+export interface LoginEnd {
+  readonly id: number;
+  /** Ms since 1970; `Infinity` while the log has no dates. */
+  readonly date: number;
+  /** The cluster time at which the login is due, by the latest noted date. */
+  readonly time: number;
+}
+
+interface SortedEnds {
+  readonly rights: Rights;
+  readonly spans: readonly DatedSpan[];
+  readonly ends: readonly LoginEnd[];
+}
+
+/**
+ * The date of a login's end, if it was created at the cluster time `createdAt`. A later `createdAt`
+ * gives a later date by the outages in between. Undefined without an end or without noted dates.
+ */
+export function endDateOf(
+  { endsAt }: Login,
+  createdAt: number,
+  { spans }: NotedDates,
+): number | undefined {
+  const span = spans.findLast(({ from }) => from <= Math.min(createdAt, endsAt)) ?? spans[0];
+  if (endsAt === 0 || span === undefined) return undefined;
+  return Math.min(endsAt + span.origin, Number.MAX_SAFE_INTEGER);
+}
+
+/**
+ * Not part of the replicated state, so `apply` never decides by it. Level 3 has no format for end
+ * dates: there, a replica knows the exact date only of a login whose creation it has applied.
+ */
+export class LoginEnds {
+  readonly #state: DatedRights;
+  /** End dates that the state lacks, by the ids of logins. */
+  readonly #unstored = new Map<number, number>();
+  #sorted: SortedEnds | undefined = undefined;
+
+  constructor(state: DatedRights) {
+    this.#state = state;
+  }
+
+  /** Ms since 1970; `Infinity` for a login that has no end or does not exist. */
+  dateOf(id: number): number {
+    const { rights, dates } = this.#state;
+    const login = rights.records.logins.get(id);
+    if (login === undefined || login.endsAt === 0) return Infinity;
+    const date = Math.min(login.endDate ?? Infinity, this.#unstored.get(id) ?? Infinity);
+    // It was created before the first date was noted.
+    return date === Infinity ? (endDateOf(login, 0, dates) ?? Infinity) : date;
+  }
+
+  /** The logins that have an end, the earliest first. */
+  get sorted(): readonly LoginEnd[] {
+    const { rights, dates } = this.#state;
+    const { spans } = dates;
+    if (this.#sorted?.rights === rights && this.#sorted.spans === spans) return this.#sorted.ends;
+    const origin = spans.at(-1)?.origin ?? 0;
+    const ends = [...rights.records.logins.values()]
+      .filter(({ endsAt }) => endsAt > 0)
+      .map(({ id, endsAt }) => {
+        const date = this.dateOf(id);
+        return { id, date, time: Math.min(endsAt, date - origin) };
+      })
+      .sort((a, b) => a.time - b.time);
+    this.#sorted = { rights, spans, ends };
+    return ends;
+  }
+
+  /**
+   * Dates the logins that have no date yet, and forgets those that are gone.
+   *
+   * @param changedAt the cluster time of the last change of rights
+   */
+  update(changedAt: number): void {
+    const { rights, dates } = this.#state;
+    const { logins } = rights.records;
+    for (const id of this.#unstored.keys()) if (!logins.has(id)) this.#unstored.delete(id);
+    for (const login of logins.values()) {
+      if (login.endsAt === 0 || this.#unstored.has(login.id)) continue;
+      const own = login.endDate ?? endDateOf(login, changedAt, dates) ?? Infinity;
+      this.#unstored.set(login.id, Math.min(own, this.dateOf(login.parent ?? 0)));
+    }
+    this.#sorted = undefined;
+  }
+
+  /** A snapshot has replaced the state to which `before` belongs. No end moves to a later date. */
+  inherit(before: LoginEnds): void {
+    for (const [id, date] of this.#unstored) {
+      this.#unstored.set(id, Math.min(date, before.dateOf(id)));
+    }
+    this.#sorted = undefined;
+  }
+}

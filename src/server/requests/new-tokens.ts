@@ -1,0 +1,22 @@
+import { HoldfastError } from '../../base/index.ts';
+import { LOGIN_TERMS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts';
+import { readCommand } from './read-command.ts';
+
+/**
+ * Rejects a command by which a token creates one that outlasts it. From level 4 on, `apply`
+ * shortens the new token instead.
+ */
+export function checkNewToken(
+  { level, loginEnds, rights }: Pick<RegistryStateMachine, 'level' | 'loginEnds' | 'rights'>,
+  creator: number,
+  bytes: Uint8Array,
+): HoldfastError | undefined {
+  if (level >= LOGIN_TERMS_LEVEL || rights.isOpen) return undefined;
+  const end = loginEnds.sorted.find(({ id }) => id === creator);
+  const command = end && readCommand(bytes)?.command;
+  if (end === undefined || command?.type !== 'putLogin') return undefined;
+  const { way, endsAt } = command.login;
+  if (way.type !== 'token' || (endsAt > 0 && endsAt <= end.time)) return undefined;
+  const rule = 'a token cannot create one that outlasts it';
+  return new HoldfastError('denied', `${rule}: give the new token an earlier end (\`--expires\`)`);
+}
