@@ -34,7 +34,8 @@ test('[ETCD-30] a token gives each call the rights of its user', async () => {
 
   // Clients that hear this go on without a token, and one of earlier days counts for nothing.
   const notEnabled = { code: 9, message: 'etcdserver: authentication is not enabled' };
-  await assert.rejects(login('ada', 'a'), notEnabled);
+  await assert.rejects(login('ada', 'b'), notEnabled);
+  await assert.rejects(login('bob', 'a'), notEnabled);
   await etcd.call('Put', { key: bytes('other') }, { token: 'old' });
 
   await access.close();

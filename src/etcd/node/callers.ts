@@ -40,9 +40,7 @@ export class Callers {
    * @param headers with lowercase names
    */
   find(headers: Texts): Client | Promise<Client> {
-    const { logins } = this.#common.node;
-    // As with etcd, a token counts for nothing while nobody has to log in.
-    const token = logins.isOpen ? undefined : tokenIn(headers);
+    const token = tokenIn(headers);
     if (token === undefined) return this.#clientFor(undefined, headers);
     const login = this.#logins.get(token);
     return login === undefined ? this.#enter(token, headers) : this.#clientFor(login, headers);
@@ -64,13 +62,17 @@ export class Callers {
       this.#logins.set(token, login);
       return this.#clientFor(login, headers);
     } catch (error) {
-      if (!isRefused(error)) throw error;
+      if (!isRefused(error) && !node.logins.isOpen) throw error;
       return this.#clientFor(ENDED, headers);
     }
   }
 
   #clientFor(login: number | undefined, headers: Texts): Client {
-    return this.#clients.get(login) ?? this.#add(login, headers);
+    const { logins } = this.#common.node;
+    // As with etcd, an invalid token is ignored while nobody has to log in.
+    const isIgnored = login !== undefined && logins.isOpen && logins.hasEnded(login);
+    const acting = isIgnored ? undefined : login;
+    return this.#clients.get(acting) ?? this.#add(acting, headers);
   }
 
   #add(login: number | undefined, headers: Texts): Client {

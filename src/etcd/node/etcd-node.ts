@@ -34,9 +34,9 @@ export interface EtcdLogins {
   /** Everybody has all rights, so that nobody has to log in. */
   readonly isOpen: boolean;
   /**
-   * Resolves to a token for a user with this password; undefined while nobody has to log in.
-   * Rejects with `not-logged-in` for a wrong one, and with `overloaded` while many are being
-   * checked.
+   * Resolves to a token for a user with this password; for a wrong one to undefined while nobody
+   * has to log in. Otherwise rejects with `not-logged-in` for a wrong one, and with `overloaded`
+   * while many are being checked.
    *
    * @param host the IP address of the client
    */
@@ -46,6 +46,8 @@ export interface EtcdLogins {
   ): Promise<string | undefined>;
   /** Resolves to the login of a token. Rejects with `not-logged-in` or `invalid-argument`. */
   byToken(token: string, host: string): Promise<number>;
+  /** Whether a login was removed, or has expired. */
+  hasEnded(login: number): boolean;
   /** Resolves to what the cluster keeps of a new password. Rejects with `overloaded`. */
   hashPassword(password: string): Promise<LoginWay>;
 }

@@ -28,7 +28,15 @@ export function isPass(text: string): boolean {
   return PATTERN.test(text);
 }
 
-/** @param secret that of the cluster; see `RightsRecords` */
+/** The login that a pass claims to be of. */
+export function loginInPass(text: string): number {
+  return Number(PATTERN.exec(text)?.[1]);
+}
+
+/**
+ * @param secret that of the cluster; see `RightsRecords`. Before access was closed for the first
+ *   time there is none, and the server key of the login takes its place.
+ */
 export function sealPass(secret: Uint8Array, { login, endsAt, key }: Pass): string {
   const about = `hp1.${login}.${endsAt}`;
   const nonce = randomBytes(NONCE_BYTES);

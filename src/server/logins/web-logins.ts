@@ -16,7 +16,7 @@ import {
 import { isExpiredToken, passwordOf, refusalOf, tokenOf } from './client-login.ts';
 import { KnownPasswords } from './known-passwords.ts';
 import type { Logins } from './logins.ts';
-import { isPass, openPass, sealPass } from './passes.ts';
+import { isPass, loginInPass, openPass, sealPass } from './passes.ts';
 import { Turns } from './turns.ts';
 
 /** Each check keeps one of the threads busy that also write the log. */
@@ -37,7 +37,7 @@ export type WebSecret =
 /** What a right secret has given. */
 interface Proven {
   readonly login: number;
-  /** '' for tokens, and before access was closed for the first time. */
+  /** '' for tokens. */
   readonly pass: string;
 }
 
@@ -135,13 +135,27 @@ export class WebLogins {
   }
 
   /**
-   * Resolves to a token for a user with this password; see `passes.ts`. Undefined while nobody has
-   * to log in. Rejects as `bySecret` does.
+   * Resolves to a token for a user with this password; see `passes.ts`. Rejects as `bySecret` does,
+   * but resolves to undefined for a wrong password while nobody has to log in. The right one gets
+   * its token then, too, so that the client's leases are the user's when access is closed.
    */
   async passFor(user: Password, host: string): Promise<string | undefined> {
     await this.#recovered('isComplete');
     if (this.isOpen) await this.#catchUp();
-    return this.isOpen ? undefined : (await this.#enter(user, host)).pass;
+    const { rights } = this.#logins.registry;
+    if (this.isOpen && passwordOf(rights, user.name) === undefined) return undefined;
+    try {
+      return (await this.#enter(user, host)).pass;
+    } catch (error) {
+      const isWrong = error instanceof HoldfastError && error.code === 'not-logged-in';
+      if (isWrong && this.isOpen) return undefined;
+      throw error;
+    }
+  }
+
+  /** Whether a login was removed, or has expired. */
+  hasEnded(login: number): boolean {
+    return this.#logins.userOf(login) === undefined;
   }
 
   /** Resolves to what the cluster keeps of a new password. Rejects with `overloaded`. */
@@ -154,10 +168,7 @@ export class WebLogins {
     const { found, hosts } = await this.#passwords.find(
       secret,
       () => this.#prove(secret, host),
-      ({ login, pass }) => {
-        const { records } = this.#logins.registry.rights;
-        return records.logins.has(login) && (pass !== '' || records.secret.length === 0);
-      },
+      ({ login }) => this.#logins.registry.rights.records.logins.has(login),
     );
     // Right passwords wait as well: otherwise a quick answer would tell them from wrong ones.
     if (!hosts.has(host)) await this.#pause(host);
@@ -210,19 +221,23 @@ export class WebLogins {
     return await this.#turns.take(() => keysOfPassword(secret.password, hash));
   }
 
-  #sealPass({ id }: Login, { client: key }: LoginKeys): string {
+  #sealPass({ id }: Login, { client: key, server }: LoginKeys): string {
     const { secret } = this.#logins.registry.rights.records;
-    if (secret.length === 0) return '';
-    return sealPass(secret, { login: id, endsAt: this.#logins.date + PASS_MS, key });
+    return sealPass(secret.length === 0 ? server : secret, {
+      login: id,
+      endsAt: this.#logins.date + PASS_MS,
+      key,
+    });
   }
 
   /** The login of a pass that holds. */
   #openPass(text: string): number | undefined {
     const { secret, logins } = this.#logins.registry.rights.records;
-    const pass = secret.length === 0 ? undefined : openPass(secret, text);
-    if (pass === undefined || pass.endsAt <= this.#logins.date) return undefined;
-    const way = logins.get(pass.login)?.way;
+    const way = logins.get(loginInPass(text))?.way;
     if (way?.type !== 'password') return undefined;
+    const pass =
+      (secret.length === 0 ? undefined : openPass(secret, text)) ?? openPass(way.server, text);
+    if (pass === undefined || pass.endsAt <= this.#logins.date) return undefined;
     const { stored } = verifierOf({ client: pass.key, server: way.server });
     return timingSafeEqual(stored, way.stored) ? pass.login : undefined;
   }
