@@ -37,20 +37,27 @@ export function exportHead(format: ExportFormat): string {
 }
 
 /** A record with its line end, or undefined when this format cannot hold it. */
-export function exportLine(format: ExportFormat, record: RegistryRecord): string | undefined {
+export function exportLine(
+  format: ExportFormat,
+  record: RegistryRecord,
+  isFirst = true,
+): string | undefined {
   const fields = exported(record);
   if (format === 'jsonl') return `${printableJson(JSON.stringify(fields))}\n`;
-  if (format === 'tsv') return tsvLine(fields);
+  if (format === 'tsv') return tsvLine(fields, isFirst);
   const cells = COLUMNS.map((name) => String(fields[name] ?? ''));
   return `${cells.map(format === 'csv' ? csvCell : textCell).join(',')}\r\n`;
 }
 
 /** Key and value as they are, without the TTL; undefined for a line that `import` would misread. */
-function tsvLine({ key, value, keyEncoding, valueEncoding }: Exported): string | undefined {
+function tsvLine(
+  { key, value, keyEncoding, valueEncoding }: Exported,
+  isFirst: boolean,
+): string | undefined {
   const line = `${key}\t${value}`;
   const isText = keyEncoding === undefined && valueEncoding === undefined;
   const isLine = !/[\t\r\n]/.test(key) && !/[\r\n]/.test(value) && line.trim() !== '';
-  return isText && isLine && !key.startsWith('\ufeff') && isPlainLine(line)
+  return isText && isLine && !key.startsWith('\ufeff') && isPlainLine(line, isFirst)
     ? `${line}\n`
     : undefined;
 }

@@ -4,46 +4,8 @@ import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { exportHead, exportLine, type ExportFormat } from '../../src/cli/export-lines.ts';
-import { readRecords, type ReadOptions } from '../../src/cli/import/index.ts';
-import type { ImportRecord } from '../../src/cli/import/record.ts';
 import type { RegistryRecord } from '../../src/client/index.ts';
-
-interface Read {
-  readonly pairs: Readonly<Record<string, string>>;
-  readonly records: readonly ImportRecord[];
-  readonly faults: readonly string[];
-}
-
-/** Reads an input that arrives in chunks of some bytes. */
-async function read(
-  input: Uint8Array | string,
-  options: ReadOptions = {},
-  chunkBytes = 7,
-): Promise<Read> {
-  const bytes = Buffer.from(input);
-  const chunks = async function* (): AsyncGenerator<Buffer> {
-    for (let at = 0; at < bytes.length; at += chunkBytes) {
-      yield bytes.subarray(at, at + chunkBytes);
-    }
-  };
-  const records: ImportRecord[] = [];
-  const faults: string[] = [];
-  for await (const { line, parsed } of readRecords(chunks(), options)) {
-    if (parsed.type === 'record') records.push(parsed.record);
-    if (parsed.type === 'bad') faults.push(`${line}: ${parsed.reason}`);
-  }
-  const pairs = records.map(({ key, value }) => [String(key), Buffer.from(value).toString()]);
-  return { pairs: Object.fromEntries(pairs), records, faults };
-}
-
-async function reads(
-  input: Uint8Array | string,
-  expected: Readonly<Record<string, string>>,
-  options: ReadOptions = {},
-): Promise<void> {
-  const { pairs, faults } = await read(input, options);
-  assert.deepEqual({ pairs, faults }, { pairs: expected, faults: [] }, String(input));
-}
+import { read, reads } from './import-reader.ts';
 
 const MARK = '\ufeff';
 const CITY = { 'city/1': 'Málaga', 'city/2': '5 €' };
@@ -191,9 +153,22 @@ const anyContent = fc.oneof(
     })
     .map((text) => new Uint8Array(Buffer.from(text))),
   fc
-    .constantFrom('key', 'value', '"x ""y"""', '"x"', '"a\\""', '[]', 'sep=;')
+    .constantFrom(
+      '',
+      'key',
+      'value',
+      '"x ""y"""',
+      '"x"',
+      '"a\\""',
+      '[]',
+      'sep=;',
+      'Name',
+      'My keys',
+    )
     .map((text) => new Uint8Array(Buffer.from(text))),
 );
+
+const anyKey = anyContent.filter((key) => key.length > 0);
 
 function hex(content: Uint8Array | string): string {
   return Buffer.from(content).toString('hex');
@@ -220,7 +195,7 @@ async function holds(
 }
 
 test('[CLI-7] import reads back every key and value that export writes', async () => {
-  const records = fc.array(fc.tuple(anyContent, anyContent, fc.option(fc.nat(1e6))), {
+  const records = fc.array(fc.tuple(anyKey, anyContent, fc.option(fc.nat(1e6))), {
     maxLength: 6,
   });
   for (const format of ['jsonl', 'csv', 'tsv'] as const) {

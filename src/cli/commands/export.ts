@@ -40,7 +40,7 @@ async function writeExport(
   await writeOut(exportHead(format));
   for await (const record of client.registry.records(range)) {
     if (await isPlace(record.key)) continue;
-    const line = exportLine(format, record);
+    const line = exportLine(format, record, count === 0);
     if (line === undefined) {
       throw usageError(`'${record.key}' does not fit in a TSV line: export with --format jsonl`);
     }

@@ -28,7 +28,7 @@ export function addImportCommand(program: Command): void {
     .option('--ttl <duration>', 'let the keys expire, instead of the times in the file')
     .option('--wait <duration>', 'how long to go on trying while the cluster cannot serve', '1m')
     .option('--encoding <name>', 'how the text is encoded, if it is not UTF-8 or UTF-16')
-    .option('--quotes <what>', 'remove or keep quotes around a cell, if the file leaves it open')
+    .option('--quotes <what>', 'remove quotes around cells, or keep each line of a TSV as it is')
     .addHelpText(
       'after',
       `

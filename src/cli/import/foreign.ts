@@ -1,38 +1,80 @@
-/** What other key-value stores print: Consul's and etcd's records, in which values are base64. */
-import type { Fields } from './record.ts';
+/** Recognises the records of Consul and etcd, whose values are base64, by their fields. */
+import { bad, recordOf, textOf, type Parsed } from './record.ts';
+
+export type JsonObject = Readonly<Record<string, unknown>>;
 
 const BASE64 = 'base64';
 /** All that `consul kv export` writes of a record. */
 const EXPORTED: ReadonlySet<string> = new Set(['key', 'flags', 'value', 'namespace', 'partition']);
+/** Consul's HTTP API has these beside `Key` and `Value`. */
+const OF_CONSUL_API = ['Flags', 'LockIndex', 'CreateIndex', 'ModifyIndex'];
+/** etcd has these beside `key` and `value`. */
+const OF_ETCD = ['create_revision', 'mod_revision'];
+const FOREIGN = new Set([...OF_CONSUL_API, ...OF_ETCD].map((name) => name.toLowerCase()));
+
+const REMEDY = 'if its value is text, add "valueEncoding":""';
+
+/** The records in a response of etcd, such as `etcdctl get -w json` prints; undefined otherwise. */
+export function etcdRecords(object: JsonObject): Parsed[] | undefined {
+  const { header, kvs } = object;
+  if ('key' in object) return undefined;
+  if (Array.isArray(kvs)) return kvs.map((one) => etcdRecord(Object(one)));
+  // An empty range has no list.
+  return typeof header === 'object' && 'revision' in Object(header) && kvs === undefined
+    ? []
+    : undefined;
+}
+
+/** Returns a record of Consul or etcd; undefined for an object that has the shape of neither. */
+export function foreignRecord(object: JsonObject): Parsed | undefined {
+  if (object['valueEncoding'] !== undefined) return undefined;
+  if (OF_ETCD.some((name) => name in object)) return etcdRecord(object);
+  if ('Key' in object && OF_CONSUL_API.some((name) => name in object)) {
+    return consulRecord(object['Key'], object['Value']);
+  }
+  const isExported = Object.keys(object).every((name) => EXPORTED.has(name));
+  if (!isExported || !areFlags(object['flags'])) return undefined;
+  return consulRecord(object['key'], object['value']);
+}
+
+/** Flags have 64 bits, so tools that pass them on may write them as text, or lose them. */
+function areFlags(flags: unknown): boolean {
+  if (typeof flags === 'string') return /^\d*$/.test(flags);
+  return typeof flags === 'number' || flags === null;
+}
+
+function consulRecord(key: unknown, value: unknown): Parsed {
+  const parsed = encodedRecord(key, undefined, value);
+  if (parsed.type !== 'bad') return parsed;
+  return bad(`a record with "flags" is read as one of Consul, with a base64 value; ${REMEDY}`);
+}
+
+function etcdRecord({ key, value }: JsonObject): Parsed {
+  const parsed = encodedRecord(key, BASE64, value);
+  if (parsed.type !== 'bad') return parsed;
+  return bad(`a record of etcd has its key and value in base64; ${REMEDY}`);
+}
+
+function encodedRecord(key: unknown, keyEncoding: string | undefined, value: unknown): Parsed {
+  const fields = { key, keyEncoding, value: value ?? '', valueEncoding: BASE64 };
+  return recordOf({ ...fields, ttlMs: undefined });
+}
+
+/** Whether these fields or columns, in any case, suggest that Consul or etcd wrote the record. */
+export function hasForeignField(names: readonly string[]): boolean {
+  return names.some((name) => FOREIGN.has(name.toLowerCase()));
+}
 
 /**
- * The fields of a record of `consul kv export`, or of Consul's HTTP API, which writes `Key` for
- * `key`. Only the field `flags` tells such a record from others; one with more fields than Consul
- * writes is none.
+ * Whether a value is the base64 of readable text. Words such as `true` are valid base64, too, but
+ * of bytes that are no text.
  */
-export function consulFields(record: Readonly<Record<string, unknown>>): Fields | undefined {
-  const { key, value, flags } = record;
-  const isExported = Object.keys(record).every((name) => EXPORTED.has(name));
-  if (typeof flags === 'number' && isExported) return fieldsOf(key, value ?? '', undefined);
-  const { Key, Value, Flags } = record;
-  return typeof Flags === 'number' ? fieldsOf(Key, Value ?? '', undefined) : undefined;
+export function isEncodedText(value: unknown): boolean {
+  if (typeof value !== 'string' || value === '') return false;
+  const bytes = Buffer.from(value, BASE64);
+  const text = bytes.toString(BASE64) === value ? textOf(bytes) : undefined;
+  return text !== undefined && !/[^\P{C}\t\r\n]/u.test(text);
 }
 
-/** Whether an input begins as what `etcdctl get -w json` prints, which is one object. */
-export function isEtcdAnswer(head: string): boolean {
-  return /^\s*\{\s*"header"\s*:\s*\{[^}]*\}\s*,\s*"kvs"\s*:\s*\[/.test(head);
-}
-
-/** @returns the records of such an object, or undefined if it is not whole */
-export function etcdFields(text: string): Fields[] | undefined {
-  try {
-    const { kvs }: { kvs: readonly Record<string, unknown>[] } = JSON.parse(text);
-    return kvs.map(({ key, value }) => fieldsOf(key, value ?? '', BASE64));
-  } catch {
-    return undefined;
-  }
-}
-
-function fieldsOf(key: unknown, value: unknown, keyEncoding: string | undefined): Fields {
-  return { key, value, keyEncoding, valueEncoding: BASE64, ttlMs: undefined };
-}
+export const MAY_BE_ENCODED =
+  'the value may be text, or base64 from Consul or etcd: give "valueEncoding" as "" or "base64"';

@@ -1,14 +1,18 @@
 /** Tells from the beginning of an input how its records are written. */
 import { parse } from 'csv-parse/sync';
 import { usageError } from '../exit.ts';
-import { isEtcdAnswer } from './foreign.ts';
+import { isComment, isSetting, NO_SETTINGS, preambleOf, type Preamble } from './headerless.ts';
+import { isJson } from './json-text.ts';
+import type { TrailingTabs } from './lines.ts';
 import type { Fields } from './record.ts';
 import type { Columns, TableFormat } from './table.ts';
 
-export type InputFormat = TableFormat | PlainLines | { readonly type: 'array' | 'etcd' };
+export type InputFormat = TableFormat | PlainLines | { readonly type: 'json' };
 
 interface PlainLines {
   readonly type: 'lines';
+  readonly trailingTabs: TrailingTabs;
+  readonly preamble: Preamble;
   /** The first line with quotes that a spreadsheet may have written, and that are kept. */
   readonly doubtfulLine?: number;
 }
@@ -16,7 +20,8 @@ interface PlainLines {
 /** What to do with quotes around a cell, where the input does not tell. */
 export type Quotes = 'remove' | 'keep' | undefined;
 
-const LINES: InputFormat = { type: 'lines' };
+const NO_PREAMBLE: Preamble = new Map();
+const LINES: PlainLines = { type: 'lines', trailingTabs: 'reject', preamble: NO_PREAMBLE };
 const TAB = '\t';
 const DELIMITERS = [TAB, ',', ';'] as const;
 /** Titles and notes above a header, at most. */
@@ -38,53 +43,66 @@ export function formatOf(head: string, isAll: boolean, quotes: Quotes): InputFor
   const header = quotes === 'keep' ? undefined : headerIn(lines);
   if (header !== undefined) return header;
   const first = lines.find((line) => line.trim() !== '') ?? '';
-  if (isEtcdAnswer(text)) return { type: 'etcd' };
-  if (/^\s*\{/.test(first)) return LINES;
-  if (/^\s*\[\s*(?:[{\]]|$)/.test(first)) return { type: 'array' };
+  if (/^\s*\{/.test(first)) return spansLines(first, lines) ? { type: 'json' } : LINES;
+  if (/^\s*\[\s*(?:[{\]]|$)/.test(first)) return { type: 'json' };
   const marked = /^"?sep=([^"])"?$/i.exec(first)?.[1];
-  if (marked !== undefined) return plainTable(marked, lines.indexOf(first) + 1);
-  if (first.includes(TAB)) {
-    const isQuoted = quotes === 'remove' || (quotes === undefined && hasQuotedCells(text));
-    if (isQuoted) return plainTable(TAB, 0);
-    return quotes === 'keep' ? LINES : linesWithDoubt(lines);
+  if (marked !== undefined) return plainTable(marked, lines, lines.indexOf(first) + 1);
+  if (quotes === 'keep') return { ...LINES, trailingTabs: 'keep' };
+  const telling = lines.find((line) => line.trim() !== '' && !isComment(line)) ?? '';
+  if (isSetting(telling)) throw usageError(`line ${lines.indexOf(telling) + 1}: ${NO_SETTINGS}`);
+  if (telling.includes(TAB)) {
+    const isQuoted = quotes === 'remove' || hasQuotedCells(text);
+    return isQuoted ? plainTable(TAB, lines, 0) : tabbedLines(lines);
   }
-  const fitting = quotes === 'keep' ? [] : [',', ';'].filter((one) => hasTwoColumns(text, one));
+  const fitting = [',', ';'].filter((one) => hasTwoColumns(text, one));
   if (fitting.length === 0) return LINES;
   if (fitting.length > 1) {
     throw usageError(
       'both , and ; may separate keys and values here: begin with the line key,value or key;value',
     );
   }
-  return plainTable(fitting.join(''), 0);
+  return plainTable(fitting.join(''), lines, 0);
+}
+
+/** A damaged first line of JSON Lines has a whole object in the line below. */
+function spansLines(first: string, lines: readonly string[]): boolean {
+  const second = lines[lines.indexOf(first) + 1] ?? '';
+  return first.trim() === '{' || (!isJson(first) && /^\s*"[^"]*"\s*:|^\s+\{/.test(second));
+}
+
+function tabbedLines(lines: readonly string[]): PlainLines {
+  const filled = lines.filter((line) => line.includes(TAB));
+  const isPadded = filled.every(
+    (line) => line.endsWith(TAB) && line.indexOf(TAB) < line.length - 1,
+  );
+  const trailingTabs = isPadded ? 'remove' : 'reject';
+  return { type: 'lines', trailingTabs, preamble: preambleOf(lines, TAB), ...doubtIn(lines) };
 }
 
 /**
  * `"a, b"` is a cell with a comma, or the JSON text of a value. JSON is unlikely where other values
  * are not JSON.
  */
-function linesWithDoubt(lines: readonly string[]): InputFormat {
-  const values = lines.map((line) => line.slice(line.indexOf(TAB) + 1));
+function doubtIn(lines: readonly string[]): Pick<PlainLines, 'doubtfulLine'> {
+  const values = lines.map((line) => line.slice(line.indexOf(TAB) + 1).trimEnd());
   const quoted = values.findIndex((value) => /^"[^"]*,[^"]*"$/.test(value));
   const isDoubtful = quoted >= 0 && values.some((value) => value !== '' && !isJson(value));
-  return isDoubtful ? { type: 'lines', doubtfulLine: quoted + 1 } : LINES;
+  return isDoubtful ? { doubtfulLine: quoted + 1 } : {};
 }
 
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
+function plainTable(delimiter: string, lines: readonly string[], skipLines: number): TableFormat {
+  const rows = lines.map((line, at) => (at < skipLines ? '' : line));
+  const preamble = preambleOf(rows, delimiter);
+  const layout = { columns: TWO_COLUMNS, header: undefined, skipLines, spaced: false };
+  return { type: 'table', delimiter, ...layout, preamble };
 }
 
-function plainTable(delimiter: string, skipLines: number): TableFormat {
-  return { type: 'table', delimiter, columns: TWO_COLUMNS, width: 2, skipLines, spaced: false };
-}
-
-/** Whether an input with this line is read as `key TAB value`. */
-export function isPlainLine(line: string): boolean {
-  return !line.startsWith('{') && formatOf(line, true, undefined).type === 'lines';
+/** Whether this line of `key TAB value` is read as it is. The first line can also be a title. */
+export function isPlainLine(line: string, isFirst: boolean): boolean {
+  // A quote at the end of a key could close one of an earlier line.
+  if (/^\{|^[^\t]*"\t|^[^\t]*\t.*\t$/s.test(line) || isSetting(line)) return false;
+  const isTitle = isFirst && preambleOf([line, 'a\tb'], TAB).size > 0;
+  return !isTitle && formatOf(line, true, undefined).type === 'lines';
 }
 
 function headerIn(lines: readonly string[]): TableFormat | undefined {
@@ -95,8 +113,8 @@ function headerIn(lines: readonly string[]): TableFormat | undefined {
       const columns = columnsOf(cells);
       if (columns === undefined) continue;
       const spaced = line.split(delimiter).every((cell, i) => i === 0 || cell.startsWith(' '));
-      const width = cells.length;
-      return { type: 'table', delimiter, columns, width, skipLines: at + 1, spaced };
+      const layout = { columns, header: cells, skipLines: at + 1, spaced };
+      return { type: 'table', delimiter, ...layout, preamble: NO_PREAMBLE };
     }
     // Only a title or a note may stand above the header, no record.
     const isNote = line.startsWith('#') && !line.includes(TAB);

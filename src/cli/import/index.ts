@@ -1,11 +1,11 @@
 /** Reads what people import: lines, JSON and tables, in the encodings in which they are saved. */
 import { unreachable } from '../../base/index.ts';
-import { etcdFields } from './foreign.ts';
 import { formatOf, type Quotes } from './format.ts';
+import { withoutPreamble } from './headerless.ts';
 import { peek, utf8Chunks } from './input-text.ts';
-import { parseJsonArray } from './json.ts';
+import { jsonTextRecords } from './json-text.ts';
 import { lineRecords, type Numbered } from './lines.ts';
-import { bad, NOT_UTF8, recordOf, textOf, type Parsed } from './record.ts';
+import { bad, NOT_UTF8, textOf } from './record.ts';
 import { tableRecords } from './table.ts';
 
 export interface ReadOptions {
@@ -25,29 +25,22 @@ export async function* readRecords(
   switch (format.type) {
     case 'lines':
       if (format.doubtfulLine !== undefined) onDoubt?.(keptQuotes(format.doubtfulLine));
-      return yield* lineRecords(chunks);
+      return yield* withoutPreamble(lineRecords(chunks, format.trailingTabs), format.preamble);
     case 'table':
-      return yield* tableRecords(chunks, format);
-    case 'array':
-      return yield* wholeRecords(chunks, parseJsonArray);
-    case 'etcd':
-      return yield* wholeRecords(chunks, (text) => etcdFields(text)?.map(recordOf));
+      return yield* withoutPreamble(tableRecords(chunks, format), format.preamble);
+    case 'json':
+      return yield* wholeRecords(chunks);
     default:
       return unreachable(format);
   }
 }
 
-/** One JSON text, such as the array that `holdfast list -w json` prints; records count as lines. */
-async function* wholeRecords(
-  chunks: AsyncIterable<Buffer>,
-  parse: (text: string) => Parsed[] | undefined,
-): AsyncGenerator<Numbered> {
+/** JSON that spans lines, such as the array that `holdfast list -w json` prints. */
+async function* wholeRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<Numbered> {
   const all: Buffer[] = [];
   for await (const chunk of chunks) all.push(chunk);
   const text = textOf(Buffer.concat(all));
-  const records = text === undefined ? [bad(NOT_UTF8)] : parse(text);
-  if (records === undefined) yield { line: 1, parsed: bad('not JSON') };
-  else for (const [at, parsed] of records.entries()) yield { line: at + 1, parsed };
+  yield* text === undefined ? [{ line: 1, parsed: bad(NOT_UTF8) }] : jsonTextRecords(text);
 }
 
 function keptQuotes(line: number): string {

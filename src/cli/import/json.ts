@@ -1,32 +1,66 @@
 /** JSON objects with `key` and `value`, with numbers exactly as they are written. */
-import { consulFields } from './foreign.ts';
-import { bad, recordOf, type Fields, type Parsed } from './record.ts';
+import {
+  etcdRecords,
+  foreignRecord,
+  hasForeignField,
+  isEncodedText,
+  MAY_BE_ENCODED,
+  type JsonObject,
+} from './foreign.ts';
+import { bad, recordOf, type Parsed } from './record.ts';
 
 /** Strings and numbers of a JSON text. */
 const TOKENS = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
 /** A number with fewer digits survives as a JavaScript number. */
 const SAFE_DIGITS = 15;
 
-/** @returns the record that a line holds */
-export function parseJsonLine(line: string): Parsed {
-  let parsed: unknown;
-  let restore: Restore;
-  try {
-    [parsed, restore] = parseExactly(line);
-  } catch {
-    return bad('not JSON');
+/** Reads the JSON texts of one input. */
+export class JsonRecords {
+  /** Whether the input has a record of Consul or etcd, so that others may be base64 as well. */
+  #hasForeign = false;
+
+  /** Looks at a valid JSON text before it is read. */
+  notice(text: string): void {
+    this.#hasForeign ||= foreignRecord(Object(JSON.parse(text))) !== undefined;
   }
-  return recordOfJson(parsed, restore);
+
+  /** Returns the records of a text: an object, an array of them, or a response of etcd. */
+  read(text: string): Parsed[] {
+    let parsed: unknown;
+    try {
+      parsed = JSON.parse(text);
+    } catch {
+      return [bad('not JSON')];
+    }
+    const [exact, restore] = withExactNumbers(text, parsed);
+    const exacts = [exact].flat();
+    return [parsed].flat().flatMap((one, at) => {
+      if (!isObject(one)) return [bad('not a JSON object')];
+      return etcdRecords(one) ?? [this.#recordOf(one, exacts[at] as JsonObject, restore)];
+    });
+  }
+
+  /** The shape is that of `object`, since large numbers are strings in `exact`. */
+  #recordOf(object: JsonObject, exact: JsonObject, restore: Restore): Parsed {
+    const foreign = foreignRecord(object);
+    this.#hasForeign ||= foreign !== undefined;
+    if (foreign !== undefined) return foreign;
+    const { key, value, keyEncoding, valueEncoding, ttlMs } = object;
+    const mayBeForeign = this.#hasForeign || hasForeignField(Object.keys(object));
+    if (mayBeForeign && valueEncoding === undefined && isEncodedText(value)) {
+      return bad(MAY_BE_ENCODED);
+    }
+    if (typeof value !== 'string' && typeof valueEncoding === 'string') {
+      return bad('"valueEncoding" needs a "value" that is a string');
+    }
+    const isText = typeof value === 'string' || value === undefined;
+    const text = isText ? value : restore(JSON.stringify(exact['value']));
+    return recordOf({ key, value: text, keyEncoding, valueEncoding, ttlMs });
+  }
 }
 
-/** @returns the records of a text that is one JSON array, or undefined if it is not */
-export function parseJsonArray(text: string): Parsed[] | undefined {
-  try {
-    const [parsed, restore] = parseExactly(text);
-    return Array.isArray(parsed) ? parsed.map((one) => recordOfJson(one, restore)) : undefined;
-  } catch {
-    return undefined;
-  }
+function isObject(json: unknown): json is JsonObject {
+  return typeof json === 'object' && json !== null && !Array.isArray(json);
 }
 
 /** Whether a token is a number that a JavaScript number cannot hold. */
@@ -46,9 +80,7 @@ const unchanged: Restore = (json) => json;
  * `JSON.parse` rounds numbers beyond 2^53 and long fractions. Such a number becomes a string with a
  * mark that the text does not contain, and becomes a number again when its value is written.
  */
-function parseExactly(text: string): [unknown, Restore] {
-  // Also checks the text itself: `"number:1-2"` is JSON, and `1-2` is not.
-  const rounded: unknown = JSON.parse(text);
+function withExactNumbers(text: string, rounded: unknown): [unknown, Restore] {
   if (!text.match(TOKENS)?.some(isRounded)) return [rounded, unchanged];
   const canonical = JSON.stringify(rounded);
   let mark = 'number:';
@@ -58,35 +90,4 @@ function parseExactly(text: string): [unknown, Restore] {
   );
   const marked = new RegExp(`"${mark}([^"]*)"`, 'g');
   return [JSON.parse(exact), (json) => json.replaceAll(marked, '$1')];
-}
-
-function recordOfJson(parsed: unknown, restore: Restore): Parsed {
-  if (typeof parsed !== 'object' || parsed === null || Array.isArray(parsed)) {
-    return bad('not a JSON object');
-  }
-  const fields = parsed as Record<string, unknown>;
-  const { key, value, keyEncoding, valueEncoding, ttlMs } = fields;
-  const consul = valueEncoding === undefined ? consulFields(fields) : undefined;
-  if (consul !== undefined) return recordOfConsul(consul);
-  const text = typeof value === 'string' || value === undefined ? value : JSON.stringify(value);
-  const exact = text === undefined ? undefined : restored(text, value, restore);
-  if (typeof value !== 'string' && typeof valueEncoding === 'string') {
-    return bad('"valueEncoding" needs a "value" that is a string');
-  }
-  return recordOf({ key, value: exact, keyEncoding, valueEncoding, ttlMs });
-}
-
-function recordOfConsul(fields: Fields): Parsed {
-  const parsed = recordOf(fields);
-  if (parsed.type !== 'bad') return parsed;
-  const remedy = 'if its value is text, add "valueEncoding":""';
-  return bad(`a record with "flags" is read as one of Consul, with a base64 value; ${remedy}`);
-}
-
-/** A value that was a lone number is a marked string now. */
-function restored(text: string, value: unknown, restore: Restore): string {
-  if (typeof value !== 'string') return restore(text);
-  const quoted = `"${text}"`;
-  const number = restore === unchanged ? quoted : restore(quoted);
-  return number === quoted ? text : number;
 }

@@ -1,5 +1,6 @@
 /** Lines of `key TAB value` or with a JSON object each. */
-import { parseJsonLine } from './json.ts';
+import { isSetting, NO_SETTINGS } from './headerless.ts';
+import { JsonRecords } from './json.ts';
 import { bad, NOT_UTF8, textOf, type Parsed } from './record.ts';
 
 /** A parsed record, and the line at which it ends. */
@@ -10,26 +11,47 @@ export interface Numbered {
 
 const LF = 0x0a;
 
-export async function* lineRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<Numbered> {
+/**
+ * What to do with TABs at the end of a line: a spreadsheet writes them into every line for its
+ * empty columns, and in single lines they are hard to see.
+ */
+export type TrailingTabs = 'remove' | 'reject' | 'keep';
+
+/**
+ * Each line is `key TAB value`, or JSON: an object with `key` and `value`, and with
+ * `valueEncoding: "base64"` for bytes. A key that begins with `{` needs the JSON form.
+ */
+export async function* lineRecords(
+  chunks: AsyncIterable<Buffer>,
+  trailingTabs: TrailingTabs,
+): AsyncGenerator<Numbered> {
+  const json = new JsonRecords();
   let line = 0;
   for await (const bytes of lines(chunks)) {
     line++;
-    const text = textOf(bytes);
-    yield { line, parsed: text === undefined ? bad(NOT_UTF8) : parseLine(text) };
+    // Files that were joined have a byte order mark each.
+    const text = textOf(bytes)?.replace(/^\ufeff/, '');
+    if (text === undefined) yield { line, parsed: bad(NOT_UTF8) };
+    else if (!isJsonLine(text)) yield { line, parsed: parseLine(text, trailingTabs) };
+    else for (const parsed of json.read(text)) yield { line, parsed };
   }
 }
 
-/**
- * One line of an import: `key TAB value`, or a JSON object with `key` and `value`, and with
- * `valueEncoding: "base64"` for bytes. A key that begins with `{` needs the JSON form.
- */
-function parseLine(line: string): Parsed {
+function isJsonLine(line: string): boolean {
+  return line.startsWith('{') || /^ *(?:\[ *)?\{[^\t]*$/.test(line);
+}
+
+function parseLine(line: string, trailingTabs: TrailingTabs): Parsed {
   if (line.trim() === '') return { type: 'blank' };
-  if (line.startsWith('{')) return parseJsonLine(line);
   const tab = line.indexOf('\t');
-  if (tab < 0) return bad('no TAB between key and value');
+  if (tab < 0) return bad(isSetting(line) ? NO_SETTINGS : 'no TAB between key and value');
   if (tab === 0) return bad('the key is empty');
-  return { type: 'record', record: { key: line.slice(0, tab), value: line.slice(tab + 1) } };
+  let end = line.length;
+  if (trailingTabs !== 'keep') while (end > tab + 1 && line[end - 1] === '\t') end--;
+  if (end < line.length && trailingTabs === 'reject') {
+    return bad('the value ends with a TAB: remove it, or import with --quotes keep to store it');
+  }
+  return { type: 'record', record: { key: line.slice(0, tab), value: line.slice(tab + 1, end) } };
 }
 
 /** Splits at LF, CRLF and CR. Other line separators of Unicode belong to the text. */

@@ -1,5 +1,7 @@
 /** Tables as spreadsheets save them: cells between separators, in quotes where they need it. */
 import { parse, type CsvError } from 'csv-parse';
+import { hasForeignField, isEncodedText, MAY_BE_ENCODED } from './foreign.ts';
+import { doubtAboutKey, type Preamble } from './headerless.ts';
 import { bad, NOT_UTF8, recordOf, textOf, type Fields, type Parsed } from './record.ts';
 import type { Numbered } from './lines.ts';
 
@@ -11,8 +13,9 @@ export interface TableFormat {
   readonly type: 'table';
   readonly delimiter: string;
   readonly columns: Columns;
-  /** Cells of the header; the rows below have no more of them. */
-  readonly width: number;
+  /** The cells of the header line. The rows below have no more cells, or two without a header. */
+  readonly header: readonly string[] | undefined;
+  readonly preamble: Preamble;
   /** The lines up to the header. */
   readonly skipLines: number;
   /** Whether a space follows each separator. */
@@ -76,17 +79,27 @@ async function feed(
   }
 }
 
-function parseRow(cells: readonly Buffer[], { columns, width }: TableFormat): Parsed {
+function parseRow(cells: readonly Buffer[], { columns, header }: TableFormat): Parsed {
+  const width = header?.length ?? 2;
   if (cells.every((cell) => cell.toString('latin1').trim() === '')) return { type: 'blank' };
   const beyond = cells.findLastIndex((cell) => cell.length > 0) + 1;
   if (beyond > width) return bad(`${beyond} cells in a table of ${width} columns`);
   const texts = cells.map(textOf);
   if (texts.includes(undefined)) return bad(NOT_UTF8);
   const cell = (name: keyof Fields): string | undefined => texts[columns[name] ?? -1];
-  if (cell('key') === undefined || cell('key') === '') return bad('the key is empty');
+  // Files that were joined have a header each, and maybe a byte order mark before it.
+  if (header?.every((name, at) => name === texts[at]?.trim()) === true) {
+    return bad('this repeats the header line: remove it');
+  }
+  const key = cell('key') ?? '';
+  if (key === '') return bad('the key is empty');
+  const doubt = header === undefined ? doubtAboutKey(key) : undefined;
+  if (doubt !== undefined) return bad(doubt);
+  const mayBeForeign = columns.valueEncoding === undefined && hasForeignField(header ?? []);
+  if (mayBeForeign && isEncodedText(cell('value'))) return bad(MAY_BE_ENCODED);
   if (cell('value') === undefined) return bad('no value after the key');
   return recordOf({
-    key: cell('key'),
+    key,
     value: cell('value'),
     keyEncoding: cell('keyEncoding'),
     valueEncoding: cell('valueEncoding'),

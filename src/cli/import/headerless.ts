@@ -1,0 +1,85 @@
+/** Finds the lines that are probably no records, in an input without a header line. */
+import type { Numbered } from './lines.ts';
+import { bad } from './record.ts';
+
+/** A line of a .env, .properties, INI or TOML file, or of a shell script. */
+const ASSIGNMENT = /^\s*(?:(?:export|set)\s+|\$env:)?[\w.-]+\s*=/i;
+/** A line of YAML. */
+const MAPPING = /^\s*(?:- )?[\w.-]+:\s/;
+/** What people call the two columns, beside `key` and `value`. */
+const KEY_HEADING =
+  /^(?:keys?|name|setting|variable|parameter|property|path|schlüssel|clé|clave)$/i;
+const VALUE_HEADING = /^(?:values?|val|content|wert|valeur|valor)$/i;
+
+const HEADER = 'the header line key,value';
+export const NO_SETTINGS: string =
+  'import does not read settings such as NAME=value (.env, INI, YAML), whose rules for quotes ' +
+  `differ: write lines of key TAB value, or JSON. If this is a table, begin it with ${HEADER}`;
+
+/** Whether a line sets a variable. One with a TAB is a record, unless a comment follows that. */
+export function isSetting(line: string): boolean {
+  const isRecord = line.includes('\t') && !/^[^\t]*=[^\t]*\t\s*#\s/.test(line);
+  return !isRecord && (ASSIGNMENT.test(line) || MAPPING.test(line));
+}
+
+/** Whether a line says nothing about the format. */
+export function isComment(line: string): boolean {
+  return /^\s*(?:[#;!]|\/\/|\[[\w. "-]+\]\s*$|---\s*$)/.test(line) && !line.includes('\t');
+}
+
+/** Why some of the first lines are no records, by their numbers. */
+export type Preamble = ReadonlyMap<number, string>;
+
+/**
+ * A spreadsheet saves a title as a row with an empty value. It differs from a key by its spelling,
+ * or by an empty row below it.
+ */
+export function preambleOf(lines: readonly string[], delimiter: string): Preamble {
+  const rows = lines.map((line) => line.split(delimiter).map(unquoted));
+  const found = new Map<number, string>();
+  const firstValue = rows.findIndex((cells) => cells.slice(1).some((cell) => cell !== ''));
+  const above = rows.slice(0, firstValue === -1 ? 0 : firstValue).map(([first = '']) => first);
+  const lastEmpty = above.lastIndexOf('');
+  for (const [at, text] of above.entries()) {
+    if (text === '') continue;
+    if (at > lastEmpty && !isTitle(text)) break;
+    found.set(at + 1, `this may be a title or a key without a value: ${remedyFor(delimiter)}`);
+  }
+  const [key = '', value = ''] = rows[firstValue] ?? [];
+  if (KEY_HEADING.test(key) && VALUE_HEADING.test(value)) {
+    const rule = 'this may be a header or a record: call the columns key and value';
+    found.set(firstValue + 1, rule);
+  }
+  return found;
+}
+
+function remedyFor(delimiter: string): string {
+  const header = delimiter === '\t' ? 'key TAB value' : `key${delimiter}value`;
+  return `put the header line ${header} above the first record`;
+}
+
+function unquoted(cell: string): string {
+  return cell.trim().replace(/^"(.*)"$/, '$1');
+}
+
+function isTitle(text: string): boolean {
+  return /\s|:$|^\p{Lu}\p{Ll}+$/u.test(text);
+}
+
+/** Rejects the rows of the preamble. */
+export async function* withoutPreamble(
+  records: AsyncIterable<Numbered>,
+  preamble: Preamble,
+): AsyncGenerator<Numbered> {
+  for await (const one of records) {
+    const reason = preamble.get(one.line);
+    yield reason === undefined ? one : { line: one.line, parsed: bad(reason) };
+  }
+}
+
+/** Why the first cell of a table without a header may be no key; undefined if it is one. */
+export function doubtAboutKey(key: string): string | undefined {
+  if (isSetting(key)) return NO_SETTINGS;
+  if (!key.startsWith('#')) return undefined;
+  return `this may be a comment or a record: remove it, or begin the table with ${HEADER}`;
+}

@@ -1,0 +1,72 @@
+/** Splits JSON texts that span lines: arrays of records, and objects one after another. */
+import type { Numbered } from './lines.ts';
+import { JsonRecords } from './json.ts';
+import { bad } from './record.ts';
+
+/** An element of a top-level array, or a top-level object, with the line at which it begins. */
+interface Piece {
+  readonly line: number;
+  readonly text: string;
+}
+
+/** Reads all records, or none if the text is damaged anywhere. */
+export function jsonTextRecords(text: string): Numbered[] {
+  const pieces = piecesOf(text);
+  const damaged = pieces.find((piece) => !isJson(piece.text));
+  if (damaged !== undefined) return [{ line: damaged.line, parsed: bad(notJson(damaged.text)) }];
+  const reader = new JsonRecords();
+  // Only now is it known whether a later record is one of Consul or etcd.
+  for (const piece of pieces) reader.notice(piece.text);
+  return pieces.flatMap(({ line, text: json }) =>
+    reader.read(json).map((parsed) => ({ line, parsed })),
+  );
+}
+
+function notJson(text: string): string {
+  if (text === '') return 'not JSON: the array is not closed, so the file may have been cut off';
+  return /^\/[/*]|^#/.test(text) ? 'not JSON, which has no comments' : 'not JSON';
+}
+
+export function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** What is no JSON becomes a piece as well, and an array that is not closed an empty one. */
+function piecesOf(text: string): Piece[] {
+  const pieces: Piece[] = [];
+  let line = 1;
+  let isInArray = false;
+  for (let at = 0; at < text.length;) {
+    const char = text[at]!;
+    const isBracket = char === (isInArray ? ']' : '[');
+    if (isBracket) isInArray = !isInArray;
+    const isBetween = isBracket || /[\s,]/.test(char);
+    const end = isBetween ? at + 1 : endOfValue(text, at);
+    if (!isBetween) pieces.push({ line, text: text.slice(at, end) });
+    for (; at < end; at++) {
+      if (text[at] === '\n' || (text[at] === '\r' && text[at + 1] !== '\n')) line++;
+    }
+  }
+  return isInArray ? [...pieces, { line, text: '' }] : pieces;
+}
+
+function endOfValue(text: string, start: number): number {
+  let depth = 0;
+  let isInString = false;
+  for (let at = start; at < text.length; at++) {
+    const char = text[at]!;
+    if (isInString) {
+      if (char === '\\') at++;
+      else isInString = char !== '"';
+    } else if (char === '"') isInString = true;
+    else if (depth === 0 && at > start && /[\s,\]]/.test(char)) return at;
+    else if (char === '{' || char === '[') depth++;
+    else if ((char === '}' || char === ']') && --depth <= 0) return at + 1;
+  }
+  return text.length;
+}
