@@ -38,7 +38,10 @@ export const ownKeysWorkload: CreateWorkload = (first = 0) => {
 type Put = Extract<Change, { type: 'put' }>;
 
 function optionsOf({ ttlMs, ephemeral }: Put): Pick<PutOptions, 'ttl' | 'ephemeral'> {
-  return { ...(ttlMs !== undefined && { ttl: ttlMs }), ...(ephemeral === true && { ephemeral }) };
+  return {
+    ...(ttlMs !== undefined && { ttl: `${ttlMs}ms` }),
+    ...(ephemeral === true && { ephemeral }),
+  };
 }
 
 /** The result of a call. A key whose change has an unknown outcome is not used again. */

@@ -3,6 +3,7 @@
  * `holdfast lock job node --version`, everything from `node` on belongs to the command.
  */
 import type { Command, Option } from 'commander';
+import { oneLine } from '../base/index.ts';
 import { usageError } from './exit.ts';
 
 /**
@@ -46,6 +47,64 @@ export function separateOptions(program: Command, args: readonly string[]): read
   }
   const own = new Set(files.filter((at) => !isForLogin(at)));
   return args.map((arg, at) => (own.has(at) ? arg.replace('--', '--new-') : arg));
+}
+
+/** Arguments that hold users' data. */
+const VALUES: ReadonlySet<string> = new Set(['value', 'old', 'new']);
+
+/**
+ * A key or value that begins with a dash is taken for an option, and `put key --version` would even
+ * succeed without storing anything.
+ *
+ * @throws ExitError that shows the way out, if such a word stands where an argument is missing
+ */
+export function checkDashValue(program: Command, args: readonly string[]): void {
+  const path = [program];
+  const options = [...program.options];
+  let at = nextWord(args, 0, options);
+  for (let command = program; command.commands.length > 0;) {
+    const child = command.commands.find((one) => one.name() === args[at]);
+    if (child === undefined) return;
+    path.push((command = child));
+    options.push(...child.options);
+    if (child.commands.length > 0) at = nextWord(args, at + 1, options);
+  }
+  const rest = args.slice(at + 1);
+  if (rest.includes('--')) return;
+  const expected = path.at(-1)!.registeredArguments;
+  const words = argumentsIn(rest, options);
+  const missing = expected[words.length];
+  if (missing === undefined || missing.variadic) return;
+  const isValue = missing.required && VALUES.has(missing.name()) && words.length > 0;
+  const last = rest.at(-1) ?? '';
+  const suspect =
+    rest.find((word, i) => isUnknown(word, rest[i - 1] ?? '', options)) ??
+    (isValue && isDashed(last) ? last : undefined);
+  // Commander names an unknown option better, with the most similar one.
+  if (suspect === undefined || (!missing.required && suspect.startsWith('--'))) return;
+  const name = path.map((one) => one.name()).join(' ');
+  const usage = expected.map((one) => one.name().toUpperCase()).join(' ');
+  const rule = `'${oneLine(suspect, 40)}' is read as an option, so <${missing.name()}> is missing`;
+  const example = `\`${name} [options] -- ${usage}\``;
+  const remedy = `write -- before arguments that begin with a dash: ${example}`;
+  throw usageError(`${rule}; ${remedy}; see ${name} --help`);
+}
+
+/** Negative numbers are arguments. */
+function isDashed(word: string): boolean {
+  return /^-./s.test(word) && !/^-(?:\d+|\d*\.\d+)(?:e[+-]?\d+)?$/.test(word);
+}
+
+function argumentsIn(words: readonly string[], options: readonly Option[]): readonly string[] {
+  return words.filter((word, at) => !isDashed(word) && !takesNext(words[at - 1] ?? '', options));
+}
+
+function isUnknown(word: string, before: string, options: readonly Option[]): boolean {
+  if (!isDashed(word) || takesNext(before, options) || ['-h', '--help'].includes(word))
+    return false;
+  return !options.some(
+    ({ long, short }) => isOption(word, long ?? '') || word.slice(0, 2) === short,
+  );
 }
 
 /** Whether this is the option, alone or with its value. */

@@ -4,6 +4,7 @@ import { HoldfastError } from '../base/index.ts';
 import type { ConnectOptions, LoginOptions } from '../client/index.ts';
 import { usageError } from './exit.ts';
 import { askPassword } from './passwords.ts';
+import { pathInVariable } from './paths.ts';
 import { encodingFault, secretIn, type Secret } from './secret-text.ts';
 import { checkNoPassword } from './user-names.ts';
 
@@ -42,7 +43,7 @@ export async function readLogin(command: Command, target: ConnectOptions): Promi
     if (flags.passwordFile === undefined) return {};
     throw usageError('--password-file takes --user, whose password it is');
   }
-  const file = flags.passwordFile ?? variable('HOLDFAST_PASSWORD_FILE');
+  const file = flags.passwordFile ?? pathInVariable('HOLDFAST_PASSWORD_FILE');
   if (file === undefined) checkNoPassword(user, '--password-file');
   const secret = await (file === undefined ? askPassword(user) : secretIn(file, 'password'));
   return { user, password: await storedForm(secret, { ...target, user }) };
@@ -90,14 +91,10 @@ function warnOfMisreading(place: string): void {
   process.stderr.write(`warning: the password ${place} ${rule}: ${remedy}\n`);
 }
 
+/** An empty variable counts as one that is not set. An env file of Windows leaves a CR behind. */
 function fromEnvironment(): LoginFlags {
-  const [user, userTokenFile] = [variable('HOLDFAST_USER'), variable('HOLDFAST_USER_TOKEN_FILE')];
+  const userTokenFile = pathInVariable('HOLDFAST_USER_TOKEN_FILE');
   if (userTokenFile !== undefined) return { userTokenFile };
-  return user === undefined ? {} : { user };
-}
-
-/** An empty variable counts as one that is not set. */
-function variable(name: string): string | undefined {
-  const value = process.env[name];
-  return value === '' ? undefined : value;
+  const user = (process.env['HOLDFAST_USER'] ?? '').replace(/\r$/, '');
+  return user === '' ? {} : { user };
 }

@@ -13,7 +13,16 @@ export function parseSettings(pairs: readonly string[], where = '--set'): Settin
     if (at <= 0 || text === '' || Number.isNaN(value)) {
       throw usageError(`${where}: '${pair}' is not name=number, name=true or name=false`);
     }
+    const doubt = doubtAboutNumber(text);
+    if (doubt !== undefined) throw usageError(`${where}: ${doubt}`);
     settings[pair.slice(0, at).trim()] = value;
   }
   return settings;
+}
+
+/** Many countries write a thousand as `1.000`. Returns undefined for a number that is clear. */
+export function doubtAboutNumber(typed: string): string | undefined {
+  const text = typed.trim();
+  if (!/^[1-9]\d{0,2}\.\d{3}$/.test(text)) return undefined;
+  return `'${text}' may mean ${text.replace('.', '')}: write that, or ${text}0 for the fraction`;
 }

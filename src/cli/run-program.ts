@@ -2,8 +2,9 @@
 import { CommanderError, type Command } from 'commander';
 import { printable } from '../base/index.ts';
 import { watchOutput } from './broken-output.ts';
-import { separateCommand, separateOptions } from './command-words.ts';
+import { checkDashValue, separateCommand, separateOptions } from './command-words.ts';
 import { EXIT, errorJson, errorLine, exitCodeOf, usageJson } from './exit.ts';
+import { resolvePaths } from './paths.ts';
 
 export interface RunOptions {
   /** The arguments after the program's name; by default those of this process. */
@@ -21,7 +22,9 @@ export async function runProgram(program: Command, options: RunOptions = {}): Pr
   watchOutput(program.name(), () => printsJson(program));
   throwInsteadOfExit(program);
   complainInOneLine(program);
+  program.hook('preAction', (_, command) => resolvePaths(command));
   try {
+    checkDashValue(program, args);
     const separate = separateOptions(program, separateCommand(program, args));
     await program.parseAsync(separate, { from: 'user' });
     return EXIT.ok;

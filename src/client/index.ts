@@ -39,6 +39,7 @@ export type * from './api/locks.ts';
 export type * from './api/machine-events.ts';
 export type * from './api/machines.ts';
 export type * from './api/maps.ts';
+export type { StandardSchema } from '../base/standard-schema.ts';
 export type * from './api/notices.ts';
 export type * from './api/registry.ts';
 export type * from './api/session-list.ts';

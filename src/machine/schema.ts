@@ -1,24 +1,13 @@
-/** Schemas of any library that follows Standard Schema, such as zod, valibot and ArkType. */
-import { HoldfastError, isPromise, type ValueIssue } from '../base/index.ts';
+/** Checks the commands of state machines against their schemas. */
+import { HoldfastError, isPromise } from '../base/index.ts';
+import {
+  issuesText,
+  valueIssues,
+  type StandardSchema,
+  type Validation,
+} from '../base/standard-schema.ts';
 
-interface Issue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined;
-}
-
-/** What a schema returns: the value that it made, or the rules that are broken. */
-type Validation<Output> =
-  { readonly value: Output; readonly issues?: undefined } | { readonly issues: readonly Issue[] };
-
-/** The part of Standard Schema (version 1) that is needed here. */
-export interface StandardSchema<Input, Output> {
-  readonly '~standard': {
-    readonly version: 1;
-    readonly vendor: string;
-    readonly validate: (value: unknown) => Validation<Output> | Promise<Validation<Output>>;
-    readonly types?: { readonly input: Input; readonly output: Output } | undefined;
-  };
-}
+export type { StandardSchema };
 
 /**
  * A schema that checks nothing and only names a type.
@@ -44,12 +33,6 @@ export function checkedBy<Output>(
 
 function valueIn<Output>(outcome: Validation<Output>): Output {
   if (outcome.issues === undefined) return outcome.value;
-  const issues = outcome.issues.map(({ message, path = [] }): ValueIssue => ({
-    message,
-    path: path.map((part) => (typeof part === 'object' ? part.key : part)),
-  }));
-  const texts = issues.map(({ message, path }) =>
-    path.length === 0 ? message : `${path.map(String).join('.')}: ${message}`,
-  );
-  throw new HoldfastError('invalid-value', `the command: ${texts.join('; ')}`, { issues });
+  const issues = valueIssues(outcome.issues);
+  throw new HoldfastError('invalid-value', `the command: ${issuesText(issues)}`, { issues });
 }

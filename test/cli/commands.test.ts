@@ -364,3 +364,17 @@ test('[CLI-203] session close ends all sessions of one client', async () => {
   await refused(2, /takes an id, --client or --host/, 'session', 'close');
   await refused(2, /not both/, 'session', 'close', ids[0]!, ...client);
 });
+
+test('[CLI-775] a value that begins with a dash is stored after --, as errors say', async () => {
+  const wayOut = /is read as an option, .* write -- before arguments that begin with a dash/;
+  for (const value of ['-Xmx2g', '--verbose', '-w', '-wide', '--version', '-h', '-----BEGIN\nx']) {
+    await refused(2, wayOut, 'put', 'dash', value);
+    await ok('put', '--', 'dash', value);
+    assert.equal(await ok('get', 'dash', '--raw'), value);
+  }
+  await refused(2, /`holdfast cas \[options\] -- KEY OLD NEW`/, 'cas', 'dash', '-a', 'b');
+  await refused(2, wayOut, 'map', 'put', 'flags', 'key', '-x');
+  await refused(2, wayOut, 'get', '-key');
+  await ok('put', 'dash', '-5');
+  assert.match(await ok('put', '--help'), /^Usage/);
+});

@@ -109,6 +109,15 @@ test('[CLI-773] without a header, a row that may be a title is rejected', async 
   await reads('My keys\t\na\t1\n', { 'My keys': '', a: '1' }, { quotes: 'keep' });
 });
 
+test('[CLI-8] a line that is no record is named with its cause', async () => {
+  const { faults } = await read('```\n# keys\na\t1\nb,2\n');
+  assert.match(
+    faults.join('\n'),
+    /^1: .*Markdown.*\n2: .*no comments.*\n4: .*header line key,value$/,
+  );
+  await reads('a, 1\nb, two\n', { a: '1', b: 'two' });
+});
+
 test('[CLI-773] a TAB at the end of a line is no silent part of a value', async () => {
   await reads('a\t1\t\r\nb\t\t\r\n\ufeffc\tx\ty\t\t\r\n', { a: '1', b: '', c: 'x\ty' });
   const { pairs, faults } = await read('a\t1\t\nb\t2\n');

@@ -1,6 +1,5 @@
 /** Names and passwords as shells, editors and HTTP clients deliver them. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -74,10 +73,8 @@ test('[CLI-770] a password in a code page is rejected with its cause', async () 
   assert.match(echoed.stderr, /^warning: the new password .* has spaces or quotes around it/);
 });
 
-test('[CLI-770] [API-771] a password that was stored as misread goes on working', async () => {
-  const warned = once(process, 'warning');
+test('[CLI-770] a password that was stored as misread goes on working', async () => {
   await node.registry.access.addUser('marked', { password: MARK + PASSWORD });
-  assert.match(String(await warned), /a new password begins with a byte order mark/);
   await node.registry.access.addUser('lossy', { password: WINDOWS.toString().trim() });
   const logins = [
     await piped(`${MARK}${PASSWORD}\r\n`, 'whoami', '--user', 'marked'),

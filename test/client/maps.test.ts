@@ -257,7 +257,7 @@ test('[MAP-41] invalid options and keys are refused, and nothing is sent', async
   const loose = registry as { map(name: unknown, options?: object): Promise<unknown> };
   const cases: readonly (readonly [string, RegExp, () => unknown])[] = [
     ['invalid-argument', /persist is true or false/, () => loose.map('x', { persist: 'no' })],
-    ['invalid-argument', /not a schema of zod 4/, () => loose.map('x', { schema: {} })],
+    ['invalid-argument', /is not a schema: take/, () => loose.map('x', { schema: {} })],
     [
       'invalid-argument',
       /schema or validate, not both/,

@@ -66,7 +66,7 @@ ${examples(
           const progress = startProgress();
           const put = ({ key, value, ttlMs }: ImportRecord): Promise<unknown> => {
             const lasts = ttl ?? ttlMs;
-            const options = lasts === undefined ? {} : { ttl: lasts };
+            const options = lasts === undefined ? {} : { ttl: `${lasts}ms` };
             return client.registry.put(prefixed(prefix, key), value, options);
           };
           const patient = patientPut(put, waitMs);

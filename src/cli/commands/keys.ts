@@ -44,7 +44,7 @@ function addPut(program: Command): void {
       if (options.ephemeral === true && options.session === undefined) {
         throw usageError('--ephemeral needs --session: the key ends with that session');
       }
-      const ttl = options.ttl === undefined ? {} : { ttl: ttlOption(options.ttl) };
+      const ttl = options.ttl === undefined ? {} : { ttl: `${ttlOption(options.ttl)}ms` };
       const bytes = value === '-' ? await readStdin() : value;
       await withClient(command, async ({ client, options: { format } }) => {
         const record = await client.registry.put(key, bytes, {

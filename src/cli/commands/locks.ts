@@ -119,7 +119,7 @@ async function lockAndLeave(
   ttlMs: number,
   options: WaitOptions,
 ): Promise<Lock> {
-  const session = await registry.openSession({ ttl: ttlMs, label: 'cli', keepAlive: false });
+  const session = await registry.openSession({ ttl: `${ttlMs}ms`, label: 'cli', keepAlive: false });
   const stopRenewing = renewWhileWaiting(session);
   try {
     const lock = await registry.lock(name, { session, ...options });

@@ -160,7 +160,7 @@ function addOpen(session: Command): void {
       const ttl = ttlOption(flags.ttl);
       await withClient(command, async ({ client, options: { format } }) => {
         const named = label === undefined ? {} : { label };
-        const options = { ttl, trapExits, keepAlive: false, ...named };
+        const options = { ttl: `${ttl}ms`, trapExits, keepAlive: false, ...named };
         const { id, ttlMs } = await client.registry.openSession(options);
         printResult(format, { id, ttlMs }, String(id));
       });

@@ -3,6 +3,7 @@
  * every command reads this table; `schema.ts` has the rules for the values.
  */
 import { Option, type Command } from 'commander';
+import { takesPath } from '../paths.ts';
 
 interface Flag {
   /** As in the help: `--listen <host:port>`. The setting's name is the flag's, without dashes. */
@@ -129,6 +130,10 @@ const FLAGS: Readonly<Record<FlagName, Flag>> = {
 };
 
 export const FLAG_NAMES: readonly FlagName[] = Object.keys(FLAGS) as FlagName[];
+
+export const PATH_NAMES: readonly FlagName[] = FLAG_NAMES.filter((name) =>
+  takesPath(FLAGS[name].flag),
+);
 
 export function isSecret(name: string): boolean {
   const flags: Readonly<Record<string, Flag>> = FLAGS;

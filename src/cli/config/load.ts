@@ -4,8 +4,10 @@
  */
 import type { Command } from 'commander';
 import { usageError } from '../exit.ts';
+import { meantPath, pathInVariable } from '../paths.ts';
 import { parsePeers } from '../peers.ts';
 import { usualStoreKind } from '../store-choice.ts';
+import { PATH_NAMES } from './flags.ts';
 import { variableOf } from './names.ts';
 import { configSchema, SETTING_NAMES, type ConfigValues } from './schema.ts';
 import { fromEnvironment, fromFlags, type Given, type RawValue, type Settings } from './sources.ts';
@@ -14,7 +16,7 @@ export interface Config {
   readonly values: ConfigValues;
   /** Where the values come from. Settings that are missing here have their default. */
   readonly given: ReadonlyMap<string, Given>;
-  /** Lines for the log: what was found, but has no effect. */
+  /** Lines for the log: what was found, but has no effect or may be a mistake. */
   readonly notices: readonly string[];
 }
 
@@ -26,9 +28,14 @@ export async function loadConfig(command: Command): Promise<Config> {
     notices.push(`${variable} is no setting of this program and has no effect`);
   });
   const { config: named } = command.opts<{ config?: string }>();
-  const path = named ?? process.env['HOLDFAST_CONFIG'] ?? '';
-  const file = path === '' ? new Map<string, Given>() : await readConfig(path);
-  return { ...checkConfig([flags, variables, file]), notices };
+  const warn = (text: string): void => void notices.push(text);
+  const path =
+    named === undefined
+      ? pathInVariable('HOLDFAST_CONFIG', warn)
+      : meantPath('--config', named, warn);
+  const file =
+    path === undefined || path === '' ? new Map<string, Given>() : await readConfig(path);
+  return { ...checkConfig([flags, variables, file], warn), notices };
 }
 
 async function readConfig(path: string): Promise<Settings> {
@@ -37,7 +44,10 @@ async function readConfig(path: string): Promise<Settings> {
 }
 
 /** Merges the sources, the strongest first, and checks every value. */
-export function checkConfig(sources: readonly Settings[]): Omit<Config, 'notices'> {
+export function checkConfig(
+  sources: readonly Settings[],
+  warn?: (text: string) => void,
+): Omit<Config, 'notices'> {
   const given: Settings = new Map(sources.toReversed().flatMap((source) => [...source]));
   const strength = (name: string): number => sources.findIndex((source) => source.has(name));
   for (const [one, other, rule] of EXCLUSIVE) {
@@ -57,6 +67,11 @@ export function checkConfig(sources: readonly Settings[]): Omit<Config, 'notices
       const others = `or set ${variableOf(name)}, or '${name}' in the configuration file`;
       throw usageError(`serve needs --${name}: give the flag, ${others}`);
     }
+  }
+  for (const name of PATH_NAMES) {
+    const one = given.get(name);
+    if (typeof one?.value !== 'string') continue;
+    given.set(name, { ...one, value: meantPath(one.place, one.value, warn) });
   }
   const data = given.get('data')?.value;
   const store = usualStoreKind(typeof data === 'string' ? data : undefined);

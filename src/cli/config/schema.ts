@@ -14,6 +14,7 @@ import {
 } from '../../index.ts';
 import { LOG_LEVELS } from '../../base/index.ts';
 import { addressSchema, nodeIdSchema } from '../../protocol/index.ts';
+import { doubtAboutNumber } from '../node-settings.ts';
 import { STORE_KINDS, type StoreKind } from '../store-choice.ts';
 import type { FlagName } from './flags.ts';
 
@@ -143,6 +144,8 @@ function numberFrom(least: 0 | 1, mayBeInfinite: boolean): z.ZodType {
     if (!isRight || (value === Infinity && !mayBeInfinite)) {
       context.addIssue(`it must be ${rule}, without a unit, not '${typed}'`);
     }
+    const doubt = doubtAboutNumber(typed);
+    if (doubt !== undefined) context.addIssue(doubt);
     return value;
   });
 }

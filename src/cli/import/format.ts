@@ -85,7 +85,7 @@ function tabbedLines(lines: readonly string[]): PlainLines {
  */
 function doubtIn(lines: readonly string[]): Pick<PlainLines, 'doubtfulLine'> {
   const values = lines.map((line) => line.slice(line.indexOf(TAB) + 1).trimEnd());
-  const quoted = values.findIndex((value) => /^"[^"]*,[^"]*"$/.test(value));
+  const quoted = values.findIndex((value) => /^"[^"]*[,\t][^"]*"$/.test(value));
   const isDoubtful = quoted >= 0 && values.some((value) => value !== '' && !isJson(value));
   return isDoubtful ? { doubtfulLine: quoted + 1 } : {};
 }
@@ -93,7 +93,12 @@ function doubtIn(lines: readonly string[]): Pick<PlainLines, 'doubtfulLine'> {
 function plainTable(delimiter: string, lines: readonly string[], skipLines: number): TableFormat {
   const rows = lines.map((line, at) => (at < skipLines ? '' : line));
   const preamble = preambleOf(rows, delimiter);
-  const layout = { columns: TWO_COLUMNS, header: undefined, skipLines, spaced: false };
+  const filled = rows.filter((row) => row.includes(delimiter) && !row.endsWith(delimiter));
+  const spaced =
+    delimiter !== TAB &&
+    filled.length > 0 &&
+    filled.every((row) => row[row.indexOf(delimiter) + 1] === ' ');
+  const layout = { columns: TWO_COLUMNS, header: undefined, skipLines, spaced };
   return { type: 'table', delimiter, ...layout, preamble };
 }
 

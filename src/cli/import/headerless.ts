@@ -1,6 +1,5 @@
 /** Finds the lines that are probably no records, in an input without a header line. */
-import type { Numbered } from './lines.ts';
-import { bad } from './record.ts';
+import { bad, type Numbered } from './record.ts';
 
 /** A line of a .env, .properties, INI or TOML file, or of a shell script. */
 const ASSIGNMENT = /^\s*(?:(?:export|set)\s+|\$env:)?[\w.-]+\s*=/i;
@@ -25,6 +24,15 @@ export function isSetting(line: string): boolean {
 /** Whether a line says nothing about the format. */
 export function isComment(line: string): boolean {
   return /^\s*(?:[#;!]|\/\/|\[[\w. "-]+\]\s*$|---\s*$)/.test(line) && !line.includes('\t');
+}
+
+/** Explains a line without a TAB in an input that is read as `key TAB value`. */
+export function whyNoRecord(line: string): string {
+  if (isSetting(line)) return NO_SETTINGS;
+  if (line.startsWith('```')) return 'this is a fence of Markdown: remove it';
+  if (/^\s*(?:#|\/\/)/.test(line)) return 'import reads no comments: remove this line';
+  const remedy = /[,;]/.test(line) ? `; if this is a table, begin it with ${HEADER}` : '';
+  return `no TAB between key and value${remedy}`;
 }
 
 /** Why some of the first lines are no records, by their numbers. */

@@ -4,8 +4,8 @@ import { formatOf, type Quotes } from './format.ts';
 import { withoutPreamble } from './headerless.ts';
 import { peek, utf8Chunks } from './input-text.ts';
 import { jsonTextRecords } from './json-text.ts';
-import { lineRecords, type Numbered } from './lines.ts';
-import { bad, NOT_UTF8, textOf } from './record.ts';
+import { lineRecords } from './lines.ts';
+import { bad, NOT_UTF8, textOf, type Numbered } from './record.ts';
 import { tableRecords } from './table.ts';
 
 export interface ReadOptions {

@@ -1,7 +1,6 @@
 /** Splits JSON texts that span lines: arrays of records, and objects one after another. */
-import type { Numbered } from './lines.ts';
 import { JsonRecords } from './json.ts';
-import { bad } from './record.ts';
+import { bad, type Numbered } from './record.ts';
 
 /** An element of a top-level array, or a top-level object, with the line at which it begins. */
 interface Piece {

@@ -1,13 +1,7 @@
 /** Lines of `key TAB value` or with a JSON object each. */
-import { isSetting, NO_SETTINGS } from './headerless.ts';
+import { whyNoRecord } from './headerless.ts';
 import { JsonRecords } from './json.ts';
-import { bad, NOT_UTF8, textOf, type Parsed } from './record.ts';
-
-/** A parsed record, and the line at which it ends. */
-export interface Numbered {
-  readonly line: number;
-  readonly parsed: Parsed;
-}
+import { bad, NOT_UTF8, textOf, type Numbered, type Parsed } from './record.ts';
 
 const LF = 0x0a;
 
@@ -44,7 +38,7 @@ function isJsonLine(line: string): boolean {
 function parseLine(line: string, trailingTabs: TrailingTabs): Parsed {
   if (line.trim() === '') return { type: 'blank' };
   const tab = line.indexOf('\t');
-  if (tab < 0) return bad(isSetting(line) ? NO_SETTINGS : 'no TAB between key and value');
+  if (tab < 0) return bad(whyNoRecord(line));
   if (tab === 0) return bad('the key is empty');
   let end = line.length;
   if (trailingTabs !== 'keep') while (end > tab + 1 && line[end - 1] === '\t') end--;

@@ -3,8 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '../../base/index.ts';
 import { usageError } from '../exit.ts';
 import type { Progress } from '../progress.ts';
-import type { Numbered } from './lines.ts';
-import type { ImportRecord } from './record.ts';
+import type { ImportRecord, Numbered } from './record.ts';
 
 export type Put = (record: ImportRecord) => Promise<unknown>;
 

@@ -13,6 +13,12 @@ export type Parsed =
   | { readonly type: 'blank' }
   | { readonly type: 'bad'; readonly reason: string };
 
+/** A parsed record, and the line at which it begins. */
+export interface Numbered {
+  readonly line: number;
+  readonly parsed: Parsed;
+}
+
 export function bad(reason: string): Parsed {
   return { type: 'bad', reason };
 }

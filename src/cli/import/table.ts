@@ -1,9 +1,16 @@
 /** Tables as spreadsheets save them: cells between separators, in quotes where they need it. */
 import { parse, type CsvError } from 'csv-parse';
 import { hasForeignField, isEncodedText, MAY_BE_ENCODED } from './foreign.ts';
-import { doubtAboutKey, type Preamble } from './headerless.ts';
-import { bad, NOT_UTF8, recordOf, textOf, type Fields, type Parsed } from './record.ts';
-import type { Numbered } from './lines.ts';
+import { doubtAboutKey, whyNoRecord, type Preamble } from './headerless.ts';
+import {
+  bad,
+  NOT_UTF8,
+  recordOf,
+  textOf,
+  type Fields,
+  type Numbered,
+  type Parsed,
+} from './record.ts';
 
 /** Where the columns of a table are; those that a table lacks are undefined. */
 export type Columns = Readonly<Record<'key' | 'value', number>> &
@@ -97,6 +104,7 @@ function parseRow(cells: readonly Buffer[], { columns, header }: TableFormat): P
   if (doubt !== undefined) return bad(doubt);
   const mayBeForeign = columns.valueEncoding === undefined && hasForeignField(header ?? []);
   if (mayBeForeign && isEncodedText(cell('value'))) return bad(MAY_BE_ENCODED);
+  if (cell('value') === undefined && key.startsWith('```')) return bad(whyNoRecord(key));
   if (cell('value') === undefined) return bad('no value after the key');
   return recordOf({
     key,

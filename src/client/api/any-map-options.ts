@@ -1,12 +1,12 @@
 /** The options of `registry.map` without the types of a map's values, for use inside the client. */
 
-import type { z } from 'zod';
+import type { StandardSchema } from '../../base/standard-schema.ts';
 import type { CallOptions, Codec } from './common.ts';
 import type { InvalidMapEntry } from './maps.ts';
 import type { SessionRef } from './sessions.ts';
 
 export interface ValueRules {
-  readonly schema: z.core.$ZodType | undefined;
+  readonly schema: StandardSchema<unknown, unknown> | undefined;
   readonly validate: ((value: never) => boolean) | undefined;
   readonly codec: Codec<unknown> | undefined;
 }

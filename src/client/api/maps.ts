@@ -2,6 +2,7 @@
 
 import type { z } from 'zod';
 import type { ValueIssue } from '../../base/index.ts';
+import type { StandardSchema } from '../../base/standard-schema.ts';
 import type { CallOptions, Codec, JsonValue, Value } from './common.ts';
 import type { ReadOptions, RegistryRecord, WriteOptions } from './keys.ts';
 import type { SessionRef } from './sessions.ts';
@@ -24,12 +25,20 @@ export interface MapOptions extends CallOptions {
   readonly onInvalid?: (entry: InvalidMapEntry) => void;
 }
 
-/** Options of a map whose values a zod schema describes and types. */
+/** Options of a map whose values a schema of zod 4 describes and types. */
 export interface SchemaMapOptions<Schema extends z.core.$ZodType> extends MapOptions {
   /** Checks values when they are put and when they are read. It must be synchronous. */
   readonly schema: Schema;
   /** Converts a value, as given to `put`, to and from bytes; JSON by default. */
   readonly codec?: Codec<z.input<Schema>>;
+}
+
+/** The same with a schema of zod 3, valibot, ArkType or another library with Standard Schema. */
+export interface StandardSchemaMapOptions<In, Out> extends MapOptions {
+  /** Checks values when they are put and when they are read. It must be synchronous. */
+  readonly schema: StandardSchema<In, Out>;
+  /** Converts a value, as given to `put`, to and from bytes; JSON by default. */
+  readonly codec?: Codec<In>;
 }
 
 /**
@@ -215,6 +224,10 @@ export interface RegistryMaps {
     name: string,
     options: SchemaMapOptions<Schema>,
   ): Promise<RegistryMap<z.output<Schema>, z.input<Schema>>>;
+  map<In, Out>(
+    name: string,
+    options: StandardSchemaMapOptions<In, Out>,
+  ): Promise<RegistryMap<Out, In>>;
   map<T = JsonValue>(name: string, options?: PlainMapOptions<T>): Promise<RegistryMap<T>>;
   /** Returns a map in its stored form without opening it, for tools. */
   rawMap(name: string): RawMap;

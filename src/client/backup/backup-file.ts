@@ -13,6 +13,7 @@ import { unawaited } from '../../system/index.ts';
 import type { ReadSnapshot, SnapshotSummary } from '../../registry/language/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { BackupDecoder, type BackupMetadata } from '../../protocol/index.ts';
+import { checkPath } from '../../system/typed-path.ts';
 import { backupPlace } from './backup-place.ts';
 import type { SaveOptions } from '../api/backup.ts';
 
@@ -40,6 +41,7 @@ export async function saveBackup(
 ): Promise<number> {
   knownOptions('saveBackup', options);
   const { force = false, onProgress } = options;
+  checkPath('the backup', file);
   const { path, kind, exists } = await backupPlace(file);
   if (kind === 'stream') return await writeTo(await openNew(path, 'w'), backup, onProgress);
   if (!force && exists) throw existing(file);
@@ -128,6 +130,7 @@ export type BackupSource = string | AsyncIterable<Uint8Array>;
  * @throws HoldfastError as `inspectBackup` does
  */
 export async function loadBackup(source: BackupSource): Promise<LoadedBackup> {
+  checkPath('the backup', source);
   // Loaded on demand: nothing else in a client needs the state machine.
   const { SnapshotImage } = await import('../../registry/index.ts');
   const image = new SnapshotImage();

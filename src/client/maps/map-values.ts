@@ -1,15 +1,14 @@
 /** Converts the values of a map to bytes and back, and checks them. */
-import { z } from 'zod';
-import { HoldfastError, isBytes, messageOf, type ValueIssue } from '../../base/index.ts';
+import { HoldfastError, isBytes, messageOf } from '../../base/index.ts';
+import { issuesText } from '../../base/standard-schema.ts';
 import { unawaited } from '../../system/index.ts';
 import { codecs } from '../values/codecs.ts';
 import { jsonText } from '../values/json-text.ts';
+import { parseWith, type AnySchema, type Checked } from '../values/schemas.ts';
 import type { ValueRules } from '../api/any-map-options.ts';
 import type { Codec } from '../api/common.ts';
 
-export type Decoded<T> =
-  | { readonly type: 'value'; readonly value: T }
-  | { readonly type: 'invalid'; readonly issues: readonly ValueIssue[]; readonly cause: unknown };
+export type Decoded<T> = Checked<T>;
 
 const encoder = new TextEncoder();
 
@@ -34,7 +33,7 @@ const jsonUnderRules = jsonCodec(true);
 
 /** Encodes, decodes and checks the values of one map. */
 export class MapValues<Out, In> {
-  readonly #schema: z.core.$ZodType | undefined;
+  readonly #schema: AnySchema | undefined;
   /** Provided by the user, so it may return anything. */
   readonly #validate: ((value: unknown) => unknown) | undefined;
   readonly #codec: Codec<unknown>;
@@ -91,9 +90,7 @@ export class MapValues<Out, In> {
         return issue('the validate function of the map refuses it', undefined);
       }
       if (this.#schema === undefined) return { type: 'value', value: value as Out };
-      const result = z.safeParse(this.#schema, value);
-      if (result.success) return { type: 'value', value: result.data as Out };
-      return { type: 'invalid', issues: result.error.issues, cause: result.error };
+      return parseWith(this.#schema, value) as Decoded<Out>;
     } catch (cause) {
       return invalid(cause);
     }
@@ -120,10 +117,7 @@ function refusal(
   what: string,
   { issues, cause }: Extract<Decoded<never>, { type: 'invalid' }>,
 ): HoldfastError {
-  const rules = issues.map(({ path, message }) =>
-    path.length === 0 ? message : `${path.map(String).join('.')}: ${message}`,
-  );
-  return new HoldfastError('invalid-value', `${what}: ${rules.join('; ')}`, { issues, cause });
+  return new HoldfastError('invalid-value', `${what}: ${issuesText(issues)}`, { issues, cause });
 }
 
 /** Freezes a value, since all code in the process reads the same object. */

@@ -1,6 +1,7 @@
 import { HoldfastError } from '../../base/index.ts';
 import { type ByteString, MAP_PREFIX } from '../../registry/language/index.ts';
 import { knownOptions } from '../values/option-names.ts';
+import { checkSchema } from '../values/schemas.ts';
 import { detailsIn, MapAccess } from './map-access.ts';
 import { MapHandle } from './map-handle.ts';
 import { encodeMapName } from './map-changes.ts';
@@ -201,8 +202,7 @@ function settingsOf(options: AnyMapOptions): Settings {
   if (schema !== undefined && validate !== undefined) {
     throw invalid('a map takes schema or validate, not both');
   }
-  if (schema !== undefined && !('_zod' in Object(schema)))
-    throw invalid('schema is not a schema of zod 4');
+  if (schema !== undefined) checkSchema('map options: schema', schema);
   return { persist, prune, session, schema, validate, codec, onInvalid };
 }
 

@@ -1,8 +1,11 @@
 /** Codecs for common types of values. */
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { HoldfastError, type ValueIssue, isBytes } from '../../base/index.ts';
-import { describeIssues } from '../../protocol/index.ts';
+import { issuesText, type StandardSchema } from '../../base/standard-schema.ts';
 import { jsonText } from './json-text.ts';
+import { checkedOf, checkSchema, isZod4, parseWith, unusableSchema } from './schemas.ts';
+import type { AnySchema, Checked } from './schemas.ts';
 import type { Codec, JsonValue } from '../api/common.ts';
 
 interface Codecs {
@@ -16,14 +19,17 @@ interface Codecs {
    */
   readonly json: Codec<JsonValue>;
   /**
-   * JSON values checked by a zod schema, when they are encoded and when they are decoded. Errors
-   * have zod's issues as `issues`. A type that JSON lacks, such as `Date`, needs a schema that
-   * converts both ways, like `z.codec`. A one-way `transform` or an asynchronous check is refused
-   * with `invalid-argument`. Properties that are `undefined` are left out.
+   * JSON values checked by a schema, when they are encoded and when they are decoded. It may come
+   * from zod 3.24 or later, valibot, ArkType or another library that follows Standard Schema.
+   * Errors have its issues as `issues`. A type that JSON lacks, such as `Date`, needs a schema that
+   * converts both ways, like `z.codec` of zod 4. A one-way `transform` or an asynchronous check is
+   * refused with `invalid-argument`. Properties that are `undefined` are left out.
    * @example
-   * const user = codecs.zod(z.object({ name: z.string(), born: z.number().int() }));
+   * const user = codecs.schema(z.object({ name: z.string(), born: z.number().int() }));
    */
-  zod<T>(schema: z.core.$ZodType<T>): Codec<T>;
+  schema<T>(schema: StandardSchema<unknown, T>): Codec<T>;
+  /** The same as `schema`. */
+  zod<T>(schema: z.core.$ZodType<T> | StandardSchema<unknown, T>): Codec<T>;
 }
 
 /** The `decode` functions that parse their bytes as JSON. */
@@ -60,7 +66,7 @@ function jsonDecoder<T>(convert: (json: unknown) => T): (bytes: Uint8Array) => T
   return decode;
 }
 
-/** Whether the codec decodes as `codecs.json` or one of `codecs.zod` does. */
+/** Whether the codec decodes as `codecs.json` or one of `codecs.schema` does. */
 export function readsJson(codec: { readonly decode: object }): boolean {
   return jsonDecoders.has(codec.decode);
 }
@@ -97,38 +103,45 @@ const jsonCodec: Codec<JsonValue> = {
 };
 
 /** Returns the checked value, or throws the schema's issues as an error. */
-function checked<T>(check: () => z.ZodSafeParseResult<T>): T {
-  let result: z.ZodSafeParseResult<T>;
+function checked<T>(check: () => Checked<T>): T {
+  let result: Checked<T>;
   try {
     result = check();
   } catch (cause) {
     // The schema is asynchronous or converts one way only, so no value can ever pass.
-    const message = `this schema cannot be used for values: ${reasonIn(cause)}`;
-    throw new HoldfastError('invalid-argument', message, { cause });
+    throw unusableSchema(cause);
   }
-  if (result.success) return result.data;
-  const { issues } = result.error;
-  throw new HoldfastError('invalid-value', describeIssues(result.error), {
-    issues,
-    cause: result.error,
-  });
+  if (result.type === 'value') return result.value;
+  const { issues, cause } = result;
+  throw new HoldfastError('invalid-value', issuesText(issues), { issues, cause });
+}
+
+function schemaCodec<T>(schema: AnySchema<T>): Codec<T> {
+  checkSchema('the argument of the codec', schema);
+  const parse = (value: unknown): T => checked(() => parseWith(schema, value));
+  const decode = jsonDecoder(parse);
+  if (isZod4(schema)) {
+    const unparse = (value: T): unknown => checked(() => checkedOf(z.safeEncode(schema, value)));
+    return { encode: (value) => jsonBytes(unparse(value), true), decode };
+  }
+  const encode = (value: T): Uint8Array => {
+    const bytes = jsonBytes(parse(value), true);
+    // Standard Schema cannot convert back, so a transform would run again on each read.
+    if (isDeepStrictEqual(jsonIn(jsonBytes(decode(bytes), true)), jsonIn(bytes))) return bytes;
+    throw unusableSchema(new Error('it changes a value each time, so values cannot be read back'));
+  };
+  return { encode, decode };
 }
 
 function reasonIn(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Codecs for bytes, text, JSON, and values of a zod schema. */
+/** Codecs for bytes, text, JSON, and values of a schema. */
 export const codecs: Codecs = {
   bytes: bytesCodec,
   text: textCodec,
   json: jsonCodec,
-  zod: (schema) => ({
-    encode: (value) =>
-      jsonBytes(
-        checked(() => z.safeEncode(schema, value)),
-        true,
-      ),
-    decode: jsonDecoder((json) => checked(() => z.safeParse(schema, json))),
-  }),
+  schema: schemaCodec,
+  zod: schemaCodec,
 };

@@ -10,7 +10,8 @@ import {
   serverNameSchema,
   tlsFault,
 } from '../../protocol/index.ts';
-import { parseDuration, parseTtl } from './arguments.ts';
+import { parseDuration } from './arguments.ts';
+import { readTtl } from './ttl.ts';
 import type { Duration } from '../api/common.ts';
 import type { ClientTls, ConnectOptions, LoginOptions, RegistryOptions } from '../api/connect.ts';
 
@@ -59,8 +60,8 @@ const registryFields = {
     .max(MAX_NAME_CHARS, `name has at most ${MAX_NAME_CHARS} characters`)
     .default(''),
   requestTimeout: duration('requestTimeout', 5_000),
-  defaultTtl: duration('defaultTtl', 0, parseTtl),
-  sessionTtl: duration('sessionTtl', 15_000),
+  defaultTtl: duration('defaultTtl', 0, readTtl),
+  sessionTtl: duration('sessionTtl', 15_000, (ttl, what) => readTtl(ttl, what, parseDuration)),
   exactlyOnce: z.boolean('exactlyOnce is true or false').default(true),
   maxInFlight: z
     .int('maxInFlight is a whole number')
@@ -152,5 +153,5 @@ export function ttlOf(options: {
   if (options.persist === true) {
     throw new HoldfastError('invalid-argument', 'a put takes ttl or persist, not both');
   }
-  return parseTtl(options.ttl);
+  return readTtl(options.ttl);
 }

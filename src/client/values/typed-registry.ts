@@ -1,3 +1,5 @@
+import { HoldfastError } from '../../base/index.ts';
+import { isStandardSchema } from '../../base/standard-schema.ts';
 import { unawaited } from '../../system/index.ts';
 import type { Codec, Key } from '../api/common.ts';
 import type { GetOptions, PutOptions, RegistryRecord, WriteOptions } from '../api/keys.ts';
@@ -56,6 +58,12 @@ export class CodecRegistry<T> implements TypedRegistry<T> {
   readonly #codec: Codec<T>;
 
   constructor(registry: UntypedRegistry, codec: Codec<T>) {
+    if (isStandardSchema(codec) && typeof codec.decode !== 'function') {
+      throw new HoldfastError(
+        'invalid-argument',
+        '`as` takes a codec: pass `codecs.schema(schema)`',
+      );
+    }
     this.#registry = registry;
     this.#codec = {
       encode: (value) => unawaited('a codec', codec.encode(value)),

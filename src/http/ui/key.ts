@@ -36,7 +36,7 @@ export async function putKey(registry: Registry, body: unknown): Promise<WriteAn
     throw new HttpError(400, 'modRevision is a number');
   }
   const { ttlMs, session } = (await registry.get(key, { timeout: TIMEOUT })) ?? {};
-  const lasting = ttlMs === undefined ? { persist: true } : { ttl: Math.max(1, ttlMs) };
+  const lasting = ttlMs === undefined ? { persist: true } : { ttl: `${Math.max(1, ttlMs)}ms` };
   const put = op.put(key, bytes, { ...lasting, ephemeral: session !== undefined });
   return change(registry, key, put, modRevision, session);
 }

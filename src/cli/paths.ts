@@ -1,0 +1,65 @@
+/** Reads the paths in flags, arguments, variables and settings as a shell would have. */
+import type { Command } from 'commander';
+import { printable } from '../base/index.ts';
+import { doubtAbout } from '../system/typed-path.ts';
+import { usageError } from './exit.ts';
+
+type Warn = (text: string) => void;
+
+const toStderr: Warn = (text) => void process.stderr.write(`warning: ${text}\n`);
+
+/**
+ * Returns the path that was meant. One that exists as it is written stays in use, with a warning.
+ *
+ * @param place where the path comes from, such as `--data` or `node.yaml:7`
+ * @throws ExitError if it is unknown what was meant
+ */
+export function meantPath(place: string, path: string, warn: Warn = toStderr): string {
+  const doubt = doubtAbout(path);
+  if (doubt === undefined) return path;
+  const { description, meant, isLiteral } = doubt;
+  if (isLiteral) {
+    const other = meant === undefined ? '' : `, and not '${printable(meant)}'`;
+    warn(
+      `${place}: ${description}, but a file or directory of that name exists: it is used${other}`,
+    );
+    return path;
+  }
+  if (meant !== undefined) return meant;
+  const remedy = 'write the plain path, or create it first if that really is its name';
+  throw usageError(`${place}: ${description}, which cannot be resolved here: ${remedy}`);
+}
+
+/** The path in an environment variable. An empty variable counts as one that is not set. */
+export function pathInVariable(name: string, warn?: Warn): string | undefined {
+  const path = process.env[name] ?? '';
+  return path.trim() === '' ? undefined : meantPath(name, path, warn);
+}
+
+/** Whether an option or argument takes paths, by the word that stands for its value in the help. */
+export function takesPath(usage: string): boolean {
+  return /<(?:files?|directory)(?:\.\.\.)?>$/.test(usage);
+}
+
+/** Replaces the paths in the options and arguments of a command that is about to run. */
+export function resolvePaths(command: Command): void {
+  // Commands with a configuration file do this for all sources together, and log the warnings.
+  if (command.options.some(({ long }) => long === '--config')) return;
+  for (let one: Command | null = command; one !== null; one = one.parent) {
+    for (const option of one.options.filter(({ flags }) => takesPath(flags))) {
+      const name = option.attributeName();
+      const place = /--[\w-]+/.exec(option.flags)![0];
+      if (one.getOptionValueSource(name) !== 'cli') continue;
+      one.setOptionValueWithSource(name, resolved(place, one.getOptionValue(name)), 'cli');
+    }
+  }
+  for (const [at, argument] of command.registeredArguments.entries()) {
+    const usage = `<${argument.name()}>`;
+    if (takesPath(usage)) command.processedArgs[at] = resolved(usage, command.processedArgs[at]);
+  }
+}
+
+function resolved(place: string, value: unknown): unknown {
+  if (Array.isArray(value)) return value.map((one) => resolved(place, one));
+  return typeof value === 'string' ? meantPath(place, value) : value;
+}

@@ -1,0 +1,97 @@
+/**
+ * Finds what a shell would have removed from a path or replaced in it. Env files, YAML and programs
+ * have no shell, and a node that took such a path literally would found a new, empty cluster.
+ */
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { HoldfastError, printable } from '../base/index.ts';
+import { warnOnce } from './warnings.ts';
+
+/** A path that was probably not meant literally. */
+export interface DoubtfulPath {
+  /** For messages, such as `'~/data' begins with ~`. */
+  readonly description: string;
+  /** What a shell would have made of it; undefined if that is unknown. */
+  readonly meant: string | undefined;
+  /** Whether a file or directory really has this name, at least up to its last odd part. */
+  readonly isLiteral: boolean;
+}
+
+interface Rule {
+  readonly cause: string;
+  /** Has the flag `g`. */
+  readonly pattern: RegExp;
+  /** Returns undefined if the replacement is unknown. */
+  readonly replace: (match: string) => string | undefined;
+}
+
+const VARIABLE = /\$\{[^}]*\}|\$\(\w+\)|\$[A-Za-z_]\w*|%[A-Z_][A-Z_\d]{2,}%/g;
+const QUOTES = /(?<=^|[/\\])(?:"[^"]*"|'[^']*'|“[^”]*”|‘[^’]*’)(?=$|[/\\])/g;
+const unknown = (): undefined => undefined;
+
+/** In the order in which they are applied. */
+const RULES: readonly Rule[] = [
+  { cause: 'has a line end', pattern: /[\r\n]+/g, replace: () => '' },
+  { cause: 'has a comment', pattern: /\s#\s.*/g, replace: () => '' },
+  { cause: 'has white space around it', pattern: /^\s+|(?<!\s)\s+$/g, replace: () => '' },
+  { cause: 'has quotes', pattern: QUOTES, replace: (quoted) => quoted.slice(1, -1) },
+  { cause: 'has a quote that is not closed', pattern: /^["']|"$/g, replace: unknown },
+  { cause: 'is a URL', pattern: /^[a-z]{2,}:\/\//g, replace: unknown },
+  { cause: 'is not valid UTF-8', pattern: /\ufffd/g, replace: unknown },
+  { cause: 'begins with ~', pattern: /^~(?=$|[/\\])/g, replace: () => homedir() },
+  { cause: 'begins with ~', pattern: /^~[\w.-]+(?=\/)/g, replace: unknown },
+  { cause: 'has a variable', pattern: VARIABLE, replace: valueOf },
+];
+
+/** An empty variable counts as one that is not set. */
+function valueOf(reference: string): string | undefined {
+  const name = reference.replace(/^\$[{(]?|[})]$|%/g, '');
+  return process.env[name] === '' ? undefined : process.env[name];
+}
+
+/** Returns undefined for an ordinary path. */
+export function doubtAbout(path: string): DoubtfulPath | undefined {
+  const causes = new Set<string>();
+  let isKnown = true;
+  let meant = path;
+  for (const { cause, pattern, replace } of RULES) {
+    meant = meant.replaceAll(pattern, (match) => {
+      const replacement = replace(match);
+      causes.add(cause);
+      isKnown &&= replacement !== undefined;
+      return replacement ?? match;
+    });
+  }
+  if (causes.size === 0) return undefined;
+  return {
+    description: `'${printable(path)}' ${[...causes].join(' and ')}`,
+    meant: isKnown && meant !== '' ? meant : undefined,
+    isLiteral: existsSync(oddPartOf(path)),
+  };
+}
+
+/** The path up to the end of its last part that a rule matches. */
+function oddPartOf(path: string): string {
+  const matches = RULES.flatMap(({ pattern }) => [...path.matchAll(pattern)]);
+  const end = Math.max(...matches.map((match) => match.index + match[0].length));
+  const rest = path.slice(end).search(/[/\\]/);
+  return rest === -1 ? path : path.slice(0, end + rest);
+}
+
+/**
+ * Checks a path in the options of the library, which takes paths literally, as `node:fs` does.
+ * Emits a warning if it was probably meant otherwise.
+ *
+ * @throws HoldfastError `invalid-argument` if it does not exist, and the path that was meant does
+ */
+export function checkPath(option: string, path: unknown): void {
+  const doubt = typeof path === 'string' ? doubtAbout(path) : undefined;
+  if (doubt === undefined) return;
+  const { description, meant, isLiteral } = doubt;
+  const rule = `${option}: ${description}, and paths are taken literally`;
+  if (meant !== undefined && existsSync(meant)) {
+    const text = `${rule}; did you mean '${printable(meant)}', which exists?`;
+    if (!isLiteral) throw new HoldfastError('invalid-argument', text);
+    warnOnce('HOLDFAST_LITERAL_PATH', text);
+  } else if (!isLiteral) warnOnce('HOLDFAST_LITERAL_PATH', `${rule}: pass the plain path`);
+}

@@ -1,0 +1,118 @@
+/** Paths and numbers as people write them. These tests change HOME and the working directory. */
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { meantPath } from '../../src/cli/paths.ts';
+import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { runCli } from '../cli/run-cli.ts';
+
+const home = mkdtempSync(join(tmpdir(), 'holdfast-paths-'));
+const data = join(home, 'data');
+mkdirSync(data);
+process.env['HOME'] = home;
+process.chdir(home);
+after(() => rmSync(home, { recursive: true }));
+
+const FORMS = [
+  `"${data}"`,
+  `'${data}'`,
+  `“${data}”`,
+  `${data}\r`,
+  `"${data}"\r`,
+  ` ${data} `,
+  `${data} # of node a`,
+  `${home}\r/data`,
+  '~/data',
+  '"~/data"',
+  '${HOME}/data',
+  '"$HOME"/data',
+  '$(HOME)/data',
+  '%HOME%/data',
+];
+
+function unwarned(text: string): never {
+  assert.fail(text);
+}
+
+async function withVariables<T>(set: Record<string, string>, run: () => Promise<T>): Promise<T> {
+  Object.assign(process.env, set);
+  try {
+    return await run();
+  } finally {
+    for (const name of Object.keys(set)) delete process.env[name];
+  }
+}
+
+test('[CLI-774] a path is read as a shell would have read it, or rejected', () => {
+  for (const form of FORMS) assert.equal(meantPath('--data', form, unwarned), data, form);
+  for (const plain of ['-', "ada's data", 'a~b/~c', '/mnt/c$/50%/a#1', "james'"]) {
+    assert.equal(meantPath('--data', plain, unwarned), plain);
+  }
+  const unknown = [
+    ['${HOLDFAST_UNSET}/data', 'has a variable'],
+    ['${HOME:-/srv}/data', 'has a variable'],
+    ['~ada/data', 'begins with ~'],
+    ['"/srv/my', 'has a quote that is not closed'],
+    ['file:///srv/data', 'is a URL'],
+    ['/srv/m\ufffdller', 'is not valid UTF-8'],
+  ] as const;
+  for (const [form, cause] of unknown) {
+    assert.throws(() => meantPath('--data', form), new RegExp(`--data: '.*' ${cause}, which`));
+  }
+});
+
+test('[CLI-774] a directory that really has such a name stays in use, with a warning', () => {
+  mkdirSync('"kept"');
+  mkdirSync('$kept');
+  for (const path of ['"kept"', '$kept/new']) {
+    const warnings: string[] = [];
+    assert.equal(
+      meantPath('--data', path, (text) => warnings.push(text)),
+      path,
+    );
+    assert.match(warnings.join(), /^--data: .* of that name exists: it is used/);
+  }
+});
+
+test('[CLI-774] every source of a setting has its paths resolved', async () => {
+  writeFileSync('node.yaml', 'id: a\nlisten: 127.0.0.1:7400\ndata: ~/data\ntls-ca: ${HOME}/ca\n');
+  const set = { HOLDFAST_CONFIG: '"~/node.yaml"\r', HOLDFAST_AUDIT: `"${home}/audit"` };
+  const { stdout, stderr } = await withVariables(set, () =>
+    runCli(['config', '--admin-file=~/ops']),
+  );
+  for (const [name, file] of Object.entries({
+    data: 'data',
+    'tls-ca': 'ca',
+    audit: 'audit',
+    'admin-file': 'ops',
+  })) {
+    assert.ok(stdout.includes(`${name}\t${join(home, file)}\t`), `${name}: ${stderr}`);
+  }
+});
+
+test('[CLI-776] a number with a point before three digits is rejected as ambiguous', async () => {
+  writeFileSync(
+    'numbers.yaml',
+    'id: a\nlisten: 127.0.0.1:7400\nstore: memory\nmaxClients: 1.000\n',
+  );
+  for (const more of [[], ['--set', 'maxClients=1.000']]) {
+    const { stderr } = await runCli(['config', '--config', 'numbers.yaml', ...more]);
+    assert.match(stderr, /(?:numbers.yaml:4: maxClients|--set): '1.000' may mean 1000/);
+  }
+});
+
+test('[CLI-774] all commands resolve paths in options, arguments and variables', async () => {
+  const peers = { a: '127.0.0.1:0' };
+  await using node = await Holdfast.start({ id: 'a', peers, store: new MemoryLogStore() });
+  await node.registry.access.addUser('ada');
+  const { token } = await node.registry.access.createToken('ada');
+  writeFileSync('token', token, { mode: 0o600 });
+  const to = ['--endpoints', node.address];
+  assert.match((await runCli(['whoami', '--user-token-file=~/token', ...to])).stdout, /^ada/);
+  const set = { HOLDFAST_USER_TOKEN_FILE: '"${HOME}/token"\r' };
+  assert.match((await withVariables(set, () => runCli(['whoami', ...to]))).stdout, /^ada/);
+  await runCli(['snapshot', 'save', '~/backup', ...to]);
+  assert.ok(existsSync(join(home, 'backup')));
+});
