@@ -33,6 +33,7 @@ const LONG = [
   'test/embed/member-certificates.test.ts',
   'test/embed/return-with-certificates.test.ts',
   'test/embed/save-for-restart.test.ts',
+  'test/etcd/credentials/ends.test.ts',
   'test/examples/journal-conformance.test.ts',
   'test/jepsen-lite/cli-files.test.ts',
   'test/jepsen-lite/cli-simulate.test.ts',

@@ -30,8 +30,11 @@ export interface Activity {
   readonly progressBytes?: number;
 }
 
-/** Why the node cut a connection: a missed deadline, a lack of capacity, or a broken rule. */
-export type CutCause = Exclude<Phase, 'busy'> | 'memory' | 'capacity' | 'protocol';
+/**
+ * Why the node cut a connection: a missed deadline, a lack of capacity, a broken rule, or a
+ * certificate that is no longer trusted.
+ */
+export type CutCause = Exclude<Phase, 'busy'> | 'memory' | 'capacity' | 'protocol' | 'certificate';
 
 /** The tracker polls a handler, so requests that complete at once cost it nothing. */
 export interface ProtocolHandler {

@@ -2,9 +2,12 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer } from 'node:tls';
 import { HoldfastError } from '../base/index.ts';
 import {
+  certificateFault,
+  ClientChains,
   followRenewals,
   formatAddress,
   KEEP_ALIVE_DELAY_MS,
+  whenTrustEnds,
   type HostAndPort,
 } from '../wire/index.ts';
 import type { TrackedConnection } from './tracked-connection.ts';
@@ -114,7 +117,7 @@ export class Port {
   }
 
   #secureServer(tls: PortTls): Server {
-    const { requestCert, protocols, accepted } = this.#options;
+    const { requestCert, protocols, accepted, tracker } = this.#options;
     const { key, cert, ca } = tls;
     const server = createTlsServer({
       ...SOCKET_OPTIONS,
@@ -126,6 +129,7 @@ export class Port {
       ...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
     });
     followRenewals(server, tls);
+    const chains = new ClientChains(server, tls);
     server.on('secureConnection', (socket) => {
       const connection = this.#endHandshake(socket);
       if (connection === undefined) {
@@ -133,6 +137,10 @@ export class Port {
         return;
       }
       connection.secured(socket);
+      const trust = chains.trustOf(socket);
+      if (trust) whenTrustEnds(socket, trust, tls, (why) => connection.cut('certificate', why));
+      const fault = socket.getPeerX509Certificate() && certificateFault(socket);
+      if (fault !== undefined) tracker.onUntrusted?.(socket);
       accepted(connection);
     });
     server.on('tlsClientError', (error, socket) => {

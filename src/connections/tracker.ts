@@ -9,6 +9,7 @@
  * hanging ones cannot lock out clients or peers.
  */
 import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import { gauge, type Metric, type Sample } from '../metrics/index.ts';
 import { clearTimeout, machineClock, setTimeout } from '../system/index.ts';
 import { AddressGroups } from './address-groups.ts';
@@ -30,6 +31,8 @@ export class ConnectionTracker implements ConnectionOwner {
   readonly backlog: ConnectionBudget;
   readonly heap: ConnectionBudget;
   readonly pace: PacedRequests = new PacedRequests();
+  /** Called for each connection that shows a certificate which is not trusted. */
+  onUntrusted: ((socket: TLSSocket) => void) | undefined = undefined;
   readonly #log: CutLog;
   readonly #all = new Set<TrackedConnection>();
   readonly #pending = new AddressGroups<TrackedConnection>();

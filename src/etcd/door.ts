@@ -67,6 +67,12 @@ const METHODS: ReadonlyMap<string, UnaryMethod | StreamMethod> = new Map(
 const MAX_MESSAGE_BYTES = 2 * MIB;
 /** How long a node that stops waits for the answers to calls under way. */
 const LAST_ANSWERS_MS = 1_000;
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
+/** After this code clients open the stream again, with a new token. */
+const TOKEN_ENDED: Status = {
+  code: StatusCode.unavailable,
+  message: 'etcdserver: the auth token of this stream has expired',
+};
 
 /** Where etcd's clients come in, of a node that may still be starting. */
 export class EtcdDoor {
@@ -170,11 +176,16 @@ function begin({ node, leaders, streams }: Served, callers: Callers, any: AnyCal
   if (method.type === 'unary') return handler;
   streams.add(call);
   const forget = needsLeader ? leaders.add(() => call.end(etcdError('noLeader'))) : undefined;
+  const msLeft = callers.msLeft(call.metadata);
+  // A call whose token has ended already is rejected by its method.
+  const hasEnd = msLeft > 0 && msLeft <= LONGEST_TIMER_MS;
+  const cancelTimer = hasEnd ? alarms.set(msLeft, () => call.end(TOKEN_ENDED)) : undefined;
   return {
     ...handler,
     closed: () => {
       streams.delete(call);
       forget?.();
+      cancelTimer?.();
       handler.closed();
     },
   };

@@ -68,6 +68,8 @@ export interface HttpLogins {
   byCertificate(socket: Socket): number;
   /** Rejects with `not-logged-in` or `overloaded`. */
   bySecret(secret: Secret, host: string): Promise<number>;
+  /** Notes a request whose token or cookie cannot be read, for the audit log. */
+  rejected(way: 'token', host: string): void;
   /** Undefined for a login that has ended. */
   accessOf(login: number): LoginAccess | undefined;
 }

@@ -1,14 +1,16 @@
 /** Checks the certificate of a connection. */
 import type { TLSSocket } from 'node:tls';
+import { hasExpired } from './certificate-trust.ts';
 
 /**
  * Why the other side has not shown a certificate of the right authority; undefined when it has.
  *
  * `authorized` alone is not enough: Node.js reports it for every TLS 1.3 session that is resumed,
  * even if the first connection showed no certificate (nodejs/node issue 35317). A session that
- * began with a certificate keeps it, together with the result of its check.
+ * began with a certificate keeps it, together with the result of its check, also after it expired.
  */
 export function certificateFault(socket: TLSSocket): string | undefined {
   if (socket.getPeerX509Certificate() === undefined) return 'is missing';
-  return socket.authorized ? undefined : `is not trusted (${String(socket.authorizationError)})`;
+  if (!socket.authorized) return `is not trusted (${String(socket.authorizationError)})`;
+  return hasExpired(socket) ? 'is not trusted (CERT_HAS_EXPIRED)' : undefined;
 }

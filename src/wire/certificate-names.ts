@@ -29,10 +29,13 @@ export function namesHost(certificate: NodeCertificate, host: string): boolean {
  */
 const ALTERNATIVE = /([^:,"]+):("(?:[^"\\]|\\.)*"|[^,"]*)(?:, |$)/gy;
 
+function commonNames(certificate: X509Certificate): readonly string[] {
+  return [certificate.toLegacyObject().subject?.CN ?? []].flat();
+}
+
 /** The common names (`CN`) of a certificate, and its DNS names and URIs, in this order. */
 export function certificateNames(certificate: X509Certificate): readonly string[] {
-  const { subject } = certificate.toLegacyObject();
-  const names = new Set([subject?.CN ?? []].flat());
+  const names = new Set(commonNames(certificate));
   for (const [, type, name = ''] of (certificate.subjectAltName ?? '').matchAll(ALTERNATIVE)) {
     if (type !== 'DNS' && type !== 'URI') continue;
     names.add(name.startsWith('"') ? String(JSON.parse(name)) : name);
@@ -43,7 +46,17 @@ export function certificateNames(certificate: X509Certificate): readonly string[
 
 /** The names in the certificate of the other side; none unless it shows one that is trusted. */
 export function namesShownBy(socket: Socket): readonly string[] {
-  if (!(socket instanceof TLSSocket) || certificateFault(socket) !== undefined) return [];
-  const certificate = socket.getPeerX509Certificate();
+  const certificate = trustedCertificate(socket);
   return certificate === undefined ? [] : certificateNames(certificate);
+}
+
+/** Those of `namesShownBy` that are common names. */
+export function commonNamesShownBy(socket: Socket): readonly string[] {
+  const certificate = trustedCertificate(socket);
+  return certificate === undefined ? [] : commonNames(certificate);
+}
+
+function trustedCertificate(socket: Socket): X509Certificate | undefined {
+  if (!(socket instanceof TLSSocket) || certificateFault(socket) !== undefined) return undefined;
+  return socket.getPeerX509Certificate();
 }

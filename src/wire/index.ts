@@ -3,6 +3,7 @@ export * from './address.ts';
 export * from './certificate-end.ts';
 export * from './certificate-fault.ts';
 export * from './certificate-names.ts';
+export { ClientChains, trustOf, whenTrustEnds } from './certificate-trust.ts';
 export { followRenewals } from './renewed-texts.ts';
 export * from './client-hello.ts';
 export * from './connection.ts';

@@ -14,6 +14,10 @@ export function loginTokenText(id: number, secret: Uint8Array): string {
   return `hf1.${id}.${Buffer.from(secret).toString('base64url')}`;
 }
 
+export function isLoginToken(text: string): boolean {
+  return PATTERN.test(text.trim());
+}
+
 /** @throws HoldfastError `invalid-argument`, without the token */
 export function readLoginToken(text: string): { readonly id: string; readonly secret: Uint8Array } {
   const [, id, encoded] = PATTERN.exec(text.trim()) ?? [];

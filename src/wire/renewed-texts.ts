@@ -1,7 +1,7 @@
 import type { Server } from 'node:tls';
 
 /** PEM texts that may be replaced while a server uses them. */
-interface RenewableTexts {
+export interface RenewableTexts {
   readonly key: string;
   readonly cert: string;
   readonly ca?: string;

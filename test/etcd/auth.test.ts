@@ -27,8 +27,8 @@ test('[ETCD-31] users and their roles are those of the registry', async () => {
   await etcd.call('UserGrantRole', { user: 'ada', role: 'app' });
   await etcd.call('UserGrantRole', { user: 'ada', role: 'app' });
   const [ada, bot] = await access.users();
-  assert.deepEqual([ada?.name, ada?.roles, waysOf(ada)], ['ada', ['app'], ['password', 'ada']]);
-  assert.deepEqual([bot?.name, waysOf(bot)], ['bot', ['bot']]);
+  assert.deepEqual([ada?.name, ada?.roles, waysOf(ada)], ['ada', ['app'], ['password', 'CN=ada']]);
+  assert.deepEqual([bot?.name, waysOf(bot)], ['bot', ['CN=bot']]);
   assert.deepEqual((await etcd.call('UserGet', { name: 'ada' })).roles, ['app']);
   assert.deepEqual((await etcd.call('UserList', {})).users, ['ada', 'bot']);
 
@@ -139,7 +139,7 @@ test('[ETCD-31] nobody gets an empty password, as by one that its client has has
   const empty = { code: 3, message: /must not be empty/ };
   await assert.rejects(etcd.call('UserAdd', { name: 'anybody', hashedPassword: 'h' }), empty);
   await etcd.call('UserAdd', { name: 'anybody' });
-  assert.deepEqual(waysOf((await node.registry.access.users()).at(-1)), ['anybody']);
+  assert.deepEqual(waysOf((await node.registry.access.users()).at(-1)), ['CN=anybody']);
   await node.registry.access.addUser('kim', { password: 'k' });
   await assert.rejects(etcd.call('UserChangePassword', { name: 'kim' }), empty);
   await assert.rejects(node.registry.access.setPassword('kim', ''), { code: 'invalid-argument' });

@@ -115,7 +115,7 @@ test('[ETCD-30] a login waits while many passwords are being checked', async () 
 });
 
 test('[ETCD-30] who is gone before the token was checked gets no channel', async () => {
-  const logins = { byToken: () => sleep(1, 7) };
+  const logins = { byToken: () => sleep(1, 7), msLeft: () => Infinity };
   const node = { logins, status: () => ({ id: 'a' }) };
   const visit = { channelsFor: () => assert.fail, left: () => undefined } as unknown as Visit;
   const common = { node, authors: { find: () => undefined } } as unknown as SharedByClients;

@@ -163,3 +163,20 @@ test('[WHO-10] a write that may have been carried out says so', async () => {
     { request: 'put', keys: ['b'], ...unknown },
   ]);
 });
+
+test('[SRV-73] a flood of failed logins leaves few lines, and hides no other address', () => {
+  const lines: Record<string, unknown>[] = [];
+  const append = (line: string): void => void lines.push(JSON.parse(line) as (typeof lines)[0]);
+  const audit = new AuditLog({ metrics: [], append }, () => 0);
+  const fail = (address: string): void =>
+    audit.loginFailed({ way: 'token', name: '' }, 'not-logged-in', {
+      address,
+      certificateNames: [],
+    });
+  for (let port = 1; port <= 1000; port++) fail(`10.0.0.1:${port}`);
+  assert.equal(lines.length, 30);
+  for (let host = 2; host <= 200; host++) fail(`10.0.0.${host}`);
+  assert.deepEqual([lines.length, lines[30]?.['address']], [120, '10.0.0.2']);
+  audit.close();
+  assert.equal(lines.at(-1)?.['omittedLines'], 1199 - 120);
+});

@@ -3,6 +3,7 @@ import { byteStringToUtf8, utf8ToByteString } from '../../base/index.ts';
 import {
   isOwnName,
   NameIndex,
+  COMMON_NAME_PREFIX,
   ROOT,
   type LoginWay,
   type RightsRecords,
@@ -29,6 +30,8 @@ import {
 
 /** Without this user, with the role of the same name, access cannot be closed. */
 const ROOT_USER = 'root';
+/** Below this level a member may run a release that does not know `COMMON_NAME_PREFIX`. */
+const COMMON_NAMES_LEVEL = 4;
 
 export const USERS: Service = {
   UserAdd: unary('AuthUserAddRequest', 'HeaderResponse', add),
@@ -40,7 +43,7 @@ export const USERS: Service = {
   UserRevokeRole: unary('AuthUserRevokeRoleRequest', 'HeaderResponse', revokeRole),
 };
 
-/** As with etcd, the name in a client's certificate is that of its user. */
+/** As with etcd, the common name in a client's certificate is that of its user. */
 async function add(
   client: Client,
   { name, password, options, hashedPassword }: Message<'AuthUserAddRequest'>,
@@ -54,9 +57,13 @@ async function add(
   // Users who log in by their certificates are also added with an empty password.
   const hasPassword = options?.no_password !== true && password + hashedPassword !== '';
   if (hasPassword) ways.push(await passwordLogin(client, password));
-  const certificate = { type: 'certificate', name: utf8ToByteString(name) } as const;
-  if (!isTaken(certificate.name, rights)) ways.push(certificate);
-  const user = { id: 0, name: certificate.name, roles: [], maxSessions: 0, writesPerSecond: 0 };
+  const stored = utf8ToByteString(name);
+  const common = COMMON_NAME_PREFIX + stored;
+  if (!isTaken(stored, rights) && !isTaken(common, rights)) {
+    const mayBeCommon = client.node.level() >= COMMON_NAMES_LEVEL;
+    ways.push({ type: 'certificate', name: mayBeCommon ? common : stored });
+  }
+  const user = { id: 0, name: stored, roles: [], maxSessions: 0, writesPerSecond: 0 };
   const added = await changeAnyTime(client, { type: 'putUser', user }, timeoutMs);
   let { revision } = added;
   for (const way of ways) {

@@ -42,8 +42,15 @@ export class Callers {
   find(headers: Texts): Client | Promise<Client> {
     const token = tokenIn(headers);
     if (token === undefined) return this.#clientFor(undefined, headers);
-    const login = this.#logins.get(token);
+    const hasEnded = this.#common.node.logins.msLeft(token) <= 0;
+    const login = hasEnded ? undefined : this.#logins.get(token);
     return login === undefined ? this.#enter(token, headers) : this.#clientFor(login, headers);
+  }
+
+  /** The ms until the token of a call ends, unless its login ends first. */
+  msLeft(headers: Texts): number {
+    const token = tokenIn(headers);
+    return token === undefined ? Infinity : this.#common.node.logins.msLeft(token);
   }
 
   /** The connection is gone. */

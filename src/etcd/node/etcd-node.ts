@@ -48,6 +48,8 @@ export interface EtcdLogins {
   byToken(token: string, host: string): Promise<number>;
   /** Whether a login was removed, or has expired. */
   hasEnded(login: number): boolean;
+  /** The ms until a token from `passFor` ends; `Infinity` for other tokens. */
+  msLeft(token: string): number;
   /** Resolves to what the cluster keeps of a new password. Rejects with `overloaded`. */
   hashPassword(password: string): Promise<LoginWay>;
 }

@@ -77,6 +77,8 @@ export class Visitors {
       return secret.way === 'token' ? { login, token: secret.text } : { login };
     } catch (error) {
       if (!isNeeded) return undefined;
+      const isDamaged = error instanceof HoldfastError && error.code === 'invalid-argument';
+      if (isDamaged) logins.rejected('token', hostOf(request));
       if (request.headers.authorization !== undefined) throw error;
       if (!(error instanceof HoldfastError) || !ENDED.has(error.code)) throw error;
       // The browser forgets it, and a page that stays open does not send it for ever.

@@ -4,6 +4,8 @@ import type { Role } from './rights-types.ts';
 export const GUEST = 0;
 /** The login of nodes and of programs around embedded nodes, and the id of their user. */
 export const NODE = 1;
+/** A certificate login whose name begins with this matches common names only. */
+export const COMMON_NAME_PREFIX = 'CN=';
 /** The role that has all rights. It is built in and never changes. */
 export const ROOT: Role = {
   id: 1,

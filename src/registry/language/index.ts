@@ -5,7 +5,7 @@
  */
 export * from './codec/index.ts';
 export type * from './basics.ts';
-export { GUEST, NODE, ROOT } from './built-in-rights.ts';
+export { COMMON_NAME_PREFIX, GUEST, NODE, ROOT } from './built-in-rights.ts';
 export {
   decodeSessionMetadata,
   encodeSessionMetadata,

@@ -78,7 +78,7 @@ export class LoginEnds {
         const date = this.dateOf(id);
         return { id, date, time: Math.min(endsAt, date - origin) };
       })
-      .sort((a, b) => a.time - b.time);
+      .toSorted((a, b) => a.time - b.time);
     this.#sorted = { rights, spans, ends };
     return ends;
   }

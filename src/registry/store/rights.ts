@@ -51,8 +51,6 @@ export class Rights {
   #known: Size | undefined;
   /** One command asks several times, and most have the login of the one before. */
   #lastHolder: Holder | undefined = undefined;
-  /** Null before its first use. */
-  #nextToEnd: Login | undefined | null = null;
 
   constructor(ownerOf: OwnerOf, records: RightsRecords = INITIAL, accesses?: Map<number, Access>) {
     this.records = records;
@@ -153,15 +151,6 @@ export class Rights {
   certificateLogin(name: ByteString): Login | undefined {
     this.#certificates ??= certificatesOf(this.records.logins.values());
     return this.#certificates.find(name);
-  }
-
-  /** The login whose time is over first; undefined if none has an end. */
-  get nextToEnd(): Login | undefined {
-    if (this.#nextToEnd === null) {
-      const ending = [...this.records.logins.values()].filter(({ endsAt }) => endsAt > 0);
-      this.#nextToEnd = ending.toSorted((a, b) => a.endsAt - b.endsAt)[0];
-    }
-    return this.#nextToEnd;
   }
 
   /** Whether guests or a login without an end may change rights. Otherwise nobody ever could. */

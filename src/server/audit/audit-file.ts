@@ -1,9 +1,10 @@
 /** The file that `serve --audit` names: lines are appended to it, and no request waits for it. */
-import { open, stat, type FileHandle } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import { Counter, type Metric } from '../../metrics/index.ts';
 import type { Environment } from '../../node/index.ts';
 import { dateNow } from '../../system/index.ts';
+import { standardStream, type AuditSink } from './standard-streams.ts';
 
 type FileEnvironment = Pick<Environment, 'now' | 'defer' | 'log'>;
 
@@ -18,9 +19,10 @@ const NOTHING = Buffer.alloc(0);
 
 /** An open file, and what tells it from another one at the same path. */
 interface OpenFile {
-  readonly handle: FileHandle;
-  readonly device: number;
-  readonly inode: number;
+  readonly handle: AuditSink;
+  /** Both are absent for a standard stream, which is never replaced. */
+  readonly device?: number;
+  readonly inode?: number;
 }
 
 export class AuditFile {
@@ -58,7 +60,8 @@ export class AuditFile {
     try {
       return new AuditFile(path, environment, await openFile(path));
     } catch (error) {
-      const rule = 'name a file that this process may write, in a directory that exists';
+      const rule =
+        'name a file that this process may write, in a directory that exists, or - for stdout';
       const message = `audit: cannot write to ${path} (${messageOf(error)}): ${rule}`;
       throw new HoldfastError('invalid-argument', message, { cause: error });
     }
@@ -128,8 +131,8 @@ export class AuditFile {
   /** Opens the path anew if the file there is another one by now, or gone. */
   async #follow(): Promise<void> {
     const now = this.#environment.now();
-    if (now - this.#lookedAt < LOOK_MS) return;
     const { device, inode, handle } = this.#file;
+    if (inode === undefined || now - this.#lookedAt < LOOK_MS) return;
     const present = await stat(this.#path).catch(() => undefined);
     if (present?.ino !== inode || present.dev !== device) {
       this.#file = await openFile(this.#path);
@@ -161,6 +164,8 @@ export class AuditFile {
 }
 
 async function openFile(path: string): Promise<OpenFile> {
+  const stream = standardStream(path);
+  if (stream !== undefined) return { handle: stream };
   // Opening a pipe would wait for its reader.
   const present = await stat(path).catch(() => undefined);
   if (present !== undefined && !present.isFile() && !present.isCharacterDevice()) {

@@ -1,4 +1,4 @@
-/** Who did what: one line of JSON for each write of a client of this node. */
+/** Who did what: one line of JSON for each write of a client, and for each failed login. */
 import type { HoldfastError } from '../../base/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Request, Response } from '../../protocol/index.ts';
@@ -12,21 +12,29 @@ import {
   withoutLogin,
   type KeyRange,
 } from '../../registry/index.ts';
+import { hostOf } from '../../wire/index.ts';
+import type { LoginAttempt, LoginAudit, LoginClient } from '../logins/failed-logins.ts';
 import type { ConnectedClient } from '../requests/connected-client.ts';
 import type { OpenRequest } from '../requests/open-request.ts';
 import { nodeAction } from '../requests/operator-actions.ts';
 import { readCommand, readQuery } from '../requests/read-command.ts';
 import type { AuditFile } from './audit-file.ts';
 import { changedNames, readNames, requestName, textJson } from './command-names.ts';
+import { FailureBudget } from './failure-budget.ts';
 
 type ErrorResponse = Extract<Response, { type: 'error' }>;
 
-export class AuditLog {
+const NOT_LOGGED_IN = ',"result":"not-logged-in"';
+
+export class AuditLog implements LoginAudit {
   readonly metrics: readonly Metric[];
   readonly #file: Pick<AuditFile, 'append'>;
   readonly #date: () => number;
   /** Who each client is, as fields. */
   readonly #clients = new WeakMap<ConnectedClient, string>();
+  readonly #failures = new FailureBudget((omitted) => {
+    this.#file.append(`{"time":"${this.#now()}","request":"login","omittedLines":${omitted}}`);
+  });
   /** The last moment and its text, which many lines share. */
   #at = NaN;
   #time = '';
@@ -72,6 +80,18 @@ export class AuditLog {
   refused(request: Request, { code }: HoldfastError, client: ConnectedClient): void {
     const action = nodeAction(request);
     this.#write(client, request.type, actionJson(action), `,"result":"${code}"`);
+  }
+
+  /** `attempt.name` has no secret in it. */
+  loginFailed({ way, name }: LoginAttempt, result: string, client: LoginClient): void {
+    const tried = `,"way":"${way}"${name === '' ? '' : `,"name":${textJson(name)}`}`;
+    const who = { program: undefined, ...client };
+    if (this.#withinBudget(who)) this.#append(who, 'login', tried, `,"result":${textJson(result)}`);
+  }
+
+  /** Writes how many lines were omitted. To be called before the file is closed. */
+  close(): void {
+    this.#failures.endWindow();
   }
 
   #asked(bytes: Uint8Array, response: Response, client: ConnectedClient): void {
@@ -125,6 +145,16 @@ export class AuditLog {
   }
 
   #write(client: ConnectedClient, request: string, what: string, result: string): void {
+    if (result !== NOT_LOGGED_IN || this.#withinBudget(client)) {
+      this.#append(client, request, what, result);
+    }
+  }
+
+  #withinBudget({ pageAt = '', address = pageAt }: ConnectedClient): boolean {
+    return this.#failures.take(hostOf(address) ?? address);
+  }
+
+  #append(client: ConnectedClient, request: string, what: string, result: string): void {
     const who = this.#clients.get(client) ?? this.#describe(client);
     this.#file.append(`{"time":"${this.#now()}"${who},"request":"${request}"${what}${result}}`);
   }

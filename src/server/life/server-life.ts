@@ -8,7 +8,7 @@ import {
   type NodeOptions,
   type RaftNode,
 } from '../../node/index.ts';
-import type { HoldfastError } from '../../base/index.ts';
+import { oneLine, type HoldfastError } from '../../base/index.ts';
 import type { ConnectionTracker } from '../../connections/index.ts';
 import { type RegistryLimits, RegistryStateMachine } from '../../registry/index.ts';
 import {
@@ -18,7 +18,9 @@ import {
   type RenewableTls,
   type TcpTransportOptions,
 } from '../../transport/index.ts';
+import { certificateNames } from '../../wire/index.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
+import { clientOn } from '../requests/connected-client.ts';
 import type { Examine, Maintain } from '../requests/conversation-context.ts';
 import { LimitsNotice } from './limits-notice.ts';
 import { guestsOf } from './machine-options.ts';
@@ -143,9 +145,16 @@ export function assembleLife(life: LifeOptions): ServerLife {
   return { node, service, registry, endChores, whyNotAnew: transport.whyNotAnew.bind(transport) };
 }
 
-function trackerOf({ hooks, environment, resolved }: LifeOptions): ConnectionTracker {
+function trackerOf({ hooks, environment, resolved, audit }: LifeOptions): ConnectionTracker {
   const { serviceLimits } = resolved;
-  return hooks.connections ?? trackConnections(environment.log.bind(environment), serviceLimits);
+  const tracker =
+    hooks.connections ?? trackConnections(environment.log.bind(environment), serviceLimits);
+  tracker.onUntrusted = (socket) => {
+    const [name = ''] = certificateNames(socket.getPeerX509Certificate()!);
+    const attempt = { way: 'certificate', name: oneLine(name) } as const;
+    audit?.loginFailed(attempt, 'wrong-certificate', clientOn(socket));
+  };
+  return tracker;
 }
 
 function transportOf(

@@ -167,6 +167,7 @@ class Server implements RunningServer {
     await endLife(this.#life);
     await this.#beginningAnew;
     await endLife(this.#life);
+    this.#auditLog?.close();
     await this.#audit?.close();
     this.#ended(undefined);
   }
@@ -188,6 +189,7 @@ class Server implements RunningServer {
   /** The server has ended because of an error. */
   #fail(why: HoldfastError): void {
     this.#maintenance.stop();
+    this.#auditLog?.close();
     void this.#audit?.close();
     this.#ended(why);
   }

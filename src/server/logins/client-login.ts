@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { HoldfastError, oneLine, utf8ToByteString } from '../../base/index.ts';
+import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
 import type { Answer } from '../../node/index.ts';
 import { encodeLoginAnswer, type LoginAnswer, type LoginStep } from '../../protocol/index.ts';
 import { GUEST, NODE, RIGHTS_LEVEL, type Login, type Rights } from '../../registry/index.ts';
@@ -11,6 +11,7 @@ import {
   verifierOf,
   type ProofTerms,
 } from '../../wire/index.ts';
+import { refusalOf } from './failed-logins.ts';
 import type { Logins } from './logins.ts';
 
 type Begin = Extract<LoginStep, { type: 'begin' }>;
@@ -92,16 +93,9 @@ export class ClientLogin {
     const { rights } = this.#logins.registry;
     if (rights === this.#judgedBy) return;
     this.#judgedBy = rights;
-    this.#id = this.#proven ?? this.#byCertificate(rights);
+    this.#id =
+      this.#proven ?? this.#logins.byCertificate(this.#client.certificateNames)?.id ?? GUEST;
     this.#hasEnded = rights.userOf(this.#id) === undefined;
-  }
-
-  #byCertificate(rights: Rights): number {
-    for (const name of this.#client.certificateNames) {
-      const login = rights.certificateLogin(utf8ToByteString(name));
-      if (login !== undefined) return login.id;
-    }
-    return GUEST;
   }
 
   /** Takes a step of the client, and answers with a `LoginAnswer`. */
@@ -126,7 +120,7 @@ export class ClientLogin {
       this.#logins.catchUp(() => answer(this.#begin(step)));
     } else if (step.type === 'begin') answer(this.#begin(step));
     else if (step.type === 'actFor') answer(this.#actFor(step.login));
-    else this.#prove(step.proof, host, answer);
+    else this.#prove(step.proof, answer);
   }
 
   /**
@@ -172,11 +166,7 @@ export class ClientLogin {
     return { type: 'challenge', nonce, hash };
   }
 
-  #prove(
-    proof: Uint8Array,
-    host: string,
-    answer: (given: LoginAnswer | HoldfastError) => void,
-  ): void {
+  #prove(proof: Uint8Array, answer: (given: LoginAnswer | HoldfastError) => void): void {
     const challenge = this.#challenge;
     // A challenge is good for one proof.
     this.#challenge = undefined;
@@ -190,14 +180,13 @@ export class ClientLogin {
       return;
     }
     const { begin, login } = challenge;
-    const reject = (): void => {
-      const refusal = refusalOf(begin);
-      this.#logins.refused(host, `${this.#client.describe()} could not log in: ${refusal.message}`);
-      answer(refusal);
+    const reject = (error = refusalOf(begin)): void => {
+      this.#logins.refused(begin, error, this.#client, this.#client.describe());
+      answer(error);
     };
     if (isExpiredToken(this.#logins, begin)) return reject();
     this.#logins.catchUp((error) => {
-      if (error !== undefined) answer(error);
+      if (error !== undefined) reject(error);
       // The user, the password or the token may be new.
       else if (this.#find(begin)?.id !== login?.id) answer(this.#begin(begin));
       else reject();
@@ -231,16 +220,4 @@ export function isExpiredToken(
   { way, name }: Pick<Begin, 'way' | 'name'>,
 ): boolean {
   return way === 'token' && logins.hasExpired(Number(name));
-}
-
-/** Says the same of a user who does not exist and of a wrong password. */
-export function refusalOf({ way, name }: Pick<Begin, 'way' | 'name'>): HoldfastError {
-  // `USER:PASSWORD` is a common mistake for a name, and this text goes into the log.
-  const shown = oneLine(name.replace(/:.*/s, ':...'));
-  const text =
-    way === 'token'
-      ? `token ${shown} is unknown, or has ended: make a new one`
-      : `there is no user '${shown}' with this password: check both, ` +
-        `or have an admin set a new password (\`holdfast user password ${shown}\`)`;
-  return new HoldfastError('not-logged-in', text);
 }

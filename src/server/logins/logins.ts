@@ -1,10 +1,23 @@
 /** What the logins of all clients of a node share. */
-import type { HoldfastError } from '../../base/index.ts';
+import { byteStringToUtf8, oneLine, type HoldfastError } from '../../base/index.ts';
 import type { Environment, RaftNode, ReadOptions } from '../../node/index.ts';
-import { NODE, RIGHTS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts';
+import {
+  COMMON_NAME_PREFIX,
+  NODE,
+  RIGHTS_LEVEL,
+  type Login,
+  type RegistryStateMachine,
+} from '../../registry/index.ts';
 import { dateNow } from '../../system/index.ts';
 import type { PeerCertificates } from '../../transport/index.ts';
-import { keysOf, type LoginKeys } from '../../wire/index.ts';
+import { hostOf, keysOf, type LoginKeys } from '../../wire/index.ts';
+import { matchCertificate } from './certificate-logins.ts';
+import {
+  shownName,
+  type LoginAttempt,
+  type LoginAudit,
+  type LoginClient,
+} from './failed-logins.ts';
 import { RightsRecovery, type RecoveringNode } from './rights-recovery.ts';
 import { WrongProofs } from './wrong-proofs.ts';
 
@@ -16,6 +29,7 @@ export interface LoginsOptions {
   readonly peerRule?: PeerCertificates | undefined;
   /** See `RegistryServiceOptions`. */
   readonly previousLevel?: number | undefined;
+  readonly audit?: LoginAudit | undefined;
 }
 
 /** Wrong proofs are judged again by the latest rights, which this node may not have heard of. */
@@ -28,6 +42,8 @@ export class Logins {
   readonly recovery: RightsRecovery;
   readonly #options: LoginsOptions;
   readonly #wrong = new WrongProofs();
+  /** The logins about which `byCertificate` has warned. */
+  readonly #warned = new Set<number>();
   #hasCaughtUp = false;
 
   constructor(options: LoginsOptions) {
@@ -113,12 +129,41 @@ export class Logins {
     this.#options.node.readBarrier('linearizable', learnt, options);
   }
 
-  /** Notes a wrong proof. `host` is an IP address. */
-  refused(host: string, line: string): void {
+  /** The login that a certificate with these names stands for. */
+  byCertificate(names: readonly string[]): Login | undefined {
+    const match = matchCertificate(this.registry.rights, names);
+    if (match?.isAlternative === true) this.#warnOfAlternative(match.login);
+    return match?.login;
+  }
+
+  /** Release 0.3 gave each user who was added through etcd's API a login with the user's name. */
+  #warnOfAlternative({ id, user, way }: Login): void {
+    const name = this.registry.rights.records.users.get(user)?.name;
+    if (way.type !== 'certificate' || way.name !== name || this.#warned.has(id)) return;
+    this.#warned.add(id);
+    const shown = oneLine(byteStringToUtf8(name));
+    const add = `holdfast user certificate ${shown} ${COMMON_NAME_PREFIX}${shown}`;
+    this.#options.environment.log(
+      'warn',
+      `a certificate has logged in as user '${shown}' by a DNS name or URI. To accept the common ` +
+        `name only, as etcd does, run \`${add}\` and \`holdfast user remove-login ${id}\``,
+    );
+  }
+
+  /** Notes a wrong proof, which slows its address down. `who` names the client in the log. */
+  refused(attempt: LoginAttempt, error: HoldfastError, client: LoginClient, who: string): void {
     const { environment } = this.#options;
+    const host = hostOf(client.address ?? '') ?? client.address ?? '';
     const now = environment.now();
-    if (this.#wrong.delayMs(host, now) === 0) environment.log('warn', line);
+    const isLogged = this.#wrong.delayMs(host, now) === 0;
+    if (isLogged) environment.log('warn', `${who} could not log in: ${error.message}`);
     this.#wrong.add(host, now);
+    this.audit(attempt, error, client);
+  }
+
+  /** Writes a failed login to the audit log. */
+  audit(attempt: LoginAttempt, { code }: HoldfastError, client: LoginClient): void {
+    this.#options.audit?.loginFailed({ way: attempt.way, name: shownName(attempt) }, code, client);
   }
 
   /** Answers at once, unless there were too many wrong proofs from this IP address. */

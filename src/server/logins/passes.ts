@@ -28,6 +28,12 @@ export function isPass(text: string): boolean {
   return PATTERN.test(text);
 }
 
+/** The date in a pass, which only `openPass` verifies; undefined for other texts. */
+export function endOfPass(text: string): number | undefined {
+  const endsAt = PATTERN.exec(text)?.[2];
+  return endsAt === undefined ? undefined : Number(endsAt);
+}
+
 /** The login that a pass claims to be of. */
 export function loginInPass(text: string): number {
   return Number(PATTERN.exec(text)?.[1]);

@@ -1,22 +1,24 @@
 /** As whom requests act that prove nothing, so that the node checks the secrets itself. */
 import { timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { byteStringToBytes, HoldfastError, utf8ToByteString } from '../../base/index.ts';
+import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
 import { GUEST, NODE, type KeyRange, type Login, type LoginWay } from '../../registry/index.ts';
 import {
+  isLoginToken,
   keysOf,
   keysOfPassword,
-  namesShownBy,
   newVerifier,
   readLoginToken,
   strangersHash,
   verifierOf,
   type LoginKeys,
 } from '../../wire/index.ts';
-import { isExpiredToken, passwordOf, refusalOf, tokenOf } from './client-login.ts';
+import { loginNamesOf } from './certificate-logins.ts';
+import { isExpiredToken, passwordOf, tokenOf } from './client-login.ts';
+import { refusalOf, type LoginAttempt, type LoginClient } from './failed-logins.ts';
 import { KnownPasswords } from './known-passwords.ts';
 import type { Logins } from './logins.ts';
-import { isPass, loginInPass, openPass, sealPass } from './passes.ts';
+import { endOfPass, isPass, loginInPass, openPass, sealPass } from './passes.ts';
 import { Turns } from './turns.ts';
 
 /** Each check keeps one of the threads busy that also write the log. */
@@ -95,12 +97,20 @@ export class WebLogins {
   }
 
   #ofCertificate(socket: Socket): Login | undefined {
-    const { rights } = this.#logins.registry;
-    for (const name of namesShownBy(socket)) {
-      const login = rights.certificateLogin(utf8ToByteString(name));
-      if (login !== undefined) return login;
-    }
-    return undefined;
+    return this.#logins.byCertificate(loginNamesOf(socket));
+  }
+
+  /** Writes to the audit log that a request had a credential which cannot be used. */
+  rejected(way: LoginAttempt['way'], host: string): HoldfastError {
+    const error = new HoldfastError('not-logged-in', `this ${way} has ended: log in again`);
+    this.#logins.audit({ way, name: '' }, error, clientAt(host));
+    return error;
+  }
+
+  /** The ms until a pass ends; `Infinity` for other tokens, which end with their logins. */
+  msLeft(token: string): number {
+    const end = endOfPass(token);
+    return end === undefined ? Infinity : end - this.#logins.date;
   }
 
   /**
@@ -121,9 +131,11 @@ export class WebLogins {
    */
   async byToken(text: string, host: string): Promise<number> {
     if (!isPass(text)) {
+      if (!isLoginToken(text)) throw this.rejected('token', host);
       const { id, secret } = readLoginToken(text);
       return await this.bySecret({ way: 'token', name: id, secret }, host);
     }
+    if (this.msLeft(text) <= 0) throw this.rejected('token', host);
     await this.#recovered('isComplete');
     const login = this.#openPass(text);
     if (login !== undefined) return login;
@@ -131,7 +143,7 @@ export class WebLogins {
     await this.#catchUp();
     const late = this.#openPass(text);
     if (late !== undefined) return late;
-    throw new HoldfastError('not-logged-in', 'this token has ended: log in again');
+    throw this.rejected('token', host);
   }
 
   /**
@@ -177,6 +189,7 @@ export class WebLogins {
   }
 
   async #prove(secret: WebSecret, host: string): Promise<Proven> {
+    let error: HoldfastError | undefined;
     while (!isExpiredToken(this.#logins, secret)) {
       const known = this.#find(secret);
       const keys = await this.#keysOf(secret, known);
@@ -185,12 +198,12 @@ export class WebLogins {
         const pass = secret.way === 'token' || !isRight ? '' : this.#sealPass(known, keys);
         if (isRight) return { login: known.id, pass };
       }
-      await this.#catchUp();
+      error = await new Promise((resolve) => this.#logins.catchUp(resolve));
       // The user, the password or the token may be new here.
-      if (this.#find(secret)?.id === known?.id) break;
+      if (error !== undefined || this.#find(secret)?.id === known?.id) break;
     }
-    const refusal = refusalOf(secret);
-    this.#logins.refused(host, `a client at ${host} could not log in: ${refusal.message}`);
+    const refusal = error ?? refusalOf(secret);
+    this.#logins.refused(secret, refusal, clientAt(host), `a client at ${host}`);
     await this.#pause(host);
     throw refusal;
   }
@@ -260,6 +273,10 @@ export class WebLogins {
       seesLocks: access.rangesOf('keys', 'read', 'lock'),
     };
   }
+}
+
+function clientAt(host: string): LoginClient {
+  return { address: host, certificateNames: [] };
 }
 
 const ALL: readonly KeyRange[] = [{ start: '', end: undefined }];

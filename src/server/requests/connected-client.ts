@@ -2,7 +2,8 @@ import type { Socket } from 'node:net';
 import { hostname } from 'node:os';
 import { oneLine } from '../../base/index.ts';
 import type { ClientConnection } from '../../transport/index.ts';
-import { formatAddress, namesShownBy, type ClientProgram } from '../../wire/index.ts';
+import { formatAddress, type ClientProgram } from '../../wire/index.ts';
+import { loginNamesOf } from '../logins/certificate-logins.ts';
 
 /** The client at the other end of a connection, as the log of the node names it. */
 export interface ConnectedClient {
@@ -16,7 +17,7 @@ export interface ConnectedClient {
   readonly software?: string;
   /**
    * The names in its certificate, which an authority has confirmed: `CN`, then DNS names and URIs.
-   * Empty without a certificate.
+   * See `loginNamesOf`. Empty without a certificate.
    */
   readonly certificateNames: readonly string[];
   /** The user that it has logged in as; see `ClientUsers`. */
@@ -44,7 +45,7 @@ export function clientAt({ socket, hello }: ClientConnection): ConnectedClient {
 export function clientOn(socket: Socket, program?: ClientProgram): ConnectedClient {
   const { remoteAddress: host = 'unknown', remotePort: port = 0 } = socket;
   const address = formatAddress({ host, port });
-  return { address, program, certificateNames: namesShownBy(socket) };
+  return { address, program, certificateNames: loginNamesOf(socket) };
 }
 
 /** For example `report.js on web-1 (pid 17, 10.0.0.7:51234, user ops, certificate web-1)`. */

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
+import type { TLSSocket } from 'node:tls';
 import { HoldfastError, messageOf } from '../../base/index.ts';
-import { openSocket, parseAddress } from '../../wire/index.ts';
+import { openSocket, parseAddress, trustOf, whenTrustEnds } from '../../wire/index.ts';
 import type { TlsOptions } from './options.ts';
 
 /**
@@ -27,5 +28,9 @@ function connect(address: string, tls: TlsOptions | undefined, connected: () => 
     ...(ca === undefined ? {} : { ca }),
     ...(serverName === undefined ? {} : { servername: serverName }),
   };
-  return openSocket(target, settings).once('secureConnect', connected);
+  const socket = openSocket(target, settings) as TLSSocket;
+  return socket.once('secureConnect', () => {
+    whenTrustEnds(socket, trustOf(socket, tls), tls, (why) => socket.destroy(new Error(why)));
+    connected();
+  });
 }

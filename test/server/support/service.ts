@@ -28,6 +28,8 @@ export class TestService {
   readonly maintained: string[] = [];
   /** Time that has passed since the node's clock was read. */
   unseenMs = 0;
+  /** Ms since 1970. */
+  date = 1_800_000_000_000;
   readonly service: RegistryService;
 
   constructor(setup: ServiceSetup = {}) {
@@ -43,6 +45,7 @@ export class TestService {
           this.unseenMs = 0;
           return nowMs;
         },
+        date: () => this.date,
         defer: this.schedule.defer,
         setTimer: (_delayMs, callback) => {
           this.timers.push(callback);

@@ -1,0 +1,45 @@
+import { clearTimeout, setTimeout } from '../../system/index.ts';
+
+const WINDOW_MS = 60_000;
+const LINES_PER_HOST = 30;
+const LINES_IN_ALL = 120;
+
+/**
+ * Limits the lines about clients that have not logged in, since anybody who reaches the port can
+ * cause them. One address cannot use up the budget of the others.
+ */
+export class FailureBudget {
+  readonly #report: (omitted: number) => void;
+  /** The lines of this window, by IP address. */
+  readonly #lines = new Map<string, number>();
+  #total = 0;
+  #omitted = 0;
+  #timer: NodeJS.Timeout | undefined = undefined;
+
+  /** @param report receives the number of omitted lines at the end of a window that had any */
+  constructor(report: (omitted: number) => void) {
+    this.#report = report;
+  }
+
+  /** Counts a line, and returns whether it may be written. */
+  take(host: string): boolean {
+    this.#timer ??= setTimeout(() => this.endWindow(), WINDOW_MS).unref();
+    const lines = this.#lines.get(host) ?? 0;
+    if (lines >= LINES_PER_HOST || this.#total >= LINES_IN_ALL) {
+      this.#omitted += 1;
+      return false;
+    }
+    this.#lines.set(host, lines + 1);
+    this.#total += 1;
+    return true;
+  }
+
+  endWindow(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    if (this.#omitted > 0) this.#report(this.#omitted);
+    this.#lines.clear();
+    this.#total = 0;
+    this.#omitted = 0;
+  }
+}

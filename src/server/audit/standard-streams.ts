@@ -1,0 +1,39 @@
+/** Standard output and standard error as the destination of audit lines. */
+import type { Writable } from 'node:stream';
+
+/** Where audit lines are written. Fits `FileHandle`. */
+export interface AuditSink {
+  write(bytes: Buffer, from: number): Promise<{ readonly bytesWritten: number }>;
+  close(): Promise<void>;
+}
+
+const STANDARD_OUTPUT = /^(?:-|\/dev\/stdout|\/(?:dev|proc\/self)\/fd\/1)$/;
+const STANDARD_ERROR = /^(?:\/dev\/stderr|\/(?:dev|proc\/self)\/fd\/2)$/;
+
+/**
+ * Undefined unless the path names a standard stream. Lines go through the stream of the process
+ * instead of a second descriptor, so that they never land inside a line of the node's log.
+ */
+export function standardStream(path: string): AuditSink | undefined {
+  if (STANDARD_OUTPUT.test(path)) return sinkOf(process.stdout);
+  return STANDARD_ERROR.test(path) ? sinkOf(process.stderr) : undefined;
+}
+
+function sinkOf(stream: Writable): AuditSink {
+  // The callback of `write` gets the error, too. Without a listener it would end the process.
+  const ignore = (): void => undefined;
+  stream.on('error', ignore);
+  return {
+    write: (bytes, from) =>
+      new Promise((resolve, reject) => {
+        stream.write(bytes.subarray(from), (error) => {
+          if (error) reject(error);
+          else resolve({ bytesWritten: bytes.length - from });
+        });
+      }),
+    close: () => {
+      stream.off('error', ignore);
+      return Promise.resolve();
+    },
+  };
+}

@@ -1,0 +1,38 @@
+/**
+ * Finds the login that a client's certificate stands for. The login `CN=NAME` matches a common name
+ * only. The login `NAME` matches a common name, a DNS name or a URI.
+ */
+import type { Socket } from 'node:net';
+import { utf8ToByteString } from '../../base/index.ts';
+import { COMMON_NAME_PREFIX, type Login, type Rights } from '../../registry/index.ts';
+import { commonNamesShownBy, namesShownBy } from '../../wire/index.ts';
+
+export interface CertificateMatch {
+  readonly login: Login;
+  /** Whether a DNS name or URI has matched. */
+  readonly isAlternative: boolean;
+}
+
+/** The names in a trusted certificate, followed by `CN=NAME` for each common name. */
+export function loginNamesOf(socket: Socket): readonly string[] {
+  // Otherwise the DNS name `CN=root` would pass for a common name.
+  const plain = namesShownBy(socket).filter((name) => !isCommon(name));
+  return [...plain, ...commonNamesShownBy(socket).map((name) => COMMON_NAME_PREFIX + name)];
+}
+
+/** @param names those of `loginNamesOf` */
+export function matchCertificate(
+  rights: Rights,
+  names: readonly string[],
+): CertificateMatch | undefined {
+  for (const name of [...names.filter(isCommon), ...names]) {
+    const login = rights.certificateLogin(utf8ToByteString(name));
+    if (login === undefined) continue;
+    return { login, isAlternative: !isCommon(name) && !names.includes(COMMON_NAME_PREFIX + name) };
+  }
+  return undefined;
+}
+
+function isCommon(name: string): boolean {
+  return name.startsWith(COMMON_NAME_PREFIX);
+}

@@ -1,0 +1,119 @@
+/**
+ * Ends the trust in a certificate that TLS has accepted. TLS checks a certificate only in a full
+ * handshake, but connections and session tickets can outlast it and its authority.
+ */
+import { randomBytes } from 'node:crypto';
+import type { DetailedPeerCertificate, Server, TLSSocket } from 'node:tls';
+import { clearTimeout, dateNow, setTimeout } from '../system/index.ts';
+import { certificatesIn } from './join-token.ts';
+import type { RenewableTexts } from './renewed-texts.ts';
+
+type Authorities = Pick<RenewableTexts, 'ca' | 'onRenewal'>;
+
+/** What a full handshake has shown about the other side's certificate. */
+interface Trust {
+  /** When the first certificate of its chain expires, in ms since 1970. */
+  readonly endsAt: number;
+  /** The fingerprints of the trusted authorities in its chain. */
+  readonly anchors: readonly string[];
+}
+
+const MAX_CHAIN = 10;
+/** Timers do not follow the calendar when the clock is set, so none runs for longer than this. */
+const LONGEST_WAIT_MS = 10_000;
+/** Beyond this number of certificates, a server voids its session tickets. */
+const MAX_RESUMABLE = 10_000;
+const TICKET_KEY_BYTES = 48;
+
+const endDates = new WeakMap<TLSSocket, number>();
+const parsedAuthorities = new WeakMap<Authorities, { ca: string; fingerprints: Set<string> }>();
+
+/** Whether the other side's certificate, or an authority above it, has expired by now. */
+export function hasExpired(socket: TLSSocket): boolean {
+  return (endDates.get(socket) ?? Infinity) <= dateNow();
+}
+
+/** Reads the chain of a full handshake. Call it first: `getPeerX509Certificate` uses it up. */
+export function trustOf(socket: TLSSocket, tls: Authorities): Trust {
+  const trusted = fingerprintsOf(tls);
+  const anchors: string[] = [];
+  let endsAt = Infinity;
+  let one: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
+  for (let depth = 0; one?.valid_to !== undefined && depth < MAX_CHAIN; depth++) {
+    // A certificate is valid through its last second. An authority that had expired before the
+    // handshake was sent along, but is not the one by which TLS has accepted the chain.
+    const end = Date.parse(one.valid_to) + 1_000;
+    if (depth === 0 || end > dateNow()) endsAt = Math.min(endsAt, end);
+    if (trusted.has(one.fingerprint256!)) anchors.push(one.fingerprint256!);
+    one = one.issuerCertificate === one ? undefined : one.issuerCertificate;
+  }
+  return { endsAt, anchors };
+}
+
+function fingerprintsOf(tls: Authorities): ReadonlySet<string> {
+  const { ca = '' } = tls;
+  const known = parsedAuthorities.get(tls);
+  if (known?.ca === ca) return known.fingerprints;
+  const fingerprints = new Set(certificatesIn(ca).map((one) => one.fingerprint256));
+  parsedAuthorities.set(tls, { ca, fingerprints });
+  return fingerprints;
+}
+
+/**
+ * Calls `end` with the reason when the certificate of an open connection expires, or when a renewal
+ * removes its authority. If it has expired already, only `hasExpired` says so.
+ */
+export function whenTrustEnds(
+  socket: TLSSocket,
+  { endsAt, anchors }: Trust,
+  tls: Authorities,
+  end: (reason: string) => void,
+): void {
+  endDates.set(socket, endsAt);
+  if (hasExpired(socket)) return;
+  let timer: NodeJS.Timeout | undefined;
+  const wait = (): void => {
+    const leftMs = endsAt - dateNow();
+    if (leftMs <= 0) end('its certificate, or an authority above that, has expired');
+    else timer = setTimeout(wait, Math.min(leftMs, LONGEST_WAIT_MS)).unref();
+  };
+  const forget = tls.onRenewal?.(() => {
+    const trusted = fingerprintsOf(tls);
+    if (anchors.length === 0 || anchors.some((anchor) => trusted.has(anchor))) return;
+    end('the authority of its certificate is no longer trusted');
+  });
+  socket.once('close', () => {
+    clearTimeout(timer);
+    forget?.();
+  });
+  wait();
+}
+
+/** Remembers the chains of a server's clients, since a resumed session shows no chain. */
+export class ClientChains {
+  readonly #server: Server;
+  readonly #tls: Authorities;
+  /** By the fingerprints of the clients' own certificates. */
+  readonly #known = new Map<string, Trust>();
+
+  constructor(server: Server, tls: Authorities) {
+    this.#server = server;
+    this.#tls = tls;
+  }
+
+  /** Undefined unless TLS has accepted a certificate of the client. */
+  trustOf(socket: TLSSocket): Trust | undefined {
+    if (!socket.authorized) return undefined;
+    const trust = trustOf(socket, this.#tls);
+    const fingerprint = socket.getPeerX509Certificate()?.fingerprint256;
+    if (fingerprint === undefined) return undefined;
+    const known = socket.isSessionReused() ? this.#known.get(fingerprint) : undefined;
+    if (known !== undefined) return known;
+    if (this.#known.size >= MAX_RESUMABLE) {
+      this.#server.setTicketKeys(randomBytes(TICKET_KEY_BYTES));
+      this.#known.clear();
+    }
+    this.#known.set(fingerprint, trust);
+    return trust;
+  }
+}
