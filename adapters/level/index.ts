@@ -1,7 +1,7 @@
 /// <reference types="node" preserve="true" />
 /** `LevelLogStore`: a log store in a LevelDB directory. Needs the package `classic-level`. */
 import { optionNames, refuseUnknownOptions } from '../../src/base/index.ts';
-import { BackedLogStore, BlockBackend } from '../../src/log-store/index.ts';
+import { BackedLogStore, BlockBackend, storePath } from '../../src/log-store/index.ts';
 import { LevelMedium } from './level-medium.ts';
 
 export interface LevelLogStoreOptions {
@@ -24,6 +24,8 @@ const NAMES = optionNames<LevelLogStoreOptions>({ path: true });
 export class LevelLogStore extends BackedLogStore {
   constructor(options: LevelLogStoreOptions) {
     refuseUnknownOptions('LevelLogStore', options, NAMES);
-    super(new BlockBackend(new LevelMedium({ path: options.path, sync: true })));
+    super(
+      new BlockBackend(new LevelMedium({ path: storePath(options.path, 'level'), sync: true })),
+    );
   }
 }

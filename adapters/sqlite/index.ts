@@ -1,7 +1,7 @@
 /// <reference types="node" preserve="true" />
 /** `SqliteLogStore`: a log store in a SQLite database. Needs the package `better-sqlite3`. */
 import { optionNames, refuseUnknownOptions } from '../../src/base/index.ts';
-import { BackedLogStore, BlockBackend } from '../../src/log-store/index.ts';
+import { BackedLogStore, BlockBackend, storePath } from '../../src/log-store/index.ts';
 import { SqliteMedium } from './sqlite-medium.ts';
 
 export interface SqliteLogStoreOptions {
@@ -30,6 +30,6 @@ export class SqliteLogStore extends BackedLogStore {
   constructor(options: SqliteLogStoreOptions) {
     refuseUnknownOptions('SqliteLogStore', options, NAMES);
     const { path, synchronous = 'full' } = options;
-    super(new BlockBackend(new SqliteMedium({ path, synchronous })));
+    super(new BlockBackend(new SqliteMedium({ path: storePath(path, 'sqlite'), synchronous })));
   }
 }

@@ -10,6 +10,7 @@ import {
   corruptData,
   driverFailure,
   lockPlace,
+  checkStoreKind,
   makeDirectory,
   Rests,
   SnapshotFiles,
@@ -223,6 +224,7 @@ export class SqliteMedium implements BlockMedium {
 
   async open(identity: Uint8Array): Promise<readonly string[]> {
     const { path } = this.#options;
+    checkStoreKind(path, this.kind);
     makeDirectory(dirname(path));
     await this.#takeLock();
     if (checkHeader(path)) checkWal(path);

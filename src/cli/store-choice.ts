@@ -3,32 +3,26 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
+import {
+  STORE_MARKER,
+  STORE_NAMES,
+  storeKindsIn,
+  type DurableKind,
+} from '../log-store/data-directory.ts';
 import { makeDirectory } from '../log-store/directory.ts';
 import { driverFailure } from '../log-store/errors.ts';
 import type { LogStore } from '../log-store/index.ts';
 import { usageError } from './exit.ts';
 
-export type StoreKind = 'sqlite' | 'level' | 'file' | 'memory';
-export type DurableKind = Exclude<StoreKind, 'memory'>;
-export const STORE_KINDS: readonly StoreKind[] = ['sqlite', 'level', 'file', 'memory'];
+export { storeKindsIn, STORE_NAMES, type DurableKind };
 
-/** The file or directory that shows which kind of store a data directory belongs to. */
-export const MARKS: Readonly<Record<DurableKind, string>> = {
-  sqlite: 'holdfast.db',
-  level: 'level',
-  file: 'holdfast-log',
-};
+export type StoreKind = DurableKind | 'memory';
+export const STORE_KINDS: readonly StoreKind[] = ['sqlite', 'level', 'file', 'memory'];
 
 export function parseStoreKind(text: string): StoreKind {
   const found = STORE_KINDS.find((kind) => kind === text);
   if (found !== undefined) return found;
   throw usageError(`unknown store '${text}': --store takes ${STORE_KINDS.join(', ')}`);
-}
-
-/** The kinds of store in a data directory: one, unless a change of the kind was interrupted. */
-export function storeKindsIn(directory: string): DurableKind[] {
-  const kinds = Object.keys(MARKS) as DurableKind[];
-  return kinds.filter((kind) => existsSync(join(directory, MARKS[kind])));
 }
 
 /**
@@ -81,13 +75,21 @@ export async function createStore(kind: StoreKind, directory: string): Promise<L
         'or give another directory with --data',
     );
   }
+  if (storeKindsIn(directory).length === 0 && existsSync(join(directory, STORE_MARKER))) {
+    const names = `${STORE_NAMES.file} (FileLogStore) or ${STORE_NAMES.level} (LevelLogStore)`;
+    throw new HoldfastError(
+      'data-directory',
+      `'${directory}' is the store of an embedded node: move it into an empty directory under ` +
+        `the name ${names}, and give that directory with --data`,
+    );
+  }
   makeDirectory(directory);
   return await storeIn(kind, directory);
 }
 
 /** The store of this kind, whatever else the directory holds. */
 export async function storeIn(kind: DurableKind, directory: string): Promise<LogStore> {
-  const path = join(directory, MARKS[kind]);
+  const path = join(directory, STORE_NAMES[kind]);
   if (kind === 'file') {
     const { FileLogStore } = await import('../log-store/index.ts');
     return new FileLogStore({ path });

@@ -39,6 +39,7 @@ export {
   OWNER,
   type StoreLayout,
 } from './store-directory.ts';
+export { checkStoreKind, storePath } from './data-directory.ts';
 export { Rests } from './rests.ts';
 export { contentOf } from './snapshot-content.ts';
 export { SnapshotFiles } from './snapshot-files.ts';

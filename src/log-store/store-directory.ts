@@ -18,9 +18,10 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError, needsNewerRelease, NewerFormatError } from '../base/index.ts';
+import { checkStoreKind, STORE_MARKER } from './data-directory.ts';
 import { makeDirectory, syncDirectory, unusablePlace } from './directory.ts';
 
-const NAME = 'HOLDFAST';
+const NAME = STORE_MARKER;
 /** The file that names the process which uses the directory. */
 export const OWNER: string = `${NAME}.owner`;
 /** The file that says how far the store has acknowledged. */
@@ -66,6 +67,7 @@ export function directoryState(path: string, layout: StoreLayout): DirectoryStat
     case creating(layout):
       return 'unfinished';
     case undefined:
+      checkStoreKind(path, layout.kind);
       return refuse(path, 'holds files of something else', 'name an empty directory');
     default:
       refuseNewerLayout(path, text, layout);

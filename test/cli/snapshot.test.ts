@@ -5,7 +5,11 @@ import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { LevelLogStore } from '../../adapters/level/index.ts';
+import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { createStore } from '../../src/cli/store-choice.ts';
+import { FileLogStore, Holdfast, restoreBackup } from '../../src/index.ts';
 import { oneNode } from './one-node.ts';
 import { runCli, startCli } from './run-cli.ts';
 
@@ -101,6 +105,40 @@ test('[CLI-123] restore refuses a directory in use and invalid options', async (
   await refused(2, /is not id=host:port/, ...restore, free, '--peers', 'a');
   await refused(2, /--bump-revision takes/, ...restore, free, ...peers, '--bump-revision', '-1');
   assert.equal(existsSync(free), false);
+});
+
+const STORES = { file: FileLogStore, sqlite: SqliteLogStore, level: LevelLogStore };
+
+for (const [kind, Store] of Object.entries(STORES)) {
+  test(`[CLI-571] a program opens the ${kind} store of a restored directory`, async () => {
+    const [port] = await freePorts(1);
+    const [path, a] = [join(directory, `embedded-${kind}`), `127.0.0.1:${port}`];
+    const place = ['--id', 'a', '--peers', `a=${a}`, '--data', path, '--store', kind];
+    assert.equal((await runCli(['snapshot', 'restore', saved, ...place])).code, 0);
+    for (const Other of Object.values(STORES).filter((one) => one !== Store)) {
+      const wrong = Holdfast.start({ id: 'a', peers: { a }, store: new Other({ path }) });
+      await assert.rejects(wrong, {
+        code: 'data-directory',
+        message: new RegExp(`open it with ${Store.name}`),
+      });
+    }
+    await using embedded = await Holdfast.start({
+      id: 'a',
+      peers: { a },
+      store: new Store({ path }),
+    });
+    assert.equal((await embedded.registry.get('k1'))?.text(), 'v1');
+  });
+}
+
+test('[CLI-571] serve founds no new cluster inside the store of an embedded node', async () => {
+  const path = join(directory, 'of-a-program');
+  const peers = { a: '127.0.0.1:7400' };
+  await restoreBackup({ file: saved, store: new FileLogStore({ path }), id: 'a', peers });
+  await assert.rejects(createStore('sqlite', path), {
+    code: 'data-directory',
+    message: /is the store of an embedded node: move it/,
+  });
 });
 
 test('[CLI-124] nodes restored into both stores serve the backup as one new cluster', async () => {

@@ -14,7 +14,7 @@ import { printResult } from '../output.ts';
 import {
   createStore,
   durableKind,
-  MARKS,
+  STORE_NAMES,
   storeIn,
   storeKindsIn,
   type DurableKind,
@@ -114,12 +114,12 @@ async function copyStore(
   try {
     await copyWhileOpen(old, await createStore(to, aside), async () => {
       // The file that shows the kind comes last.
-      const names = readdirSync(aside).filter((name) => name !== MARKS[to]);
+      const names = readdirSync(aside).filter((name) => name !== STORE_NAMES[to]);
       stillLocked();
       for (const name of names) renameSync(join(aside, name), join(data, name));
       syncDirectory(data);
       stillLocked();
-      renameSync(join(aside, MARKS[to]), join(data, MARKS[to]));
+      renameSync(join(aside, STORE_NAMES[to]), join(data, STORE_NAMES[to]));
       syncDirectory(data);
     });
   } finally {
@@ -134,9 +134,9 @@ async function copyStore(
 async function discard(kind: DurableKind, data: string): Promise<void> {
   const aside = join(data, FORMER);
   mkdirSync(aside, { mode: 0o700 });
-  renameSync(join(data, MARKS[kind]), join(aside, MARKS[kind]));
+  renameSync(join(data, STORE_NAMES[kind]), join(aside, STORE_NAMES[kind]));
   syncDirectory(data);
-  const others = readdirSync(data).filter((name) => name.startsWith(`${MARKS[kind]}-`));
+  const others = readdirSync(data).filter((name) => name.startsWith(`${STORE_NAMES[kind]}-`));
   for (const name of others) await rm(join(data, name), { force: true });
   await rm(aside, { recursive: true, force: true });
 }

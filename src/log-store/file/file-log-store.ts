@@ -2,12 +2,13 @@
 import { optionNames, refuseUnknownOptions } from '../../base/index.ts';
 import { BackedLogStore } from '../backed-log-store.ts';
 import { BlockBackend } from '../block-backend.ts';
+import { storePath } from '../data-directory.ts';
 import { FileMedium } from './file-medium.ts';
 
 export interface FileLogStoreOptions {
   /**
    * A directory for this store alone. It is created when missing, and so are the directories above
-   * it.
+   * it. It may also be a data directory of `holdfast serve` or `holdfast snapshot restore`.
    */
   readonly path: string;
 }
@@ -25,6 +26,6 @@ const NAMES = optionNames<FileLogStoreOptions>({ path: true });
 export class FileLogStore extends BackedLogStore {
   constructor(options: FileLogStoreOptions) {
     refuseUnknownOptions('FileLogStore', options, NAMES);
-    super(new BlockBackend(new FileMedium({ path: options.path })));
+    super(new BlockBackend(new FileMedium({ path: storePath(options.path, 'file') })));
   }
 }

@@ -1,0 +1,48 @@
+/**
+ * The data directories of the command `holdfast`, as `serve` and `snapshot restore` make them. Each
+ * holds one store under a name that shows its kind. A program may give such a directory as `path`.
+ */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { HoldfastError } from '../base/index.ts';
+
+export type DurableKind = 'sqlite' | 'level' | 'file';
+
+/** The name of the file or directory of each kind of store. */
+export const STORE_NAMES: Readonly<Record<DurableKind, string>> = {
+  sqlite: 'holdfast.db',
+  level: 'level',
+  file: 'holdfast-log',
+};
+const CLASS_NAMES: Readonly<Record<DurableKind, string>> = {
+  sqlite: 'SqliteLogStore',
+  level: 'LevelLogStore',
+  file: 'FileLogStore',
+};
+/** The file that marks a directory as a file store or a LevelDB store. */
+export const STORE_MARKER = 'HOLDFAST';
+
+/** The kinds of store in a data directory: one, unless a change of the kind was interrupted. */
+export function storeKindsIn(directory: string): DurableKind[] {
+  const kinds = Object.keys(STORE_NAMES) as DurableKind[];
+  return kinds.filter((kind) => existsSync(join(directory, STORE_NAMES[kind])));
+}
+
+/** Returns the store inside `path` if that is a data directory of this kind, else `path` itself. */
+export function storePath(path: string, kind: DurableKind): string {
+  if (existsSync(join(path, STORE_MARKER))) return path;
+  const inside = join(path, STORE_NAMES[kind]);
+  return existsSync(kind === 'sqlite' ? inside : join(inside, STORE_MARKER)) ? inside : path;
+}
+
+/** Throws `data-directory`, naming the class to use, for a data directory of another kind. */
+export function checkStoreKind(path: string, kind: string): void {
+  const other = storeKindsIn(path).find((found) => found !== kind);
+  if (other === undefined) return;
+  const found = `${path} holds a ${other} store, as ${STORE_NAMES[other]}`;
+  const convert = `convert it with \`holdfast change-store --data ${path} --to ${kind}\``;
+  throw new HoldfastError(
+    'data-directory',
+    `${found}; open it with ${CLASS_NAMES[other]}, or ${convert}`,
+  );
+}
