@@ -356,7 +356,7 @@ test('[NODE-37] leadership is handed to the one asked for, from anywhere', async
   assert.match(unknown, /^invalid-argument not-applied/);
   cluster.isolate(one!.id);
   const missed = await outcomeOf(cluster, two!.node.transfer(one!.id));
-  assert.match(missed, /^timeout not-applied/);
+  assert.match(missed, /^timeout unknown/, 'it may have received the request to campaign');
   assert.match(await cluster.write(two!, 'still leads'), /^still leads#1@/);
 });
 

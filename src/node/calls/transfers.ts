@@ -74,7 +74,10 @@ export class Transfers implements LeaderService {
   ended(event: Extract<RaftEvent, { type: 'transferEnded' }>): void {
     const pending = this.#pending;
     this.#pending = [];
-    const missed = failure('timeout', `${event.to} did not take leadership over in time`);
+    // The target may have been told to campaign, and can still win. Or this leader has stepped
+    // down, and another node was elected.
+    const text = `${event.to} did not take leadership over in time`;
+    const missed = failure('timeout', text, { outcome: 'unknown' });
     answerAll(pending, event.completed ? DONE : missed);
   }
 
