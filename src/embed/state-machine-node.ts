@@ -104,10 +104,17 @@ export async function startStateMachineNode(given: Options): Promise<StateMachin
   refuseAborted(signal);
   const log = new KeptLog(options);
   const front = await openFront(options, log);
-  const startLog = new StartLog(resolved.id, log, options);
   const leaderships = new Leaderships(resolved.id);
   const around = { leaderships, tls, log, connections: front.connections };
-  const node = new MachineNode(options, resolved, front.onHttp, around);
+  let node: MachineNode;
+  try {
+    // It reads the configuration of the user's machine.
+    node = new MachineNode(options, resolved, front.onHttp, around);
+  } catch (error) {
+    front.close();
+    throw error;
+  }
+  const startLog = new StartLog(resolved.id, log, options);
   void node.stopped.then(() => front.close());
   const abort = (): void => void node.stop();
   addAbortListener(signal, abort);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   connect,
+  defineStateMachine,
   Holdfast,
   HoldfastError,
   MemoryLogStore,
@@ -254,6 +255,16 @@ test('[NODE-93] a start that takes long says why on standard error', async (t) =
   t.mock.method(process.stderr, 'write', (text: string) => said.push(text));
   const signal = AbortSignal.timeout(5_500);
   const common = { id: 'a', peers: { a, b }, signal };
+  // A start that has failed says nothing later.
+  const failing = { id: 'failed', listen: '127.0.0.1:0', store: new MemoryLogStore() };
+  const stateMachine = Object.assign(new Sum(), { configuration: 'x'.repeat(100_000) });
+  await assert.rejects(Holdfast.start({ ...failing, stateMachine }), { code: 'invalid-argument' });
+  const seats = defineStateMachine({
+    name: 'seats',
+    state: () => ({ taken: new Map() }),
+    apply() {},
+  });
+  await assert.rejects(Holdfast.start({ ...failing, machines: { seats } }));
   const quiet = Holdfast.start({ ...common, store: new MemoryLogStore() });
   await assert.rejects(quiet, { code: 'aborted' });
   t.mock.restoreAll();
