@@ -162,6 +162,29 @@ groups:
             Find the client that has most of them with `holdfast session list`, and end them with
             `holdfast session close --client NAME`.
 
+      - alert: HoldfastQuotaNearLimit
+        expr: max by (job, limit) (holdfast_near_limits{limit=~"keys|bytes|sessions"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/runbooks.md#holdfastquotanearlimit
+          summary: '{{ $value }} quotas or users have taken 90% of their {{ $labels.limit }}'
+          description: >-
+            `holdfast status`, with the login of an operator, names them. At 100% their writes or sessions are refused.
+
+      - alert: HoldfastQuotaRefusals
+        expr: >-
+          sum by (job, limit) (increase(holdfast_limit_refusals_total{limit=~"quotaKeys|quotaBytes|sessionsOfUser"}[5m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/runbooks.md#holdfastquotarefusals
+          summary: 'Calls are refused because of the limit {{ $labels.limit }}'
+          description: >-
+            Find the prefix with `holdfast quota list`, or the user with `holdfast user list`. Delete keys or close sessions,
+            or raise the limit with `holdfast quota set` or `holdfast user limit`.
+
       - alert: HoldfastBackupOld
         expr: time() - max by (job) (max_over_time(holdfast_backup_time_seconds[14d])) > 36 * 3600
         labels:

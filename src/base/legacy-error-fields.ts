@@ -11,6 +11,7 @@ import type { ErrorCode } from './errors.ts';
 
 const LIMIT = '{limitValue} ({limit})';
 const THE_LIMIT = `the limit is ${LIMIT}`;
+const THE_QUOTA = 'and their quota is {limitValue}: delete some, {words} `holdfast quota set`';
 const EXPIRED: ErrorFields = { reason: 'certificate-expired' };
 
 type Template = string | readonly [text: string, fields: ErrorFields];
@@ -47,10 +48,16 @@ const TEMPLATES: Readonly<Partial<Record<ErrorCode, readonly Template[]>>> = {
     'this node has {limitValue} clients from {any}, the limit ({limit}): close some, or share one',
     'user {any} {limitValue} {words}, the limit ({limit}): end some, or use another node',
     'user {any} made {limitValue} {words}, the limit ({limit}): try again in {retryAfterMs} ms',
+    [
+      'user "{any}" has {n} sessions, and may have {limitValue}: {any}',
+      { limit: 'sessionsOfUser' },
+    ],
   ],
   'state-full': [
     `machine "{any}" would take {n} bytes: ${THE_LIMIT}`,
     ['there is no room for more: {any}', { limit: 'maxStateBytes' }],
+    [`keys that begin with "{any}" would be {n}, ${THE_QUOTA}`, { limit: 'quotaKeys' }],
+    [`keys that begin with "{any}" would take {n} bytes, ${THE_QUOTA}`, { limit: 'quotaBytes' }],
   ],
   overrun: [`the registry changed by {n} {words}, more than ${LIMIT}: read faster, {words}`],
   'invalid-argument': [

@@ -214,6 +214,40 @@ tests:
         eval_time: 4m
         exp_samples: [{ labels: '{alertname="HoldfastSessionsRefused",instance="a"}', value: 1 }]
 
+  - name: HoldfastQuotaNearLimit, once for all nodes, and not for the rate of writes
+    interval: 15s
+    input_series:
+      - {
+          series: 'holdfast_near_limits{job="holdfast",instance="a",limit="keys"}',
+          values: '0x8 1x12',
+        }
+      - {
+          series: 'holdfast_near_limits{job="holdfast",instance="b",limit="keys"}',
+          values: '0x8 1x12',
+        }
+      - {
+          series: 'holdfast_near_limits{job="holdfast",instance="a",limit="writes"}',
+          values: '1x20',
+        }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 2m, exp_samples: [] }
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="HoldfastQuotaNearLimit"}', value: 1 }]
+
+  - name: HoldfastQuotaRefusals
+    interval: 15s
+    input_series:
+      - {
+          series: 'holdfast_limit_refusals_total{job="holdfast",instance="a",limit="quotaBytes"}',
+          values: '0x12 1x9',
+        }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 2m, exp_samples: [] }
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: [{ labels: '{alertname="HoldfastQuotaRefusals"}', value: 1 }]
+
   - name: HoldfastBackupOld, also after the node that sent the last one was restarted
     interval: 1h
     input_series:

@@ -3,7 +3,13 @@ import type { ErrorFields } from '../../base/index.ts';
 import { defaultLimits } from '../../registry/language/index.ts';
 
 /** The messages about these limits have a remedy of their own. */
-const WITHOUT_REMEDY: ReadonlySet<string> = new Set(['maxStateBytes', 'writesPerSecond']);
+const WITHOUT_REMEDY: ReadonlySet<string> = new Set([
+  'maxStateBytes',
+  'writesPerSecond',
+  'sessionsOfUser',
+  'quotaKeys',
+  'quotaBytes',
+]);
 
 /**
  * Nodes do not send the remedy: refusals of the registry are kept as answers, which have to be the

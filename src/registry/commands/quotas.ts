@@ -1,4 +1,5 @@
 /** Limits of what the keys under a prefix take together. */
+import { limitFields } from '../../base/index.ts';
 import type { ByteString } from '../language/basics.ts';
 import type { RegistryRefusal } from '../language/types.ts';
 import { refuse, show } from '../refusal.ts';
@@ -104,5 +105,6 @@ function refuseGrowth(
     : [`be ${keys + growth.keys}`, `${maxKeys}`];
   const remedy = 'delete some, or have an admin raise it with `holdfast quota set`';
   const text = `keys that begin with ${show(prefix)} would ${would}, and their quota is ${may}`;
-  return refuse('state-full', `${text}: ${remedy}`);
+  const fields = hasKeys ? limitFields('quotaBytes', maxBytes) : limitFields('quotaKeys', maxKeys);
+  return refuse('state-full', `${text}: ${remedy}`, fields);
 }

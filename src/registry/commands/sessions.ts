@@ -63,7 +63,8 @@ function refuseOwner({ rights, store }: RegistryState, owner: number): RegistryR
   if (open < user.maxSessions) return undefined;
   const text = `user ${show(user.name)} has ${open} sessions, and may have ${user.maxSessions}`;
   const remedy = 'close those that nobody needs, or have an admin raise the limit';
-  return refuse('overloaded', `${text}: ${remedy} with \`holdfast user limit\``);
+  const fields = limitFields('sessionsOfUser', user.maxSessions);
+  return refuse('overloaded', `${text}: ${remedy} with \`holdfast user limit\``, fields);
 }
 
 export function closeSession(act: Act, command: CommandOf<'closeSession'>): Progress {

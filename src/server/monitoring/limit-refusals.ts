@@ -7,17 +7,21 @@ import { decodeResult, defaultLimits, isRefusal, resultsIn } from '../../registr
 import { DEFAULT_SERVICE_LIMITS } from '../limits.ts';
 import type { OpenRequest } from '../requests/open-request.ts';
 
-/** The limits of the cluster and of a node. Those of single users are not counted. */
-const LIMITS: ReadonlySet<string> = new Set(
-  [defaultLimits, DEFAULT_SERVICE_LIMITS, defaultSettings].flatMap((some) => Object.keys(some)),
-);
+/** Alerts watch these, so they begin at 0: Prometheus sees no increase in a first sample. */
+const ALERTED = ['maxSessions', 'quotaKeys', 'quotaBytes', 'sessionsOfUser'];
+/** The limits of the cluster, of a node, of quotas and of users. */
+const LIMITS: ReadonlySet<string> = new Set([
+  ...[defaultLimits, DEFAULT_SERVICE_LIMITS, defaultSettings].flatMap((some) => Object.keys(some)),
+  ...ALERTED,
+  'writesPerSecond',
+]);
 
 export class LimitRefusals {
   readonly metric: LabelledCounter = new LabelledCounter(
     'holdfast_limit_refusals_total',
     'Calls that were refused because of a limit, by its name.',
     'limit',
-    ['maxSessions'],
+    ALERTED,
   );
 
   /** Called for every answer, most of which are no refusals. */
