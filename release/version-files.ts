@@ -1,9 +1,16 @@
 /** The files that name the version of this release. */
 import { readFileSync, writeFileSync } from 'node:fs';
 
-const LEVELS_FILE = 'src/base/levels.ts';
-export const VERSION_FILES: readonly string[] = ['package.json', 'package-lock.json', LEVELS_FILE];
-const RELEASE = /(?<=^export const RELEASE = ')[^']*/m;
+/** Where the version stands in the files that are not JSON. */
+const PATTERNS: Readonly<Record<string, RegExp>> = {
+  'src/base/levels.ts': /(?<=^export const RELEASE = ')[^']*/m,
+  'deploy/kubernetes/kustomization.yaml': /(?<=^ +newTag: )\S+/m,
+};
+export const VERSION_FILES: readonly string[] = [
+  'package.json',
+  'package-lock.json',
+  ...Object.keys(PATTERNS),
+];
 
 interface Manifest {
   version: string;
@@ -20,7 +27,9 @@ export function versionsIn(): Record<string, string | undefined> {
     'package.json': manifest!.version,
     'package-lock.json': lock!.version,
     'the package in package-lock.json': lock!.packages?.['']?.version,
-    [LEVELS_FILE]: RELEASE.exec(readText(LEVELS_FILE))?.[0],
+    ...Object.fromEntries(
+      Object.entries(PATTERNS).map(([path, pattern]) => [path, pattern.exec(readText(path))?.[0]]),
+    ),
   };
 }
 
@@ -35,7 +44,8 @@ export function setVersion(version: string): () => void {
 
 /** The file's text with the new version; everything else stays. */
 export function withVersion(path: string, text: string, version: string): string {
-  if (path === LEVELS_FILE) return text.replace(RELEASE, version);
+  const pattern = PATTERNS[path];
+  if (pattern !== undefined) return text.replace(pattern, version);
   const manifest = JSON.parse(text) as Manifest;
   manifest.version = version;
   const root = manifest.packages?.[''];

@@ -18,7 +18,7 @@ images:
   - name: holdfast
     # The registry that you push the image to.
     newName: holdfast
-    newTag: 0.2.0
+    newTag: 0.4.0
 # A change of this file restarts the pods one after the other.
 configMapGenerator:
   - name: holdfast

@@ -2,6 +2,7 @@
  * Checks the objects in `deploy/kubernetes` against the types of Kubernetes' API. The compiler also
  * finds misspelt fields, which a check by schema lets pass.
  */
+import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -20,6 +21,9 @@ const PART = `type Part<T> = T extends readonly (infer One)[]
 `;
 
 export function checkKubernetes(directory) {
+  const { images } = parse(readFileSync(join(FROM, 'kustomization.yaml'), 'utf8'));
+  const { version } = JSON.parse(readFileSync('package.json', 'utf8'));
+  assert.equal(images[0].newTag, version, 'kustomization.yaml names the image of this release');
   const folder = join(directory, 'kubernetes');
   mkdirSync(folder);
   writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n');

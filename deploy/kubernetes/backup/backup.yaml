@@ -1,4 +1,5 @@
 # Saves the whole registry each night, and keeps the files of two weeks. Copy them to another place as well.
+# With access closed, the job logs in with the token in the secret `holdfast-backup`: see docs/deployment.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -39,6 +40,8 @@ spec:
                 - sh
                 - -ec
                 - |
+                  token=/etc/holdfast-login/token
+                  if [ -e $token ]; then export HOLDFAST_USER_TOKEN_FILE=$token; fi
                   holdfast snapshot save "/backups/$(date -u +%Y-%m-%dT%H%M%S).hfb"
                   find /backups -name '*.hfb' -mtime +14 -delete
               env:
@@ -52,6 +55,9 @@ spec:
                 capabilities: { drop: [ALL] }
               volumeMounts:
                 - { name: backups, mountPath: /backups }
+                - { name: login, mountPath: /etc/holdfast-login, readOnly: true }
           volumes:
             - name: backups
               persistentVolumeClaim: { claimName: holdfast-backups }
+            - name: login
+              secret: { secretName: holdfast-backup, optional: true, defaultMode: 0440 }
