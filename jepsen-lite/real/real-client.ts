@@ -1,6 +1,7 @@
 /** A client of a cluster of real processes: the network client, behind proxies of its own. */
 import { ClusterLink } from '../../src/client/link/cluster-link.ts';
-import { ClusterPin, tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
+import { ClusterPin } from '../../src/client/link/cluster-pin.ts';
+import { tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
 import {
   type ClientEnvironment,
   systemClientEnvironment,

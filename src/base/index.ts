@@ -7,6 +7,7 @@ export {
   utf8ToByteString,
 } from './byte-strings.ts';
 export * from './bytes.ts';
+export { ancestorsOfRestored, descendsFrom, formatLineage, lineageOf } from './cluster-lineage.ts';
 export type { Consistency } from './consistency.ts';
 export { crc32 } from './crc32.ts';
 export { lacksDescriptors } from './descriptors.ts';

@@ -4,7 +4,8 @@ import type { Examination, MemberStatus } from '../protocol/index.ts';
 import { refuseFakeTimers } from '../system/index.ts';
 import { streamBackup } from './backup/backup-stream.ts';
 import { knownOptions } from './values/option-names.ts';
-import { ClusterPin, nodeTls, tcpEndpoints } from './link/tcp-endpoint.ts';
+import { ClusterPin } from './link/cluster-pin.ts';
+import { nodeTls, tcpEndpoints } from './link/tcp-endpoint.ts';
 import { credentialsOf } from './logins/credentials.ts';
 import { withLogin } from './logins/login-channel.ts';
 import { ClusterLink } from './link/cluster-link.ts';
@@ -93,7 +94,8 @@ const STATUS_TIMEOUT_MS = 2_000;
 /**
  * Connects to a cluster through any of its nodes, and follows its leader. Resolves when a node has
  * accepted the connection. The client stays with this cluster: if nodes of another cluster take
- * over its endpoints, calls fail with `wrong-cluster`.
+ * over its endpoints, calls fail with `wrong-cluster`. It does follow a cluster that was restored
+ * from this one: its sessions are lost then, and its watches end with `compacted`.
  *
  * @throws HoldfastError `invalid-argument` for invalid options; `connection-lost` when no endpoint
  * could be reached within `requestTimeout`, with the reason of each. When all endpoints refuse for
@@ -128,18 +130,36 @@ export async function connect(options: ConnectOptions): Promise<HoldfastClient> 
 export async function statusOf(options: ConnectOptions): Promise<readonly EndpointStatus[]> {
   const settings = connectSettings(options);
   const { requestTimeoutMs } = settings.registry;
-  return await probeAll(settings, requestTimeoutMs);
+  const pin = settings.clusterId === '' ? undefined : new ClusterPin(settings.clusterId);
+  return await probeAll(settings, endpointsOf(settings, pin, STATUS_TIMEOUT_MS), requestTimeoutMs);
 }
 
-/** Asks endpoints of any cluster: the status tells to which cluster each belongs. */
-function probeAll(settings: ConnectSettings, timeoutMs: number): Promise<EndpointStatus[]> {
+/**
+ * Asks endpoints of any cluster: the status tells to which cluster each belongs. A status needs no
+ * login, so a node that cannot check one still counts as reachable. A login adds what its user may
+ * see, such as full quotas.
+ */
+function probeAll(
+  settings: ConnectSettings,
+  loggedIn: OpenEndpoint,
+  timeoutMs: number,
+): Promise<EndpointStatus[]> {
   const { endpoints } = settings;
   const statusTimeoutMs = Math.min(STATUS_TIMEOUT_MS, timeoutMs);
-  // Everybody may ask for a status.
-  const open = endpointsOf({ ...settings, login: {} }, undefined, statusTimeoutMs);
-  return Promise.all(
-    endpoints.map((endpoint) => probe(endpoint, open, systemClientEnvironment, statusTimeoutMs)),
-  );
+  const anonymous = endpointsOf({ ...settings, login: {} }, undefined, statusTimeoutMs);
+  const hasLogin = credentialsOf(settings.login) !== undefined;
+  const statusAt = async (endpoint: string): Promise<EndpointStatus> => {
+    const first = await probe(endpoint, anonymous, systemClientEnvironment, statusTimeoutMs);
+    if (!hasLogin || first.status === undefined) return first;
+    const { status, error = '' } = await probe(
+      endpoint,
+      loggedIn,
+      systemClientEnvironment,
+      statusTimeoutMs,
+    );
+    return status === undefined ? { ...first, loginError: error } : { ...first, status };
+  };
+  return Promise.all(endpoints.map(statusAt));
 }
 
 /**
@@ -208,6 +228,7 @@ class ClusterClient implements HoldfastClient {
     this.#link = new ClusterLink({
       endpoints: settings.endpoints,
       open,
+      pin,
       environment: systemClientEnvironment,
       followLeader: true,
       maxInFlight: settings.registry.maxInFlight,
@@ -234,7 +255,7 @@ class ClusterClient implements HoldfastClient {
   }
 
   status(options?: CallOptions): Promise<readonly EndpointStatus[]> {
-    return probeAll(this.#settings, this.#timeoutMs(options));
+    return probeAll(this.#settings, this.#open, this.#timeoutMs(options));
   }
 
   async members(options?: CallOptions): Promise<readonly MemberStatus[]> {
@@ -263,7 +284,8 @@ class ClusterClient implements HoldfastClient {
   }
 
   async transfer(to = '', options?: CallOptions): Promise<void> {
-    await this.#call({ type: 'transfer', to }, options);
+    // A transfer to a given node does nothing once that node leads, so it can be retried.
+    await this.#call({ type: 'transfer', to }, options, to !== '');
   }
 
   verify(options?: VerifyOptions): Promise<Verification> {

@@ -1,7 +1,12 @@
 /** Restores a backup as the beginning of a new cluster. */
 import { createHash, randomUUID } from 'node:crypto';
 import { z } from 'zod';
-import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
+import {
+  ancestorsOfRestored,
+  HoldfastError,
+  optionNames,
+  refuseUnknownOptions,
+} from '../base/index.ts';
 import { loadBackup, type LoadedBackup } from '../client/backup/backup-file.ts';
 import type { BackupSource } from '../client/index.ts';
 import { plantSeed, type NodeId, type Seed } from '../node/index.ts';
@@ -86,7 +91,8 @@ const schema = z
  * The cluster begins with all keys of the backup, at a much higher revision. Cluster time continues
  * from the backup, so a key with a TTL has as long to live as it had then. Sessions are not
  * restored, and neither is what they owned: locks, places in queues, ephemeral keys. There is no
- * earlier history: watches from old revisions end with `compacted`.
+ * earlier history: watches from old revisions end with `compacted`. Running clients of the old
+ * cluster follow the new one if it has the same name and their endpoints.
  *
  * @throws HoldfastError `corrupt-data` when the backup is damaged, before the store is changed;
  * `configuration-mismatch` when the store holds data; `invalid-argument`; and the errors of the
@@ -108,8 +114,10 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoredBa
     throw invalid(`bumpRevision: the log index ${report.index} raised by it is above 2^53 - 1`);
   }
   const state = raised(image, report.index, bumpRevision);
+  const ancestors = ancestorsOfRestored(report.clusterId);
   const seed: Seed = {
-    digest: digestOf(index, state.chunks()),
+    digest: digestOf(index, ancestors, state.chunks()),
+    ancestors,
     clusterName: clusterName ?? report.clusterName,
     id: id as NodeId,
     peers: new Map(Object.entries(peers).map(([peer, at]) => [peer as NodeId, at])),
@@ -140,8 +148,12 @@ function raised(
 }
 
 /** The digest that all founding nodes must share. */
-function digestOf(index: number, chunks: Iterable<Uint8Array>): string {
-  const hash = createHash('sha256').update(`${index}\n`);
+function digestOf(
+  index: number,
+  ancestors: readonly string[],
+  chunks: Iterable<Uint8Array>,
+): string {
+  const hash = createHash('sha256').update(`${[index, ...ancestors].join(' ')}\n`);
   for (const chunk of chunks) hash.update(chunk);
   return hash.digest('hex');
 }

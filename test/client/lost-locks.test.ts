@@ -71,3 +71,39 @@ test('[LOCK-121] a lost session without lock-delays is closed at once', async ()
   await time.until(lock.unlock());
   assert.deepEqual(await time.until(another().lockQueue('job')), []);
 });
+
+/** Each works until its lock is lost, and leaves the release to the end of its scope. */
+const SCOPES: Readonly<Record<string, (registry: Registry, work: typeof lossOf) => Promise<void>>> =
+  {
+    withLock: (registry, work) => registry.withLock('job', {}, work),
+    'withLock with a session': async (registry, work) => {
+      await using session = await registry.openSession();
+      await registry.withLock('job', { session }, work);
+    },
+    acquire: async (registry, work) => {
+      await using lock = await registry.acquire('job');
+      await work(lock);
+    },
+    lock: async (registry, work) => {
+      await using lock = await registry.lock('job');
+      await work(lock);
+    },
+    campaign: async (registry, work) => {
+      await using leadership = await registry.election('job').campaign('a');
+      await work(leadership);
+    },
+  };
+
+test('[LOCK-170] the scope of a lost lock ends without waiting for the cluster', async () => {
+  for (const [how, hold] of Object.entries(SCOPES)) {
+    const { time, cluster, registry } = harness({ sessionTtl: '3s' });
+    let lostAt = 0;
+    const work: typeof lossOf = async (lock) => {
+      for (const node of cluster.nodes.values()) node.goDown();
+      await lossOf(lock);
+      lostAt = time.now();
+    };
+    const ended = hold(registry, work).catch(() => undefined);
+    assert.equal(await time.until(ended.then(() => time.now())), lostAt, how);
+  }
+});

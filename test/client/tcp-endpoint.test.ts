@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { createServer, type Server, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { connect, HoldfastError, systemClientEnvironment } from '../../src/client/index.ts';
-import { ClusterPin, tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
+import { ClusterPin } from '../../src/client/link/cluster-pin.ts';
+import { tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
 import type { EndpointEvents, OpenEndpoint } from '../../src/client/link/link.ts';
 import {
   type Channel,

@@ -37,6 +37,7 @@ async function plant(
   for (const name of names) {
     const seed: Seed = {
       digest: DIGEST,
+      ancestors: ['0123456789ab'],
       clusterName: 'test',
       id: id(name),
       peers: cluster.peers,

@@ -74,8 +74,9 @@ export interface ConnectOptions extends RegistryOptions, LoginOptions {
   /** Refuse to connect to a cluster with another name. */
   readonly clusterName?: string;
   /**
-   * Refuse to connect to a cluster with another id, even if it has the same name. By default the
-   * client stays with the first cluster it reaches. The status of a node contains the id.
+   * Refuse to connect to a cluster with another id, even if it has the same name or was restored
+   * from this one. By default the client stays with the first cluster it reaches, and follows it
+   * through restores. The status of a node contains the id.
    */
   readonly clusterId?: string;
   readonly tls?: ClientTls;

@@ -2,6 +2,7 @@ import { PlacedWatch, type PlacedWatchHost } from './placed-watch.ts';
 import { HoldfastError, limitFields, type ErrorCode } from '../../base/index.ts';
 import { backoffMs } from '../time/waiting.ts';
 import { observed } from './call-events.ts';
+import type { ClusterPin } from './cluster-pin.ts';
 import type { Connection } from './connection.ts';
 import { Connector } from './connector.ts';
 import { JoinedCalls, mayBeJoined } from './joined-calls.ts';
@@ -24,6 +25,8 @@ import {
 export interface ClusterLinkOptions {
   readonly endpoints: readonly string[];
   readonly open: OpenEndpoint;
+  /** See `ConnectorOptions`. */
+  readonly pin?: ClusterPin;
   readonly environment: ClientEnvironment;
   /**
    * Whether to connect to the leader. False when the only endpoint forwards to it, as an embedded
@@ -69,6 +72,7 @@ export class ClusterLink implements Link {
   readonly #joined: JoinedCalls;
   readonly #watches = new Set<PlacedWatch>();
   #check: () => void = () => {};
+  readonly #restoreListeners: (() => void)[] = [];
   #closed = false;
   #closedReason = 'finish all calls before close() of the client, or stop() of the node';
 
@@ -85,6 +89,7 @@ export class ClusterLink implements Link {
         arrival: () => this.#check(),
         slow: (connection) => this.#letRenewalsPass(connection),
         superseded: (connection) => this.#moveCallsFrom(connection),
+        restored: (clusterId) => this.#restored(clusterId),
       },
     });
   }
@@ -99,6 +104,10 @@ export class ClusterLink implements Link {
 
   onArrival(check: () => void): void {
     this.#check = check;
+  }
+
+  onRestore(listener: () => void): void {
+    this.#restoreListeners.push(listener);
   }
 
   call(call: LinkCall): Promise<LinkAnswer> {
@@ -243,6 +252,24 @@ export class ClusterLink implements Link {
       if (watch.isWanted && connection.isOpen) watch.leave(connection);
       this.#placeWatch(watch);
     }
+  }
+
+  /**
+   * Fails the writes that the former cluster may have applied. The backup may contain them, but the
+   * restored cluster has no session by which to recognize a retry. Watches need nothing here: their
+   * revisions are below its history, so it ends them with `compacted`.
+   */
+  #restored(clusterId: string): void {
+    const news = `the cluster was restored from a backup, as ${clusterId}`;
+    const error = new HoldfastError(
+      'connection-lost',
+      `${news}: it may or may not have this write`,
+    );
+    for (const call of this.#deadlines.all()) if (call.inDoubt) call.fail(error);
+    this.#aside?.close();
+    for (const listener of this.#restoreListeners) listener();
+    const losses = 'its sessions and locks are lost, and so are writes that the backup lacks';
+    this.#options.environment.warn?.(`${news}. This client uses it from now on: ${losses}`);
   }
 
   #unreachable(): void {

@@ -56,6 +56,8 @@ export class Connection {
   readonly address: string;
   /** The id of the node; '' until the connection is open. */
   nodeId = '';
+  /** The id of the node's cluster; '' until the connection is open, and within the process. */
+  clusterId = '';
   /** The address of this end; undefined until the connection is open, and within the process. */
   localAddress: string | undefined = undefined;
   /** The cluster's level, as the node last told it; 0 before. */
@@ -93,7 +95,7 @@ export class Connection {
     this.#awaitOpening(connectTimeoutMs, connectTimeoutMs);
     const channel = open(this.address, {
       reached: () => (this.#isReached = true),
-      opened: (nodeId, localAddress) => this.#opened(nodeId, localAddress),
+      opened: (nodeId, localAddress, clusterId) => this.#opened(nodeId, localAddress, clusterId),
       arriving: () => this.#silence.heard(),
       response: (response) => this.#received(response),
       closed: (reason, code) => this.#end(reason, code),
@@ -178,9 +180,10 @@ export class Connection {
     return this.#state === 'closed';
   }
 
-  #opened(nodeId: string, localAddress: string | undefined): void {
+  #opened(nodeId: string, localAddress: string | undefined, clusterId = ''): void {
     if (this.#state !== 'opening') return;
     this.nodeId = nodeId;
+    this.clusterId = clusterId;
     this.localAddress = localAddress;
     this.#state = 'open';
     this.#cancelConnectTimer();

@@ -1,6 +1,7 @@
 import { fieldsOf, type ErrorFields } from '../../base/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { backoffMs } from '../time/waiting.ts';
+import type { ClusterPin } from './cluster-pin.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
 import { LeaderLookup } from './leader-lookup.ts';
 import type { OpenEndpoint, RefusalCode } from './link.ts';
@@ -8,6 +9,8 @@ import type { OpenEndpoint, RefusalCode } from './link.ts';
 export interface ConnectorOptions {
   readonly endpoints: readonly string[];
   readonly open: OpenEndpoint;
+  /** The pin that `open` checks. Absent if the client never moves to a restored cluster. */
+  readonly pin?: ClusterPin;
   readonly environment: ClientEnvironment;
   /** Whether to prefer the leader. False when there is only one endpoint. */
   readonly followLeader: boolean;
@@ -25,6 +28,8 @@ export interface ConnectorEvents {
   slow(connection: Connection): void;
   /** A former main connection is silent, so its calls are better sent over the present one. */
   superseded(connection: Connection): void;
+  /** The next main connection leads to a cluster that was restored from the former one. */
+  restored(clusterId: string): void;
 }
 
 /** Why an endpoint refused the client or could not be reached. */
@@ -74,6 +79,8 @@ export class Connector {
   #failedRounds = 0;
   #cancelBackoff: (() => void) | undefined = undefined;
   #leader = '';
+  /** Since when the main connections have named no leader; Infinity while one is named. */
+  #leaderlessSince = Infinity;
   #leadersTriedAt: number[] = [];
   #cancelLeaderRetry: (() => void) | undefined = undefined;
   #cancelLeaderWatch: (() => void) | undefined = undefined;
@@ -133,7 +140,12 @@ export class Connector {
 
   /** Handles a node's message about the leader's address; '' when the node knows none. */
   #leaderNamed(address: string, connection: Connection): void {
-    if (this.#main === connection) this.#watchForLeader(connection, address === '');
+    if (this.#main === connection) {
+      const now = this.#options.environment.now();
+      this.#leaderlessSince = address === '' ? Math.min(this.#leaderlessSince, now) : Infinity;
+      if (address !== '') this.#markClusterLost(false);
+      this.#watchForLeader(connection, address === '');
+    }
     if (address !== '') this.leaderAt(address);
     else if (this.#main === connection) this.#leader = '';
   }
@@ -159,9 +171,16 @@ export class Connector {
   /** Tries another endpoint, because the node of this connection does not serve. */
   passOver(connection: Connection): void {
     if (this.#main !== connection || this.#candidate !== undefined || this.#closed) return;
+    const leaderlessMs = this.#options.environment.now() - this.#leaderlessSince;
+    if (leaderlessMs >= LEADERLESS_MS) this.#markClusterLost(true);
     const others = this.#options.endpoints.filter((address) => address !== connection.address);
     const next = others[Math.floor(this.#options.environment.random() * others.length)];
     if (next !== undefined) this.#connectTo(next);
+  }
+
+  #markClusterLost(isLost: boolean): void {
+    const { pin } = this.#options;
+    if (pin !== undefined) pin.isClusterLost = isLost;
   }
 
   /** Describes for each endpoint why it could not be used. */
@@ -230,6 +249,7 @@ export class Connector {
 
   #roundFailed(): void {
     this.#round = undefined;
+    this.#markClusterLost(true);
     const { environment, events } = this.#options;
     const delayMs = backoffMs(this.#failedRounds++, FIRST_BACKOFF_MS, MAX_BACKOFF_MS, environment);
     this.#cancelBackoff = environment.setTimer(delayMs, () => {
@@ -259,6 +279,9 @@ export class Connector {
 
   readonly #connectionEvents: ConnectionEvents = {
     opened: (connection) => {
+      if (this.#options.pin?.follow(connection.clusterId) === true) this.#moveTo(connection);
+      // A listener of a lost session may have closed the client.
+      if (!connection.isOpen) return;
       if (this.#candidate === connection) this.#candidate = undefined;
       this.#refusals.delete(connection.address);
       this.#adopt(connection);
@@ -269,6 +292,19 @@ export class Connector {
     slow: (connection) => this.#options.events.slow(connection),
     silent: (connection) => this.#silent(connection),
   };
+
+  /** Leaves the former cluster, some of whose nodes may still run, before anything is sent. */
+  #moveTo(restored: Connection): void {
+    this.#main = undefined;
+    this.#candidate = restored;
+    this.#leader = '';
+    this.#leaderlessSince = Infinity;
+    this.#lookup.close();
+    this.#options.events.restored(restored.clusterId);
+    for (const connection of this.#all) {
+      if (connection !== restored) connection.close('its cluster was replaced by a restored one');
+    }
+  }
 
   /** Silence alone moves no call, since the node may be a leader that is only slow. */
   #silent(connection: Connection): void {

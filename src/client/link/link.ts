@@ -111,6 +111,11 @@ export interface Link {
   readonly localAddress?: string | undefined;
   /** Sets a function to call before each message that arrives is processed. */
   onArrival(check: () => void): void;
+  /**
+   * Adds a function to call when the link moves to a cluster that was restored from its own, before
+   * anything is sent there. Absent if the link never does.
+   */
+  onRestore?(listener: () => void): void;
   /** Rejects all calls in progress. */
   close(): void;
 }

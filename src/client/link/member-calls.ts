@@ -36,6 +36,7 @@ export class MemberCalls {
     this.#link = link;
     this.environment = options.environment;
     this.#options = options;
+    link.onRestore?.(() => this.#disconnect());
   }
 
   /** Returns the members of the cluster, as the node at the other end of the link knows them. */
@@ -79,6 +80,10 @@ export class MemberCalls {
 
   close(): void {
     this.#closed = true;
+    this.#disconnect();
+  }
+
+  #disconnect(): void {
     for (const link of this.#links.values()) link.close();
     this.#links.clear();
   }

@@ -10,6 +10,8 @@ export interface EndpointStatus {
   /** Undefined when the endpoint cannot be reached; `error` then has the reason. */
   readonly status: StatusReport | undefined;
   readonly error: string | undefined;
+  /** Why the login failed. `status` then has only what a client without a login may see. */
+  readonly loginError?: string;
 }
 
 /** Asks one node for its status, once, over a separate connection. */

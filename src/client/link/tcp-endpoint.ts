@@ -36,6 +36,7 @@ import {
   failureText,
 } from '../../wire/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
+import type { ClusterPin } from './cluster-pin.ts';
 import { type EndpointEvents, type OpenEndpoint, refusalCode, type RefusalCode } from './link.ts';
 import type { ClientTls } from '../api/connect.ts';
 
@@ -255,36 +256,4 @@ export function nodeTls({ serverName, ca, cert, key }: ClientTls): TlsOptions {
 
 function asPem(pem: string | Uint8Array): string | Buffer {
   return typeof pem === 'string' ? pem : Buffer.from(pem);
-}
-
-/** Why the client refuses a node that accepted it. */
-export interface PinRefusal {
-  readonly reason: string;
-  /** Undefined when another attempt may succeed. */
-  readonly code: RefusalCode | undefined;
-}
-
-/**
- * Keeps a client with one cluster: the configured one, else the first it reaches. While the client
- * is disconnected, another cluster, even one of the same name, may take over a port. The client's
- * sessions, tokens and revisions would be wrong there.
- */
-export class ClusterPin {
-  #clusterId: string;
-
-  /** @param clusterId '' to accept the first cluster */
-  constructor(clusterId: string) {
-    this.#clusterId = clusterId;
-  }
-
-  /** Returns undefined when the node belongs to this cluster. */
-  refusal({ clusterName, clusterId }: ClientWelcome): PinRefusal | undefined {
-    if (this.#clusterId === '') this.#clusterId = clusterId;
-    if (clusterId === this.#clusterId) return undefined;
-    // The node may join any cluster later, and requests sent now would reach that one.
-    if (clusterId === '') return { reason: 'it is in no cluster yet', code: undefined };
-    const found = `this is cluster '${clusterName}' with id ${clusterId}`;
-    const reason = `${found}, not ${this.#clusterId}; open a new client to use it`;
-    return { reason, code: 'wrong-cluster' };
-  }
 }

@@ -30,8 +30,13 @@ export class AcquiredLock implements Lock {
     return this.#lock.endWith(() => this.#owner.close(options));
   }
 
-  /** Ignores errors: the session is over here, so it ends on the cluster after its TTL. */
+  /**
+   * Ignores errors: the session is over here, so it ends on the cluster after its TTL. Does not
+   * wait for the cluster if the lock is already lost.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.unlock().catch(() => undefined);
+    const isLost = this.signal.aborted;
+    const releasing = this.unlock().catch(() => undefined);
+    if (!isLost) await releasing;
   }
 }

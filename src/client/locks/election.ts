@@ -63,7 +63,7 @@ export class RegistryElection implements Election {
       }
     } catch (error) {
       // The end of the session, now or after its TTL, also removes its place in the queue.
-      await own?.close().catch(() => undefined);
+      await own?.[Symbol.asyncDispose]();
       throw error;
     }
   }
@@ -237,7 +237,8 @@ class LeadershipHandle implements Leadership {
    * would otherwise hold the lock for as long as it lives.
    */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.resign().catch(() => void this.#locks.persistently(() => this.resign()));
+    const resigning = this.resign().catch(() => void this.#locks.persistently(() => this.resign()));
+    if (!this.#isLost) await resigning;
   }
 
   /** The condition that this leader holds the lock. */

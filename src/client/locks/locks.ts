@@ -403,14 +403,17 @@ export class HeldLockHandle implements Lock {
     this.#claim.leave();
   }
 
-  /** Releases the lock. If the cluster cannot be reached, does so in the background. */
+  /**
+   * Releases the lock. If the cluster cannot be reached, or the session is already lost, does so in
+   * the background.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
-    try {
-      await this.unlock();
-    } catch {
+    const isLost = this.#acting instanceof ClientSession && !this.#acting.isLive;
+    const releasing = this.unlock().catch(() => {
       this.endWatch();
       this.#locks.releaseInBackground(this.place, this.#claim);
-    }
+    });
+    if (!isLost) await releasing;
   }
 }
 

@@ -38,6 +38,7 @@ const RETRIES_PER_TTL = 12;
  *   live: each successful renewal moves its deadline
  *    │  expire():  the deadline passed without a renewal
  *    │  gone():    the cluster answered that the session has ended
+ *    │  lostInRestore(): the client has moved to a restored cluster
  *    │  abandon(): the session, or its registry, was closed here
  *    ▼
  *   ended: `signal` is aborted; a session never returns from here
@@ -126,10 +127,12 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
 
   /**
    * Ignores errors: if the cluster is unreachable, the session expires there and releases
-   * everything.
+   * everything. Does not wait for the cluster if the session is already lost.
    */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.close().catch(() => undefined);
+    const isLost = !this.isLive && this.#closing === undefined;
+    const closing = this.close().catch(() => undefined);
+    if (!isLost) await closing;
   }
 
   /** Ends the session because its deadline has passed. */
@@ -151,6 +154,12 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   gone(): void {
     const why = this.#trapsExits ? '' : ', or ended by an exit notice, which it does not trap';
     const message = `session ${this.id} was closed on the cluster${why}`;
+    this.#lose(new HoldfastError('session-expired', message));
+  }
+
+  /** Ends the session because the client has moved to a restored cluster, which has none. */
+  lostInRestore(): void {
+    const message = `session ${this.id} ended when the cluster was restored from a backup`;
     this.#lose(new HoldfastError('session-expired', message));
   }
 

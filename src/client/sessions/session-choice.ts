@@ -55,6 +55,9 @@ export class SessionChoice implements ClientSessions {
     this.#clock = new SessionClock(environment);
     this.#renewals = new Renewals(calls, () => this.#clock.leases());
     link.onArrival(this.#clock.check);
+    link.onRestore?.(() => {
+      for (const session of this.#clock.leases()) session.lostInRestore();
+    });
     const label = utf8ToByteString('holdfast client');
     const timeout = Math.max(1, settings.requestTimeoutMs * OPENING_SHARE);
     // The registry's own session traps exits. Otherwise the removal of one table entry could end

@@ -2,7 +2,9 @@
  * The settings that all founding nodes of a cluster must share, and how differences are described.
  */
 import { createHash } from 'node:crypto';
+import { formatLineage } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
+import type { Seed } from './seed.ts';
 
 const IDS_HASH_CHARS = 8;
 const CLUSTER_HASH_CHARS = 32;
@@ -61,20 +63,23 @@ export function shownDigest(digest: string): string {
 }
 
 /**
- * The id of a new cluster. It has three parts: a hash of everything the cluster begins with, the
- * digest of the seed if there is one, and a hash of the founding members' ids. The last two can be
- * checked long after the founding record is gone.
+ * The id of a new cluster. Its parts are a hash of everything the cluster begins with, the digest
+ * of the seed and the lineage if it was restored, and a hash of the founding members' ids. All but
+ * the first can be checked long after the founding record is gone.
  */
 export function newClusterId(
   clusterName: string,
   storeIds: ReadonlyMap<NodeId, string>,
-  seedDigest: string | undefined,
+  seed: Pick<Seed, 'digest' | 'ancestors'> | undefined,
+  foundedAt: number,
 ): string {
   const ids = [...storeIds.keys()].toSorted();
   const identities = ids.map((id) => `${id}=${storeIds.get(id)!}`);
-  const seed = seedDigest === undefined ? [] : [seedDigest];
-  const whole = hash([clusterName, ...identities, ...seed], CLUSTER_HASH_CHARS);
-  return [whole, ...seed.map(shownDigest), idsHash(ids)].join('-');
+  const digests = seed === undefined ? [] : [seed.digest];
+  const whole = hash([clusterName, ...identities, ...digests], CLUSTER_HASH_CHARS);
+  const ancestors = seed?.ancestors ?? [];
+  const lineage = ancestors.length === 0 ? [] : [formatLineage({ foundedAt, ancestors })];
+  return [whole, ...digests.map(shownDigest), ...lineage, idsHash(ids)].join('-');
 }
 
 export function wasFoundedBy(clusterId: string, ids: Iterable<NodeId>): boolean {

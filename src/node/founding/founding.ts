@@ -41,7 +41,7 @@ export function foundingRecord(
   const members = voters.map((id): [NodeId, Member] => {
     return [id, { address: peers.get(id)!, storeId: storeIds.get(id)! }];
   });
-  const clusterId = newClusterId(clusterName, storeIds, seed?.digest);
+  const clusterId = newClusterId(clusterName, storeIds, seed, index);
   const membership = foundingMembership(clusterId, Object.fromEntries(members));
   const empty = foundingSnapshot(membership);
   return seed === undefined ? empty : { ...empty, index, time: seed.time };

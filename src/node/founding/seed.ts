@@ -14,12 +14,15 @@ import type { LogIndex, Member, Membership, NodeId, SnapshotMeta } from '../../r
 const SEED_MARK = 'seed of ';
 const UNFINISHED_MARK = 'unfinished seed';
 
-const DIGEST = /^[0-9a-f]{64}$/;
+/** The digest, and the ancestors behind it. Releases before 0.4.0 wrote none, and read none. */
+const ORIGIN = /^[0-9a-f]{64}(?:\.[0-9a-f]+)*$/;
 
 /** The seed in a node's store. */
 export interface Seed {
-  /** SHA-256 of the seed's state, in hex. */
+  /** SHA-256 of the seed's state and ancestors, in hex. */
   readonly digest: string;
+  /** The clusters that the state comes from; see `Lineage`. */
+  readonly ancestors: readonly string[];
   readonly clusterName: string;
   readonly id: NodeId;
   readonly peers: ReadonlyMap<NodeId, string>;
@@ -53,7 +56,7 @@ export async function plantSeed(
       const text = 'a seed is for a store without data; this one has some: give an empty one';
       throw new HoldfastError('configuration-mismatch', text);
     }
-    const mark = `${SEED_MARK}${seed.digest} ${seed.clusterName}`;
+    const mark = `${SEED_MARK}${[seed.digest, ...seed.ancestors].join('.')} ${seed.clusterName}`;
     const unfinished = seedMembership(UNFINISHED_MARK, seed, storeId);
     await store.saveSnapshot(foundingSnapshot(unfinished), noChunks());
     const { index, time } = seed;
@@ -99,15 +102,16 @@ export function findSeed(recovered: RecoveredLog): Seed | undefined {
     throw new HoldfastError('corrupt-data', text);
   }
   if (!clusterId.startsWith(SEED_MARK)) return undefined;
-  const [digest = '', ...name] = clusterId.slice(SEED_MARK.length).split(' ');
+  const [origin = '', ...name] = clusterId.slice(SEED_MARK.length).split(' ');
   const ids = Object.keys(members) as NodeId[];
   const id = ids.find((one) => members[one]!.storeId === storeId);
-  if (!DIGEST.test(digest) || id === undefined) {
+  if (!ORIGIN.test(origin) || id === undefined) {
     throw new HoldfastError('corrupt-data', `the store's seed cannot be read: ${clusterId}`);
   }
   const peers = new Map(ids.map((one) => [one, members[one]!.address]));
   const { index, time } = snapshot;
-  return { digest, clusterName: name.join(' '), id, peers, index, time };
+  const [digest = '', ...ancestors] = origin.split('.');
+  return { digest, ancestors, clusterName: name.join(' '), id, peers, index, time };
 }
 
 /**

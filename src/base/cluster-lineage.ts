@@ -1,0 +1,47 @@
+/**
+ * The id of a restored cluster names the clusters that it descends from, so that their clients can
+ * follow it. The id is the one fact that reaches every member, backup and client at every level.
+ *
+ *   HASH-MEMBERS                                   a cluster that began empty
+ *   HASH-SEED-MEMBERS                              restored by a release before 0.4.0
+ *   HASH-SEED-FOUNDED.PARENT.GRANDPARENT-MEMBERS   restored
+ *
+ * `FOUNDED` is the first log index in base 36. Each ancestor is the beginning of its own `HASH`.
+ */
+
+/** A running client follows its cluster through this many restores that it has missed. */
+const MAX_ANCESTORS = 8;
+const FINGERPRINT = /^[0-9a-f]{12}/;
+const LINEAGE = /^[0-9a-f]+-[0-9a-f]+-([0-9a-z]{1,11})((?:\.[0-9a-f]{12})+)-[0-9a-f]+$/;
+
+export interface Lineage {
+  /**
+   * The first log index, or 0 if the id has no lineage. It grows with the date of the founding, and
+   * is above the index of the backup.
+   */
+  readonly foundedAt: number;
+  /** The fingerprints of the ancestors, the parent first. */
+  readonly ancestors: readonly string[];
+}
+
+export function lineageOf(clusterId: string): Lineage {
+  const [, founded = '0', ancestors = ''] = LINEAGE.exec(clusterId) ?? [];
+  return { foundedAt: Number.parseInt(founded, 36), ancestors: ancestors.split('.').slice(1) };
+}
+
+/** Returns the part of a cluster id that `lineageOf` reads. */
+export function formatLineage({ foundedAt, ancestors }: Lineage): string {
+  return [foundedAt.toString(36), ...ancestors].join('.');
+}
+
+/** Returns the ancestors of a cluster that is restored from a backup of this one. */
+export function ancestorsOfRestored(clusterId: string): readonly string[] {
+  const [parent] = FINGERPRINT.exec(clusterId) ?? [];
+  if (parent === undefined) return [];
+  return [parent, ...lineageOf(clusterId).ancestors].slice(0, MAX_ANCESTORS);
+}
+
+/** Whether a cluster was restored from another one, directly or through others. */
+export function descendsFrom(clusterId: string, ancestorId: string): boolean {
+  return lineageOf(clusterId).ancestors.some((ancestor) => ancestorId.startsWith(ancestor));
+}

@@ -1,0 +1,75 @@
+import { descendsFrom, lineageOf } from '../../base/index.ts';
+import type { ClientWelcome } from '../../wire/index.ts';
+import type { RefusalCode } from './link.ts';
+
+/** Why the client rejects a node that accepted it. */
+export interface PinRefusal {
+  readonly reason: string;
+  /** Undefined when another attempt may succeed. */
+  readonly code: RefusalCode | undefined;
+}
+
+/**
+ * Keeps a client with one cluster: the configured one, else the first it reaches. While the client
+ * is disconnected, another cluster, even one of the same name, may take over a port. The client's
+ * sessions, tokens and revisions would be wrong there.
+ *
+ * Without a configured id the pin moves to a *successor*: a cluster of the same name that was
+ * restored from one that this client has used, and was founded after the present one. So the client
+ * never goes back, and the revisions and fencing tokens that it sees keep growing.
+ */
+export class ClusterPin {
+  /**
+   * Whether the pinned cluster seems to be gone. A successor is accepted only then, so that a copy
+   * on one endpoint does not take clients from a cluster that still works.
+   */
+  isClusterLost = false;
+  readonly #isConfigured: boolean;
+  #clusterId: string;
+  #clusterName = '';
+  /** The clusters that the pin has moved away from. */
+  readonly #formerIds: string[] = [];
+
+  /** @param clusterId '' to accept the first cluster, and its successors */
+  constructor(clusterId: string) {
+    this.#clusterId = clusterId;
+    this.#isConfigured = clusterId !== '';
+  }
+
+  /** Returns undefined when the client may use the node. */
+  refusal({ clusterName, clusterId }: ClientWelcome): PinRefusal | undefined {
+    if (this.#clusterId === '') [this.#clusterId, this.#clusterName] = [clusterId, clusterName];
+    if (clusterId === this.#clusterId) return undefined;
+    // The node may join any cluster later, and requests sent now would reach that one.
+    if (clusterId === '') return { reason: 'it is in no cluster yet', code: undefined };
+    if (this.#formerIds.includes(clusterId)) {
+      const reason = `it belongs to the cluster ${clusterId}, which a restore has replaced`;
+      return { reason: `${reason} by ${this.#clusterId}: stop this node`, code: 'wrong-cluster' };
+    }
+    if (clusterName === this.#clusterName && this.#isSuccessor(clusterId)) {
+      const reason = 'it belongs to a restored cluster, and the original one may still work';
+      return this.isClusterLost ? undefined : { reason, code: undefined };
+    }
+    const found = `this is cluster '${clusterName}' with id ${clusterId}`;
+    const reason = `${found}, not ${this.#clusterId}; open a new client to use it`;
+    return { reason, code: 'wrong-cluster' };
+  }
+
+  /**
+   * Moves the pin if this is the id of a successor, and returns whether it did. To be called after
+   * the login, in which the node proves that it has the cluster's data.
+   */
+  follow(clusterId: string): boolean {
+    if (!this.#isSuccessor(clusterId)) return false;
+    this.#formerIds.push(this.#clusterId);
+    this.#clusterId = clusterId;
+    this.isClusterLost = false;
+    return true;
+  }
+
+  #isSuccessor(clusterId: string): boolean {
+    if (this.#isConfigured) return false;
+    if (lineageOf(clusterId).foundedAt <= lineageOf(this.#clusterId).foundedAt) return false;
+    return [this.#clusterId, ...this.#formerIds].some((used) => descendsFrom(clusterId, used));
+  }
+}
