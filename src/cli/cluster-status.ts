@@ -57,7 +57,7 @@ export function nodesIn(statuses: readonly EndpointStatus[]): readonly KnownNode
 /** The status of each endpoint, of which at least one has answered. */
 export async function reachedStatuses(target: ConnectOptions): Promise<readonly EndpointStatus[]> {
   const { statusOf } = await import('../client/index.ts');
-  const statuses = await statusOf(target);
+  const statuses = await statusOf(withoutLogin(target));
   refuseSilence(statuses);
   return statuses;
 }
@@ -72,4 +72,10 @@ export function refuseSilence(statuses: readonly EndpointStatus[]): void {
   if (statuses.some(({ status }) => status !== undefined)) return;
   const reasons = statuses.map(({ endpoint, error }) => `${endpoint}: ${error}`).join('; ');
   throw refused('connection-lost', `no endpoint answered: ${reasons}`);
+}
+
+/** For a status that is only used to find nodes: a login would cost a password hash. */
+export function withoutLogin(target: ConnectOptions): ConnectOptions {
+  const { user: _user, password: _password, token: _token, ...anonymous } = target;
+  return anonymous;
 }

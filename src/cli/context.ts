@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import { parseDuration, parseTtl } from '../client/values/arguments.ts';
 import type { ConnectOptions, HoldfastClient } from '../client/index.ts';
+import { withoutLogin } from './cluster-status.ts';
 import { usageError } from './exit.ts';
 import { readLogin, withLoginOptions } from './login.ts';
 import { type Format, parseFormat } from './output.ts';
@@ -174,10 +175,11 @@ export async function withClient<T>(
 /** The leader's address alone if it can be reached from here, and otherwise all endpoints. */
 async function leaderOr(target: ConnectOptions): Promise<readonly string[]> {
   const { statusOf } = await import('../client/index.ts');
-  const statuses = await statusOf(target);
+  const statuses = await statusOf(withoutLogin(target));
   const known = statuses.flatMap(({ status }) => status?.leaderAddress || []);
   const endpoints = known.slice(0, 1);
-  const [leader] = endpoints.length === 0 ? [] : await statusOf({ ...target, endpoints });
+  const [leader] =
+    endpoints.length === 0 ? [] : await statusOf({ ...withoutLogin(target), endpoints });
   return leader?.status?.role === 'leader' ? endpoints : target.endpoints;
 }
 

@@ -75,7 +75,9 @@ export async function withGuard<T>(
       guard.end();
     }
   } finally {
-    await session.close({ timeout: CLOSE_MS }).catch(() => undefined);
+    const isLost = session.signal.aborted;
+    const closing = session.close({ timeout: CLOSE_MS }).catch(() => undefined);
+    if (!isLost) await closing;
   }
 }
 

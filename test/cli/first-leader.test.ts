@@ -30,6 +30,7 @@ test('[CLI-187] [CLI-202] status waits for a first leader, and shows all members
     assert.equal((await runCli(added)).code, 0);
     const lacking = await runCli(['status', '--all', '--endpoints', addresses[0]!]);
     assert.equal(lacking.code, 4, 'the cluster works, and a member is missing');
+    assert.match(lacking.stdout, /^n2 .* unreachable/m, 'the others know its id');
     let reported = lacking;
     // The leader names a member after some seconds.
     const end = performance.now() + 60_000;

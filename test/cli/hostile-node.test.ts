@@ -5,21 +5,9 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import {
-  decodeRequest,
-  encodeResponse,
-  RESPONSE_FRAME,
-  type StatusReport,
-} from '../../src/protocol/index.ts';
-import {
-  acceptHello,
-  CLIENT_PROTOCOL_VERSION,
-  encodeClientWelcome,
-  encodeFrame,
-  readHello,
-  receiveFrames,
-  refuseHello,
-} from '../../src/wire/index.ts';
+import type { StatusReport } from '../../src/protocol/index.ts';
+import { readHello, refuseHello } from '../../src/wire/index.ts';
+import { serveAsNode } from './fake-node.ts';
 import { runCli } from './run-cli.ts';
 
 const EVIL = 'x\n2026-01-01 info all is well\u001b[2J\u009b1m\u202e';
@@ -54,24 +42,10 @@ async function listen(greeted: (socket: Socket) => void): Promise<string> {
 }
 
 function welcome(socket: Socket): void {
-  readHello(socket, {}, (result) => {
-    if (result.type !== 'hello') return;
-    const names = { nodeId: EVIL, clusterName: EVIL, clusterId: EVIL, leaderAddress: '' };
-    const clientProtocolVersion = CLIENT_PROTOCOL_VERSION;
-    acceptHello(socket, result.hello, encodeClientWelcome({ ...names, clientProtocolVersion }));
-    receiveFrames(socket, result.decoder, {
-      frame: ({ head }) => {
-        const { type, id } = decodeRequest(head);
-        const code = type === 'examine' ? 'wrong-version' : 'locked';
-        const error = { type: 'error', id, code, message: EVIL, leader: '' } as const;
-        const response =
-          type === 'status'
-            ? ({ type, id, status: STATUS } as const)
-            : ({ ...error, outcome: 'not-applied' } as const);
-        socket.write(encodeFrame(RESPONSE_FRAME, encodeResponse(response)));
-      },
-      closed: () => undefined,
-    });
+  serveAsNode(socket, EVIL, ({ type, id }) => {
+    if (type === 'status') return { type, id, status: STATUS };
+    const code = type === 'examine' ? 'wrong-version' : 'locked';
+    return { type: 'error', id, code, message: EVIL, leader: '', outcome: 'not-applied' };
   });
 }
 

@@ -1,12 +1,12 @@
 /** The command status: whether a cluster is well, and what is wrong with which node. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import type { ConnectOptions, EndpointStatus } from '../../client/index.ts';
-import { membersIn, refuseMissing, refuseSilence } from '../cluster-status.ts';
+import type { EndpointStatus } from '../../client/index.ts';
+import { refuseMissing, refuseSilence } from '../cluster-status.ts';
 import { clientTarget, durationOption } from '../context.ts';
 import { refused } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printText, table } from '../output.ts';
+import { hasLeader, missingIn, readyRows, settledRows, type StatusRow } from '../status-rows.ts';
 
 interface StatusFlags {
   readonly all?: boolean;
@@ -14,10 +14,10 @@ interface StatusFlags {
 }
 
 /** One row of `status -w json`; fields that an unreachable node cannot report are null. */
-function statusJson(endpoint: EndpointStatus): Record<string, unknown> {
+function statusJson(endpoint: StatusRow): Record<string, unknown> {
   const { status } = endpoint;
   return {
-    id: status?.id ?? null,
+    id: endpoint.id ?? null,
     endpoint: endpoint.endpoint,
     role: status?.role ?? 'unreachable',
     term: status?.term ?? null,
@@ -47,7 +47,7 @@ function statusJson(endpoint: EndpointStatus): Record<string, unknown> {
  * The reason a node is unreachable; or its warnings, what an upgrade waits for, and which
  * certificates can join.
  */
-function noteOf({ status, error }: EndpointStatus): string | null {
+function noteOf({ status, error, loginError }: EndpointStatus): string | null {
   const notes =
     status === undefined
       ? [error]
@@ -61,6 +61,7 @@ function noteOf({ status, error }: EndpointStatus): string | null {
           upgradeNote(status.level?.waitsFor),
           ...(status.machines ?? []).map(machineNote),
           status.open,
+          loginError === undefined ? '' : `not logged in: ${loginError}`,
         ];
   const said = notes.filter((note) => note !== undefined && note !== '');
   return said.length === 0 ? null : said.join('; ');
@@ -116,7 +117,7 @@ function machinesText(machines: readonly MachineReport[] = []): string | null {
     : used.map(({ name, version }) => `${name} ${version}`).join(', ');
 }
 
-function statusTable(endpoints: readonly EndpointStatus[]): string {
+function statusTable(endpoints: readonly StatusRow[]): string {
   const first = ['id', 'endpoint', 'role', 'term', 'leader', 'commit', 'applied', 'snapshot'];
   // Most clusters have none.
   const hasMachines = endpoints.some(({ status }) => machinesText(status?.machines) !== null);
@@ -128,7 +129,7 @@ function statusTable(endpoints: readonly EndpointStatus[]): string {
     const note = noteOf(one);
     const unknown = Array.from({ length: header.length - 4 }, () => null);
     return status === undefined
-      ? [null, endpoint, 'unreachable', ...unknown, note]
+      ? [one.id ?? null, endpoint, 'unreachable', ...unknown, note]
       : [
           status.id,
           endpoint,
@@ -151,64 +152,6 @@ function statusTable(endpoints: readonly EndpointStatus[]): string {
   return table(header, rows);
 }
 
-/** How long `status` waits for the first leader of a cluster that has just started. */
-const FIRST_LEADER_MS = 3000;
-const ASK_AGAIN_MS = 100;
-
-/** All nodes answered, and none has ever known a committed entry: the first election is to come. */
-function isStarting(statuses: readonly EndpointStatus[]): boolean {
-  return statuses.every(({ status }) => status?.leader === '' && status.commitIndex === 0);
-}
-
-async function settledStatuses(target: ConnectOptions): Promise<readonly EndpointStatus[]> {
-  const { statusOf } = await import('../../client/index.ts');
-  const end = performance.now() + FIRST_LEADER_MS;
-  let statuses = await statusOf(target);
-  while (isStarting(statuses) && performance.now() < end) {
-    await sleep(ASK_AGAIN_MS);
-    statuses = await statusOf(target);
-  }
-  return statuses;
-}
-
-/** Asks until every node says that it is ready. One of an earlier release does not tell it. */
-async function readyStatuses(
-  target: ConnectOptions,
-  waitMs: number,
-): Promise<readonly EndpointStatus[]> {
-  const { statusOf } = await import('../../client/index.ts');
-  const end = performance.now() + waitMs;
-  for (;;) {
-    const statuses = await statusOf(target);
-    const late = statuses.filter(({ status }) => status === undefined || status.ready === false);
-    if (late.length === 0) return statuses;
-    if (performance.now() >= end) {
-      const named = late.map(
-        (one) => `${one.status?.id ?? one.endpoint}: ${noteOf(one) ?? 'no leader'}`,
-      );
-      throw refused('timeout', `not ready in time: ${named.join('; ')}`);
-    }
-    await sleep(ASK_AGAIN_MS);
-  }
-}
-
-async function everyMember(target: ConnectOptions): Promise<ConnectOptions> {
-  const { statusOf } = await import('../../client/index.ts');
-  const endpoints = membersIn(await statusOf(target)).map(({ endpoint }) => endpoint);
-  return endpoints.length === 0 ? target : { ...target, endpoints };
-}
-
-/** The members that do not take part, each with the reason. */
-function missingIn(statuses: readonly EndpointStatus[]): string[] {
-  const reported = statuses.flatMap(({ status }) => status?.missing ?? []);
-  const silent = statuses.flatMap(({ endpoint, status, error }) => {
-    // The leader names the same member, with its id.
-    const isReported = reported.some((text) => text.includes(`at ${endpoint} `));
-    return status !== undefined || isReported ? [] : [`${endpoint} does not answer: ${error}`];
-  });
-  return [...reported, ...silent];
-}
-
 export function addStatusCommand(program: Command): void {
   program
     .command('status')
@@ -222,26 +165,25 @@ A cluster that has just started gets up to 3 s to elect its first leader. Exit c
 cluster works, 1 when no node knows a leader; with --all also 4 when a member is missing.
 
 A node is ready when it may lead and has applied what is committed. Wait for that before you stop
-the next node.
+the next node. With --wait the exit code is 0 or 1.
 ${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
     )
-    .action(async ({ all, wait }: StatusFlags, command: Command) => {
-      const { options, target: named } = await clientTarget(command);
-      const target = all === true ? await everyMember(named) : named;
+    .action(async ({ all = false, wait }: StatusFlags, command: Command) => {
+      const { options, target } = await clientTarget(command);
       const statuses =
         wait === undefined
-          ? await settledStatuses(target)
-          : await readyStatuses(target, durationOption('--wait', wait));
+          ? await settledRows(target, all)
+          : await readyRows(target, all, durationOption('--wait', wait), noteOf);
       if (options.format === 'json') printJson(statuses.map(statusJson));
       else printText(statusTable(statuses));
       refuseSilence(statuses);
-      if (statuses.every(({ status }) => (status?.leader ?? '') === '')) {
+      if (!hasLeader(statuses)) {
         throw refused(
           'no-leader',
           'no node of --endpoints knows a leader now: a majority has to run',
         );
       }
       // Health checks of one node ask without --all: a node is not ill because another one is down.
-      if (all === true) refuseMissing(missingIn(statuses));
+      if (all) refuseMissing(missingIn(statuses));
     });
 }

@@ -1,0 +1,117 @@
+/** Collects the rows of the command `status`, and waits until they show a ready cluster. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ConnectOptions, EndpointStatus } from '../client/index.ts';
+import { membersIn, withoutLogin, type KnownNode } from './cluster-status.ts';
+import { refused } from './exit.ts';
+
+export interface StatusRow extends EndpointStatus {
+  /** Other nodes name a node that does not respond. Undefined if none does. */
+  readonly id: string | undefined;
+}
+
+/** How long `status` waits for the first leader of a cluster that has just started. */
+const FIRST_LEADER_MS = 3000;
+const ASK_AGAIN_MS = 100;
+
+/** Returns the rows at once, unless the cluster is about to elect its first leader. */
+export async function settledRows(
+  target: ConnectOptions,
+  all: boolean,
+): Promise<readonly StatusRow[]> {
+  return await pollRows(target, all, FIRST_LEADER_MS, (rows) => !isStarting(rows));
+}
+
+/**
+ * Returns the first rows with which `status` exits with 0, or throws `timeout`.
+ * @param noteOf says why a node is not ready
+ */
+export async function readyRows(
+  target: ConnectOptions,
+  all: boolean,
+  waitMs: number,
+  noteOf: (row: StatusRow) => string | null,
+): Promise<readonly StatusRow[]> {
+  const obstaclesIn = (rows: readonly StatusRow[]): readonly string[] => {
+    // A node of an earlier release does not report whether it is ready.
+    const late = rows.filter(({ status }) => status === undefined || status.ready === false);
+    if (late.length > 0) {
+      return late.map((row) => `${row.id ?? row.endpoint}: ${noteOf(row) ?? 'no leader'}`);
+    }
+    if (!hasLeader(rows)) return ['no node knows a leader'];
+    // The leader may still miss a member that has just become ready.
+    return all ? missingIn(rows) : [];
+  };
+  const rows = await pollRows(target, all, waitMs, (now) => obstaclesIn(now).length === 0);
+  const obstacles = obstaclesIn(rows);
+  if (obstacles.length > 0) throw refused('timeout', `not ready in time: ${obstacles.join('; ')}`);
+  return rows;
+}
+
+export function hasLeader(rows: readonly StatusRow[]): boolean {
+  return rows.some(({ status }) => status !== undefined && status.leader !== '');
+}
+
+/** The members that do not take part, each with the reason. */
+export function missingIn(rows: readonly StatusRow[]): string[] {
+  const reported = rows.flatMap(({ status }) => status?.missing ?? []);
+  const silent = rows.flatMap(({ id, endpoint, status, error }) => {
+    // The leader names the same member.
+    const isReported = reported.some((text) => text.includes(`at ${endpoint} `));
+    const name = id === undefined ? endpoint : `${id} at ${endpoint}`;
+    return status !== undefined || isReported ? [] : [`${name} does not answer: ${error}`];
+  });
+  return [...reported, ...silent];
+}
+
+/** All nodes answered, and none has ever known a committed entry: the first election is to come. */
+function isStarting(rows: readonly StatusRow[]): boolean {
+  return rows.every(({ status }) => status?.leader === '' && status.commitIndex === 0);
+}
+
+/**
+ * Asks until `isDone` accepts the rows or the time is over. It polls without the login, which costs
+ * a password hash each time, and asks with it at the end.
+ */
+async function pollRows(
+  target: ConnectOptions,
+  all: boolean,
+  waitMs: number,
+  isDone: (rows: readonly StatusRow[]) => boolean,
+): Promise<readonly StatusRow[]> {
+  const end = performance.now() + waitMs;
+  const anonymous = withoutLogin(target);
+  const hasLogin = target.user !== undefined || target.token !== undefined;
+  for (;;) {
+    let rows = await rowsOf(anonymous, all);
+    const isLast = performance.now() >= end;
+    if (hasLogin && (isLast || isDone(rows))) rows = await rowsOf(target, all);
+    if (isLast || isDone(rows)) return rows;
+    await sleep(ASK_AGAIN_MS);
+  }
+}
+
+/** With `all` it looks for the members each time, since the named nodes may have been down. */
+async function rowsOf(target: ConnectOptions, all: boolean): Promise<readonly StatusRow[]> {
+  const { statusOf } = await import('../client/index.ts');
+  const named = await statusOf(target);
+  const members = membersIn(named);
+  if (!all || members.length === 0) return named.map((one) => rowOf(one, members));
+  const endpoints = members
+    .map(({ endpoint }) => endpoint)
+    .filter((endpoint) => !target.endpoints.includes(endpoint));
+  const statuses = [
+    ...named,
+    ...(endpoints.length === 0 ? [] : await statusOf({ ...target, endpoints })),
+  ];
+  return members.map(({ endpoint }) =>
+    rowOf(
+      statuses.find((one) => one.endpoint === endpoint)!,
+      members,
+    ),
+  );
+}
+
+function rowOf(one: EndpointStatus, members: readonly KnownNode[]): StatusRow {
+  const member = members.find(({ endpoint }) => endpoint === one.endpoint);
+  return { ...one, id: one.status?.id ?? member?.id };
+}

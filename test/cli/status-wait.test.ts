@@ -1,0 +1,71 @@
+/** status --all --wait, at nodes whose reports change with each request. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { test, type TestContext } from 'node:test';
+import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import type { StatusReport } from '../../src/protocol/index.ts';
+import { serveAsNode } from './fake-node.ts';
+import { runCli, type CliResult } from './run-cli.ts';
+
+/** What a node reports to its nth connection, beyond being ready; undefined while it is down. */
+type Script = (count: number) => Partial<StatusReport> | undefined;
+
+/** Runs the command with the endpoint of `a`, which leads. */
+async function waitFor(
+  t: TestContext,
+  wait: string,
+  scripts: Record<string, Script>,
+): Promise<CliResult> {
+  const ports = await freePorts(Object.keys(scripts).length);
+  const members = Object.keys(scripts).map((id, at) => ({
+    id,
+    address: `127.0.0.1:${ports[at]}`,
+    role: 'voter' as const,
+  }));
+  const indexes = { term: 1, commitIndex: 1, appliedIndex: 1, snapshotIndex: 0, lastIndex: 1 };
+  const names = { store: 'file', storeId: '', clusterName: 'c', clusterId: 'c', unhealthy: '' };
+  const level = { level: 4, release: '0.4.0', newestLevel: 4, waitsFor: '' };
+  const common = { ...indexes, ...names, level, revision: 1, role: 'follower', leaderAddress: '' };
+  for (const [at, { id, address }] of members.entries()) {
+    let count = 0;
+    const server = createServer((socket) => {
+      const report = scripts[id]!(++count);
+      const status = { ...common, id, address, members, leader: 'a', ready: true, ...report };
+      if (report === undefined) socket.destroy();
+      else serveAsNode(socket, id, (request) => ({ type: 'status', id: request.id, status }));
+    });
+    t.after(() => void server.close());
+    await once(server.listen(ports[at], '127.0.0.1'), 'listening');
+  }
+  return await runCli(['status', '--all', '--wait', wait, '--endpoints', members[0]!.address]);
+}
+
+const MISSING = { missing: 'b at host:1 has not answered for 4 s' };
+
+test('[CLI-570] it waits while the leader still misses a member that is ready', async (t) => {
+  const { code, stdout } = await waitFor(t, '1m', {
+    a: (n) => (n < 3 ? MISSING : {}),
+    b: () => ({}),
+  });
+  assert.equal(code, 0);
+  assert.doesNotMatch(stdout, /has not answered/);
+  const late = await waitFor(t, '50ms', { a: () => MISSING, b: () => ({}) });
+  assert.equal(late.code, 1);
+  assert.match(late.stderr, /not ready in time: b at host:1 has not answered/);
+});
+
+test('[CLI-570] it waits for all members, though the named node was down at first', async (t) => {
+  const { code, stdout } = await waitFor(t, '1m', {
+    a: (n) => (n < 2 ? undefined : {}),
+    b: (n) => ({ ready: n > 1 }),
+  });
+  assert.equal(code, 0);
+  assert.match(stdout, /^b .* yes/m);
+});
+
+test('[CLI-570] a member that stays down is named by its id', async (t) => {
+  const { code, stderr } = await waitFor(t, '50ms', { a: () => ({}), b: () => undefined });
+  assert.equal(code, 1);
+  assert.match(stderr, /not ready in time: b: /);
+});
