@@ -31,6 +31,7 @@ export async function stateIn(bytes: Uint8Array): Promise<unknown> {
       return { set: (key: SortedKey, value) => void entries.set(comparable(key), value) };
     },
     effects,
+    effectNotes: new Table(),
   };
   await readSnapshot(oneChunk(bytes), target);
   if (effects.size > 0) state.set(EFFECTS, new Map(effects.entries()));

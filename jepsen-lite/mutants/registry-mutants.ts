@@ -156,7 +156,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: 'timer-cancelled',
     breaks: 'a timer fires though it was cancelled',
-    file: 'src/registry/commands/guest-timers.js',
+    file: 'src/registry/commands/guest-records.js',
     text: "store.remove(store.find(key), 'request', node);",
     replacement: 'void key;',
     workload: 'machine-timers',

@@ -47,7 +47,9 @@ export const LEVELS: readonly Level[] = [
     release: '0.4.0',
     brings: [
       'the size of a command is checked before anything else',
-      'the memory limit holds after each command, and a timer that exceeds it is tried again',
+      'the memory limit holds after each command',
+      'timers are never lost: they are postponed, or become dead letters, as effects do',
+      'dates, schedules and migrations for state machines, and digests of what they did',
       'limits for the JSON that state machines read, and for all permissions together',
       'ranges of earlier revisions count against maxTxnScanned, and increments read 1 KiB at most',
       'errors of the registry have fields',

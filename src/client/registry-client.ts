@@ -30,7 +30,8 @@ import type { Link } from './link/link.ts';
 import type { MemberCalls } from './link/member-calls.ts';
 import { AcquiredLock } from './locks/acquired-lock.ts';
 import { Locks, runHolding } from './locks/locks.ts';
-import { dropMachine, machineCalls } from './machines/raw-machine.ts';
+import { dropMachine } from './machines/drop-machine.ts';
+import { machineCalls } from './machines/raw-machine.ts';
 import { Maps } from './maps/maps.ts';
 import { type RegistrySettings, ttlOf } from './values/settings.ts';
 import {
@@ -366,7 +367,7 @@ export class RegistryClient implements Registry {
   }
 
   async dropMachine(name: string, options?: CallOptions): Promise<void> {
-    await dropMachine(this.#calls, name, options);
+    await dropMachine(this.#calls, this.#members, name, options);
   }
 
   readonly map: Registry['map'] = <Out, In>(name: string, options?: AnyMapOptions) =>

@@ -15,7 +15,13 @@ const SYNCHRONOUS: readonly (keyof StateMachine)[] = [
   'snapshot',
 ];
 /** These change no replicated state, and one that throws would stop each leader in turn. */
-const OF_LEADERS: readonly (keyof LeaderSide)[] = ['opening', 'elected', 'deposed', 'due'];
+const OF_LEADERS: readonly (keyof LeaderSide)[] = [
+  'opening',
+  'reject',
+  'elected',
+  'deposed',
+  'due',
+];
 
 /** Returns a view of the machine for its node. */
 export function guardedMachine(machine: StateMachine): StateMachine {

@@ -15,6 +15,8 @@ export interface LocalMachine {
    * takes it back.
    */
   readonly beforeStop: (finish: () => Promise<void>) => () => void;
+  /** Writes a warning about this machine into the node's log. */
+  readonly warn: (text: string) => void;
 }
 
 /** A state machine that nodes call by its name, as `defineStateMachine` returns it. */
@@ -31,11 +33,17 @@ const FINISHING_MS = 2_000;
 export class LocalMachines {
   readonly #guest: (name: string) => unknown;
   readonly #leaderships: Leaderships;
+  readonly #warn: (text: string) => void;
   readonly #stopping = new AbortController();
   readonly #finishing = new Set<() => Promise<void>>();
   readonly #machines = new Map<string, LocalMachine>();
 
-  constructor(guest: (name: string) => unknown, leaderships: Leaderships) {
+  constructor(
+    guest: (name: string) => unknown,
+    leaderships: Leaderships,
+    warn: (text: string) => void,
+  ) {
+    this.#warn = warn;
     this.#guest = guest;
     this.#leaderships = leaderships;
   }
@@ -78,6 +86,7 @@ export class LocalMachines {
         const ends = signal === undefined ? stopping : AbortSignal.any([signal, stopping]);
         return this.#leaderships.read({ signal: ends });
       },
+      warn: (text) => this.#warn(`machine ${name}: ${text}`),
       beforeStop: (finish) => {
         this.#finishing.add(finish);
         return () => this.#finishing.delete(finish);

@@ -26,6 +26,7 @@ import type { EtcdDoor } from '../etcd/index.ts';
 import { byVersion, etcdDoor, etcdView } from './etcd-front.ts';
 import { openFront, type FrontOptions } from './http-front.ts';
 import { KeptLog, type RaftNode } from '../node/index.ts';
+import { recordDigests } from './last-digests.ts';
 import { registryView } from './http-view.ts';
 import { Leaderships } from './leaderships.ts';
 import { LocalMachines, type LocalDefinition } from './local-machines.ts';
@@ -144,6 +145,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     this.#machines = new LocalMachines(
       (name) => server.registry.machineOf(name),
       around.leaderships,
+      (text) => around.log.write('warn', text),
     );
     this.stopped = this.#closeRegistryWhenOver();
     void this.stopped.then(() => around.leaderships.end());
@@ -183,6 +185,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     // Without this condition, calls that come right after `stop` would still be taken.
     if (finishing !== undefined) await finishing;
     await this.registry.close();
+    await recordDigests(this.#server);
     await this.#server.node.saveForRestart();
     await this.#etcd?.stopping();
     await this.#server.stop();

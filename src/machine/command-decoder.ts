@@ -2,6 +2,7 @@
 import { HoldfastError } from '../base/index.ts';
 import { readsJson } from '../client/values/codecs.ts';
 import { unawaited } from '../system/index.ts';
+import { MAX_BATCH, MAX_ERROR_CHARS, type EffectFailure } from './effects/effect.ts';
 import { CHECKED_LEVEL, checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
 import { decodeMessage, refuseUnlessJson, type CommandCodec } from './messages.ts';
 import { MAX_DEPTH } from './state/json.ts';
@@ -35,6 +36,19 @@ export class CommandDecoder<C> {
     throw new HoldfastError('invalid-value', 'an acknowledgement is a list of ids of effects');
   }
 
+  /** The ids of dead letters. */
+  ids(bytes: Uint8Array): readonly string[] {
+    const ids = this.#json(bytes, CHECKED_LEVEL);
+    if (isListOfText(ids) && ids.length <= MAX_BATCH) return ids;
+    throw new HoldfastError('invalid-value', `expected at most ${MAX_BATCH} ids of dead letters`);
+  }
+
+  failures(bytes: Uint8Array): readonly EffectFailure[] {
+    const list = this.#json(bytes, CHECKED_LEVEL);
+    if (Array.isArray(list) && list.length <= MAX_BATCH && list.every(isFailure)) return list;
+    throw new HoldfastError('invalid-value', `expected at most ${MAX_BATCH} failures of effects`);
+  }
+
   #json(bytes: Uint8Array, level: number): unknown {
     if (level < CHECKED_LEVEL) return decodeMessage(bytes);
     this.#check(bytes, MAX_DEPTH);
@@ -50,6 +64,13 @@ export class CommandDecoder<C> {
   }
 }
 
-function isListOfText(value: unknown): boolean {
+function isFailure(value: Partial<EffectFailure> | null): value is EffectFailure {
+  const { id, attempts, error, isLast } = value ?? {};
+  const isError = typeof error === 'string' && error.length <= MAX_ERROR_CHARS;
+  const isCount = Number.isSafeInteger(attempts) && attempts! >= 1;
+  return typeof id === 'string' && isCount && isError && typeof isLast === 'boolean';
+}
+
+function isListOfText(value: unknown): value is string[] {
   return Array.isArray(value) && value.every((one) => typeof one === 'string');
 }

@@ -12,6 +12,7 @@ import type { Codec, Duration, Key, RegistryRecord, Value } from '../client/inde
 import type { ByteString, FencingToken, GuestCall } from '../registry/index.ts';
 import { CHECKED_LEVEL, checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
 import type { OpenCommand } from './open-command.ts';
+import { addChange, Change, hashOfBytes, hashOfNumber, hashOfText, mix } from './state/digest.ts';
 import { noteSource } from './state/strings.ts';
 
 /** Options of `put` within `apply`. */
@@ -90,12 +91,16 @@ export class OpenKeys implements CommandKeys {
     const ttlMs = ttl === undefined ? 0 : parseTtl(ttl);
     const registry = this.#registry;
     const name = this.#writable(key);
-    registry.change({ type: 'put', key: name, value: encodeValue(value), ttlMs, ephemeral });
+    const bytes = encodeValue(value);
+    registry.change({ type: 'put', key: name, value: bytes, ttlMs, ephemeral });
+    addChange(Change.key, hashOfText(name), mix(hashOfBytes(bytes), hashOfNumber(ttlMs)));
   }
 
   delete(key: Key): void {
     const registry = this.#registry;
-    registry.change({ type: 'delete', key: this.#writable(key) });
+    const name = this.#writable(key);
+    registry.change({ type: 'delete', key: name });
+    addChange(Change.key, hashOfText(name));
   }
 
   #writable(key: Key): ByteString {

@@ -1,15 +1,24 @@
-/** Events and timers within `apply`. */
+/** Events, timers and schedules within `apply`. */
 import { HoldfastError, utf8ToByteString } from '../base/index.ts';
 import { parseTtl } from '../client/values/arguments.ts';
 import type { Duration } from '../client/index.ts';
+import { CALENDAR_LEVEL, scheduleId, type ByteString } from '../registry/index.ts';
 import { encodeCommand, refuseUnlessJson, type CommandCodec } from './messages.ts';
 import type { OpenCommand } from './open-command.ts';
+import { scheduleRule, type ScheduleOptions } from './schedules.ts';
+import { addChange, Change, hashOfBytes, hashOfNumber, hashOfText } from './state/digest.ts';
 
 /** Without a topic, or with one: watches may follow a single topic. */
 export interface Emit<Event> {
   (event: Event): void;
   (topic: string, event: Event): void;
 }
+
+/** The end of the year 9999, in ms since 1970. */
+const LAST_DATE = 253_402_300_799_999;
+/** A smaller number is before 1973, and most likely counts seconds or is a delay. */
+const FIRST_DATE = 1e11;
+const MAX_NAME_CHARS = 200;
 
 /** What the context of `apply` offers beside the keys. */
 export class OpenTimers<C, Event> {
@@ -28,19 +37,63 @@ export class OpenTimers<C, Event> {
       throw new HoldfastError('invalid-value', 'emit takes an event, or a topic and an event');
     }
     refuseUnlessJson(event, 'the event');
-    registry.emit(utf8ToByteString(topic), utf8ToByteString(JSON.stringify(event)));
+    const json = JSON.stringify(event);
+    registry.emit(utf8ToByteString(topic), utf8ToByteString(json));
+    addChange(Change.event, hashOfText(topic), hashOfText(json));
   };
 
   readonly after = (delay: Duration, command: C): string => {
     const registry = this.#command.registryFor('after');
-    // A timer of 0 ms fires as soon as possible, but never in the entry that sets it.
-    const ms = delay === 0 ? 1 : parseTtl(delay, 'the delay');
-    return registry.after(ms, encodeCommand(command, this.#codec));
+    const hasPassed = typeof delay === 'number' && delay < 0 && registry.level >= CALENDAR_LEVEL;
+    // Such a timer fires as soon as possible, but never in the entry that sets it.
+    const ms = delay === 0 || hasPassed ? 1 : parseTtl(delay, 'the delay');
+    return registry.after(ms, this.#bodyOf(command, hashOfNumber(ms)));
   };
 
+  readonly at = (date: number | Date, command: C): string => {
+    const registry = this.#command.registryFor('at');
+    const due = Math.ceil(date instanceof Date ? date.getTime() : date);
+    const first = registry.date < FIRST_DATE ? 0 : FIRST_DATE;
+    if (typeof date === 'string' || !(due >= first && due <= LAST_DATE)) {
+      const rule = 'at takes a Date, or ms since 1970, of the years 1974 to 9999';
+      throw new HoldfastError('invalid-value', `${rule}. For a delay use \`after\``);
+    }
+    return registry.at(due, this.#bodyOf(command, hashOfNumber(due)));
+  };
+
+  readonly schedule = (name: string, when: string | ScheduleOptions, command: C): void => {
+    const registry = this.#command.registryFor('schedule');
+    const rule = scheduleRule(when);
+    const body = this.#bodyOf(command, hashOfText(`${name} ${rule.cron} ${rule.timeZone}`));
+    registry.schedule(scheduleName(name), rule, body);
+  };
+
+  readonly unschedule = (name: string): boolean =>
+    this.#cancel('unschedule', scheduleId(scheduleName(name)));
+
   readonly cancel = (timer: string): boolean => {
-    const registry = this.#command.registryFor('cancel');
-    if (typeof timer === 'string') return registry.cancel(utf8ToByteString(timer));
+    if (typeof timer === 'string') return this.#cancel('cancel', utf8ToByteString(timer));
+    this.#command.registryFor('cancel');
     throw new HoldfastError('invalid-value', 'cancel takes the id that `after` returned');
   };
+
+  #cancel(call: string, id: ByteString): boolean {
+    const wasSet = this.#command.registryFor(call).cancel(id);
+    if (wasSet) addChange(Change.cancel, hashOfText(id));
+    return wasSet;
+  }
+
+  #bodyOf(command: C, hashOfTime: number): Uint8Array {
+    const body = encodeCommand(command, this.#codec);
+    addChange(Change.timer, hashOfTime, hashOfBytes(body));
+    return body;
+  }
+}
+
+function scheduleName(name: string): ByteString {
+  if (typeof name === 'string' && name !== '' && name.length <= MAX_NAME_CHARS) {
+    return utf8ToByteString(name);
+  }
+  const rule = `the name of a schedule is text of 1 to ${MAX_NAME_CHARS} characters`;
+  throw new HoldfastError('invalid-value', rule);
 }

@@ -13,7 +13,7 @@ import { NodeCalls, type MachineHost, type TypedNode } from './typed-node.ts';
 /** A state machine with typed commands, made by `defineStateMachine`. */
 export interface StateMachineDefinition<I, R, Q, A, E, V = never>
   extends
-    NamedMachine<TypedMachine<I, R, Q, A, V>>,
+    NamedMachine<TypedMachine<I, R, Q, A, V, E>>,
     LocalDefinition<NodeMachine<I, R, Q, A, E, V>> {
   /** Returns a new state machine for `Holdfast.start`: one for each start of each node. */
   readonly create: () => StateMachine;
@@ -31,6 +31,8 @@ const NAMES = optionNames<
   name: true,
   version: true,
   needs: true,
+  migrate: true,
+  internal: true,
   command: true,
   codec: true,
   effect: true,
@@ -89,6 +91,11 @@ export function defineStateMachine<
     const rule = 'needs is a function that returns the version that a command needs';
     throw new HoldfastError('invalid-argument', rule);
   }
+  if (options.internal !== undefined && typeof options.internal !== 'function') {
+    const rule = 'internal is a function that returns true for commands that clients may not send';
+    throw new HoldfastError('invalid-argument', rule);
+  }
+  checkMigrations(options.migrate, version);
   if (!Array.isArray(writes)) {
     throw new HoldfastError('invalid-argument', 'writes is a list of prefixes');
   }
@@ -111,4 +118,14 @@ export function defineStateMachine<
       throw new HoldfastError('invalid-argument', text);
     },
   };
+}
+
+function checkMigrations(migrate: object | undefined, version: number): void {
+  if (migrate === undefined) return;
+  const isStep = ([to, step]: [string, unknown]): boolean =>
+    /^[1-9]\d*$/.test(to) && Number(to) >= 2 && Number(to) <= version && typeof step === 'function';
+  if (typeof migrate === 'object' && migrate !== null && Object.entries(migrate).every(isStep))
+    return;
+  const rule = `it takes functions by versions from 2 to \`version\`, which is ${version}`;
+  throw new HoldfastError('invalid-argument', `migrate: ${rule}, such as { 2: (state) => {...} }`);
 }

@@ -3,15 +3,23 @@ import {
   HoldfastError,
   isPromise,
   messageOf,
+  utf8ToByteString,
   type StateEntry,
 } from '../base/index.ts';
 import type { ApplyContext } from '../node/index.ts';
-import type { Guest, GuestCall, GuestReader } from '../registry/index.ts';
+import {
+  CALENDAR_LEVEL,
+  RefusedCall,
+  type Caller,
+  type Guest,
+  type GuestCall,
+  type GuestReader,
+} from '../registry/index.ts';
 import { CommandDecoder } from './command-decoder.ts';
 import { OpenKeys } from './command-keys.ts';
 import { OpenTimers } from './command-timers.ts';
-import { effectId, storedEffect, type PendingEffect } from './effects/effect.ts';
-import { firstEffects, openEffects } from './effects/pending.ts';
+import { firstEffects } from './effects/pending.ts';
+import { StoredEffects } from './effects/stored-effects.ts';
 import {
   CommandKind,
   decodeQuery,
@@ -22,15 +30,18 @@ import {
 } from './messages.ts';
 import { OpenCommand } from './open-command.ts';
 import type { CommandContext, StateMachineOptions, StateOf } from './options.ts';
-import { lastSize, notKept, sealed } from './state/json.ts';
+import { randomOf, type Random } from './random.ts';
+import { nextRun } from './schedules.ts';
+import { addChange, Change, currentDigest, resetDigest } from './state/digest.ts';
+import { lastHash } from './state/json.ts';
 import { keepDecoded, QUERY_KEPT_BYTES } from './state/off-heap.ts';
 import { State, type StateReader } from './state/state.ts';
 import { resetSources } from './state/strings.ts';
 
 /** Holds where the context names none. */
 const FIRST_VERSION = 1;
-
-type Listener<E> = (made: readonly PendingEffect<E>[]) => void;
+/** In place of the registry, only the programs of nodes can propose. */
+const OWN_PROGRAM: Caller = Object.freeze({ type: 'node' });
 
 /** A state machine made of the functions of a definition. */
 export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Guest {
@@ -38,25 +49,26 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
   readonly options: StateMachineOptions<S, I, C, R, Q, A, E, V>;
   /** The cluster's level, for a machine in place of the registry. A `GuestCall` has its own. */
   level: number = FIRST_LEVEL;
+  digest = 0;
+  readonly nextRun: typeof nextRun = nextRun;
+  readonly stored: StoredEffects<E>;
   readonly #state: State<S>;
   readonly #decoder: CommandDecoder<C>;
   /** Whether there are changes to commit or to take back. */
   #isOpen = false;
-  /** The effects of the commands that are open. */
-  #made: PendingEffect<E>[] = [];
-  #listener: Listener<E> | undefined = undefined;
-  #onDropped: () => void = ignore;
-  /** The index of the command under way, and the number of its effects. */
-  #index = 0;
+  /** The number of effects of the command under way. */
   #effects = 0;
   readonly #command = new OpenCommand();
   readonly #keys: OpenKeys;
   readonly #timers: OpenTimers<C, V>;
+  readonly #random: Random;
 
   constructor(options: StateMachineOptions<S, I, C, R, Q, A, E, V>) {
     this.options = options;
     this.version = options.version ?? FIRST_VERSION;
     this.#state = new State(options.state);
+    this.stored = new StoredEffects(this.#state);
+    this.#random = randomOf(this.#command, options.name ?? '');
     this.#decoder = new CommandDecoder(options.codec);
     this.#keys = new OpenKeys(this.#command, options.writes);
     this.#timers = new OpenTimers(this.#command, options.codec);
@@ -75,122 +87,167 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
   }
 
   get unhandled(): string | undefined {
-    if (this.#listener !== undefined) return undefined;
-    const [oldest] = this.#state.effects.keys();
-    return oldest as string | undefined;
+    return this.stored.unhandled;
+  }
+
+  get oldestEffectDate(): number | undefined {
+    return this.stored.oldestDate;
+  }
+
+  get unknownProperties(): readonly string[] {
+    return this.#state.unknownProperties;
   }
 
   /** Unless `isAwaited`, the encoding of the result is saved. The state comes out the same. */
   run(command: Uint8Array, context: ApplyContext | GuestCall, isAwaited = true): Uint8Array {
-    const state = this.#state;
     this.#command.context = context;
+    this.#command.randomCount = 0;
     if (!this.#isOpen) this.#decoder.reset();
     resetSources(command.length);
-    state.begin();
-    this.#isOpen = true;
+    this.#begin();
     try {
       const result = this.#execute(command, context);
-      if (result !== undefined) refuseUnlessJson(result, 'the result');
+      if (result !== undefined) {
+        refuseUnlessJson(result, 'the result');
+        addChange(Change.result, lastHash());
+      }
       const answered = isAwaited ? encodeApplied(context.index, result) : NO_ANSWER;
-      state.check();
+      this.#state.check();
       return answered;
     } catch (error) {
       throw isFrozen(error) ? frozen(error) : error;
     } finally {
-      this.#command.context = undefined;
-      state.end();
+      this.#end();
     }
+  }
+
+  get migrations(): readonly number[] {
+    return Object.keys(this.options.migrate ?? {}).map(Number);
+  }
+
+  migrate(from: number, to: number): void {
+    this.#begin();
+    try {
+      // Numbers as names of properties come in rising order.
+      for (const [version, step] of Object.entries(this.options.migrate ?? {})) {
+        if (Number(version) <= from || Number(version) > to) continue;
+        const result: unknown = step(this.#fields);
+        if (isPromise(result)) refuseAsync(result, 'migrate');
+        this.#state.check();
+      }
+    } finally {
+      this.#end();
+    }
+  }
+
+  #begin(): void {
+    resetDigest();
+    this.#state.begin();
+    this.#isOpen = true;
+  }
+
+  #end(): void {
+    this.digest = currentDigest();
+    this.#command.context = undefined;
+    this.#state.end();
   }
 
   commit(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     this.#state.commit();
-    if (this.#made.length > 0) this.#tellMade();
+    this.stored.commit();
   }
 
   takeBack(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     this.#state.takeBack();
-    this.#made = [];
+    this.stored.takeBack();
   }
 
   #execute(command: Uint8Array, context: ApplyContext | GuestCall): unknown {
     const level = 'level' in context ? context.level : this.level;
-    if (command[0] === CommandKind.acknowledgement) {
-      for (const id of this.#decoder.acknowledgement(command, level))
-        this.#state.effects.delete(id);
+    const [kind] = command;
+    if (kind === CommandKind.own)
+      return this.#apply(this.#decoder.command(command, level), context);
+    if (kind === CommandKind.acknowledgement) {
+      for (const id of this.#decoder.acknowledgement(command, level)) this.stored.remove(id);
       return undefined;
     }
-    if (command[0] !== CommandKind.own) {
-      throw new HoldfastError('invalid-command', 'propose commands through `use(node)`');
+    if ('caller' in context && level >= CALENDAR_LEVEL) {
+      if (kind === CommandKind.failures) {
+        return this.stored.fail(this.#decoder.failures(command), context);
+      }
+      if (kind === CommandKind.retry || kind === CommandKind.discard) {
+        return this.#settle(this.#decoder.ids(command), kind === CommandKind.retry, context);
+      }
     }
-    const decoded = this.#decoder.command(command, level);
-    this.#index = context.index;
+    throw new HoldfastError('invalid-command', 'propose commands through `use(node)`');
+  }
+
+  #apply(command: C, call: ApplyContext | GuestCall): R {
+    const { options } = this;
+    const context = this.#contextOf(call);
+    if (options.internal !== undefined && !('due' in context.caller) && options.internal(command)) {
+      const text = 'this command is internal: only timers and schedules of the machine may give it';
+      throw new RefusedCall({ type: 'error', code: 'denied', message: text });
+    }
     this.#effects = 0;
-    const result = this.options.apply(this.#fields, decoded, this.#contextOf(context));
+    const result = options.apply(this.#fields, command, context);
     if (isPromise(result)) refuseAsync(result, 'apply');
     return result;
+  }
+
+  /** Retries or discards dead letters, and returns how many it found. */
+  #settle(ids: readonly string[], isRetry: boolean, call: GuestCall): number {
+    let found = 0;
+    for (const id of ids.map((text) => utf8ToByteString(text))) {
+      const letter = call.takeDeadLetter(id);
+      if (letter === undefined) continue;
+      found++;
+      if (isRetry && letter.header.isEffect) this.stored.restore(id, letter, call.date);
+      else if (isRetry) call.restoreTimer(id, letter);
+    }
+    return found;
   }
 
   get #fields(): StateOf<S> {
     return this.#state.fields as StateOf<S>;
   }
 
-  #contextOf(context: ApplyContext): CommandContext<E, C, V> {
-    const { index, term, time, version = FIRST_VERSION } = context;
-    const { emit, after, cancel } = this.#timers;
-    const [effect, keys] = [this.#effect, this.#keys];
-    return { index, term, time, version, effect, keys, emit, after, cancel };
+  #contextOf(call: ApplyContext | GuestCall): CommandContext<E, C, V> {
+    const { index, term, time, version = FIRST_VERSION } = call;
+    const { emit, after, at, schedule, unschedule, cancel } = this.#timers;
+    const [effect, keys, random] = [this.#effect, this.#keys, this.#random];
+    const [date, caller] = 'caller' in call ? [call.date, call.caller] : [Number.NaN, OWN_PROGRAM];
+    // prettier-ignore
+    return {
+      index, term, time, date, version, caller, random,
+      effect, keys, emit, after, at, schedule, unschedule, cancel,
+    };
   }
 
   readonly #effect = (effect: E): void => {
-    const index = this.#index;
-    const number = this.#effects;
-    const id = effectId(index, number);
-    let kept: E;
-    try {
-      kept = sealed(effect) as E;
-    } catch (cause) {
-      throw notKept('the effect', cause);
-    }
-    const stored = this.#state.effects.set(id, kept, lastSize() + id.length);
+    const call = this.#command.context;
+    if (call === undefined) return this.#state.assertOpen();
+    const isNoted = 'caller' in call && call.level >= CALENDAR_LEVEL;
+    this.stored.add(call.index, this.#effects, effect, isNoted ? call.date : undefined);
     // Release 0.2.0 does not count those that it refuses either.
     this.#effects += 1;
-    this.#made.push(storedEffect(id, index, number, stored));
   };
-
-  #tellMade(): void {
-    const made = this.#made;
-    this.#made = [];
-    this.#listener?.(made);
-  }
 
   drop(): void {
     this.takeBack();
     this.#state.first()();
-    this.#onDropped();
-  }
-
-  /** See `EffectSource`. The listener gets those of open commands, once these are kept. */
-  follow(listener: Listener<E>, onDropped: () => void = ignore): Iterator<PendingEffect<E>> {
-    this.#listener = listener;
-    this.#onDropped = onDropped;
-    return openEffects(this.#state.effects, new Set(this.#made.map(({ id }) => id)));
-  }
-
-  unfollow(): void {
-    this.#listener = undefined;
-    this.#onDropped = ignore;
+    this.stored.dropped();
   }
 
   query(request: Uint8Array): Uint8Array {
     const asked = decodeQuery(request);
     const [kind] = request;
     if (kind === QueryKind.own) return encodeAnswer(this.#ask(asked as Q));
-    if (kind === QueryKind.pending)
-      return encodeAnswer(firstEffects(this.#state.effects, Number(asked)));
+    if (kind === QueryKind.pending) return encodeAnswer(firstEffects(this.#state, Number(asked)));
     throw new HoldfastError('invalid-argument', 'query through `use(node)`');
   }
 
@@ -250,7 +307,7 @@ function frozen(cause: TypeError): TypeError {
 }
 
 /** Replicas would continue such a command at different places of the log. */
-function refuseAsync(result: Promise<unknown>, name: 'apply' | 'query'): never {
+function refuseAsync(result: Promise<unknown>, name: 'apply' | 'migrate' | 'query'): never {
   // What it still does is refused by the state, and must not end the process.
   Promise.resolve(result).catch(() => undefined);
   const text = `\`${name}\` returned a promise: it must not be async`;
@@ -260,5 +317,3 @@ function refuseAsync(result: Promise<unknown>, name: 'apply' | 'query'): never {
 }
 
 const NO_ANSWER: Uint8Array = new Uint8Array(0);
-
-function ignore(): void {}

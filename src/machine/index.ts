@@ -1,14 +1,18 @@
 /** State machines of your own with typed commands, above the raw `StateMachine`. */
+export type { Caller, MissedRuns } from '../registry/index.ts';
+export type { BacklogCalls, DeadLetter, MachineTimer } from './backlog.ts';
 export type { CommandKeys, CommandPutOptions } from './command-keys.ts';
 export type { Emit } from './command-timers.ts';
 export { defineStateMachine, type StateMachineDefinition } from './define.ts';
-export type { PendingEffect } from './effects/effect.ts';
+export type { EffectNote, ListedEffect, PendingEffect } from './effects/effect.ts';
 export type { EffectEvent } from './effects/events.ts';
 export type { EffectCalls } from './effects/node-effects.ts';
-export type { EffectCall, EffectHandler, EffectOptions } from './effects/runner.ts';
+export type { EffectCall, EffectHandler, EffectOptions } from './effects/options.ts';
 export type { Applied, CommandCodec } from './messages.ts';
 export type { NodeMachine } from './node-machine.ts';
 export type { CommandContext, StateMachineOptions, StateOf } from './options.ts';
+export type { Random } from './random.ts';
+export type { ScheduleOptions } from './schedules.ts';
 export { ofType, type StandardSchema } from './schema.ts';
 export type { SortedKey } from './state/sorted-key.ts';
 export { SortedMap, type KeyStart, type SortedRange } from './state/sorted-map.ts';

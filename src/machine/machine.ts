@@ -1,6 +1,7 @@
 import type { StateEntry } from '../base/index.ts';
 import type { ApplyContext, StateMachine } from '../node/index.ts';
 import { DefinedGuest } from './guest.ts';
+import { needsRegistry } from './open-command.ts';
 import type { StateMachineOptions } from './options.ts';
 
 /** A defined state machine that has a node to itself. */
@@ -8,6 +9,7 @@ export class DefinedMachine<S extends object, I, C, R, Q, A, E, V> implements St
   readonly guest: DefinedGuest<S, I, C, R, Q, A, E, V>;
 
   constructor(options: StateMachineOptions<S, I, C, R, Q, A, E, V>) {
+    if (options.migrate !== undefined) throw needsRegistry('migrate');
     this.guest = new DefinedGuest(options);
   }
 

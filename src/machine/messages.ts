@@ -18,6 +18,11 @@ export const CommandKind = {
   own: 0x63,
   /** The ids of effects that are done. */
   acknowledgement: 0x61,
+  /** From level 4 on: failed calls of the handler of effects. */
+  failures: 0x66,
+  /** From level 4 on: the ids of dead letters that run again, or are deleted. */
+  retry: 0x72,
+  discard: 0x64,
 } as const;
 
 export const QueryKind = {

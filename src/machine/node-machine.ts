@@ -2,14 +2,9 @@
 import { HoldfastError } from '../base/index.ts';
 import type { RawMachine } from '../client/index.ts';
 import type { LocalMachine } from '../embed/index.ts';
-import type { PendingEffect } from './effects/effect.ts';
-import {
-  checkEffectArguments,
-  handleOnce,
-  MANY_EFFECTS,
-  type EffectCalls,
-} from './effects/node-effects.ts';
-import type { EffectHandler, EffectOptions } from './effects/runner.ts';
+import type { EffectFailure, ListedEffect } from './effects/effect.ts';
+import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
+import { effectSettings, type EffectHandler, type EffectOptions } from './effects/options.ts';
 import { DefinedGuest } from './guest.ts';
 import { CommandKind, decodeAnswer, encodeMessage, QueryKind } from './messages.ts';
 import type { StateMachineOptions } from './options.ts';
@@ -17,7 +12,7 @@ import { MachineCalls, type TypedMachine } from './typed-machine.ts';
 
 /** The typed calls that `node.machine` returns: those of clients, and `effects`. */
 export interface NodeMachine<I, R, Q, A, E, V = never>
-  extends TypedMachine<I, R, Q, A, V>, EffectCalls<E> {}
+  extends TypedMachine<I, R, Q, A, V, E>, EffectCalls<E> {}
 
 /** Every version of a machine can read an acknowledgement. */
 const NEEDS = 1;
@@ -41,9 +36,9 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
     this.#local = local;
   }
 
-  async pendingEffects(limit: number = MANY_EFFECTS): Promise<readonly PendingEffect<E>[]> {
+  async pendingEffects(limit: number = MANY_EFFECTS): Promise<readonly ListedEffect<E>[]> {
     const { payload } = await this.#machine.query(encodeMessage(QueryKind.pending, limit));
-    return decodeAnswer(payload) as PendingEffect<E>[];
+    return decodeAnswer(payload) as ListedEffect<E>[];
   }
 
   async acknowledge(ids: readonly string[]): Promise<void> {
@@ -52,13 +47,25 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
   }
 
   async effects(handler: EffectHandler<E>, options: EffectOptions<E> = {}): Promise<void> {
-    checkEffectArguments(handler, options);
-    const source = (): DefinedGuest<S, I, C, R, Q, A, E, V> => this.#guest();
-    source();
-    const { leaderships, beforeStop } = this.#local;
-    const acknowledge = (ids: readonly string[]): Promise<void> => this.acknowledge(ids);
-    const parts = { leaderships, beforeStop, source, acknowledge, handler, options };
-    await handleOnce(this.#local, parts);
+    const settings = effectSettings(handler, options);
+    this.#guest();
+    const { leaderships, beforeStop, warn } = this.#local;
+    await handleOnce(this.#local, {
+      handler,
+      options,
+      settings,
+      leaderships,
+      beforeStop,
+      warn,
+      source: () => this.#guest().stored,
+      acknowledge: (ids) => this.acknowledge(ids),
+      reportFailures: (failures) => this.#reportFailures(failures),
+    });
+  }
+
+  async #reportFailures(failures: readonly EffectFailure[]): Promise<void> {
+    const body = encodeMessage(CommandKind.failures, failures);
+    await this.#machine.propose({ body, needs: NEEDS });
   }
 
   #guest(): DefinedGuest<S, I, C, R, Q, A, E, V> {

@@ -6,18 +6,27 @@ import type { GuestCall } from '../registry/index.ts';
 export class OpenCommand {
   /** Undefined between commands. */
   context: ApplyContext | GuestCall | undefined = undefined;
+  /** How many random values the command has taken. */
+  randomCount = 0;
 
   /**
    * @param what what `apply` asks for, such as `keys`
-   * @throws HoldfastError `invalid-command` between commands, and on nodes without the registry
+   * @throws HoldfastError `invalid-command` between commands
    */
-  registryFor(what: string): GuestCall {
-    const { context } = this;
-    if (context === undefined) {
-      throw new HoldfastError('invalid-command', `\`${what}\` is there only while \`apply\` runs`);
-    }
-    if ('change' in context) return context;
-    const remedy = 'start the nodes with `machines` in place of `stateMachine`';
-    throw new HoldfastError('invalid-command', `\`${what}\` needs the registry: ${remedy}`);
+  current(what: string): ApplyContext | GuestCall {
+    if (this.context !== undefined) return this.context;
+    throw new HoldfastError('invalid-command', `\`${what}\` is there only while \`apply\` runs`);
   }
+
+  /** Like `current`. Also throws on nodes without the registry. */
+  registryFor(what: string): GuestCall {
+    const context = this.current(what);
+    if ('change' in context) return context;
+    throw needsRegistry(what);
+  }
+}
+
+export function needsRegistry(what: string): HoldfastError {
+  const remedy = 'start the nodes with `machines` in place of `stateMachine`';
+  return new HoldfastError('invalid-command', `\`${what}\` needs the registry: ${remedy}`);
 }

@@ -1,9 +1,12 @@
 /** The options of `defineStateMachine`, and the types that follow from them. */
 import type { Duration, Key } from '../client/index.ts';
 import type { ApplyContext } from '../node/index.ts';
+import type { Caller } from '../registry/index.ts';
 import type { CommandKeys } from './command-keys.ts';
 import type { Emit } from './command-timers.ts';
 import type { CommandCodec } from './messages.ts';
+import type { Random } from './random.ts';
+import type { ScheduleOptions } from './schedules.ts';
 import type { StandardSchema } from './schema.ts';
 import type { SortedKey } from './state/sorted-key.ts';
 import type { SortedMap } from './state/sorted-map.ts';
@@ -17,6 +20,20 @@ export interface CommandContext<E, C = never, V = never> extends ApplyContext {
    * several commands share an entry, a higher number.
    */
   readonly index: number;
+  /**
+   * The cluster's time in ms, for durations. It is no date: it counts from the cluster's bootstrap,
+   * and stands still in outages.
+   */
+  readonly time: number;
+  /**
+   * The date in ms since 1970, by the leader's clock. It never goes back. A machine in place of the
+   * registry gets `NaN`.
+   */
+  readonly date: number;
+  /** Who gave the command: a client with its user, a timer or a schedule. */
+  readonly caller: Caller;
+  /** In place of `Math.random()` and `randomUUID()`: `random()` and `random.uuid()`. */
+  readonly random: Random;
   /**
    * The version in force: the highest one that every node of the cluster knows. New rules begin
    * with it: `if (context.version >= 2) ...`.
@@ -37,10 +54,22 @@ export interface CommandContext<E, C = never, V = never> extends ApplyContext {
   readonly emit: Emit<V>;
   /**
    * Has `apply` carry out another command later, in the cluster's time: once, never early, whatever
-   * happens to nodes until then. Returns the timer's id for `cancel`. If that command throws, its
-   * timer is gone.
+   * happens to nodes until then. A delay below 0 means now. Returns the timer's id for `cancel`. If
+   * that command throws, it becomes a dead letter.
    */
   readonly after: (delay: Duration, command: C) => string;
+  /** Like `after`, for a date. One that has passed, in an outage or before, means now. */
+  readonly at: (date: number | Date, command: C) => string;
+  /**
+   * Has `apply` carry out a command again and again, by a cron expression. It replaces the schedule
+   * of this name. With the same `when` as before, the next run stays as it is.
+   *
+   * @example
+   * schedule('invoices', { cron: '0 2 * * *', timeZone: 'Europe/Berlin' }, { type: 'bill' });
+   */
+  readonly schedule: (name: string, when: string | ScheduleOptions, command: C) => void;
+  /** Ends a schedule. Returns false if there is none of this name. */
+  readonly unschedule: (name: string) => boolean;
   /** Returns false if the timer has fired or was cancelled before; otherwise it never fires. */
   readonly cancel: (timer: string) => boolean;
 }
@@ -50,10 +79,13 @@ export interface CommandContext<E, C = never, V = never> extends ApplyContext {
  * changed, and everything else is frozen.
  */
 export type StateOf<S> = {
-  [Name in keyof S]: S[Name] extends StateMap<StateKey, unknown> | SortedMap<SortedKey, unknown>
-    ? S[Name]
-    : Immutable<S[Name]>;
+  [Name in keyof S]: Property<S[Name]>;
 };
+
+/** Applies to each member of a union, so that an optional map stays a map. */
+type Property<T> = T extends StateMap<StateKey, unknown> | SortedMap<SortedKey, unknown>
+  ? T
+  : Immutable<T>;
 
 /**
  * `S` is the state, `I` the command as it is proposed, `C` the one that `apply` gets, `R` its
@@ -76,6 +108,20 @@ export interface StateMachineOptions<S extends object, I, C, R, Q, A, E, V = nev
    * needs: ({ type }: Order) => (type === 'cancel' ? 2 : 1),
    */
   readonly needs?: (command: C) => number;
+  /**
+   * Converts the state when a version comes in force, on every replica at the same place of the
+   * log. Each function is deterministic, like `apply`. If one throws, the earlier version stays in
+   * force. A new cluster begins with the newest version, and calls none.
+   *
+   * @example
+   * migrate: { 2: ({ old, seats }) => old.forEach((name, seat) => seats.set(seat, { name })) }
+   */
+  readonly migrate?: Readonly<Record<number, (state: StateOf<NoInfer<S>>) => void>>;
+  /**
+   * Returns true for the commands that only the machine's own timers and schedules may give. From
+   * anybody else they are rejected with `denied`.
+   */
+  readonly internal?: (command: C) => boolean;
   /**
    * Checks each command before it is proposed, and only there. What the schema returns enters the
    * log. Without checks: `ofType<Command>()`.

@@ -1,5 +1,6 @@
 /** The calls of a state machine beside the registry, from any process. */
 import type {
+  CallOptions,
   MachineWatch,
   MachineWatchOptions,
   Operation,
@@ -7,6 +8,7 @@ import type {
   ReadOptions,
   WriteOptions,
 } from '../client/index.ts';
+import { Backlog, type BacklogCalls } from './backlog.ts';
 import { requestOf } from './command-body.ts';
 import {
   decodeAnswer,
@@ -15,6 +17,7 @@ import {
   QueryKind,
   refuseUnlessJson,
   type Applied,
+  type CommandCodec,
 } from './messages.ts';
 import type { StateMachineOptions } from './options.ts';
 import type { QueryArguments } from './typed-node.ts';
@@ -32,7 +35,7 @@ export interface Reading<A> {
 }
 
 /** The typed calls of a state machine that shares a cluster with the registry. */
-export interface TypedMachine<I, R, Q, A, V = never> {
+export interface TypedMachine<I, R, Q, A, V = never, E = unknown> extends BacklogCalls<I, E> {
   /**
    * Carries out one command. It is sent again by itself after a lost connection or a change of the
    * leader, and counts once.
@@ -69,19 +72,23 @@ export interface TypedMachine<I, R, Q, A, V = never> {
    * for await (const { event } of orders.watch({ from: revision + 1 })) show(event);
    */
   watch(options?: MachineWatchOptions): MachineWatch<V>;
+  /**
+   * For operators: nodes that stopped serving the machine, because it did something else there than
+   * when an entry was first applied, serve it again with the state that they have.
+   */
+  accept(options?: CallOptions): Promise<void>;
 }
 
-export class MachineCalls<S extends object, I, C, R, Q, A, E, V> implements TypedMachine<
-  I,
-  R,
-  Q,
-  A,
-  V
-> {
+export class MachineCalls<S extends object, I, C, R, Q, A, E, V>
+  extends Backlog<I, E>
+  implements TypedMachine<I, R, Q, A, V, E>
+{
   readonly #definition: StateMachineOptions<S, I, C, R, Q, A, E, V>;
   readonly #machine: RawMachine;
 
   constructor(definition: StateMachineOptions<S, I, C, R, Q, A, E, V>, machine: RawMachine) {
+    // Lists show commands as `apply` gets them, which schemas without transforms leave as they are.
+    super(machine, definition.codec as CommandCodec<I> | undefined);
     this.#definition = definition;
     this.#machine = machine;
   }
@@ -112,5 +119,9 @@ export class MachineCalls<S extends object, I, C, R, Q, A, E, V> implements Type
 
   watch(options?: MachineWatchOptions): MachineWatch<V> {
     return this.#machine.watch(options) as MachineWatch<V>;
+  }
+
+  accept(options?: CallOptions): Promise<void> {
+    return this.#machine.accept(options);
   }
 }

@@ -7,13 +7,8 @@ import type {
 } from '../embed/index.ts';
 import type { StateMachine } from '../node/index.ts';
 import type { PendingEffect } from './effects/effect.ts';
-import {
-  checkEffectArguments,
-  handleOnce,
-  MANY_EFFECTS,
-  type EffectCalls,
-} from './effects/node-effects.ts';
-import type { EffectHandler, EffectOptions } from './effects/runner.ts';
+import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
+import { effectSettings, type EffectHandler, type EffectOptions } from './effects/options.ts';
 import { requestOf } from './command-body.ts';
 import type { DefinedGuest } from './guest.ts';
 import { DefinedMachine } from './machine.ts';
@@ -26,6 +21,7 @@ import {
   refuseUnlessJson,
   type Applied,
 } from './messages.ts';
+import { needsRegistry } from './open-command.ts';
 import type { StateMachineOptions } from './options.ts';
 
 /** What typed calls need of a node. The clients of `simulate` have only the first two. */
@@ -91,7 +87,8 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
   }
 
   async effects(handler: EffectHandler<E>, options: EffectOptions<E> = {}): Promise<void> {
-    checkEffectArguments(handler, options);
+    const settings = effectSettings(handler, options);
+    if (options.attempts !== undefined) throw needsRegistry('attempts');
     const host = this.#host;
     if (host.leaderships === undefined) {
       throw new HoldfastError('invalid-argument', 'effects need a node of Holdfast.start');
@@ -99,8 +96,8 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     const guest = this.#guest();
     const leaderships = host.leaderships.bind(host);
     const acknowledge = (ids: readonly string[]): Promise<void> => this.acknowledge(ids);
-    const parts = { leaderships, source: () => guest, acknowledge, handler, options };
-    await handleOnce(guest, parts);
+    const parts = { leaderships, source: () => guest.stored, acknowledge, handler, options };
+    await handleOnce(guest, { ...parts, settings, warn: (text) => process.emitWarning(text) });
   }
 
   #guest(): DefinedGuest<S, I, C, R, Q, A, E, V> {

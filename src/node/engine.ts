@@ -308,8 +308,11 @@ export class Engine {
       retry: (waiters) => this.calls.queues.leaderQuery.retry(waiters),
       deadline: () => runtime.environment.now() + runtime.settings.requestTimeoutMs,
       raiseLevel: () => {
+        const isNew = this.level.isUnused();
         this.machines.tick();
         this.level.tick();
+        // A new cluster needs the date before its first command.
+        if (isNew) this.notes.tick(stamp());
       },
       machines: () => this.machines.ready(),
       isAgreed: () => this.peers.agree,
@@ -324,7 +327,7 @@ export class Engine {
     const { raft, peers, proposals, room, leaderSide, changes, transfers } = this;
     // Commands that the leader proposes by itself need no room: they go past this.
     const propose: LeaderService = {
-      lead: (waiters) => proposals.lead(room.admit(waiters)),
+      lead: (waiters) => proposals.lead(room.admit(leaderSide.admit(waiters))),
       failAll: (answer) => proposals.failAll(answer),
       delay: this.delay,
     };

@@ -243,6 +243,12 @@ export interface MachineReport {
   readonly effects: number;
   /** This node leads, and has no handler for the effects that wait. */
   readonly lacksHandler: boolean;
+  /** Timers and effects that failed for good. This and the next two are absent before 0.4.0. */
+  readonly deadLetters?: number;
+  /** How long the oldest effect has waited. */
+  readonly oldestEffectMs?: number;
+  /** The log index since which this node does not serve the machine, since it differs; 0: none. */
+  readonly divergedAt?: number;
 }
 
 /** A state machine that was dropped. */

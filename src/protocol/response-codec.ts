@@ -243,6 +243,9 @@ function writeNews(writer: ByteWriter, status: StatusReport): void {
   for (const { name, isNeeded } of droppedMachines) writer.text(name).boolean(isNeeded);
   writer.varint(skippedEntries.length);
   for (const token of skippedEntries) writer.text(token);
+  for (const { deadLetters = 0, oldestEffectMs = 0, divergedAt = 0 } of machines) {
+    writer.varint(deadLetters).varint(oldestEffectMs).varint(divergedAt);
+  }
 }
 
 function writeMachine(writer: ByteWriter, machine: MachineReport): void {
@@ -262,6 +265,12 @@ function readMachine(reader: ByteReader): MachineReport {
     effects: reader.varint(),
     lacksHandler: reader.boolean(),
   };
+}
+
+function withHealth(reader: ByteReader, machine: MachineReport): MachineReport {
+  if (reader.remaining === 0) return machine;
+  const [deadLetters, oldestEffectMs] = [reader.varint(), reader.varint()];
+  return { ...machine, deadLetters, oldestEffectMs, divergedAt: reader.varint() };
 }
 
 /** Nodes of earlier releases leave out the last lists. */
@@ -292,12 +301,13 @@ function readStatus(reader: ByteReader, version: number): StatusReport {
   const ready = reader.remaining === 0 ? undefined : reader.boolean();
   const missing = reader.remaining === 0 ? '' : line(reader);
   const removed = reader.remaining > 0 && reader.boolean();
-  const machines = readList(reader, readMachine);
+  const listed = readList(reader, readMachine);
   const electionTimeoutMs = reader.remaining === 0 ? 0 : reader.varint();
   const plainNodes = reader.remaining > 0 && reader.boolean();
   const near = readList(reader, line);
   const dropped = readList(reader, () => ({ name: line(reader), isNeeded: reader.boolean() }));
   const skippedEntries = readList(reader, line);
+  const machines = listed.map((machine) => withHealth(reader, machine));
   return {
     ...status,
     ...(open === '' ? {} : { open }),

@@ -1,3 +1,4 @@
+import type { Caller } from './guest.ts';
 import type { LockQueue } from './store/lock-queue.ts';
 import { refuse, show } from './refusal.ts';
 import type { RegistryState } from './state.ts';
@@ -24,6 +25,8 @@ export interface Act {
   readonly keepsResult?: boolean;
   /** The memory that a machine's timer took, if one runs the command. */
   readonly timerBytes?: number;
+  /** That timer. */
+  readonly timer?: Caller;
 }
 
 /** Returns a refusal when the lock of `name` keeps the acting session from writing that key. */

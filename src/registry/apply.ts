@@ -23,10 +23,8 @@ import {
   openSession,
   unknownSession,
 } from './commands/sessions.ts';
-import { callMachine } from './commands/machines.ts';
 import { fireOrSkipTimer } from './commands/skips.ts';
-import { dropMachine } from './commands/machine-drop.ts';
-import { setMachines } from './commands/machine-versions.ts';
+import { changeMachine } from './commands/machine-commands.ts';
 import { changeMap } from './commands/maps.ts';
 import { PresentCircumstances } from './needs/circumstances.ts';
 import { judge } from './needs/judge.ts';
@@ -66,7 +64,7 @@ export function beginCommand(
   store.time = Math.max(store.time, Math.floor(time));
   store.index = index;
   compaction.clean(state.budget.hasMuchGarbage ? CLEANED_WHEN_SHORT : undefined);
-  if (store.expiry.due(store.time) === undefined) return carryOut(state, decoded, index);
+  if (state.dueEntry === undefined) return carryOut(state, decoded, index);
   const command = 'code' in decoded ? undefined : decoded.command;
   return after(expireDue(state, command, fireOrSkipTimer), () => carryOut(state, decoded, index));
 }
@@ -197,6 +195,7 @@ function checkHeader(
   return checkLabel('node name', header.node, state.limits);
 }
 
+// oxlint-disable-next-line max-lines-per-function -- one case for each command
 function execute(act: Act, command: RegistryCommand): Progress {
   switch (command.type) {
     case 'put':
@@ -234,6 +233,10 @@ function execute(act: Act, command: RegistryCommand): Progress {
     case 'machine':
     case 'setMachines':
     case 'dropMachine':
+    case 'planSchedules':
+    case 'checkMachines':
+    case 'migrateMachine':
+    case 'acceptMachine':
       return changeMachine(act, command);
     case 'openTable':
     case 'dropTable':
@@ -266,14 +269,6 @@ function execute(act: Act, command: RegistryCommand): Progress {
     default:
       return unreachable(command);
   }
-}
-
-function changeMachine(
-  act: Act,
-  command: CommandOf<'machine' | 'setMachines' | 'dropMachine'>,
-): Progress {
-  if (command.type === 'machine') return callMachine(act, command);
-  return command.type === 'dropMachine' ? dropMachine(act, command) : setMachines(act, command);
 }
 
 function compact({ state }: Act, command: CommandOf<'compact'>): Progress {

@@ -11,10 +11,22 @@ import {
 import { NONE_IN_FORCE } from './guests-in-force.ts';
 import type { ByteString, SessionId } from './language/basics.ts';
 import type { MachinesInForce } from './language/machine-types.ts';
+import type { ScheduleRule, TimerHeader, TimerRecord } from './language/timer-record.ts';
 import type { FencingToken, KeyView, RegistryRefusal, TxnOp } from './language/types.ts';
+import { MachineDigests } from './machine-digests.ts';
+import type { MvccStore } from './store/mvcc-store.ts';
 
 /** A change that a machine makes to a key. */
 export type KeyChange = Extract<TxnOp, { readonly type: 'put' | 'delete' }>;
+
+/** Who gave a command. `due` is the date for which it was set, in ms since 1970. */
+export type Caller =
+  /** `user` is undefined for a client that has not logged in. */
+  | { readonly type: 'client'; readonly user: string | undefined }
+  /** The program of a node, while access is closed. */
+  | { readonly type: 'node' }
+  | { readonly type: 'timer'; readonly id: string; readonly due: number }
+  | { readonly type: 'schedule'; readonly name: string; readonly due: number };
 
 /** What a machine knows of the command that it carries out: the same on every replica. */
 export interface GuestCall {
@@ -23,6 +35,9 @@ export interface GuestCall {
   readonly term: number;
   /** Cluster time in ms. */
   readonly time: number;
+  /** In ms since 1970; see `RegistryState.date`. */
+  readonly date: number;
+  readonly caller: Caller;
   /** The version of the machine in force. */
   readonly version: number;
   /** The cluster's level, which decides by which rules a command is checked. */
@@ -45,8 +60,18 @@ export interface GuestCall {
    * the timer's id. Throws `RefusedCall` beyond `maxMachineTimers`.
    */
   after(ms: number, body: Uint8Array): ByteString;
+  /** Like `after`, for a date in ms since 1970. */
+  at(date: number, body: Uint8Array): ByteString;
+  /** Sets or replaces a timer that repeats. Its id is `scheduleId(name)`. */
+  schedule(name: ByteString, rule: ScheduleRule, body: Uint8Array): void;
   /** Returns false if the machine has no such timer, or no longer. */
   cancel(timer: ByteString): boolean;
+  /** Keeps an effect that failed for good. Returns false if there are too many dead letters. */
+  addDeadLetter(id: ByteString, letter: TimerRecord): boolean;
+  /** Removes a dead letter and returns it; undefined if there is none with this id. */
+  takeDeadLetter(id: ByteString): TimerRecord | undefined;
+  /** Sets the timer of a dead letter again. */
+  restoreTimer(id: ByteString, letter: TimerRecord): void;
 }
 
 /** The registry refuses what a machine asks for. */
@@ -74,12 +99,28 @@ export interface Guest {
   readonly effects: number;
   /** The id of the oldest one that waits, while this process has no handler for any. */
   readonly unhandled: string | undefined;
+  /** The date of the oldest one that waits, in ms since 1970. */
+  readonly oldestEffectDate?: number | undefined;
+  /** A 32-bit hash of what the last `run` or `migrate` did. Absent: replicas are not compared. */
+  readonly digest?: number;
+  /** The properties of its last snapshot that this program does not know. */
+  readonly unknownProperties?: readonly string[];
   /**
    * Carries out a command, and returns bytes that do not change later. The changes stay open until
    * `commit` or `takeBack`; before that, further commands may follow, which see them. Throws to
    * refuse the command: then `takeBack` follows.
    */
   run(body: Uint8Array, call: GuestCall): Uint8Array;
+  /** The versions that need a migration. */
+  readonly migrations?: readonly number[];
+  /**
+   * Converts the state from one version to a later one. It is kept or taken back like a command.
+   */
+  migrate?(from: number, to: number): void;
+  /**
+   * The first date after `after` that a schedule names, for the leader. Throws if there is none.
+   */
+  nextRun?(cron: string, timeZone: string, after: number): number;
   commit(): void;
   /** Also after a command that threw, and without one. */
   takeBack(): void;
@@ -122,6 +163,10 @@ export interface GuestSize {
   readonly bytes: number;
   readonly timers: number;
   readonly effects: number;
+  readonly deadLetters: number;
+  readonly oldestEffectDate: number | undefined;
+  /** The first log index at which this replica differed from the leader's digests. */
+  readonly divergedAt: number | undefined;
 }
 
 /** Notes what machines do on this replica, for monitoring. It must not change anything. */
@@ -130,10 +175,18 @@ export interface GuestObserver {
   ran(machine: ByteString, isRefused: boolean): void;
   /** A machine has thrown while it carried out a command, which was refused. */
   threw(machine: ByteString, error: unknown): void;
-  /** The command of a timer was refused, and the timer is gone. */
-  timerFailed(machine: ByteString, why: ByteString): void;
-  /** The command of a timer found the state full, and the timer was set again. */
+  /** Below level 4: the command of a timer was rejected, and the timer is gone. */
+  timerLost(machine: ByteString, why: ByteString): void;
+  /** The command of a timer was rejected, and the timer was set again. */
   timerPostponed(machine: ByteString, why: ByteString): void;
+  deadLetter(machine: ByteString, id: ByteString, header: TimerHeader): void;
+  /** The machine stays at its version, since `migrate` failed. */
+  migrationFailed(machine: ByteString, version: number, why: string): void;
+  /** See `MachineDigests`. */
+  diverged(machine: ByteString, index: number): void;
+  accepted(machine: ByteString): void;
+  /** A snapshot was read that has properties which this program does not know. */
+  lacksProperties(machine: ByteString, names: readonly string[]): void;
 }
 
 /** The machines of one replica. */
@@ -148,6 +201,9 @@ export class Guests {
   observer: GuestObserver | undefined;
   /** The index that the last command of a machine had. */
   lastIndex = 0;
+  /** The date that it had, from level 4 on. */
+  lastDate = 0;
+  readonly digests: MachineDigests = new MachineDigests();
   readonly #newest: ReadonlyMap<ByteString, number>;
   #inForce = NONE_IN_FORCE;
   #dropped: ReadonlySet<ByteString> = new Set();
@@ -207,6 +263,12 @@ export class Guests {
     return this.#hasNewer;
   }
 
+  /** Whether the state of a machine in force has to be converted for this version. */
+  needsMigration(name: ByteString, version: number): boolean {
+    const from = this.#inForce.versions.get(name) ?? Infinity;
+    return this.known.get(name)?.migrations?.some((to) => to > from && to <= version) === true;
+  }
+
   /** Throws a `WrongProgramError` that names what this program lacks of the machines in force. */
   checkProgram({ versions }: MachinesInForce = this.#inForce): void {
     const lacking = Array.from(versions).flatMap(([name, version]) => {
@@ -230,11 +292,21 @@ export class Guests {
     return bytes;
   }
 
-  /** The machines in force, by name. `timers` has the numbers of their timers. */
-  sizes(timers: { of(machine: ByteString): number }): readonly GuestSize[] {
-    return this.#used.map(([name, { bytes, effects }]) => {
-      return { name, bytes, timers: timers.of(name), effects };
+  /** The machines in force, by name. */
+  sizes(store: Pick<MvccStore, 'timers' | 'deadLetters'>): readonly GuestSize[] {
+    return this.#used.map(([name, { bytes, effects, oldestEffectDate }]) => {
+      const [timers, deadLetters] = [store.timers.of(name), store.deadLetters.of(name)];
+      const divergedAt = this.digests.diverged.get(name);
+      return { name, bytes, timers, effects, deadLetters, oldestEffectDate, divergedAt };
     });
+  }
+
+  /** Reports what an operator has to know of a state that was read from a snapshot. */
+  reportRestored(): void {
+    for (const [name, index] of this.digests.diverged) this.observer?.diverged(name, index);
+    for (const [name, { unknownProperties = [] }] of this.#used) {
+      if (unknownProperties.length > 0) this.observer?.lacksProperties(name, unknownProperties);
+    }
   }
 
   /** For `verify`, the entries of all machines: `asks` of the machine `orders` is `orders.asks`. */

@@ -2,7 +2,9 @@
  * The locking registry: the replicated state machine, and the language of its commands and queries.
  */
 export * from './language/index.ts';
-export type { Guest, GuestCall, GuestObserver, GuestReader, GuestSize } from './guest.ts';
+export type { Caller, Guest, GuestCall, GuestObserver, GuestReader, GuestSize } from './guest.ts';
+export { RefusedCall } from './guest.ts';
+export { describeDivergence } from './machine-digests.ts';
 export { SnapshotImage } from './snapshot/seed.ts';
 export type { OpenSessions } from './needs/circumstances.ts';
 export { judge } from './needs/judge.ts';

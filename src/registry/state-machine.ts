@@ -169,7 +169,7 @@ export class RegistryStateMachine {
   /** What the state machines of users hold. */
   get machineSizes(): readonly GuestSize[] {
     const { guests, store } = this.#state;
-    return guests.sizes(store.timers);
+    return guests.sizes(store);
   }
 
   /** The cluster's level at the last applied entry. */
@@ -180,6 +180,11 @@ export class RegistryStateMachine {
   /** See `StateMachine.machines`. */
   get machines(): GuestVersions {
     return this.#state.guests.versions;
+  }
+
+  /** See `StateMachine.isSuspect`. */
+  get isSuspect(): boolean {
+    return this.#state.guests.digests.diverged.size > 0;
   }
 
   /** See `StateMachine.skippedEntries`. */
@@ -430,6 +435,7 @@ export class RegistryStateMachine {
     state.loginEnds.inherit(this.#state.loginEnds);
     state.guests.observer = this.#state.guests.observer;
     state.ended.knownAfter = state.store.revision;
+    state.guests.reportRestored();
     this.#state = state;
     this.#entries = new EntryApplier(state, this.#pool, this.leaderSide.leases);
     state.tree.onWork = this.#treeListener;

@@ -6,6 +6,7 @@ import { Compaction } from './store/compaction.ts';
 import { EndedSessions } from './store/ended-sessions.ts';
 import { HashTree } from './tree/hash-tree.ts';
 import { LoginEnds } from './store/login-ends.ts';
+import type { KeyEntry } from './store/key-version.ts';
 import { MvccStore, RECORD_OVERHEAD_BYTES } from './store/mvcc-store.ts';
 import { NotedDates } from './store/noted-dates.ts';
 import { Rights } from './store/rights.ts';
@@ -85,6 +86,27 @@ export class RegistryState {
   set rights(rights: Rights) {
     this.#rights = rights;
     this.store.quotas.follow(rights.records.quotas);
+  }
+
+  /** The leader's clock at the last entry, in ms since 1970. It may go back. */
+  get leaderClock(): number {
+    return this.store.time + this.dates.origin;
+  }
+
+  /** The date that machines get: the leader's clock, but never before one that they have seen. */
+  get date(): number {
+    return Math.max(this.leaderClock, this.guests.lastDate);
+  }
+
+  /** The oldest key or timer that is due. */
+  get dueEntry(): KeyEntry | undefined {
+    const { expiry, calendar, time } = this.store;
+    return expiry.due(time) ?? (calendar.size === 0 ? undefined : calendar.due(this.leaderClock));
+  }
+
+  /** The cluster time at which the next timer with a date is due; `Infinity` without any. */
+  get nextDatedAt(): number {
+    return this.store.calendar.nextAt - this.dates.origin;
   }
 
   /** The cluster's level, which decides by which rules commands are carried out. */

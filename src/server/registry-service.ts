@@ -367,7 +367,8 @@ export class RegistryService {
     const { node, registry, clusterName, peerRule, tls, unhandled } = this.#options;
     const { revision, machineSizes: machines, skippedEntries } = registry;
     const certificate = tls?.warning;
-    const around = { revision, clusterName, certificate, machines, unhandled };
+    const date = this.#options.environment.date?.();
+    const around = { revision, clusterName, certificate, machines, unhandled, date };
     const isAuthorized = login === NODE || this.#context.logins.recovery.canAuthorize;
     const seesNames = isAuthorized && mayName(registry, login);
     const near = seesNames ? limitTexts(nearLimits(registry, this.#shares)) : [];

@@ -8,7 +8,15 @@ import { runCli, startCli } from './run-cli.ts';
 const machineOf = (name: string, version: number) =>
   defineStateMachine({ name, version, state: () => ({}), apply: (_state, _command: 0) => 0 });
 
-const EMPTY = { bytes: 0, timers: 0, effects: 0, lacksHandler: false };
+const EMPTY = {
+  bytes: 0,
+  timers: 0,
+  effects: 0,
+  lacksHandler: false,
+  deadLetters: 0,
+  oldestEffectMs: 0,
+  divergedAt: 0,
+};
 
 test('[SM-116] status shows the machines in force, and which member holds one up', async () => {
   const queue = machineOf('queue', 1);
@@ -65,7 +73,7 @@ test('[SM-106] `machine drop` says what is lost, asks, and waits for all members
   const asked = await startCli(['machine', 'drop', 'orders', ...endpoints]).result;
   assert.match(
     asked.stderr,
-    /^Machine orders will be lost for ever: 12 bytes of state, 1 timer, 1 waiting effect\.\n/,
+    /^Machine orders will be lost for ever: 32 bytes of state, 1 timer, 1 waiting effect\.\n/,
   );
   assert.match(asked.stderr, /orders stays; with --yes it is dropped without a question/);
   assert.equal(asked.code, 1);

@@ -1,6 +1,6 @@
-/** The program of the page "A nightly job" goes on after its worker was killed. */
+/** The program of the page "A nightly job" runs on schedule, also after its leader was killed. */
 import assert from 'node:assert/strict';
-import { type ChildProcess, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,16 +10,14 @@ import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { inPackage } from './compile.ts';
 import { blocksOf } from './pages.ts';
 
-const INVOICES = 20;
-
 /** The page's program on free ports, and in less time. */
 async function programText(): Promise<string> {
   const block = blocksOf('docs/nightly-job.md').find(({ text }) => text.startsWith('// nightly'));
   const ports = await freePorts(3);
   const replacements: readonly [string, string][] = [
     ...ports.map((port, i): [string, string] => [`127.0.0.1:751${i + 1}`, `127.0.0.1:${port}`]),
-    ['setTimeout(500)', 'setTimeout(50)'],
-    ["ttl: '5s'", "ttl: '1s'"],
+    ["'0 2 * * *'", "'* * * * * *'"],
+    ["retryDelay: '1s'", 'retryDelay: 1'],
   ];
   return replacements.reduce((text, [from, to]) => {
     assert.ok(text.includes(from), `the program contains ${from}`);
@@ -27,42 +25,30 @@ async function programText(): Promise<string> {
   }, block!.text);
 }
 
-test('a nightly job goes on with the next step after a kill', { timeout: 60_000 }, async () => {
+test('a nightly job goes on after a kill, and keeps what failed', { timeout: 60_000 }, async () => {
   await inPackage(async (directory) => {
     const file = join(directory, 'nightly.mjs');
     writeFileSync(file, await programText());
-    const processes = new Map<string, ChildProcess>();
-    const sent: { readonly by: string; readonly invoice: number; readonly token: number }[] = [];
-    let killed: string | undefined;
-    const said = ['a', 'b', 'c'].map(async (id) => {
-      const child = spawn(process.execPath, [file, id], {
-        cwd: directory,
-        stdio: ['ignore', 'pipe', 'inherit'],
-      });
-      processes.set(id, child);
-      for await (const line of createInterface({ input: child.stdout })) {
-        const step = /^(\w) sent invoice (\d+), with fencing token (\d+)$/.exec(line);
-        if (step !== null) {
-          sent.push({ by: step[1]!, invoice: Number(step[2]), token: Number(step[3]) });
-          if (sent.length === INVOICES / 2) killed = id;
-          if (id === killed) child.kill('SIGKILL');
-        } else if (line.endsWith('is done')) return;
+    const env = { ...process.env, FAILS: 'south' };
+    const children = ['a', 'b', 'c'].map((id) =>
+      spawn(process.execPath, [file, id], { cwd: directory, env }),
+    );
+    const ended = children.map((child) => once(child, 'close'));
+    const sent = new Set<string>();
+    const withDeadLetter = new Set<unknown>();
+    await new Promise<void>((resolve) => {
+      for (const child of children) {
+        createInterface({ input: child.stdout }).on('line', (line) => sent.add(line));
+        createInterface({ input: child.stderr }).on('line', (line) => {
+          if (!/has a dead letter: effect \S+ south does not respond/.test(line)) return;
+          if (withDeadLetter.add(child).size === 2) resolve();
+          else child.kill('SIGKILL');
+        });
       }
     });
-    await Promise.all(said);
-    for (const child of processes.values()) {
-      child.kill('SIGKILL');
-      if (child.exitCode === null && child.signalCode === null) await once(child, 'exit');
-    }
-    const before = sent.filter(({ by }) => by === killed);
-    const after = sent.filter(({ by }) => by !== killed);
-    assert.ok(before.length >= INVOICES / 2 && after.length > 0);
-    const numbers = [...new Set(sent.map(({ invoice }) => invoice))];
-    assert.deepEqual(
-      numbers,
-      Array.from({ length: INVOICES }, (_, i) => i + 1),
-    );
-    assert.ok(sent.length <= INVOICES + 1, 'only the step under way is repeated');
-    assert.ok(after[0]!.token > before[0]!.token);
+    for (const child of children) child.kill('SIGKILL');
+    await Promise.all(ended);
+    const customers = new Set(Array.from(sent, (line) => line.split(' ').at(-1)));
+    assert.deepEqual(customers, new Set(['north', 'west']));
   });
 });

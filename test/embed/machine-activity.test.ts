@@ -68,7 +68,7 @@ test('[SM-99] [SM-100] a node shows what its state machines hold and do', async 
   await until('a failed timer', () => valueOf(node, 'failed_timers_total') === 1);
   assert.equal(valueOf(node, 'timers'), 1);
   const [said] = lines.filter((line) => line.includes('timer'));
-  assert.equal(said, 'a timer is gone without effect: "notes" threw: no text');
+  assert.match(said!, /^machine notes has a dead letter: timer \w+: "notes" threw: no text\. /);
 });
 
 /** A mistake, and a refusal on purpose. */

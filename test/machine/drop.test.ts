@@ -13,7 +13,7 @@ import {
 } from '../../src/registry/index.ts';
 import { BARE_HEADER } from '../../src/registry/language/codec/command.ts';
 import { DefinedGuest } from '../../src/machine/guest.ts';
-import { Acknowledgements } from '../../src/machine/effects/acknowledgements.ts';
+import { Reports } from '../../src/machine/effects/reports.ts';
 import { refused, restore, resultOf, Rig, textOf } from '../registry/rig.ts';
 import { commandOf, notesOf, run, scriptedRig } from './support/scripted.ts';
 
@@ -141,11 +141,11 @@ test('[SM-102] replicas with and without a dropped machine have the same state',
 
 test('[SM-105] the effects of a dropped machine are not acknowledged again and again', async () => {
   let calls = 0;
-  const done = new Acknowledgements(() => {
+  const done = new Reports(() => {
     calls++;
     return Promise.reject(new HoldfastError('no-such-machine', 'it was dropped'));
-  });
-  done.add('1/0');
+  }, 10);
+  done.add('1/0', '1/0');
   await sleep(200);
   assert.equal(calls, 1);
 });

@@ -35,6 +35,7 @@ test('[SM-90] the events of one command and topic are one record of its revision
   assert.deepEqual(eventsOf(rig), [
     [revision + 1, 'm', '', [1, null]],
     [revision + 1, 'm', topic, [{ a: 'ü' }]],
+    [revision + 1, 'm', undefined, [0, 1, 0]],
     [revision + 2, 'n', '', ['next']],
     [revision + 4, 'm', '', ['of a timer']],
   ]);

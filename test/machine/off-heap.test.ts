@@ -110,7 +110,7 @@ test('[SM-172] handlers get effects from outside of the heap, old and new ones',
   const make = (): unknown => whileFull(() => run(guest, (_, { effect }) => effect(DOCUMENT)));
   make();
   const waiting: PendingEffect<unknown>[] = [];
-  const open = guest.follow((made) => waiting.push(...made));
+  const open = guest.stored.follow((made) => waiting.push(...made));
   waiting.push(open.next().value as PendingEffect<unknown>);
   make();
   assert.deepEqual(

@@ -82,7 +82,7 @@ for (const isRefused of [false, true]) {
     assert.throws(() => leaked.map.set('late', 1), /only `apply` may change the state/);
     assert.throws(() => (leaked.count = 7), /only `apply` may change the state/);
     const later: unknown[] = [];
-    assert.deepEqual(guest.follow((made) => later.push(...made)).next().done, true);
+    assert.deepEqual(guest.stored.follow((made) => later.push(...made)).next().done, true);
     while (steps.next().done !== true);
     assert.equal(later.length, isRefused ? 0 : 1);
     assert.equal(leaked.count, isRefused ? 0 : 1);
@@ -100,7 +100,7 @@ test('[SM-10] an effect that was refused takes no number, as in release 0.2.0', 
   const rig = new Rig({}, () => new Map([['m', guest]]));
   rig.raise();
   const made: unknown[] = [];
-  guest.follow((effects) => made.push(...effects.map(({ number }) => number)));
+  guest.stored.follow((effects) => made.push(...effects.map(({ number }) => number)));
   rig.do(commandTo(1));
   assert.deepEqual(made, [0]);
 });

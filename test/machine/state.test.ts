@@ -309,7 +309,7 @@ test('[SM-7] an incomplete snapshot is refused', async () => {
   for (const [why, text] of Object.entries(broken)) {
     await assert.rejects(create().restore(chunks(text)), { code: 'corrupt-data' }, why);
   }
-  await assert.rejects(create().restore(chunks(whole.replace(',1]', ',3]'))), /knows only up to 2/);
+  await assert.rejects(create().restore(chunks(whole.replace(',1]', ',4]'))), /knows only up to 3/);
 });
 
 async function* chunks(...texts: string[]): AsyncGenerator<Uint8Array> {

@@ -173,7 +173,7 @@ test('[SM-79] effects of a command that a restore ended are handed to nobody', (
     },
   });
   const heard: unknown[] = [];
-  guest.follow((made) => heard.push(...made));
+  guest.stored.follow((made) => heard.push(...made));
   const context = { index: 1, term: 1, time: 1, version: 1 };
   guest.run(encodeBody('lost', undefined), context);
   guest.reader().finish()();

@@ -204,6 +204,7 @@ export const COMMANDS: Table<RegistryCommand> = {
   releaseTree: [[{ type: 'releaseTree' }, 'operate']],
   changeLimits: [[{ type: 'changeLimits', limits: {} }, 'admin']],
   dropMachine: [[{ type: 'dropMachine', machine: 'orders' }, 'admin']],
+  acceptMachine: [[{ type: 'acceptMachine', machine: 'orders' }, 'admin']],
   putQuota: [
     [{ type: 'putQuota', at: revision, quota: { prefix: 'a', maxKeys: 1, maxBytes: 0 } }, 'admin'],
   ],
@@ -232,6 +233,9 @@ export const COMMANDS: Table<RegistryCommand> = {
   tick: [[{ type: 'tick' }, LEADER_ONLY]],
   setLimits: [[{ type: 'setLimits', limits: defaultLimits }, LEADER_ONLY]],
   setMemoryLimit: [[{ type: 'setMemoryLimit', limit: undefined }, LEADER_ONLY]],
+  planSchedules: [[{ type: 'planSchedules', plans: [] }, LEADER_ONLY]],
+  migrateMachine: [[{ type: 'migrateMachine', machine: 'orders', version: 2 }, LEADER_ONLY]],
+  checkMachines: [[{ type: 'checkMachines', machines: [] }, LEADER_ONLY]],
   setMachines: [[{ type: 'setMachines', versions: new Map(), mayGrow: true }, LEADER_ONLY]],
 };
 

@@ -28,6 +28,9 @@ const LEADERS: readonly string[] = [
   'setLimits',
   'setMemoryLimit',
   'setMachines',
+  'planSchedules',
+  'checkMachines',
+  'migrateMachine',
   'joined',
 ];
 const ANY = 0 as Revision;

@@ -116,7 +116,9 @@ function mayChange(needs: Needs, { command, header }: Step, change: KeyVersion):
     case 'treeLock':
       return needs.has('power', 'operate');
     case 'events':
+    case 'eventOrder':
     case 'timer':
+    case 'deadLetter':
     case 'level':
     case 'skipped':
     case 'machines':

@@ -1,4 +1,6 @@
 /** State machines of users, as clients call them. */
+import type { TimerRecord } from '../../registry/language/index.ts';
+import type { CallOptions } from './common.ts';
 import type { ReadOptions, WriteOptions } from './keys.ts';
 import type { MachineWatch, MachineWatchOptions } from './machine-events.ts';
 import type { Operation } from './transactions.ts';
@@ -17,6 +19,13 @@ export interface RawMachineCommand {
   readonly needs: number;
 }
 
+/** A timer, a schedule or a dead letter as the registry stores it. */
+export interface RawWork extends TimerRecord {
+  readonly id: string;
+  /** When it fires, in ms since 1970. */
+  readonly next: number | undefined;
+}
+
 /** The calls of one state machine, with requests and answers as bytes. */
 export interface RawMachine {
   /** Sent again by itself, and counted once. */
@@ -25,6 +34,8 @@ export interface RawMachine {
   /** Returns the command as an operation of a transaction. Its result is the payload. */
   operation(command: RawMachineCommand): Operation<Uint8Array>;
   watch(options?: MachineWatchOptions): MachineWatch;
+  work(kind: 'timers' | 'deadLetters', options?: ReadOptions): AsyncIterable<RawWork>;
+  accept(options?: CallOptions): Promise<void>;
 }
 
 /** A state machine that clients call by its name, as `defineStateMachine` returns it. */

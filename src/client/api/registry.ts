@@ -227,9 +227,9 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   breakLock(name: Key, token: number, reason: string, options?: CallOptions): Promise<void>;
   /**
    * For operators: removes a state machine beside the registry for ever, with its state, its timers
-   * and the effects that wait. Keys that it has written stay. Afterwards nodes can be started
-   * without it, and its name cannot be used again. Rejects with `no-such-machine` if it is not in
-   * force.
+   * and the effects that wait. Keys that it has written stay. Its name cannot be used again.
+   * Resolves once each node that responds has saved its state, so that it can be started without
+   * the machine, or at the timeout. Rejects with `no-such-machine` if it is not in force.
    */
   dropMachine(name: string, options?: CallOptions): Promise<void>;
 

@@ -7,9 +7,10 @@ import {
 import { UNFILTERED } from '../../protocol/index.ts';
 import {
   behindName,
+  eventOrderKey,
   eventsEnd,
   eventsKey,
-  eventsPrefix,
+  reservedKind,
   type ByteString,
   type KeyRange,
   type KeyRecord,
@@ -40,19 +41,29 @@ export function watchMachine(
 }
 
 function rangeOf(machine: ByteString, topic: string | undefined): KeyRange {
-  if (topic === undefined) return { start: eventsPrefix(machine), end: eventsEnd(machine) };
+  if (topic === undefined) return { start: eventOrderKey(machine), end: eventsEnd(machine) };
   const key = eventsKey(machine, utf8ToByteString(topic));
   return { start: key, end: `${key}\0` };
 }
 
-/** Each record has the events of one revision and topic. */
+/**
+ * Each record has the events of one revision and topic. Where topics alternated, another record has
+ * the number of the topic for each event.
+ */
 function appendMachineEvents(items: MachineEvent[], { revision, events }: RevisionEvents): void {
-  const lists = events.map(({ record }) => ({ topic: topicOf(record), made: eventsIn(record) }));
-  for (const [i, { topic, made }] of lists.entries()) {
-    for (const [j, event] of made.entries()) {
-      const last = i === lists.length - 1 && j === made.length - 1;
-      items.push({ event, topic, revision, last });
-    }
+  const records = events.map(({ record }) => record);
+  const orderRecord = records.find(({ key }) => reservedKind(key) === 'eventOrder');
+  const lists = records
+    .filter((record) => record !== orderRecord)
+    .map((record) => ({ topic: topicOf(record), made: eventsIn(record), taken: 0 }));
+  const order =
+    orderRecord === undefined
+      ? lists.flatMap(({ made }, number) => made.map(() => number))
+      : (eventsIn(orderRecord) as readonly number[]);
+  for (const [i, number] of order.entries()) {
+    const list = lists[number]!;
+    const event = list.made[list.taken++];
+    items.push({ event, topic: list.topic, revision, last: i === order.length - 1 });
   }
 }
 

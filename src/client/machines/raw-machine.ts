@@ -12,9 +12,11 @@ import type {
   RawMachineCommand,
   NamedMachine,
   RawMachine,
+  RawWork,
 } from '../api/machines.ts';
 import type { Operation } from '../api/transactions.ts';
 import { watchMachine } from './machine-watch.ts';
+import { readWork } from './machine-work.ts';
 
 /** @throws HoldfastError `invalid-argument` for a definition without a name */
 export function machineCalls<Calls>(calls: RegistryCalls, definition: NamedMachine<Calls>): Calls {
@@ -26,20 +28,6 @@ export function machineCalls<Calls>(calls: RegistryCalls, definition: NamedMachi
     throw new HoldfastError('invalid-argument', `the state machine has no name: ${remedy}`);
   }
   return definition.callsOver(new NetworkMachine(calls, definition.name));
-}
-
-/** See `Registry.dropMachine`. */
-export async function dropMachine(
-  calls: RegistryCalls,
-  name: string,
-  options: CallOptions | undefined,
-): Promise<void> {
-  if (typeof name !== 'string') {
-    const text = `a state machine is dropped by its name, not by ${typeof name}`;
-    throw new HoldfastError('invalid-argument', text);
-  }
-  const command = { type: 'dropMachine', machine: utf8ToByteString(name) } as const;
-  await calls.propose(command, undefined, calls.deadline(options, 'call'), false);
 }
 
 /** Sends the requests of one machine as commands and queries of the registry. */
@@ -84,6 +72,15 @@ class NetworkMachine implements RawMachine {
 
   watch(options: MachineWatchOptions = {}): MachineWatch {
     return watchMachine(this.#calls, this.#name, options);
+  }
+
+  work(kind: 'timers' | 'deadLetters', options: ReadOptions = {}): AsyncIterable<RawWork> {
+    return readWork(this.#calls, this.#name, kind, options);
+  }
+
+  async accept(options?: CallOptions): Promise<void> {
+    const command = { type: 'acceptMachine', machine: this.#name } as const;
+    await this.#calls.propose(command, undefined, this.#calls.deadline(options, 'call'), false);
   }
 }
 

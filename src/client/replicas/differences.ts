@@ -74,6 +74,10 @@ function describeKey(key: ByteString): string {
       return `machine ${name}: events${rest === '' ? '' : ` under ${textOf(rest)}`}`;
     case 'timer':
       return `machine ${name}: timer ${rest}`;
+    case 'eventOrder':
+      return `machine ${name}: the order of events`;
+    case 'deadLetter':
+      return `machine ${name}: dead letter ${textOf(rest)}`;
     case 'place':
       return placeName(key);
     case 'level':

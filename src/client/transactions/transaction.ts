@@ -55,10 +55,12 @@ class BranchBuilder<Then extends Operations, Else extends Operations> implements
 
   withThen<More extends Operations>(operations: More): BranchBuilder<[...Then, ...More], Else> {
     refuseAwait(operations);
+    refusePromises(operations);
     return new BranchBuilder(this.#comparisons, [...this.#then, ...operations], this.#else);
   }
 
   withElse<More extends Operations>(operations: More): BranchBuilder<Then, [...Else, ...More]> {
+    refusePromises(operations);
     return new BranchBuilder(this.#comparisons, this.#then, [...this.#else, ...operations]);
   }
 
@@ -90,6 +92,15 @@ function refuseAwait(operations: readonly unknown[]): void {
   );
   if (typeof reject !== 'function') throw error;
   reject(error);
+}
+
+function refusePromises(operations: readonly unknown[]): void {
+  const promises = operations.filter((one) => one instanceof Promise);
+  if (promises.length === 0) return;
+  // Nobody awaits them, so their errors would end the process.
+  for (const promise of promises) promise.catch(() => undefined);
+  const text = 'an operation of the transaction is a promise: write `await machine.op(command)`';
+  throw new HoldfastError('invalid-argument', text);
 }
 
 /** Sends an encoded transaction for the session in the options. */

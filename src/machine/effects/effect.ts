@@ -14,6 +14,31 @@ export interface PendingEffect<E> {
   readonly effect: E;
 }
 
+/** A pending effect in a list. From level 4 on it has a date, and shows failed attempts. */
+export type ListedEffect<E> = PendingEffect<E> & Partial<EffectNote>;
+
+/** What the state keeps about an effect, from level 4 on. */
+export interface EffectNote {
+  /** When it was made, in ms since 1970. */
+  readonly date: number;
+  /** The number of failed calls of the handler, and the last error. */
+  readonly attempts?: number;
+  readonly error?: string;
+}
+
+/** The leader's report of a failed call. */
+export interface EffectFailure {
+  readonly id: string;
+  readonly attempts: number;
+  readonly error: string;
+  /** Whether the effect has no attempts left. */
+  readonly isLast: boolean;
+}
+
+/** The most failures or dead letters in one command. */
+export const MAX_BATCH = 100;
+export const MAX_ERROR_CHARS = 500;
+
 export function effectId(index: number, number: number): string {
   return `${index}/${number}`;
 }

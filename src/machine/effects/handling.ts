@@ -2,10 +2,12 @@ import { setMaxListeners } from 'node:events';
 import { HoldfastError } from '../../base/index.ts';
 import type { NodeLeadership } from '../../embed/index.ts';
 import { addAbortListener, removeAbortListener } from '../../system/index.ts';
-import { Acknowledgements } from './acknowledgements.ts';
-import type { PendingEffect } from './effect.ts';
-import { EffectRunner, type EffectHandler, type EffectOptions } from './runner.ts';
+import { MAX_BATCH, type EffectFailure, type EffectNote, type PendingEffect } from './effect.ts';
+import type { EffectHandler, EffectOptions, EffectSettings } from './options.ts';
+import { Reports } from './reports.ts';
+import { EffectRunner } from './runner.ts';
 
+const ACKNOWLEDGED_TOGETHER = 1000;
 const DROPPED = 'the state machine was dropped, and its effects with it';
 
 /** The state machine of the node whose effects are handled. */
@@ -19,6 +21,8 @@ export interface EffectSource<E> {
     onDropped: () => void,
   ): Iterator<PendingEffect<E>>;
   unfollow(): void;
+  has(id: string): boolean;
+  noteOf(id: string): EffectNote | undefined;
 }
 
 export interface HandlingParts<E> {
@@ -29,6 +33,9 @@ export interface HandlingParts<E> {
   /** Returns the state machine as it is now. Re-installing a node replaces it. */
   readonly source: () => EffectSource<E>;
   readonly acknowledge: (ids: readonly string[]) => Promise<unknown>;
+  /** Absent without the registry, which keeps dead letters. */
+  readonly reportFailures?: (failures: readonly EffectFailure[]) => Promise<unknown>;
+  readonly warn: (text: string) => void;
   /**
    * Has the node call `finish` before it stops, and wait a moment for it. Returns a function that
    * takes it back.
@@ -36,6 +43,7 @@ export interface HandlingParts<E> {
   readonly beforeStop?: (finish: () => Promise<void>) => () => void;
   readonly handler: EffectHandler<E>;
   readonly options: EffectOptions<E>;
+  readonly settings: EffectSettings;
 }
 
 /**
@@ -43,8 +51,11 @@ export interface HandlingParts<E> {
  * the options has aborted, and the last handler has ended.
  */
 export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
-  const { handler, options } = parts;
-  const done = new Acknowledgements(parts.acknowledge);
+  const { handler, options, settings, warn, reportFailures } = parts;
+  const done = new Reports(parts.acknowledge, ACKNOWLEDGED_TOGETHER);
+  const failed = reportFailures && new Reports(reportFailures, MAX_BATCH);
+  const shared = { handler, onError: options.onError, settings, done, failed, warn };
+  const close = (): Promise<unknown> => Promise.all([done.close(), failed?.close()]);
   const runners = new Set<EffectRunner<E>>();
   const stop = new AbortController();
   const abort = (): void => stop.abort();
@@ -63,7 +74,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
       // The node is in the middle of applying a command, and handlers listen to the signal.
       () => queueMicrotask(() => dropped.abort(new HoldfastError('no-such-machine', DROPPED))),
     );
-    const runner = new EffectRunner(handler, options, done, signal, open);
+    const runner = new EffectRunner({ ...shared, source, signal }, open);
     runners.add(runner);
     signal.addEventListener('abort', () => {
       source.unfollow();
@@ -74,7 +85,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
 
   const forget = parts.beforeStop?.(async () => {
     await Promise.all(Array.from(runners, (runner) => runner.finish()));
-    await done.close();
+    await close();
   });
   for await (const leadership of parts.leaderships({ signal: stop.signal })) {
     lead(leadership);
@@ -83,5 +94,5 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   forget?.();
   removeAbortListener(options.signal, abort);
   await Promise.all(Array.from(runners, (runner) => runner.ended()));
-  await done.close();
+  await close();
 }

@@ -1,21 +1,23 @@
 /** Reads the effects that are not acknowledged from their table. */
 import { MIB } from '../../base/index.ts';
 import { checkJson, lastSize } from '../state/json.ts';
+import type { EffectTables } from '../state/state.ts';
 import type { CutPage, Table } from '../state/table.ts';
-import { pendingEffect, type PendingEffect } from './effect.ts';
+import { pendingEffect, type EffectNote, type ListedEffect, type PendingEffect } from './effect.ts';
 
 /** A list of pending effects ends at one of these sizes, whatever limit its query names. */
 const MAX_LISTED_EFFECTS = 10_000;
 const MAX_LISTED_BYTES = 4 * MIB;
 
-export function firstEffects(table: Table, limit: number): PendingEffect<unknown>[] {
-  const pending: PendingEffect<unknown>[] = [];
+export function firstEffects(tables: EffectTables, limit: number): ListedEffect<unknown>[] {
+  const pending: ListedEffect<unknown>[] = [];
   let bytes = 0;
-  for (const [id, effect] of table.entries()) {
+  for (const [id, effect] of tables.effects.entries()) {
     const { length } = pending;
     if (length >= limit || length >= MAX_LISTED_EFFECTS || bytes >= MAX_LISTED_BYTES) break;
-    pending.push(pendingEffect(String(id), effect));
-    checkJson(effect);
+    const note = tables.effectNotes.get(id) as EffectNote | undefined;
+    pending.push({ ...pendingEffect(String(id), effect), ...note });
+    checkJson(pending.at(-1));
     bytes += lastSize();
   }
   return pending;

@@ -1,78 +1,73 @@
-import { messageOf } from '../../base/index.ts';
-import { callGuarded, clearTimeout, setTimeout } from '../../system/index.ts';
-import type { Acknowledgements } from './acknowledgements.ts';
+import { HoldfastError, messageOf, oneLine } from '../../base/index.ts';
+import { callGuarded, clearTimeout, setImmediate, setTimeout } from '../../system/index.ts';
+import { MAX_ERROR_CHARS, type EffectFailure, type EffectNote } from './effect.ts';
 import type { PendingEffect } from './effect.ts';
 import { handlerCalled, handlerEnded } from './events.ts';
 import { Fifo } from './fifo.ts';
+import type { EffectCall, EffectHandler, EffectOptions, EffectSettings } from './options.ts';
+import type { Reports } from './reports.ts';
 
-/** What a handler knows beside the effect. */
-export interface EffectCall<E> extends PendingEffect<E> {
-  /** Counts the calls for this effect on this node since it leads, from 1. */
-  readonly attempt: number;
-  /** Aborts when this node no longer leads. The next leader then calls its own handler. */
+/** Handlers that wait for nothing would hold the thread: 580 ms for 100,000 effects. */
+const CALLS_PER_TURN = 256;
+/** Without `onError`, a warning says that an effect has failed so many times. */
+const WARNED_ATTEMPT = 3;
+/**
+ * Without a timeout, the log warns of a call that takes longer: at most once in `WARN_AGAIN_MS`.
+ */
+const SLOW_MS = 30_000;
+const WARN_AGAIN_MS = 600_000;
+/** An effect without further attempts is reported so often, until it has become a dead letter. */
+const REPORT_AGAIN_MS = 5_000;
+
+export interface RunnerParts<E> {
+  readonly handler: EffectHandler<E>;
+  readonly onError: EffectOptions<E>['onError'];
+  readonly settings: EffectSettings;
+  readonly source: { has(id: string): boolean; noteOf(id: string): EffectNote | undefined };
+  readonly done: Reports<string>;
+  readonly failed: Reports<EffectFailure> | undefined;
+  readonly warn: (text: string) => void;
+  /** Aborts when the leadership ends. */
   readonly signal: AbortSignal;
 }
 
-/** The effect is done once the handler has resolved. */
-export type EffectHandler<E> = (effect: E, call: EffectCall<E>) => unknown;
-
-export interface EffectOptions<E> {
-  /** Ends the handling on this node. */
-  readonly signal?: AbortSignal;
-  /** The most handlers that run at a time; 16 by default. */
-  readonly concurrency?: number;
-  /**
-   * Called with each error of the handler, which is then called again. Absent: a warning of the
-   * process tells of the third error for the same effect.
-   */
-  readonly onError?: (error: unknown, call: EffectCall<E>) => void;
-}
-
-const DEFAULT_CONCURRENCY = 16;
-const FIRST_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 30_000;
-/** Without `onError`, a warning says that an effect has failed so many times. */
-const WARNED_ATTEMPT = 3;
-
-/** An effect that waits for a call of the handler. */
-interface Waiting<E> {
+/** An effect that this runner has taken up. */
+interface Job<E> {
   readonly pending: PendingEffect<E>;
-  readonly attempt: number;
+  /** The number of failed calls, and the last error. */
+  attempts: number;
+  error: string;
 }
 
 /** Calls the handler for each effect while this node leads: one object for each leadership. */
 export class EffectRunner<E> {
-  readonly #handler: EffectHandler<E>;
-  readonly #options: EffectOptions<E>;
-  readonly #done: Acknowledgements;
-  readonly #signal: AbortSignal;
-  /** The effects that were open when the leadership began. */
+  readonly #parts: RunnerParts<E>;
+  /** The effects that were pending when the leadership began. */
   readonly #open: Iterator<PendingEffect<E>>;
   readonly #made = new Fifo<PendingEffect<E>>();
   /** Effects that failed and whose pause has ended. */
-  readonly #again = new Fifo<Waiting<E>>();
+  readonly #again = new Fifo<Job<E>>();
+  /** Effects that have failed, by id. One that is done or was made again is no longer here. */
+  readonly #failing = new Map<string, Job<E>>();
+  #isTurnOfRetries = false;
   #running = 0;
+  #callsInTurn = 0;
   #isFinishing = false;
+  #hasWarned = false;
   readonly #pauses = new Set<NodeJS.Timeout>();
   /** Called once no handler runs any more. */
   readonly #idle: (() => void)[] = [];
 
-  constructor(
-    handler: EffectHandler<E>,
-    options: EffectOptions<E>,
-    done: Acknowledgements,
-    signal: AbortSignal,
-    open: Iterator<PendingEffect<E>>,
-  ) {
+  constructor(parts: RunnerParts<E>, open: Iterator<PendingEffect<E>>) {
+    this.#parts = parts;
     this.#open = open;
-    this.#handler = handler;
-    this.#options = options;
-    this.#done = done;
-    this.#signal = signal;
   }
 
   add(effects: readonly PendingEffect<E>[]): void {
-    for (const effect of effects) this.#made.push(effect);
+    for (const effect of effects) {
+      this.#failing.delete(effect.id);
+      this.#made.push(effect);
+    }
     this.start();
   }
 
@@ -89,63 +84,146 @@ export class EffectRunner<E> {
     return this.ended();
   }
 
+  get #isOver(): boolean {
+    return this.#isFinishing || this.#parts.signal.aborted;
+  }
+
   /** Calls the handler for as many effects as may run. */
   start(): void {
-    if (this.#isFinishing) return;
-    const most = this.#options.concurrency ?? DEFAULT_CONCURRENCY;
-    while (this.#running < most && !this.#signal.aborted) {
-      const next = this.#next();
-      if (next === undefined) return;
+    const { concurrency } = this.#parts.settings;
+    while (this.#running < concurrency && this.#callsInTurn < CALLS_PER_TURN && !this.#isOver) {
+      // New effects and retries take turns, so that neither can starve the other.
+      this.#isTurnOfRetries = !this.#isTurnOfRetries;
+      const job = this.#isTurnOfRetries
+        ? (this.#again.shift() ?? this.#nextNew())
+        : (this.#nextNew() ?? this.#again.shift());
+      if (job === undefined) return;
+      if (this.#callsInTurn++ === 0) setImmediate(() => this.#nextTurn());
       this.#running += 1;
-      void this.#run(next);
+      void this.#run(job);
     }
   }
 
-  #next(): Waiting<E> | undefined {
-    const again = this.#again.shift();
-    if (again !== undefined) return again;
+  #nextTurn(): void {
+    this.#callsInTurn = 0;
+    this.start();
+  }
+
+  #nextNew(): Job<E> | undefined {
     const open = this.#open.next();
     const pending = open.done === true ? this.#made.shift() : open.value;
-    return pending === undefined ? undefined : { pending, attempt: 1 };
+    if (pending === undefined) return undefined;
+    const { attempts = 0, error = '' } = this.#parts.source.noteOf(pending.id) ?? {};
+    const job = { pending, attempts, error };
+    if (attempts > 0) this.#failing.set(pending.id, job);
+    return job;
   }
 
-  async #run({ pending, attempt }: Waiting<E>): Promise<void> {
-    const call: EffectCall<E> = { ...pending, attempt, signal: this.#signal };
+  async #run(job: Job<E>): Promise<void> {
+    // The node may be in the middle of applying commands.
+    await Promise.resolve();
+    const { id } = job.pending;
+    const isCurrent = job.attempts === 0 || this.#failing.get(id) === job;
+    if (!this.#parts.source.has(id)) this.#failing.delete(id);
+    else if (isCurrent && this.#hasAttemptsLeft(job)) await this.#call(job);
+    else if (isCurrent) this.#retryLater(job);
+    this.#running -= 1;
+    this.start();
+    if (this.#running === 0) for (const resolve of this.#idle) resolve();
+  }
+
+  #hasAttemptsLeft({ attempts }: Job<E>): boolean {
+    return attempts < this.#parts.settings.attempts;
+  }
+
+  /** Resolves when the handler has ended, or at its timeout. */
+  async #call(job: Job<E>): Promise<void> {
+    const { settings, signal: lost, onError = warnOfThird } = this.#parts;
+    const { pending } = job;
+    const timeout = settings.timeoutMs === undefined ? undefined : new AbortController();
+    const signal = timeout?.signal ?? lost;
+    const abort = (): void => timeout?.abort(lost.reason);
+    if (timeout !== undefined) lost.addEventListener('abort', abort);
+    const call: EffectCall<E> = { ...pending, attempt: job.attempts + 1, signal };
+    let timer: NodeJS.Timeout | undefined;
     try {
-      // The node may be in the middle of applying commands.
-      await Promise.resolve();
-      handlerCalled(pending);
-      await this.#handler(pending.effect, call);
+      await new Promise<void>((resolve, reject) => {
+        const late = (): void => this.#isLate(pending.id, timeout, reject);
+        timer = setTimeout(late, settings.timeoutMs ?? SLOW_MS).unref();
+        this.#handle(call).then(resolve, reject);
+      });
       handlerEnded(pending, true);
-      this.#done.add(pending.id);
     } catch (error) {
       handlerEnded(pending, false);
-      this.#pause({ pending, attempt: attempt + 1 });
-      callGuarded('`onError` of `effects`', () => (this.#options.onError ?? warn)(error, call));
+      // A handler that the end of the leadership has aborted has not used up an attempt.
+      if (!lost.aborted) this.#failed(job, error);
+      callGuarded('`onError` of `effects`', () => onError(error, call));
     } finally {
-      this.#running -= 1;
-      this.start();
-      if (this.#running === 0) for (const resolve of this.#idle) resolve();
+      clearTimeout(timer);
+      lost.removeEventListener('abort', abort);
     }
   }
 
-  /** Other effects go on meanwhile, so one that always fails does not hold them up. */
-  #pause(failed: Waiting<E>): void {
-    if (this.#signal.aborted) return;
-    const pauseMs = Math.min(FIRST_PAUSE_MS * 2 ** (failed.attempt - 2), LONGEST_PAUSE_MS);
+  /** A success counts after the timeout, too, so that the work is not done once more. */
+  async #handle(call: EffectCall<E>): Promise<void> {
+    handlerCalled(call);
+    await this.#parts.handler(call.effect, call);
+    this.#failing.delete(call.id);
+    this.#parts.done.add(call.id, call.id);
+  }
+
+  #isLate(id: string, timeout: AbortController | undefined, fail: (error: Error) => void): void {
+    const { settings, warn } = this.#parts;
+    if (timeout !== undefined) {
+      const text = `the handler of effect ${id} did not end within ${settings.timeoutMs} ms`;
+      const error = new HoldfastError('timeout', text, { outcome: 'unknown' });
+      fail(error);
+      timeout.abort(error);
+    } else if (!this.#hasWarned && !this.#isOver) {
+      this.#hasWarned = true;
+      this.#later(WARN_AGAIN_MS, () => (this.#hasWarned = false));
+      const share = `${this.#running} of at most ${settings.concurrency} handlers run`;
+      const remedy = 'Give `effects` a `timeout`, so that hung handlers cannot stop other effects';
+      warn(`the handler of effect ${id} has run for ${SLOW_MS / 1000} s, and ${share}. ${remedy}`);
+    }
+  }
+
+  #failed(job: Job<E>, error: unknown): void {
+    job.attempts += 1;
+    job.error = oneLine(messageOf(error), MAX_ERROR_CHARS).slice(0, MAX_ERROR_CHARS);
+    this.#failing.set(job.pending.id, job);
+    this.#retryLater(job);
+  }
+
+  /** Reports the failure. Other effects go on during the pause. */
+  #retryLater(job: Job<E>): void {
+    const { settings, source, failed } = this.#parts;
+    const { pending, attempts, error } = job;
+    const isLast = !this.#hasAttemptsLeft(job);
+    // An effect without a note is from below level 4, where the cluster may still be.
+    if (isLast || source.noteOf(pending.id) !== undefined) {
+      failed?.add(pending.id, { id: pending.id, attempts, error, isLast });
+    }
+    this.#later(isLast ? REPORT_AGAIN_MS : settings.retryDelayMs(attempts), () => {
+      this.#again.push(job);
+      this.start();
+    });
+  }
+
+  #later(ms: number, work: () => void): void {
+    if (this.#isOver) return;
     const pause = setTimeout(() => {
       this.#pauses.delete(pause);
-      this.#again.push(failed);
-      this.start();
-    }, pauseMs);
+      work();
+    }, ms);
     this.#pauses.add(pause);
   }
 }
 
-function warn(error: unknown, { id, attempt, signal }: EffectCall<unknown>): void {
-  if (attempt !== WARNED_ATTEMPT || signal.aborted) return;
+function warnOfThird(error: unknown, { id, attempt }: EffectCall<unknown>): void {
+  if (attempt !== WARNED_ATTEMPT) return;
   process.emitWarning(
-    `the handler of effect ${id} has thrown ${attempt} times, and is called again: ` +
+    `the handler of effect ${id} has thrown ${attempt} times: ` +
       `${messageOf(error)}. Give \`effects\` an \`onError\` to see each error`,
   );
 }

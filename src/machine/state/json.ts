@@ -1,5 +1,6 @@
 /** Values of JSON, checked and frozen, so that all replicas keep the same. */
 import { messageOf, MIB } from '../../base/index.ts';
+import { hashOfNumber, hashOfText, mix } from './digest.ts';
 import { compactString } from './strings.ts';
 
 /**
@@ -18,11 +19,20 @@ const QUOTE_BYTES = 3;
 /** An object that has had this index keeps its indexed properties in a hash table. */
 const FAR_INDEX = 2 ** 30;
 
+/** Any numbers that are rare as values. */
+const [TRUE_HASH, FALSE_HASH, OTHER_HASH] = [0x1b873593, 0x2545f491, 0x27d4eb2f];
+
 let size = 0;
+let hash = 0;
 
 /** About how many bytes of JSON the value of the last `sealed` or `checkJson` takes. */
 export function lastSize(): number {
   return size;
+}
+
+/** The hash of that value, for `addChange`. */
+export function lastHash(): number {
+  return hash;
 }
 
 /**
@@ -56,6 +66,7 @@ type Purpose = 'copy' | 'freeze' | 'check';
 
 function sized(value: unknown, purpose: Purpose): unknown {
   size = 0;
+  hash = 1;
   const kept = visit(value, '', 0, purpose);
   if (size > MAX_MIB * MIB) throw refusal('', `longer than ${MAX_MIB} MiB`);
   return kept;
@@ -73,15 +84,18 @@ function visit(value: unknown, name: string | number, depth: number, purpose: Pu
   isUnaltered = true;
   if (typeof value === 'string') {
     size += value.length + QUOTE_BYTES;
+    if (purpose !== 'freeze') hash = mix(hash, hashOfText(value));
     return purpose === 'copy' && size <= COMPACTED_BYTES ? compactString(value) : value;
   }
   size += SCALAR_BYTES;
   if (typeof value === 'number') {
     if (!Number.isFinite(value)) throw refusal(name, `${value}, which is no JSON number`);
+    hash = mix(hash, hashOfNumber(value));
     if (value !== 0) return value;
     isUnaltered = Object.is(value, 0);
     return 0;
   }
+  hash = mix(hash, value === true ? TRUE_HASH : value === false ? FALSE_HASH : OTHER_HASH);
   if (typeof value === 'boolean' || value === null) return value;
   if (typeof value !== 'object') {
     throw refusal(name, value === undefined ? 'undefined' : `a ${typeof value}`);
@@ -131,6 +145,7 @@ function visitObject(
       continue;
     }
     size += key.length + QUOTE_BYTES;
+    hash = mix(hash, key.length);
     const kept = visit(item, key, depth, purpose);
     isSame &&= isUnaltered;
     if (purpose !== 'copy') continue;

@@ -6,12 +6,14 @@
  *     ["map","jobs",[["a",{...}],...]]        entries of a StateMap, in as many lines as needed
  *     ["sorted","asks",[[[101,7],{...}],...]] entries of a SortedMap, in the same way
  *     ["effects",[["12/0",{...}],...]]        effects that are not acknowledged
+ *     ["effectNotes",[["12/0",{...}],...]]    their dates and failed attempts
  *     ["end",5]                               the number of lines before it
  *
  * Properties are sorted by name, and those that have their first value are left out. So versions of
  * the code with different properties write the same bytes until one of them uses a new property.
  *
- * A snapshot with entries of a SortedMap has version 2, which release 0.2.0 refuses to read.
+ * A snapshot with entries of a SortedMap has version 2, which release 0.2.0 refuses to read. One
+ * with notes of effects has version 3, and is written from level 4 on.
  */
 import { HoldfastError, NewerFormatError } from '../../base/index.ts';
 import { lastSize, sealedJson } from './json.ts';
@@ -22,6 +24,7 @@ const MARK = 'holdfast state machine';
 const FIRST_FORMAT = 1;
 /** With entries of SortedMaps. */
 const SORTED_FORMAT = 2;
+const NOTES_FORMAT = 3;
 /** About so much is encoded in one step of the event loop. */
 const STEP_BYTES = 64 * 1024;
 const CHUNK_BYTES = 256 * 1024;
@@ -45,6 +48,8 @@ export interface StateCut {
   readonly values: readonly (readonly [name: string, json: string | undefined])[];
   readonly maps: readonly MapCut[];
   readonly effects: readonly CutPage[];
+  /** Undefined if there are none. */
+  readonly effectNotes: readonly CutPage[] | undefined;
 }
 
 export function* writeSnapshot(cut: StateCut): Generator<Uint8Array, undefined> {
@@ -68,10 +73,12 @@ function* chunksOf(text: string): Generator<Uint8Array, undefined> {
   }
 }
 
-function* linesOf({ values, maps, effects }: StateCut): Generator<string, undefined> {
+function* linesOf(cut: StateCut): Generator<string, undefined> {
+  const { values, maps, effects, effectNotes } = cut;
   // Without entries of a SortedMap there is no such line, and release 0.2.0 can read the rest.
   const isSorted = maps.some(({ kind, isUnused }) => kind === 'sorted' && !isUnused);
-  yield JSON.stringify([MARK, isSorted ? SORTED_FORMAT : FIRST_FORMAT]);
+  const format = isSorted ? SORTED_FORMAT : FIRST_FORMAT;
+  yield JSON.stringify([MARK, effectNotes === undefined ? format : NOTES_FORMAT]);
   for (const [name, json] of values) {
     const value = json === undefined ? '' : `,${json}`;
     yield `["value",${JSON.stringify(name)}${value}]`;
@@ -87,6 +94,7 @@ function* linesOf({ values, maps, effects }: StateCut): Generator<string, undefi
     if (isEmpty) yield `${beginning},[]]`;
   }
   for (const entries of entriesOf(effects)) yield `["effects",${entries}]`;
+  for (const entries of entriesOf(effectNotes ?? [])) yield `["effectNotes",${entries}]`;
 }
 
 /**
@@ -122,6 +130,7 @@ export interface SnapshotTarget {
   /** The map with this name, without entries at the first call. */
   map(kind: MapKind, name: string): MapTable;
   readonly effects: Table;
+  readonly effectNotes: Table;
 }
 
 /** @throws HoldfastError as `SnapshotReader` does */
@@ -205,8 +214,8 @@ function parse(text: string): readonly unknown[] {
 function readLine([kind, name, content]: readonly unknown[], target: SnapshotTarget): void {
   switch (kind) {
     case MARK:
-      if (Number(name) > SORTED_FORMAT)
-        throw new NewerFormatError('the snapshot has', Number(name), SORTED_FORMAT);
+      if (Number(name) > NOTES_FORMAT)
+        throw new NewerFormatError('the snapshot has', Number(name), NOTES_FORMAT);
       return;
     case 'value':
       target.value(String(name), content);
@@ -216,7 +225,8 @@ function readLine([kind, name, content]: readonly unknown[], target: SnapshotTar
       fill(target.map(kind, String(name)), content, kind === 'map' ? plainKeySize : keySize);
       return;
     case 'effects':
-      fill(target.effects, name, plainKeySize);
+    case 'effectNotes':
+      fill(target[kind], name, plainKeySize);
       return;
     default:
       throw corrupt(`it has a line of the kind ${String(kind)}`);

@@ -1,5 +1,6 @@
 import { optionNames, refuseUnknownOptions } from '../../base/index.ts';
-import { lastSize, notKept, sealed } from './json.ts';
+import { addChange, Change, hashOfKey } from './digest.ts';
+import { lastHash, lastSize, notKept, sealed } from './json.ts';
 import {
   checkKey,
   compareKeys,
@@ -97,16 +98,20 @@ export class SortedMap<K extends SortedKey, V> {
     } catch (cause) {
       throw notKept(`the value of ${JSON.stringify(own)} in a SortedMap`, cause);
     }
+    addChange(Change.set, hashOfKey(own), lastHash());
     this.#table.set(own, kept, lastSize() + keySize(own));
   }
 
   /** Returns whether there was such an entry. */
   delete(key: Readonly<K>): boolean {
     checkKey(key);
-    return this.#table.delete(key);
+    const wasThere = this.#table.delete(key);
+    if (wasThere) addChange(Change.delete, hashOfKey(key));
+    return wasThere;
   }
 
   clear(): void {
+    addChange(Change.clear, this.size);
     this.#table.clear();
   }
 

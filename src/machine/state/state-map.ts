@@ -1,4 +1,5 @@
-import { lastSize, notKept, sealed } from './json.ts';
+import { addChange, Change, hashOfKey } from './digest.ts';
+import { lastHash, lastSize, notKept, sealed } from './json.ts';
 import { plainKeySize, Table, type StateKey } from './table.ts';
 
 /** A value of the state: it and everything in it is frozen. */
@@ -58,15 +59,19 @@ export class StateMap<K extends StateKey, V> {
     }
     // JSON has no -0, so a replica that was restored from a snapshot would have another key.
     const ownKey = key === 0 ? 0 : key;
+    addChange(Change.set, hashOfKey(ownKey), lastHash());
     this.#table.set(ownKey, kept, lastSize() + plainKeySize(ownKey));
   }
 
   /** Returns whether there was such an entry. */
   delete(key: K): boolean {
-    return this.#table.delete(key);
+    const wasThere = this.#table.delete(key);
+    if (wasThere) addChange(Change.delete, hashOfKey(key));
+    return wasThere;
   }
 
   clear(): void {
+    addChange(Change.clear, this.size);
     this.#table.clear();
   }
 

@@ -1,8 +1,9 @@
 import { HoldfastError, messageOf, type StateEntry } from '../../base/index.ts';
+import { addChange, Change } from './digest.ts';
 import { entriesIn } from './entries.ts';
 import { firstState, type Fields } from './first-state.ts';
 import { heapBytesOf } from './heap-meter.ts';
-import { lastSize, sealed } from './json.ts';
+import { lastHash, lastSize, sealed } from './json.ts';
 import { Journal } from './journal.ts';
 import { keepDecoded } from './off-heap.ts';
 import { SnapshotReader, writeSnapshot, type MapKind, type StateCut } from './snapshot.ts';
@@ -37,11 +38,22 @@ interface MapField {
 
 const KINDS: Readonly<Record<MapKind, string>> = { map: 'a StateMap', sorted: 'a SortedMap' };
 
-interface Contents {
+/** The tables of the effects that are not acknowledged, and of what is known about them. */
+export interface EffectTables {
+  readonly effects: Table;
+  readonly effectNotes: Table;
+}
+
+function noEffects(): EffectTables {
+  return { effects: new Table(), effectNotes: new Table() };
+}
+
+interface Contents extends EffectTables {
   readonly fields: Fields;
   readonly values: readonly Value[];
   readonly maps: readonly MapField[];
-  readonly effects: Table;
+  /** The properties that `state` does not name, and that have contents. */
+  readonly unknown: readonly string[];
   /** The size of what `state` first returns. */
   readonly firstBytes: number;
   readonly firstHeapBytes: number;
@@ -67,7 +79,7 @@ export class State<S extends object> {
   /** @throws HoldfastError `invalid-argument` if `create` returns no state */
   constructor(create: () => S) {
     this.#create = create;
-    this.#contents = this.#contentsOf(firstState(create), new Table());
+    this.#contents = this.#contentsOf(firstState(create), noEffects());
   }
 
   /** The object that `apply` and `query` get. */
@@ -80,6 +92,16 @@ export class State<S extends object> {
     return this.#contents.effects;
   }
 
+  /** An `EffectNote` for each of them, from level 4 on. */
+  get effectNotes(): Table {
+    return this.#contents.effectNotes;
+  }
+
+  /** The properties that a snapshot brought, and that `state` does not name. */
+  get unknownProperties(): readonly string[] {
+    return this.#contents.unknown;
+  }
+
   /**
    * About how large a snapshot would be, with the changes that `check` has seen. As in a snapshot,
    * properties that a newer version of the code adds do not count until they change: replicas with
@@ -87,7 +109,7 @@ export class State<S extends object> {
    */
   get bytes(): number {
     const { effects, values, maps, firstBytes } = this.#contents;
-    let bytes = effects.bytes - firstBytes;
+    let bytes = effects.bytes + this.effectNotes.bytes - firstBytes;
     for (const { nextSize } of values) bytes += nextSize;
     for (const { table } of maps) bytes += table.bytes;
     return Math.max(0, bytes);
@@ -96,7 +118,7 @@ export class State<S extends object> {
   /** An upper estimate of the heap that the state takes. It counts the same parts as `bytes`. */
   get heapBytes(): number {
     const { effects, values, maps, firstHeapBytes } = this.#contents;
-    let bytes = effects.heapBytes - firstHeapBytes;
+    let bytes = effects.heapBytes + this.effectNotes.heapBytes - firstHeapBytes;
     for (const { nextHeapBytes } of values) bytes += nextHeapBytes;
     for (const { table } of maps) bytes += table.heapBytes;
     return Math.max(0, bytes);
@@ -106,6 +128,11 @@ export class State<S extends object> {
   begin(): void {
     this.#journal.begin();
     keepDecoded(Infinity);
+  }
+
+  /** @throws Error outside of a command */
+  assertOpen(): void {
+    this.#journal.assertOpen();
   }
 
   /** It has ended. Until `commit` or `takeBack`, only further commands may change the state. */
@@ -127,6 +154,7 @@ export class State<S extends object> {
         continue;
       }
       one.next = this.#sealedField(one.name, one.next);
+      addChange(Change.property, one.next === undefined ? 0 : lastHash());
       one.nextSize = sizeOf(one.next);
       one.nextHeapBytes = heapBytesOf(one.next);
     }
@@ -171,15 +199,16 @@ export class State<S extends object> {
         return { kind, name, pages: table.cut(), isUnused: isEmptyAtFirst && table.size === 0 };
       }),
       effects: effects.cut(),
+      effectNotes: this.effectNotes.size === 0 ? undefined : this.effectNotes.cut(),
     };
   }
 
   reader(): StateReader {
     const fields = unsealed(firstState(this.#create));
-    const effects = new Table();
+    const effects = noEffects();
     const begun = new Set<string>();
     const reader = new SnapshotReader({
-      effects,
+      ...effects,
       value: (name, value) => {
         if (mapIn(fields[name]) !== undefined) throw mismatch(name, 'a value');
         fields[name] = value;
@@ -207,10 +236,10 @@ export class State<S extends object> {
 
   /** The returned function gives the state its first contents again. */
   first(): () => void {
-    return this.#replaceBy(firstState(this.#create), new Table());
+    return this.#replaceBy(firstState(this.#create), noEffects());
   }
 
-  #replaceBy(fields: Fields, effects: Table): () => void {
+  #replaceBy(fields: Fields, effects: EffectTables): () => void {
     const contents = this.#contentsOf(fields, effects);
     return () => {
       this.#contents = contents;
@@ -218,7 +247,7 @@ export class State<S extends object> {
   }
 
   /** `given` becomes the object that `apply` changes. */
-  #contentsOf(given: Fields, effects: Table): Contents {
+  #contentsOf(given: Fields, effects: EffectTables): Contents {
     const first = firstState(this.#create);
     if (first === given) throw notNew('an object');
     const fields = unsealed(given);
@@ -226,7 +255,7 @@ export class State<S extends object> {
     const maps: MapField[] = [];
     let firstBytes = 0;
     let firstHeapBytes = 0;
-    effects.bind(this.#journal);
+    for (const table of Object.values(effects) as Table[]) table.bind(this.#journal);
     // Sorted, so that the order in which `state` names them does not matter.
     for (const name of Object.keys(fields).toSorted()) {
       const field = fields[name];
@@ -256,7 +285,10 @@ export class State<S extends object> {
     }
     // What snapshots leave out, such as properties named by symbols, cannot change.
     Object.freeze(fields);
-    return { fields, values, maps, effects, firstBytes, firstHeapBytes };
+    const unknown = Object.keys(fields).filter(
+      (name) => !Object.hasOwn(first, name) && fields[name] !== undefined,
+    );
+    return { fields, values, maps, unknown, ...effects, firstBytes, firstHeapBytes };
   }
 
   /**

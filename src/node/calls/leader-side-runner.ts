@@ -149,6 +149,17 @@ export class LeaderSideRunner implements LeaderService {
     if (proposals.lead([waiter]).length > 0) done();
   }
 
+  /** Returns the commands that the leader side accepts, and fails the others. */
+  admit(waiters: Waiter[]): Waiter[] {
+    const { side } = this.#options;
+    if (side?.reject === undefined) return waiters;
+    return waiters.filter((waiter) => {
+      const error = side.reject!(waiter.command);
+      if (error !== undefined) answerWaiter(waiter, { type: 'error', error });
+      return error === undefined;
+    });
+  }
+
   /** Confirms leadership once for all queries, then asks the leader side. */
   lead(waiters: Waiter[]): Waiter[] {
     const { side, reads } = this.#options;

@@ -14,7 +14,8 @@ const LOOK_MS = 1_000;
 /**
  * The rules are those of the cluster's level. Every member, learners included, must have had a
  * version for a while, because a member without it stops. If a member was started with `holdLevel`,
- * an operator decides. In a new cluster the machines come before the first command.
+ * an operator decides. In a new cluster, and in a cluster of one, the machines come before the
+ * first command.
  */
 export class MachineVersions {
   readonly #runtime: Runtime;
@@ -107,8 +108,9 @@ export class MachineVersions {
     const text = textOf(versions);
     const nowMs = this.#runtime.environment.now();
     if (this.#common?.text !== text) this.#common = { text, sinceMs: nowMs };
-    const isSettled = nowMs - this.#common.sinceMs >= this.#runtime.settings.levelDelayMs;
-    const mayRise = isSettled && holder(this.#level.members()) === undefined;
+    const members = this.#level.members();
+    const delayMs = members.length === 1 ? 0 : this.#runtime.settings.levelDelayMs;
+    const mayRise = nowMs - this.#common.sinceMs >= delayMs && holder(members) === undefined;
     return mayRise || text === this.#approved ? versions : NONE;
   }
 

@@ -3,7 +3,8 @@ import { HoldfastError, LOG_LEVELS, oneLine, type LogLevel } from '../../base/in
 import { callGuarded, dateNow } from '../../system/index.ts';
 
 interface KeptLogOptions {
-  /** Receives the lines too; absent: nobody else reads them. */
+  readonly id?: string;
+  /** Receives the lines too. Absent: warnings and errors go to standard error. */
   readonly log?: (level: LogLevel, line: string) => void;
   /** The least important lines that are written; `info` by default. */
   readonly logLevel?: LogLevel;
@@ -21,6 +22,10 @@ interface KeptLine {
 /** Characters in half of the lines that are kept, each counted with this much for itself. */
 const HALF_CHARS = 512 * 1024;
 const LINE_CHARS = 64;
+
+const HOW_TO_SILENCE =
+  'holdfast: the option `log` of Holdfast.start takes these lines; `log: () => {}` turns them off';
+let hasPrinted = false;
 
 export class KeptLog {
   readonly #options: KeptLogOptions;
@@ -58,7 +63,16 @@ export class KeptLog {
     const text = oneLine(line);
     this.#keep({ at: dateNow(), level, text });
     // The disk of the log may be full. A node in the middle of its work goes on without it.
-    callGuarded('`log`', () => this.#options.log?.(level, text));
+    callGuarded('`log`', () => (this.#options.log ?? this.#print)(level, text));
+  };
+
+  readonly #print = (level: LogLevel, line: string): void => {
+    if (level !== 'warn' && level !== 'error') return;
+    const { id } = this.#options;
+    // Unlike a write to the stream, this ignores a pipe that was closed.
+    console.error('%s', `holdfast: ${level}: ${id === undefined ? '' : `node ${id}: `}${line}`);
+    if (!hasPrinted) console.error('%s', HOW_TO_SILENCE);
+    hasPrinted = true;
   };
 
   /** The newest line of this level. */

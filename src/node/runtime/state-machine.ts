@@ -1,5 +1,5 @@
 /** The contract between a node and the state machine that it replicates. */
-import type { StateEntry } from '../../base/index.ts';
+import type { HoldfastError, StateEntry } from '../../base/index.ts';
 
 export interface ApplyContext {
   /** Log index of the command; grows, with gaps. */
@@ -91,6 +91,8 @@ export interface LeaderSide {
    * `state-full`. Commands that free memory must return 0. Absent: nothing is refused.
    */
   growthWithin?(command: Uint8Array, left: number, limit: number): number | undefined;
+  /** Returns an error if a client's command must not enter the log. Absent: all may. */
+  reject?(command: Uint8Array): HoldfastError | undefined;
   /** Returns a command to propose now because something is due at `time`, or undefined. */
   due(time: number, cluster: ClusterView): Uint8Array | undefined;
   /**
@@ -182,6 +184,11 @@ export interface StateMachine {
    * Absent: the node skips whole entries, and only its log records that.
    */
   readonly skippedEntries?: readonly string[];
+  /**
+   * True while the state may be wrong, and a replay of the log by other code may correct it. The
+   * node then puts off its snapshots for ten intervals, to keep that log. Absent: false.
+   */
+  readonly isSuspect?: boolean;
   /** Answers a read from the present state. The caller gets what it throws. */
   query(request: Uint8Array): Uint8Array;
   /**

@@ -59,6 +59,9 @@ interface Request {
  * the next point. For a large state that may be far away, so it is also tried again when the log
  * hardly grows.
  */
+/** A state that may be wrong is saved once so many snapshots were due, or the disk would fill. */
+const SUSPECT_POINTS = 10;
+
 export class SnapshotSaver {
   readonly #runtime: Runtime;
   readonly #raft: Raft;
@@ -133,10 +136,16 @@ export class SnapshotSaver {
     const joined = entry.type === 'command' ? this.#runtime.joinedIn?.(entry.data) : undefined;
     if (this.#points.passed(entry, bytes, joined?.length)) this.#duePoints += 1;
     if (this.#duePoints === 0 || !isLast || !this.#isAllowedAt(entry)) return;
+    if (this.#keepsLog) return;
     if (this.#duePoints === 1 && isLarge(bytes) && this.#isReplaying()) return;
     this.#duePoints = 0;
     if (this.#saving) this.#points.missed();
     else this.#save(entry);
+  }
+
+  /** See `StateMachine.isSuspect`. */
+  get #keepsLog(): boolean {
+    return this.#stateMachine.isSuspect === true && this.#duePoints < SUSPECT_POINTS;
   }
 
   /**
@@ -176,7 +185,7 @@ export class SnapshotSaver {
   tick(): void {
     this.serveRequests();
     const position = this.#saving || this.#isReplaying() ? undefined : this.#applied();
-    if (position === undefined || !this.#isAllowedAt(position)) return;
+    if (position === undefined || !this.#isAllowedAt(position) || this.#keepsLog) return;
     const nowMs = this.#runtime.environment.now();
     // An idle node does not ask the state machine for this over and over.
     this.#bytes ??= this.#stateBytes();
@@ -202,7 +211,9 @@ export class SnapshotSaver {
   saveForRestart(): Promise<void> | undefined {
     const bytes = this.#bytes ?? 0;
     const isUnderWay = this.#saving && isLarge(bytes);
-    if (this.#isReplaying() || !(isUnderWay || this.#isSavedInTime(bytes))) return undefined;
+    const isWanted =
+      this.lacksDrop || isUnderWay || (!this.#keepsLog && this.#isSavedInTime(bytes));
+    if (this.#isReplaying() || !isWanted) return undefined;
     const { environment, id } = this.#runtime;
     environment.log('info', `${id} saves its state before it stops, to start quickly afterwards`);
     return new Promise((resolve) => {
@@ -215,7 +226,7 @@ export class SnapshotSaver {
         cancel();
         resolve();
       };
-      if (isUnderWay) this.#served.push({ resolve: over, reject: over });
+      if (isUnderWay && !this.lacksDrop) this.#served.push({ resolve: over, reject: over });
       else this.saveNow().then(over, over);
     });
   }

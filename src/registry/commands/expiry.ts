@@ -36,6 +36,10 @@ const NAMELESS: ReadonlySet<RegistryCommand['type']> = new Set([
   'changeLimits',
   'setMachines',
   'dropMachine',
+  'planSchedules',
+  'checkMachines',
+  'migrateMachine',
+  'acceptMachine',
   'compact',
   'machine',
   'putRole',
@@ -82,16 +86,16 @@ export function* expireDue(
  * before it asks for the next, because `due` returns the oldest that is still there.
  */
 function* dueEntries(
-  { store }: RegistryState,
+  state: RegistryState,
   most: number,
   names: readonly ByteString[],
 ): Generator<KeyEntry> {
   for (let left = most; left > 0; left--) {
-    const entry = store.expiry.due(store.time);
+    const entry = state.dueEntry;
     if (entry === undefined) return;
     yield entry;
   }
-  for (const name of names) yield* dueOf(store, name);
+  for (const name of names) yield* dueOf(state.store, name);
 }
 
 /** A key and the places in its lock's queue, as far as they are due. */

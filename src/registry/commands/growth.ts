@@ -74,6 +74,10 @@ export function growthOf(state: RegistryState, command: RegistryCommand): number
     case 'changeLimits':
     case 'setMachines':
     case 'dropMachine':
+    case 'planSchedules':
+    case 'checkMachines':
+    case 'migrateMachine':
+    case 'acceptMachine':
     // Each of its commands is checked by itself.
     case 'joined':
     // Rights have limits of their own.

@@ -5,7 +5,8 @@ import { RefusedCall } from '../guest.ts';
 import { checkEntryKey, refuse } from '../refusal.ts';
 import { RECORD_OVERHEAD_BYTES } from '../store/mvcc-store.ts';
 import { bytesOfRecord, mayGrow, refuseGrowth } from './guest-growth.ts';
-import { eventsKey } from '../language/reserved-keys.ts';
+import { eventOrderKey, eventsKey } from '../language/reserved-keys.ts';
+import { CALENDAR_LEVEL } from '../language/timer-record.ts';
 import { NO_SESSION, type ByteString } from '../language/basics.ts';
 import type { RegistryRefusal } from '../language/types.ts';
 
@@ -17,6 +18,8 @@ export class GuestEvents {
   readonly #act: Act;
   /** Events in JSON, separated by commas, by the keys of their records. */
   readonly #lists = new Map<ByteString, ByteString>();
+  /** The keys of those records for each event, by machine. */
+  readonly #orders = new Map<ByteString, ByteString[]>();
   /** The size of all records. */
   #bytes = 0;
 
@@ -46,16 +49,36 @@ export class GuestEvents {
     }
     this.#bytes = bytes;
     this.#lists.set(key, before === undefined ? event : `${before},${event}`);
+    const order = this.#orders.get(machine);
+    if (order === undefined) this.#orders.set(machine, [key]);
+    else order.push(key);
   }
 
   /** By how much the records of the topics grow in memory. */
   get addedBytes(): number {
     let bytes = 0;
-    for (const [key, list] of this.#lists) {
+    for (const [key, list] of this.#records()) {
       const before = this.#act.state.store.find(key)?.live?.valueLength;
       bytes += bytesOfRecord(key, list.length + 2) - bytesOfRecord(key, before);
     }
     return bytes;
+  }
+
+  /**
+   * The lists of the topics, in the order of their first events. If a machine came back to a topic,
+   * one more list has the number of the topic for each of its events.
+   */
+  #records(): Iterable<readonly [key: ByteString, list: ByteString]> {
+    if (this.#lists.size < 2 || this.#act.state.level < CALENDAR_LEVEL) return this.#lists;
+    const records = [...this.#lists];
+    for (const [machine, keys] of this.#orders) {
+      const numbers = new Map(Array.from(new Set(keys), (key, number) => [key, number]));
+      const order = keys.map((key) => numbers.get(key)!);
+      if (order.some((number, i) => i > 0 && number < order[i - 1]!)) {
+        records.push([eventOrderKey(machine), order.join()]);
+      }
+    }
+    return records;
   }
 
   /** The record of a topic that is known is replaced, and history makes room by itself. */
@@ -68,7 +91,7 @@ export class GuestEvents {
   keep(): void {
     const { state, node } = this.#act;
     const { store } = state;
-    for (const [key, list] of this.#lists) {
+    for (const [key, list] of this.#records()) {
       const stored = store.values.store(byteStringToBytes(`[${list}]`));
       store.put({ key, stored, session: NO_SESSION, expiresAt: undefined, node });
     }

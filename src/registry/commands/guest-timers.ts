@@ -1,98 +1,134 @@
-/** The timers that machines set and cancel in one command. */
-import { limitFields } from '../../base/index.ts';
+/** The timers and schedules that machines set and cancel in one command. */
+import { bytesToByteString, limitFields } from '../../base/index.ts';
 import type { Act } from '../act.ts';
 import { RefusedCall } from '../guest.ts';
 import { checkTtl, checkValue, refuse } from '../refusal.ts';
 import { bytesOfRecord, fitsInMemory, mayGrow, refuseGrowth } from './guest-growth.ts';
-import { timerId, timerKey } from '../language/reserved-keys.ts';
-import { NO_SESSION, type ByteString } from '../language/basics.ts';
-
-interface NewTimer {
-  readonly body: Uint8Array;
-  readonly expiresAt: number;
-}
+import { datedTimerKey, timerId, timerKey } from '../language/reserved-keys.ts';
+import type { ByteString } from '../language/basics.ts';
+import {
+  CALENDAR_LEVEL,
+  decodeTimer,
+  encodeTimer,
+  scheduleId,
+  type ScheduleRule,
+  type TimerRecord,
+} from '../language/timer-record.ts';
+import type { RegistryRefusal } from '../language/types.ts';
+import { GuestRecords, type NewRecord } from './guest-records.ts';
 
 /**
- * Gathers changes of timers until the command is kept. A timer is a record with a TTL, so it
- * follows cluster time through restarts, snapshots and backups. `fire` carries out its command.
+ * A timer is a record that expires, so it survives restarts, snapshots and backups. `fireTimer`
+ * carries out its command. Each method throws `RefusedCall` beyond a limit.
  */
 export class GuestTimers {
   readonly #act: Act;
-  readonly #set = new Map<ByteString, NewTimer>();
-  readonly #cancelled = new Set<ByteString>();
+  readonly #records: GuestRecords;
   #count = 0;
-  /** By how much the changes let the timers grow in memory. */
-  addedBytes = 0;
-  /** By how many the command changes the number of each machine's timers. */
-  readonly #changed = new Map<ByteString, number>();
 
   constructor(act: Act) {
     this.#act = act;
+    this.#records = new GuestRecords(act, act.state.store.timers);
+  }
+
+  /** By how much the changes let the timers grow in memory. */
+  get addedBytes(): number {
+    return this.#records.addedBytes;
   }
 
   /**
    * Sets a timer and returns its id. `index` is that of the machine's command, which no other one
-   * has. `ms` is at least 1, so a timer never fires in the entry that
-   * set it. Throws `RefusedCall` for a wrong time, and when there are too many timers.
+   * has. `ms` is at least 1, so a timer never fires in the entry that set it.
    */
   after(machine: ByteString, index: number, ms: number, body: Uint8Array): ByteString {
-    const { state } = this.#act;
-    const { limits, store } = state;
-    const wrong = checkTtl(ms, limits) ?? checkValue(body, limits);
-    if (wrong !== undefined) throw new RefusedCall(wrong);
+    const { limits, store } = this.#act.state;
+    refuseFor(checkTtl(ms, limits) ?? checkValue(body, limits));
+    const id = timerId(index, this.#count);
+    this.#set(machine, timerKey(machine, id), { value: body, expiresAt: store.time + ms });
+    this.#count++;
+    return id;
+  }
+
+  /** Like `after`, for a date. One that has passed means now. */
+  at(machine: ByteString, index: number, due: number, body: Uint8Array): ByteString {
+    this.#checkDated('at', body);
+    const id = timerId(index, this.#count);
+    const value = encodeTimer({ header: { due }, body });
+    const expiresAt = due > this.#act.state.date ? due : this.#soon;
+    this.#set(machine, datedTimerKey(machine, id), { value, expiresAt });
+    this.#count++;
+    return id;
+  }
+
+  /** Sets or replaces a schedule. With the same rule as before it keeps its next run. */
+  schedule(machine: ByteString, name: ByteString, rule: ScheduleRule, body: Uint8Array): void {
+    this.#checkDated('schedule', body);
+    const key = datedTimerKey(machine, scheduleId(name));
+    const before = this.#records.find(key);
+    const old = before && decodeTimer(before.value);
+    if (old === undefined || JSON.stringify(old.header.rule) !== JSON.stringify(rule)) {
+      const header = { schedule: name, rule, after: this.#act.state.date };
+      this.#set(machine, key, { value: encodeTimer({ header, body }), expiresAt: undefined });
+    } else if (bytesToByteString(old.body) !== bytesToByteString(body)) {
+      const value = encodeTimer({ header: old.header, body });
+      this.#set(machine, key, { value, expiresAt: before!.expiresAt });
+    }
+  }
+
+  /** Sets the timer of a dead letter again, unless a schedule has been set under its id since. */
+  restore(machine: ByteString, id: ByteString, { header, body }: TimerRecord): void {
+    const key = datedTimerKey(machine, id);
+    if (this.#records.find(key) !== undefined) return;
+    const { attempts: _attempts, error: _error, failedAt: _failedAt, ...fresh } = header;
+    const expiresAt = header.rule === undefined ? this.#soon : undefined;
+    this.#set(machine, key, { value: encodeTimer({ header: fresh, body }), expiresAt });
+  }
+
+  /** Returns false if the timer has fired or was cancelled before. */
+  cancel(machine: ByteString, id: ByteString): boolean {
+    const records = this.#records;
+    return records.remove(timerKey(machine, id)) || records.remove(datedTimerKey(machine, id));
+  }
+
+  /** The first date that is not due in this entry. */
+  get #soon(): number {
+    return this.#act.state.leaderClock + 1;
+  }
+
+  #checkDated(call: string, body: Uint8Array): void {
+    const { level, limits } = this.#act.state;
+    if (level < CALENDAR_LEVEL) {
+      const text = `\`${call}\` needs level ${CALENDAR_LEVEL}; \`holdfast level\` shows the level`;
+      throw new RefusedCall(refuse('wrong-version', text));
+    }
+    refuseFor(checkValue(body, limits));
+  }
+
+  #set(machine: ByteString, key: ByteString, record: NewRecord): void {
+    const { limits } = this.#act.state;
+    const records = this.#records;
     if (!mayGrow(this.#act)) throw new RefusedCall(refuseGrowth('the number of its timers'));
-    const changed = this.#changed.get(machine) ?? 0;
-    if (store.timers.of(machine) + changed >= limits.maxMachineTimers) {
+    if (records.countOf(machine) >= limits.maxMachineTimers && records.find(key) === undefined) {
       const text = `the machine has ${limits.maxMachineTimers} timers (maxMachineTimers)`;
       throw new RefusedCall(
         refuse('overloaded', text, limitFields('maxMachineTimers', limits.maxMachineTimers)),
       );
     }
-    this.#checkCount();
-    const id = timerId(index, this.#count++);
-    const key = timerKey(machine, id);
-    const addedBytes = this.addedBytes + bytesOfRecord(key, body.length);
+    records.checkChangeCount();
+    const addedBytes = records.addedBytes + bytesOfRecord(key, record.value.length);
     // The timers of one command could take more than all memory before the command ends.
     if (addedBytes > limits.maxValueBytes && !fitsInMemory(this.#act, addedBytes)) {
       throw new RefusedCall(refuseGrowth('the number of its timers'));
     }
-    this.addedBytes = addedBytes;
-    this.#set.set(key, { body, expiresAt: store.time + ms });
-    this.#changed.set(machine, changed + 1);
-    return id;
-  }
-
-  /** Returns false if the timer has fired or was cancelled before. */
-  cancel(machine: ByteString, id: ByteString): boolean {
-    const key = timerKey(machine, id);
-    const length =
-      this.#set.get(key)?.body.length ?? this.#act.state.store.find(key)?.live?.valueLength;
-    if (!this.#set.delete(key)) {
-      if (length === undefined || this.#cancelled.has(key)) return false;
-      this.#checkCount();
-      this.#cancelled.add(key);
-    }
-    this.addedBytes -= bytesOfRecord(key, length);
-    this.#changed.set(machine, (this.#changed.get(machine) ?? 0) - 1);
-    return true;
-  }
-
-  /** A watch of timers sends all changes of a revision at once, as with keys. */
-  #checkCount(): void {
-    const { maxTxnOps } = this.#act.state.limits;
-    if (this.#set.size + this.#cancelled.size < maxTxnOps) return;
-    const text = `a command sets and cancels at most ${maxTxnOps} timers (maxTxnOps)`;
-    throw new RefusedCall(refuse('too-large', text, limitFields('maxTxnOps', maxTxnOps)));
+    records.put(key, record);
   }
 
   /** Makes the changes as part of the revision under way. */
   keep(): void {
-    const { state, node } = this.#act;
-    const { store } = state;
-    for (const key of this.#cancelled) store.remove(store.find(key)!, 'request', node);
-    for (const [key, { body, expiresAt }] of this.#set) {
-      const stored = store.values.store(body);
-      store.put({ key, stored, session: NO_SESSION, expiresAt, node });
-    }
+    this.#records.keep();
   }
+}
+
+function refuseFor(refusal: RegistryRefusal | undefined): void {
+  if (refusal !== undefined) throw new RefusedCall(refusal);
 }

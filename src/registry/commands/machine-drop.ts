@@ -1,6 +1,13 @@
 /** Removes a state machine of users, for ever. */
 import type { Act, CommandOf } from '../act.ts';
-import { droppedKey, eventsPrefix, timersPrefix } from '../language/reserved-keys.ts';
+import {
+  datedTimerKey,
+  deadLetterKey,
+  droppedKey,
+  eventOrderKey,
+  eventsKey,
+  timerKey,
+} from '../language/reserved-keys.ts';
 import { NO_SESSION, type ByteString } from '../language/basics.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
 import { liveWithPrefix } from './live-keys.ts';
@@ -18,19 +25,26 @@ export function dropMachine(act: Act, { machine }: CommandOf<'dropMachine'>): Pr
   return after(drop(act, machine), () => ({ type: 'done', revision: state.commit() }));
 }
 
+function prefixesOf(machine: ByteString): readonly ByteString[] {
+  return [eventsKey, timerKey, datedTimerKey, deadLetterKey].map((keyOf) => keyOf(machine, ''));
+}
+
 /** Keys that the machine has written among those of users stay. */
 function* drop({ state, node }: Act, machine: ByteString): Steps<void> {
   const { guests, store } = state;
   // First, because history shows the first changes of a revision with very many.
   const key = droppedKey(machine);
   store.put({ key, stored: 'dropped', session: NO_SESSION, expiresAt: undefined, node });
-  for (const prefix of [eventsPrefix(machine), timersPrefix(machine)]) {
+  for (const prefix of prefixesOf(machine)) {
     for (const entry of yield* liveWithPrefix(store, prefix)) {
       store.remove(entry, 'request', node);
       yield;
     }
   }
+  const order = store.find(eventOrderKey(machine));
+  if (order?.live !== undefined) store.remove(order, 'request', node);
   guests.known.get(machine)?.drop();
+  guests.digests.reset(machine);
   guests.dropped = new Set([...guests.dropped, machine]);
   const versions = new Map(guests.inForce.versions);
   versions.delete(machine);

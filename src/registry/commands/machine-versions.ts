@@ -10,7 +10,8 @@ import type { RegistryState } from '../state.ts';
 
 /**
  * Versions never go back, and what was dropped stays dropped: a leader may propose before it has
- * applied its whole log. Throws a `WrongProgramError` when this program lacks what comes in force.
+ * applied its whole log. For that reason it also leaves out versions that `migrateMachine` has to
+ * put in force. Throws a `WrongProgramError` when this program lacks what comes in force.
  */
 export function setMachines({ state }: Act, command: CommandOf<'setMachines'>): RegistryResult {
   const { guests } = state;
@@ -19,7 +20,7 @@ export function setMachines({ state }: Act, command: CommandOf<'setMachines'>): 
     const refusal = checkName('machine', name);
     if (refusal !== undefined) return refusal;
     if (version < 1) return refuse('invalid-argument', `version ${version} of ${show(name)}`);
-    if (guests.dropped.has(name)) continue;
+    if (guests.dropped.has(name) || guests.needsMigration(name, version)) continue;
     versions.set(name, Math.max(version, versions.get(name) ?? 1));
   }
   const inForce = { versions, mayGrow: command.mayGrow };

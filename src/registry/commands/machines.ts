@@ -10,18 +10,19 @@ import {
   utf8ToByteString,
 } from '../../base/index.ts';
 import type { Act } from '../act.ts';
-import { type Guest, type GuestCall, type KeyChange, RefusedCall } from '../guest.ts';
+import { type Guest, RefusedCall } from '../guest.ts';
 import { refuse, show } from '../refusal.ts';
-import { MEMORY_LIMIT_LEVEL } from '../language/codec/memory-limit.ts';
-import { nameIn } from '../language/reserved-keys.ts';
+import { CALENDAR_LEVEL } from '../language/timer-record.ts';
+import { describeDivergence } from '../machine-digests.ts';
 import type { RegistryState } from '../state.ts';
 import { heapOfResults } from '../store/dedup-window.ts';
-import type { KeyEntry } from '../store/key-version.ts';
-import { NO_SESSION, type ByteString, type SessionId } from '../language/basics.ts';
+import type { ByteString } from '../language/basics.ts';
 import type { MachineCommand, MachineQuery, MachineReply } from '../language/machine-types.ts';
-import type { FencingToken, KeyView, RegistryRefusal } from '../language/types.ts';
+import type { RegistryRefusal } from '../language/types.ts';
+import { DeadLetters } from './dead-letters.ts';
+import { OpenCall } from './guest-call.ts';
 import { GuestEvents } from './guest-events.ts';
-import { bytesOfRecord, fitsInMemory, mayGrow, refuseGrowth } from './guest-growth.ts';
+import { fitsInMemory, mayGrow, refuseGrowth } from './guest-growth.ts';
 import { GuestKeys, lengthOf } from './guest-keys.ts';
 import { type LengthChange, refuseBeyondQuota } from './quotas.ts';
 import { GuestTimers } from './guest-timers.ts';
@@ -29,11 +30,8 @@ import { GuestTimers } from './guest-timers.ts';
 /** Refusals are kept for repetitions, so what a machine throws is cut to this length. */
 const MAX_MESSAGE_CHARS = 1000;
 
-/**
- * A timer whose command finds the state full is due again after a second, or later if the machine
- * has many. Each attempt takes two revisions, so 200 a second at most leave history to others.
- */
-const TIMER_RETRY = { minMs: 1000, perTimerMs: 5 };
+/** What a rejected command adds to the digest of its entry. Its changes are taken back. */
+const REJECTED_DIGEST = 0x5bd1e995;
 
 const SEE_STATUS = '`holdfast status` shows what the cluster waits for';
 
@@ -73,63 +71,6 @@ export function refuseUnlessInForce(
   return state.guests.inForce.versions.has(name) ? undefined : refuseAbsent(state, name);
 }
 
-/** What a machine may ask for while it carries out one command. */
-class OpenCall implements GuestCall {
-  readonly #act: Act;
-  readonly #open: OpenMachines;
-  readonly #machine: ByteString;
-  readonly version: number;
-  readonly index: number;
-
-  constructor(act: Act, open: OpenMachines, machine: ByteString, version: number) {
-    this.#act = act;
-    this.#open = open;
-    this.#machine = machine;
-    this.version = version;
-    this.index = open.nextIndex();
-  }
-
-  get term(): number {
-    return this.#act.state.term;
-  }
-
-  get time(): number {
-    return this.#act.state.store.time;
-  }
-
-  get level(): number {
-    return this.#act.state.level;
-  }
-
-  get session(): SessionId {
-    return this.#act.session;
-  }
-
-  find(key: ByteString): KeyView {
-    return this.#open.keys.find(key);
-  }
-
-  change(change: KeyChange): void {
-    this.#open.keys.change(change);
-  }
-
-  demand(lock: ByteString, token: FencingToken): void {
-    this.#open.keys.demand(lock, token);
-  }
-
-  emit(topic: ByteString, event: ByteString): void {
-    this.#open.events.emit(this.#machine, topic, event);
-  }
-
-  after(ms: number, body: Uint8Array): ByteString {
-    return this.#open.timers.after(this.#machine, this.index, ms, body);
-  }
-
-  cancel(timer: ByteString): boolean {
-    return this.#open.timers.cancel(this.#machine, timer);
-  }
-}
-
 /**
  * The machines that one command of a client has changed, and what they change in the registry. All
  * of it is kept, or nothing.
@@ -143,6 +84,7 @@ export class OpenMachines {
   readonly #heapBefore: number;
   #events: GuestEvents | undefined;
   #timers: GuestTimers | undefined;
+  #deadLetters: DeadLetters | undefined;
 
   constructor(act: Act, keys?: GuestKeys) {
     this.#act = act;
@@ -169,13 +111,19 @@ export class OpenMachines {
     return (this.#timers ??= new GuestTimers(this.#act));
   }
 
+  get deadLetters(): DeadLetters {
+    return (this.#deadLetters ??= new DeadLetters(this.#act));
+  }
+
   /** Has a machine carry out a command. After a refusal, `takeBack` must follow. */
   run(command: MachineCommand): Uint8Array | RegistryRefusal {
     const { state } = this.#act;
     const machine = inForce(state, command.machine);
     if ('code' in machine) return machine;
     const result = this.#call(machine, command);
-    state.guests.observer?.ran(command.machine, 'code' in result);
+    const isRejected = 'code' in result;
+    state.guests.observer?.ran(command.machine, isRejected);
+    noteDigest(this.#act, command.machine, machine.guest, isRejected);
     return result;
   }
 
@@ -209,6 +157,7 @@ export class OpenMachines {
     const added =
       (this.#keys?.addedBytes ?? 0) +
       (this.#timers?.addedBytes ?? 0) +
+      (this.#deadLetters?.addedBytes ?? 0) +
       (this.#events?.addedBytes ?? 0);
     const growth = state.guests.heapBytes - this.#heapBefore + added - timerBytes;
     if (growth <= 0 || fitsInMemory(this.#act, added)) return undefined;
@@ -224,16 +173,39 @@ export class OpenMachines {
 
   /** Makes all changes, as part of the revision under way. */
   keep(): void {
-    this.#act.state.guests.lastIndex = this.#lastIndex;
+    const { guests, level, date } = this.#act.state;
+    guests.lastIndex = this.#lastIndex;
+    if (level >= CALENDAR_LEVEL) guests.lastDate = date;
     for (const guest of this.#guests) guest.commit();
     this.#keys?.keep();
     this.#events?.keep();
     this.#timers?.keep();
+    this.#deadLetters?.keep();
   }
 
   takeBack(): void {
     for (const guest of this.#guests) guest.takeBack();
   }
+}
+
+export function noteDigest(
+  { state, index }: Act,
+  machine: ByteString,
+  { digest }: Guest,
+  isRejected: boolean,
+): void {
+  if (digest === undefined || state.level < CALENDAR_LEVEL) return;
+  state.guests.digests.note(machine, index, isRejected ? REJECTED_DIGEST : digest);
+}
+
+/** Returns a rejection if this replica does not serve the machine. It is never replicated. */
+export function refuseDiverged(
+  { guests }: RegistryState,
+  machine: ByteString,
+): RegistryRefusal | undefined {
+  const index = guests.digests.diverged.get(machine);
+  if (index === undefined) return undefined;
+  return refuse('wrong-version', describeDivergence(machine, index));
 }
 
 /** Returns a refusal of a command that takes too much. One that frees memory is carried out. */
@@ -263,7 +235,7 @@ function sizeFault(
 }
 
 /** Throws errors that the other replicas may not have met: then this one stops. */
-function refusalOf(machine: ByteString, error: unknown): RegistryRefusal {
+export function refusalOf(machine: ByteString, error: unknown): RegistryRefusal {
   if (error instanceof RefusedCall) {
     const { code, message, fields } = error.refusal;
     return refuse(code, `machine ${show(machine)}: ${message}`, fields);
@@ -300,39 +272,14 @@ export function callMachine(act: Act, command: MachineCommand): MachineReply | R
   return { type: 'machine', revision: act.state.commit(), payload: result };
 }
 
-/**
- * Removes a timer whose time has come, and carries out its command. If the state is too full for
- * the command, the timer is set again.
- */
-export function fireTimer(state: RegistryState, timer: KeyEntry): void {
-  const { store } = state;
-  const { key, latest } = timer;
-  // The machine may keep the bytes, and the store uses their memory again.
-  const body = new Uint8Array(latest.value);
-  store.remove(timer, 'expired', '');
-  const timerBytes = bytesOfRecord(key, body.length);
-  const act = { state, session: NO_SESSION, node: '', index: store.index, timerBytes };
-  const machine = nameIn(key);
-  const result = callMachine(act, { type: 'machine', machine, needs: 1, body });
-  state.commit();
-  if (result.type !== 'error') return;
-  if (result.code !== 'state-full' || state.level < MEMORY_LIMIT_LEVEL) {
-    state.guests.observer?.timerFailed(machine, result.message);
-    return;
-  }
-  state.guests.observer?.timerPostponed(machine, result.message);
-  const { minMs, perTimerMs } = TIMER_RETRY;
-  const expiresAt = store.time + Math.max(minMs, perTimerMs * store.timers.of(machine));
-  store.put({ key, stored: store.values.store(body), session: NO_SESSION, expiresAt, node: '' });
-  state.commit();
-}
-
 export function askMachine(
   state: RegistryState,
   { machine: name, body }: MachineQuery,
 ): MachineReply | RegistryRefusal {
   const machine = inForce(state, name);
   if ('code' in machine) return machine;
+  const rejection = refuseDiverged(state, name);
+  if (rejection !== undefined) return rejection;
   try {
     const payload = machine.guest.query(body);
     return { type: 'machine', revision: state.store.revision, payload };

@@ -65,7 +65,9 @@ function endOwned(endings: Endings, ending: Ending, entry: KeyEntry): Steps<void
     case 'treeLock':
     case 'place':
     case 'events':
+    case 'eventOrder':
     case 'timer':
+    case 'deadLetter':
     case 'level':
     case 'machines':
     case 'dropped':

@@ -4,7 +4,7 @@
  * This needs no level. The record is an ordinary key, which every release carries along. Only nodes
  * with the same token take part in a skip, and all others get the state by a snapshot.
  */
-import { byteStringToBytes, finish } from '../../base/index.ts';
+import { byteStringToBytes, crc32, finish } from '../../base/index.ts';
 import { NO_SESSION, type ByteString } from '../language/basics.ts';
 import { headerOf } from '../language/codec/command.ts';
 import { behindName, nameIn, SKIPPED_PREFIX } from '../language/reserved-keys.ts';
@@ -14,7 +14,7 @@ import type { RegistryContext } from '../replica.ts';
 import type { RegistryState } from '../state.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import { liveWithPrefix } from './live-keys.ts';
-import { fireTimer } from './machines.ts';
+import { fireTimer } from './timer-firing.ts';
 
 /** The tokens on record, in the order of their keys. */
 export function skippedEntries({ store }: RegistryState): readonly string[] {
@@ -53,7 +53,7 @@ export function skipIfNamed(
 export function fireOrSkipTimer(state: RegistryState, timer: KeyEntry): void {
   const { parts, store } = state;
   const id = behindName(timer.key);
-  const token = parts?.begin(`t${id}`);
+  const token = parts?.begin(partOf(id));
   if (token === undefined) {
     fireTimer(state, timer);
   } else {
@@ -66,6 +66,11 @@ export function fireOrSkipTimer(state: RegistryState, timer: KeyEntry): void {
     record(state, token, value);
   }
   parts?.begin(state.commandPart);
+}
+
+/** A token takes letters and digits only, and the id of a schedule contains its name. */
+function partOf(id: ByteString): string {
+  return /^[\da-f]+$/.test(id) ? `t${id}` : `s${crc32(byteStringToBytes(id)).toString(16)}`;
 }
 
 function record(state: RegistryState, token: ByteString, value: Uint8Array): void {

@@ -17,6 +17,7 @@ export { leaseWith, NO_LEASE } from './lease-id.ts';
 export { checkNamedLimits, defaultLimits, limitsAt, resolveLimits } from './limits.ts';
 export type { RegistryLimits } from './limit-types.ts';
 export type * from './machine-types.ts';
+export * from './timer-record.ts';
 export { decodeMapOptions } from './map-definition.ts';
 export type * from './map-types.ts';
 export * from './past-types.ts';
@@ -27,7 +28,6 @@ export {
   entryEdgePrefix,
   eventsEnd,
   eventsKey,
-  eventsPrefix,
   FIRST_CLIENT_KEY,
   isReserved,
   KIND_LENGTH,
@@ -38,6 +38,10 @@ export {
   mapMarkKey,
   mapRangeEnd,
   nameIn,
+  datedTimerKey,
+  deadLetterKey,
+  eventOrderKey,
+  timerKey,
   noticeKey,
   noticePrefix,
   NUMBER_DIGITS,

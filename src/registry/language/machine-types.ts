@@ -32,6 +32,33 @@ export interface DropMachineCommand {
   readonly machine: ByteString;
 }
 
+/** The next run of a schedule, as the leader computed it. */
+export interface SchedulePlan {
+  readonly key: ByteString;
+  /** The revision of the schedule's record that the leader read. */
+  readonly revision: Revision;
+  /** In ms since 1970. */
+  readonly due: number;
+  /** Why there is no next run; empty if there is one. */
+  readonly error: ByteString;
+}
+
+/** What a machine did in some entries of the log: a digest for each index, in rising order. */
+export interface EntryDigests {
+  readonly machine: ByteString;
+  readonly indexes: readonly number[];
+  /** Signed 32-bit numbers. */
+  readonly digests: readonly number[];
+}
+
+/** These need the fourth level. */
+export type MachineUpkeepCommand =
+  | { readonly type: 'planSchedules'; readonly plans: readonly SchedulePlan[] }
+  | { readonly type: 'checkMachines'; readonly machines: readonly EntryDigests[] }
+  | { readonly type: 'migrateMachine'; readonly machine: ByteString; readonly version: number }
+  /** An operator has nodes serve a machine again that differed from the leader's digests. */
+  | { readonly type: 'acceptMachine'; readonly machine: ByteString };
+
 /** The machines that the log may use. */
 export interface MachinesInForce {
   /** Versions by the names of the machines. */

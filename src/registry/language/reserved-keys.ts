@@ -11,8 +11,11 @@
  *   \0m map                          the map's mark, which sorts before its entries
  *   \0m map \0 key                   an entry of a map, with the client's value
  *   \0o map \0 session               says that the session has the map open; owned by it
+ *   \0v machine                      the order of the latest events that alternated between topics
  *   \0v machine \0 topic             the latest events of a user's state machine: a JSON list
  *   \0w machine \0 id                a timer of such a machine, with the command that it runs
+ *   \0c machine \0 id                a timer or schedule whose `expiresAt` is a date
+ *   \0d machine \0 id                a dead letter: a timer or an effect that failed for good
  *   \0h                              the lock of the hash trees; owned by the session that holds it
  *   \0q name session                 a place in the queue of the lock `name`; owned by the session
  *   \0L                              the cluster's level, from the second on
@@ -65,7 +68,9 @@ export type ReservedKind =
   | 'opener'
   | 'place'
   | 'events'
+  | 'eventOrder'
   | 'timer'
+  | 'deadLetter'
   | 'level'
   | 'machines'
   | 'dropped'
@@ -84,6 +89,8 @@ const KINDS: ReadonlyMap<string, ReservedKind> = new Map([
   ['q', 'place'],
   ['v', 'events'],
   ['w', 'timer'],
+  ['c', 'timer'],
+  ['d', 'deadLetter'],
   ['L', 'level'],
   ['V', 'machines'],
   ['D', 'dropped'],
@@ -96,7 +103,8 @@ const KINDS: ReadonlyMap<string, ReservedKind> = new Map([
 export function reservedKind(key: ByteString): ReservedKind | undefined {
   if (!isReserved(key)) return undefined;
   const kind = KINDS.get(key.charAt(1));
-  return kind === 'mapEntry' && !key.includes(RESERVED, 2) ? 'mapMark' : kind;
+  if ((kind !== 'mapEntry' && kind !== 'events') || key.includes(RESERVED, 2)) return kind;
+  return kind === 'mapEntry' ? 'mapMark' : 'eventOrder';
 }
 
 /** Whether a reserved key belongs to an edge or a notice, which count for their session's limit. */
@@ -195,12 +203,13 @@ export function openerKey(map: ByteString, session: SessionId): ByteString {
   return openerPrefix(map) + digits(session);
 }
 
-export function eventsPrefix(machine: ByteString): ByteString {
-  return `\0v${machine}\0`;
+/** It sorts right before the machine's events, outside the range that release 0.3.0 watches. */
+export function eventOrderKey(machine: ByteString): ByteString {
+  return `\0v${machine}`;
 }
 
 export function eventsKey(machine: ByteString, topic: ByteString): ByteString {
-  return eventsPrefix(machine) + topic;
+  return `\0v${machine}\0${topic}`;
 }
 
 /** The first key after the machine's events. */
@@ -208,12 +217,20 @@ export function eventsEnd(machine: ByteString): ByteString {
   return `\0v${machine}\x01`;
 }
 
-export function timersPrefix(machine: ByteString): ByteString {
-  return `\0w${machine}\0`;
+export function timerKey(machine: ByteString, id: ByteString): ByteString {
+  return `\0w${machine}\0${id}`;
 }
 
-export function timerKey(machine: ByteString, id: ByteString): ByteString {
-  return timersPrefix(machine) + id;
+export function datedTimerKey(machine: ByteString, id: ByteString): ByteString {
+  return `\0c${machine}\0${id}`;
+}
+
+export function isDatedTimer(key: ByteString): boolean {
+  return key.startsWith('\0c');
+}
+
+export function deadLetterKey(machine: ByteString, id: ByteString): ByteString {
+  return `\0d${machine}\0${id}`;
 }
 
 /** Timers that are due at the same time fire in the order of their ids, which is that of age. */

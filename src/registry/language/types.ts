@@ -10,6 +10,7 @@ import type {
   DropMachineCommand,
   MachineCommand,
   MachineReply,
+  MachineUpkeepCommand,
   SetMachinesCommand,
 } from './machine-types.ts';
 import type { MapCommand, MapResult } from './map-types.ts';
@@ -172,6 +173,7 @@ export type RegistryCommand =
   | MachineCommand
   | SetMachinesCommand
   | DropMachineCommand
+  | MachineUpkeepCommand
   | RightsCommand;
 
 /** Keys from `start` (included) to `end` (excluded); to the last key if `end` is undefined. */

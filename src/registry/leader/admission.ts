@@ -1,7 +1,12 @@
-/** Decides which commands may enter the log while the state is nearly full. */
-import { MalformedBytesError } from '../../base/index.ts';
+/**
+ * Decides which commands may enter the log while the state is nearly full, or a machine differs.
+ */
+import { HoldfastError, MalformedBytesError } from '../../base/index.ts';
 import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth.ts';
+import { refuseDiverged } from '../commands/machines.ts';
+import type { ByteString } from '../language/basics.ts';
 import { decodeWithin, type DecodedCommand } from '../language/codec/command.ts';
+import type { RegistryCommand, TxnOp } from '../language/types.ts';
 import type { RegistryState } from '../state.ts';
 
 /**
@@ -38,6 +43,30 @@ function growthOfAll(
     sum += growth;
   }
   return sum;
+}
+
+/**
+ * Returns an error for a command of a machine that this node does not serve: see `MachineDigests`.
+ */
+export function checkServed(state: RegistryState, bytes: Uint8Array): HoldfastError | undefined {
+  const decoded = state.guests.digests.diverged.size === 0 ? undefined : decode(state, bytes);
+  if (decoded === undefined) return undefined;
+  const { command } = decoded;
+  const parts =
+    command.type === 'joined' ? command.commands.map((part) => decode(state, part)) : [decoded];
+  for (const part of parts) {
+    if (part === undefined || state.hasResultFor(part.header)) continue;
+    for (const machine of machinesIn(part.command)) {
+      const rejection = refuseDiverged(state, machine);
+      if (rejection !== undefined) return new HoldfastError(rejection.code, rejection.message);
+    }
+  }
+  return undefined;
+}
+
+function machinesIn(command: RegistryCommand | TxnOp): readonly ByteString[] {
+  if (command.type === 'machine') return [command.machine];
+  return command.type === 'txn' ? [...command.success, ...command.failure].flatMap(machinesIn) : [];
 }
 
 /** Bytes that cannot be read and oversized commands are rejected by `apply`, and change nothing. */

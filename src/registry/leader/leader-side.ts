@@ -1,5 +1,7 @@
 import { encodeCommand, BARE_HEADER } from '../language/codec/command.ts';
-import { growthWithin } from './admission.ts';
+import type { HoldfastError } from '../../base/index.ts';
+import { checkServed, growthWithin } from './admission.ts';
+import { MachineTasks } from './machine-tasks.ts';
 import { PROPOSE_AGAIN_MS, SessionLeases } from './leases.ts';
 import { limitsAt, sameLimits } from '../language/limits.ts';
 import type { RegistryState } from '../state.ts';
@@ -41,10 +43,12 @@ const LOOK_AGAIN_MS = 100;
  */
 export class RegistryLeaderSide {
   readonly leases: SessionLeases;
+  readonly machines: MachineTasks;
   /** A function, because a restore replaces the state. */
   readonly #state: () => RegistryState;
   readonly #configured: Partial<RegistryLimits>;
   #leading = false;
+  #isTurnOfMachines = false;
   /**
    * Cluster time of the last proposal of limits; -Infinity when there was none since the election.
    */
@@ -59,6 +63,7 @@ export class RegistryLeaderSide {
   /** `configured`: the limits from this node's options, without defaults. */
   constructor(state: () => RegistryState, configured: Partial<RegistryLimits>) {
     this.leases = new SessionLeases(state);
+    this.machines = new MachineTasks(state);
     this.#state = state;
     this.#configured = configured;
   }
@@ -101,7 +106,10 @@ export class RegistryLeaderSide {
       return undefined;
     const newer = guests.hasNewer ? Array.from(cluster.machines ?? []) : [];
     const rising = newer.filter(
-      ([name, version]) => version > (versions.get(name) ?? 0) && !guests.dropped.has(name),
+      ([name, version]) =>
+        version > (versions.get(name) ?? 0) &&
+        !guests.dropped.has(name) &&
+        !guests.needsMigration(name, version),
     );
     const share = versions.size === 0 ? 0 : (cluster.stateShare ?? 0);
     const hasRoom = share < (mayGrow ? MACHINES_SHARE : MACHINES_ROOMY);
@@ -137,7 +145,8 @@ export class RegistryLeaderSide {
 
   /** See `LeaderSide`. Sessions end within a fraction of a second, which is soon enough. */
   get nextDueAt(): number {
-    return this.#state().store.expiry.nextAt;
+    const { store, nextDatedAt } = this.#state();
+    return Math.min(store.expiry.nextAt, nextDatedAt);
   }
 
   due(time: number, cluster: ClusterView = this.#alone): Uint8Array | undefined {
@@ -147,8 +156,24 @@ export class RegistryLeaderSide {
       this.#machinesDue(time, cluster) ??
       this.#compactionDue(time, cluster.stateShare ?? 0) ??
       this.#loginDue(time) ??
-      this.leases.due(time)
+      this.#upkeepDue(time)
     );
+  }
+
+  /**
+   * Timers and the tasks for machines take turns, so that a backlog of one cannot stop the other.
+   */
+  #upkeepDue(time: number): Uint8Array | undefined {
+    if (!this.#leading) return undefined;
+    this.#isTurnOfMachines = !this.#isTurnOfMachines;
+    return this.#isTurnOfMachines
+      ? (this.machines.due(time) ?? this.leases.due(time))
+      : (this.leases.due(time) ?? this.machines.due(time));
+  }
+
+  /** See `LeaderSide.reject` of the node. */
+  reject(command: Uint8Array): HoldfastError | undefined {
+    return checkServed(this.#state(), command);
   }
 
   /** See `LeaderSide.growthWithin` of the node. */
@@ -205,7 +230,7 @@ export class RegistryLeaderSide {
 
   #machinesDue(time: number, cluster: ClusterView): Uint8Array | undefined {
     if (!this.#leading || time < this.#machinesDueAt) return undefined;
-    const command = this.#machines(cluster);
+    const command = this.#machines(cluster) ?? this.machines.migration(time, cluster);
     this.#machinesDueAt = time + (command === undefined ? LOOK_AGAIN_MS : PROPOSE_AGAIN_MS);
     return command;
   }

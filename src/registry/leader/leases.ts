@@ -164,8 +164,8 @@ export class SessionLeases {
     const sessions = this.#overdue(time);
     if (sessions.length > 0)
       return encodeCommand(BARE_HEADER, { type: 'expireSessions', sessions });
-    const { store } = this.#state();
-    if (time < nextTickAt(store)) return undefined;
+    const { store, nextDatedAt } = this.#state();
+    if (time < Math.min(nextTickAt(store), nextDatedAt)) return undefined;
     if (time < this.#tickAt + PROPOSE_AGAIN_MS && store.time < this.#tickAt) return undefined;
     this.#tickAt = Math.floor(time);
     return encodeCommand(BARE_HEADER, { type: 'tick' });

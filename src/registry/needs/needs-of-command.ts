@@ -32,6 +32,7 @@ import { readKey, readRange } from './raw-keys.ts';
  * The acting session has to be the user's own, too. That is checked earlier, before the kept
  * answers.
  */
+// oxlint-disable-next-line max-lines-per-function -- one case for each command
 export function needsOf(command: RegistryCommand, now: Circumstances): Requirements {
   switch (command.type) {
     case 'put':
@@ -60,6 +61,7 @@ export function needsOf(command: RegistryCommand, now: Circumstances): Requireme
       return OPERATE;
     case 'changeLimits':
     case 'dropMachine':
+    case 'acceptMachine':
     case 'putRole':
     case 'dropRole':
     case 'putUser':
@@ -97,6 +99,9 @@ export function needsOf(command: RegistryCommand, now: Circumstances): Requireme
     case 'setLimits':
     case 'setMemoryLimit':
     case 'setMachines':
+    case 'planSchedules':
+    case 'checkMachines':
+    case 'migrateMachine':
       return ADMIN;
     default:
       return unreachable(command);

@@ -26,7 +26,9 @@ const NAMES_IN: Partial<Record<ReservedKind, NameKind>> = {
   mapEntry: 'maps',
   opener: 'maps',
   events: 'machines',
+  eventOrder: 'machines',
   timer: 'machines',
+  deadLetter: 'machines',
   machines: 'machines',
   dropped: 'machines',
 };

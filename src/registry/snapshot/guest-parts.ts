@@ -1,4 +1,4 @@
-import { finish } from '../../base/index.ts';
+import { type ByteReader, type ByteWriter, finish } from '../../base/index.ts';
 import { liveWithPrefix } from '../commands/live-keys.ts';
 import { type Guest, type GuestReader, Guests } from '../guest.ts';
 import { readInForce } from '../guests-in-force.ts';
@@ -13,6 +13,30 @@ export function readMachines({ guests, store }: Pick<RegistryState, 'guests' | '
   if (inForce !== undefined) guests.inForce = readInForce(byteStringOf(inForce.stored));
   const dropped = finish(liveWithPrefix(store, DROPPED_PREFIX));
   guests.dropped = new Set(dropped.map(({ key }) => key.slice(DROPPED_PREFIX.length)));
+}
+
+/** What a snapshot of level 4 has of machines beside their states and records. */
+export interface MachineMarks {
+  readonly lastDate: number;
+  readonly diverged: ReadonlyMap<ByteString, number>;
+}
+
+export function marksOf({ lastDate, digests }: Guests): MachineMarks {
+  return { lastDate, diverged: digests.diverged };
+}
+
+export function writeMarks(writer: ByteWriter, { lastDate, diverged }: MachineMarks): void {
+  writer.varint(lastDate).varint(diverged.size);
+  for (const [machine, index] of diverged) writer.byteString(machine).varint(index);
+}
+
+export function readMarks(reader: ByteReader, guests: Guests): void {
+  guests.lastDate = reader.varint();
+  const diverged = new Map<ByteString, number>();
+  for (let left = reader.varint(); left > 0; left--) {
+    diverged.set(reader.byteString(), reader.varint());
+  }
+  guests.digests.diverged = diverged;
 }
 
 /** Reads the parts of machines in a snapshot. */

@@ -20,7 +20,7 @@ import { Session } from '../store/session-table.ts';
 import { BLOCK_HEADER_BYTES, BLOCK_MARK, ItemTag, SnapshotVersion } from './snapshot-format.ts';
 import { LEASES_LEVEL, readLease } from '../language/lease-id.ts';
 import type { Guest } from '../guest.ts';
-import { GuestPartsReader, readMachines } from './guest-parts.ts';
+import { GuestPartsReader, readMachines, readMarks } from './guest-parts.ts';
 import { RegistryState } from '../state.ts';
 import type {
   KeyEvent,
@@ -205,7 +205,9 @@ export class SnapshotReader {
     const rights = readRights(reader);
     const records = version > withMachines ? readLoginTerms(reader, rights) : rights;
     this.#state.rights = this.#state.rights.with(records);
-    if (version > withMachines) this.#state.budget.limit = readMemoryLimit(reader);
+    if (version === withMachines) return;
+    this.#state.budget.limit = readMemoryLimit(reader);
+    readMarks(reader, this.#machines.guests);
   }
 
   #readLevel(reader: ByteReader, state: RegistryState): void {

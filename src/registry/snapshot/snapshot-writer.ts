@@ -25,6 +25,8 @@ import {
   SnapshotVersion,
 } from './snapshot-format.ts';
 import type { GuestParts } from '../guest.ts';
+import { CALENDAR_LEVEL } from '../language/timer-record.ts';
+import { type MachineMarks, marksOf, writeMarks } from './guest-parts.ts';
 import { MACHINES_LEVEL } from '../language/codec/machine.ts';
 import { LEASES_LEVEL, writeLease } from '../language/lease-id.ts';
 import type { RegistryState } from '../state.ts';
@@ -66,6 +68,7 @@ export class SnapshotCut {
   readonly sessions: readonly SessionCut[];
   /** None below the level from which on machines can have a state. */
   readonly machines: GuestParts;
+  readonly machineMarks: MachineMarks;
   readonly lastMachineIndex: number;
   readonly rights: RightsRecords;
   readonly state: RegistryState;
@@ -89,6 +92,7 @@ export class SnapshotCut {
     });
     this.machines = state.level < MACHINES_LEVEL ? [] : state.guests.cut();
     this.lastMachineIndex = state.guests.lastIndex;
+    this.machineMarks = marksOf(state.guests);
     this.rights = state.rights.records;
     state.compaction.pin(this);
   }
@@ -168,6 +172,7 @@ function writeMeta(items: ByteWriter, cut: SnapshotCut): void {
   if (cut.level >= RIGHTS_LEVEL) writeRights(items, cut.rights);
   if (cut.level >= LOGIN_TERMS_LEVEL) writeLoginTerms(items, cut.rights);
   if (cut.level >= MEMORY_LIMIT_LEVEL) writeMemoryLimit(items, cut.memoryLimit);
+  if (cut.level >= CALENDAR_LEVEL) writeMarks(items, cut.machineMarks);
 }
 
 function writeDates(items: ByteWriter, dates: readonly DatedSpan[]): void {

@@ -17,7 +17,7 @@ import { LockTable } from './lock-table.ts';
 import { MapTallies, RecordCounts } from './tallies.ts';
 import { QuotaTallies } from './quota-tallies.ts';
 import { OrderedIndex } from './ordered-index.ts';
-import { isReserved } from '../language/reserved-keys.ts';
+import { isDatedTimer, isReserved } from '../language/reserved-keys.ts';
 import { SessionTable } from './session-table.ts';
 import { StateMemory } from './state-memory.ts';
 import { ValueSlabs } from './value-slabs.ts';
@@ -54,8 +54,13 @@ export class MvccStore {
   readonly maps: MapTallies = new MapTallies();
   readonly tables: RecordCounts = new RecordCounts('tableEntry', 'edge');
   readonly timers: RecordCounts = new RecordCounts('timer');
+  readonly deadLetters: RecordCounts = new RecordCounts('deadLetter');
   readonly quotas: QuotaTallies = new QuotaTallies();
   readonly expiry: ExpiryQueue = new ExpiryQueue();
+  /** Machines' timers that are due at a date. All other records expire by cluster time. */
+  readonly calendar: ExpiryQueue = new ExpiryQueue();
+  /** The keys of schedules whose next run the leader has to compute. */
+  readonly unplanned: Set<ByteString> = new Set();
   readonly history: History;
   readonly versions: VersionPool = new VersionPool();
   /** Stores the values of puts. */
@@ -317,7 +322,8 @@ export class MvccStore {
       const length = version.deleted ? undefined : version.valueLength;
       this.quotas.changed(entry.key, before?.valueLength, length);
     }
-    if (entry.expirySlot >= 0 || version.expiresAt !== undefined) this.expiry.update(entry);
+    if (isReserved(entry.key) && isDatedTimer(entry.key)) this.#placeInCalendar(entry);
+    else if (entry.expirySlot >= 0 || version.expiresAt !== undefined) this.expiry.update(entry);
     const wasLive = before !== undefined;
     if (wasLive === version.deleted) {
       if (known !== undefined) this.#index.recount(entry.key, wasLive ? -1 : 1);
@@ -326,6 +332,13 @@ export class MvccStore {
     const owner = before === undefined ? 0 : before.session;
     if (owner !== version.session) this.#changeOwner(entry, owner as SessionId, version.session);
     if (this.listener !== undefined) this.listener.changed(entry, version);
+  }
+
+  #placeInCalendar(entry: KeyEntry): void {
+    const { key, live } = entry;
+    this.calendar.update(entry);
+    if (live !== undefined && live.expiresAt === undefined) this.unplanned.add(key);
+    else this.unplanned.delete(key);
   }
 
   #insert(version: KeyVersion): KeyEntry {
@@ -351,6 +364,7 @@ export class MvccStore {
       this.maps.changed(entry.key, went ? -1 : 1);
       this.tables.changed(entry.key, went ? -1 : 1);
       this.timers.changed(entry.key, went ? -1 : 1);
+      this.deadLetters.changed(entry.key, went ? -1 : 1);
     }
   }
 

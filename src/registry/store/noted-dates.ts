@@ -35,6 +35,11 @@ export class NotedDates {
     return this.#spans;
   }
 
+  /** By how many ms the clock of the last note is above cluster time. */
+  get origin(): number {
+    return this.#spans.at(-1)?.origin ?? 0;
+  }
+
   /** To be called at the same place of the log on every replica. */
   note({ from, origin }: DatedSpan): void {
     const right = this.#spans.findLastIndex((span) => span.origin <= origin + FAR_AHEAD_MS);

@@ -110,7 +110,7 @@ export interface ServerOptions {
    * where, what and with which result, but no values. It may be renamed while the node runs.
    */
   readonly audit?: string;
-  /** Receives the lines of the node's log; by default nothing is logged. */
+  /** Receives the lines of the node's log. Absent: warnings and errors go to standard error. */
   readonly log?: (level: LogLevel, line: string) => void;
   /** The least important lines that `log` receives; `info` by default. */
   readonly logLevel?: LogLevel;

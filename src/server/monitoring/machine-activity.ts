@@ -2,7 +2,13 @@
 import { byteStringToUtf8, messageOf, oneLine } from '../../base/index.ts';
 import { gauge, LabelledCounter, type Metric } from '../../metrics/index.ts';
 import type { Environment } from '../../node/index.ts';
-import type { GuestObserver, GuestSize } from '../../registry/index.ts';
+import {
+  describeDivergence,
+  type GuestObserver,
+  type GuestSize,
+  type TimerHeader,
+} from '../../registry/index.ts';
+import { effectWaitMs } from './status-report.ts';
 import { callGuarded } from '../../system/index.ts';
 
 /** Failures of one kind are logged at most so often. */
@@ -17,16 +23,17 @@ interface Logged {
 }
 
 export class MachineActivity implements GuestObserver {
-  readonly #environment: Pick<Environment, 'log' | 'now'>;
+  readonly #environment: Pick<Environment, 'log' | 'now' | 'date'>;
   /** Other nodes carry out the same commands, and a restarted one carries out old ones again. */
   readonly #isLeader: () => boolean;
   readonly #commands: LabelledCounter;
   readonly #refusals: LabelledCounter;
   readonly #failedTimers: LabelledCounter;
+  readonly #deadLetters: LabelledCounter;
   readonly #logged = new Map<string, Logged>();
 
   constructor(
-    environment: Pick<Environment, 'log' | 'now'>,
+    environment: Pick<Environment, 'log' | 'now' | 'date'>,
     names: readonly string[],
     isLeader: () => boolean,
   ) {
@@ -37,6 +44,7 @@ export class MachineActivity implements GuestObserver {
     this.#commands = counter('commands', 'Commands of a state machine, refused ones included.');
     this.#refusals = counter('refusals', 'Commands that a state machine refused.');
     this.#failedTimers = counter('failed_timers', 'Timers whose command was refused.');
+    this.#deadLetters = counter('new_dead_letters', 'Timers and effects that became dead letters.');
   }
 
   ran(machine: string, isRefused: boolean): void {
@@ -52,13 +60,44 @@ export class MachineActivity implements GuestObserver {
     this.#warn(`machine ${machine} threw`, () => place() ?? messageOf(error));
   }
 
-  timerFailed(machine: string, why: string): void {
+  timerLost(machine: string, why: string): void {
     this.#failedTimers.add(machine);
     this.#warn('a timer is gone without effect', () => byteStringToUtf8(why));
   }
 
-  timerPostponed(_machine: string, why: string): void {
+  timerPostponed(machine: string, why: string): void {
+    this.#failedTimers.add(machine);
     this.#warn('a timer is postponed', () => byteStringToUtf8(why));
+  }
+
+  deadLetter(machine: string, id: string, { isEffect, error = '' }: TimerHeader): void {
+    this.#deadLetters.add(machine);
+    if (!isEffect) this.#failedTimers.add(machine);
+    const remedy = `See \`holdfast machine dead-letters ${machine}\``;
+    const [name, why] = [byteStringToUtf8(id), byteStringToUtf8(error)];
+    const what = isEffect ? 'effect' : 'timer';
+    this.#warn(`machine ${machine} has a dead letter`, () => `${what} ${name}: ${why}. ${remedy}`);
+  }
+
+  migrationFailed(machine: string, version: number, why: string): void {
+    this.#warn(`machine ${machine} cannot migrate to version ${version}`, () => why);
+  }
+
+  diverged(machine: string, index: number): void {
+    this.#environment.log('error', describeDivergence(machine, index));
+  }
+
+  accepted(machine: string): void {
+    this.#environment.log('info', `machine ${machine} was accepted: this node serves it again`);
+  }
+
+  lacksProperties(machine: string, names: readonly string[]): void {
+    const what = `the saved state of machine ${machine} has data in ${names.join(', ')}`;
+    const remedy = 'name the property in `state` again, and move its data with `migrate`';
+    this.#environment.log(
+      'warn',
+      `${what}, which this code does not name. They are kept: ${remedy}`,
+    );
   }
 
   #warn(event: string, describe: () => string): void {
@@ -75,15 +114,26 @@ export class MachineActivity implements GuestObserver {
   }
 
   metrics(sizes: readonly GuestSize[]): readonly Metric[] {
-    const samples = (value: 'bytes' | 'timers' | 'effects') =>
-      sizes.map((size) => ({ labels: { machine: size.name }, value: size[value] }));
+    const of = (name: string, help: string, value: (size: GuestSize) => number): Metric => {
+      const samples = sizes.map((size) => ({ labels: { machine: size.name }, value: value(size) }));
+      return gauge(`holdfast_machine_${name}`, help, samples);
+    };
+    const date = this.#environment.date?.();
     return [
-      gauge('holdfast_machine_bytes', 'The size of a state machine, as JSON.', samples('bytes')),
-      gauge('holdfast_machine_timers', 'Timers that a state machine has set.', samples('timers')),
-      gauge('holdfast_machine_effects', 'Effects that are not done yet.', samples('effects')),
+      of('bytes', 'The size of a state machine, as JSON.', ({ bytes }) => bytes),
+      of('timers', 'Timers that a state machine has set.', ({ timers }) => timers),
+      of('effects', 'Effects that are not done yet.', ({ effects }) => effects),
+      of('oldest_effect_seconds', 'How long the oldest of them has waited.', (size) => {
+        return effectWaitMs(size, date) / 1000;
+      }),
+      of('dead_letters', 'Timers and effects that failed for good.', (size) => size.deadLetters),
+      of('diverged', '1 if this node does not serve a machine whose results differ.', (size) => {
+        return Number(size.divergedAt !== undefined);
+      }),
       this.#commands,
       this.#refusals,
       this.#failedTimers,
+      this.#deadLetters,
     ];
   }
 }

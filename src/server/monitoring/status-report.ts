@@ -13,12 +13,29 @@ interface Surroundings {
   readonly certificate: string | undefined;
   /** What the state machines of users hold. */
   readonly machines?: readonly GuestSize[];
+  /** The present, in ms since 1970. */
+  readonly date?: number | undefined;
   /** Knows machines whose effects nobody handles. */
   readonly unhandled?: { has(machine: string): boolean } | undefined;
 }
 
 /** What a machine holds that is not in force. */
-const EMPTY = { bytes: 0, timers: 0, effects: 0 };
+const EMPTY: Omit<GuestSize, 'name'> = {
+  bytes: 0,
+  timers: 0,
+  effects: 0,
+  deadLetters: 0,
+  oldestEffectDate: undefined,
+  divergedAt: undefined,
+};
+
+/** How long the oldest effect of a machine has waited; 0 without one, or without dates. */
+export function effectWaitMs(
+  { oldestEffectDate }: Pick<GuestSize, 'oldestEffectDate'>,
+  date = 0,
+): number {
+  return oldestEffectDate === undefined ? 0 : Math.max(0, Math.floor(date - oldestEffectDate));
+}
 
 export function reportOf(status: NodeStatus, around: Surroundings): StatusReport {
   const { revision, clusterName, certificate } = around;
@@ -80,14 +97,16 @@ function levelOf({ level: known }: NodeStatus): Pick<StatusReport, 'level'> {
 
 function machinesOf(
   { machines }: NodeStatus,
-  { machines: sizes = [], unhandled }: Surroundings,
+  { machines: sizes = [], unhandled, date }: Surroundings,
 ): Pick<StatusReport, 'machines'> {
   if (machines === undefined) return {};
   return {
     machines: machines.map(({ waitsFor = '', ...machine }) => {
-      const { bytes, timers, effects } = sizes.find(({ name }) => name === machine.name) ?? EMPTY;
+      const size = sizes.find(({ name }) => name === machine.name) ?? EMPTY;
+      const { bytes, timers, effects, deadLetters, divergedAt = 0 } = size;
+      const health = { deadLetters, oldestEffectMs: effectWaitMs(size, date), divergedAt };
       const lacksHandler = unhandled?.has(machine.name) === true;
-      return { ...machine, waitsFor, bytes, timers, effects, lacksHandler };
+      return { ...machine, waitsFor, bytes, timers, effects, lacksHandler, ...health };
     }),
   };
 }

@@ -67,7 +67,7 @@ export function checkForLog(
   const needed = levelForCommand(bytes);
   if (needed > registry.level) return tooEarly(needed, registry.level);
   const rejection = bytes.length <= MAX_PART_BYTES ? undefined : registry.checkItems(bytes);
-  return rejection && errorOfRejection(rejection);
+  return rejection === undefined ? registry.leaderSide.reject(bytes) : errorOfRejection(rejection);
 }
 
 function tooEarly(needed: number, level: number): HoldfastError {

@@ -29,9 +29,9 @@ export class DroppedMachines {
   /** Why there is nothing more to come in a range; undefined if there may be. */
   endOf({ start, end }: KeyRange): string | undefined {
     const { dropped } = this.#source.machines;
-    if (dropped.size === 0 || end === undefined || reservedKind(start) !== 'events')
-      return undefined;
-    const machine = nameIn(start);
+    const kind = dropped.size === 0 ? undefined : reservedKind(start);
+    if (end === undefined || (kind !== 'events' && kind !== 'eventOrder')) return undefined;
+    const machine = nameIn(`${start}\0`);
     if (!dropped.has(machine) || end > eventsEnd(machine)) return undefined;
     return `machine ${byteStringToUtf8(machine)} was dropped`;
   }

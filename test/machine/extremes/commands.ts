@@ -118,6 +118,20 @@ const GENERATORS: Generators = {
   machine,
   setMachines: (s) => ({ versions: new Map([['m', s.pick([0, 1])]]), mayGrow: s.below(8) > 0 }),
   dropMachine: (s) => ({ machine: s.text(['other'], 255) }),
+  migrateMachine: (s) => ({ machine: s.text(['m'], 255), version: s.pick([0, 1]) }),
+  acceptMachine: (s) => ({ machine: s.text(['m'], 255) }),
+  planSchedules: (s) => ({
+    plans: s.list(16_384, 8, () => ({
+      key: s.text(['\0cm\0@s'], 255),
+      revision: s.whole(s.known.revision) as Revision,
+      due: s.whole(1000),
+      error: s.text([''], 500),
+    })),
+  }),
+  checkMachines: (s) => {
+    const indexes = s.list(16_384, 6, () => 0).map((_, i) => i + 1);
+    return { machines: [{ machine: s.text(['other'], 255), indexes, digests: indexes }] };
+  },
   openTable: (s) => ({ table: name(s), linked: s.flag() }),
   dropTable: (s) => ({ table: name(s) }),
   tableStore: (s) => ({ ...place(s), value: value(s), connect: s.maybe(() => edge(s)) }),

@@ -6,7 +6,7 @@ import {
   type SessionId,
 } from '../../../src/registry/index.ts';
 import { DefinedGuest } from '../../../src/machine/guest.ts';
-import { ofType } from '../../../src/machine/index.ts';
+import { ofType, type ScheduleOptions } from '../../../src/machine/index.ts';
 import {
   decodeApplied,
   encodeCommand as encodeBody,
@@ -22,6 +22,14 @@ export interface Script {
   readonly after?: readonly (readonly [ms: number, then: Script])[];
   /** Ids of timers; a number stands for the timer that this command has set at that place. */
   readonly cancel?: readonly (string | number)[];
+  readonly at?: readonly [date: number, then: Script];
+  readonly schedule?: readonly [name: string, when: string | ScheduleOptions, then: Script];
+  readonly unschedule?: string;
+  /** Notes the date and the caller in the state. */
+  readonly notesCall?: boolean;
+  readonly effect?: string;
+  /** Fails unless the key `repaired` exists. */
+  readonly isBroken?: boolean;
   readonly emit?: readonly (readonly [topic: string, event: unknown])[];
   readonly put?: readonly (readonly [key: string, value: string])[];
   readonly fails?: boolean;
@@ -36,10 +44,18 @@ function scriptedGuest(): Guest {
   return new DefinedGuest({
     writes: [''],
     event: ofType<unknown>(),
+    effect: ofType<string>(),
     state: () => ({ notes: [] as readonly string[] }),
-    apply(state, script: Script, { time, after, cancel, emit, keys }): Done {
+    apply(state, script: Script, context): Done {
+      const { time, date, caller, after, cancel, emit, keys } = context;
+      if (script.isBroken === true && !keys.get('repaired')) throw new Error('größer als erlaubt');
+      if (script.notesCall) state.notes = [...state.notes, JSON.stringify({ date, ...caller })];
+      if (script.schedule) context.schedule(...script.schedule);
+      if (script.unschedule) context.unschedule(script.unschedule);
+      if (script.effect) context.effect(script.effect);
       if (script.note !== undefined) state.notes = [...state.notes, `${time} ${script.note}`];
       const set = (script.after ?? []).map(([ms, then]) => after(ms, then));
+      if (script.at) set.push(context.at(...script.at));
       const cancelled = (script.cancel ?? []).map((timer) =>
         cancel(typeof timer === 'number' ? set[timer]! : timer),
       );

@@ -32,6 +32,7 @@ import { readTerms, writeTerms } from './lock.ts';
 import { joinedForm, JOINING_LEVEL, MAX_BATCH_BYTES, MAX_PART_BYTES, readParts } from './joined.ts';
 import { machineForms } from './machine.ts';
 import { mapForms } from './map.ts';
+import { machineUpkeepForms } from './machine-upkeep.ts';
 import { memoryLimitForm } from './memory-limit.ts';
 import { behindLogin, LOGIN_TAG, loginBefore, withLogin } from './login.ts';
 import { RIGHTS_LEVEL, rightsForms } from './rights.ts';
@@ -223,6 +224,7 @@ const forms: CommandForms<RegistryCommand> = {
   setMemoryLimit: memoryLimitForm,
   ...rightsForms,
   ...machineForms,
+  ...machineUpkeepForms,
   joined: joinedForm,
 };
 

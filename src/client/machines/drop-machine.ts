@@ -1,0 +1,44 @@
+import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
+import type { CallOptions } from '../api/common.ts';
+import type { RegistryCalls } from '../calls/registry-calls.ts';
+import type { MemberCalls } from '../link/member-calls.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
+
+const ASK_AGAIN_MS = 20;
+/** A member that does not respond within this time counts as away. */
+const STATUS_MS = 1_000;
+
+/** See `Registry.dropMachine`. */
+export async function dropMachine(
+  calls: RegistryCalls,
+  members: MemberCalls,
+  name: string,
+  options: CallOptions | undefined,
+): Promise<void> {
+  if (typeof name !== 'string') {
+    const text = `a state machine is dropped by its name, not by ${typeof name}`;
+    throw new HoldfastError('invalid-argument', text);
+  }
+  const command = { type: 'dropMachine', machine: utf8ToByteString(name) } as const;
+  const deadline = calls.deadline(options, 'call');
+  await calls.propose(command, undefined, deadline, false);
+  // The machine is dropped, so no error may suggest otherwise.
+  const all = await members.members(deadline).catch(() => []);
+  await Promise.allSettled(all.map(({ id }) => untilSaved(members, id, name, deadline)));
+}
+
+/** Waits until a member has a snapshot without the machine. Rejects if it does not respond. */
+async function untilSaved(
+  members: MemberCalls,
+  id: string,
+  name: string,
+  { deadlineMs, signal }: CallDeadline,
+): Promise<void> {
+  const { environment } = members;
+  while (environment.now() < deadlineMs) {
+    const soon = { deadlineMs: Math.min(deadlineMs, environment.now() + STATUS_MS), signal };
+    const { droppedMachines = [] } = await members.status(id, soon);
+    if (droppedMachines.some((one) => one.name === name && !one.isNeeded)) return;
+    await new Promise<void>((resolve) => environment.setTimer(ASK_AGAIN_MS, resolve));
+  }
+}

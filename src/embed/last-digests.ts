@@ -1,0 +1,13 @@
+import type { RunningServer } from '../server/index.ts';
+
+const TIMEOUT_MS = 500;
+
+/**
+ * Has a leader that stops append the digests of its machines' last commands, so that the next start
+ * notices if other code replays them. Without a majority it stops without them.
+ */
+export function recordDigests({ node, registry }: RunningServer): Promise<unknown> | undefined {
+  const command = registry.isWhole ? registry.leaderSide.machines.digests() : undefined;
+  if (command === undefined || node.status().role !== 'leader') return undefined;
+  return new Promise((resolve) => node.propose(command, resolve, { timeoutMs: TIMEOUT_MS }));
+}

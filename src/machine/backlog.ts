@@ -1,0 +1,124 @@
+/** The calls that show and settle a machine's work: timers, pending effects and dead letters. */
+import { byteStringToUtf8, HoldfastError } from '../base/index.ts';
+import type { RawMachine, RawWork, ReadOptions, WriteOptions } from '../client/index.ts';
+import { MAX_BATCH } from './effects/effect.ts';
+import {
+  CommandKind,
+  decodeAnswer,
+  decodeApplied,
+  decodeMessage,
+  encodeMessage,
+  type CommandCodec,
+} from './messages.ts';
+
+/** A timer or a schedule that waits. Dates are ms since 1970. */
+export interface MachineTimer<C> {
+  readonly id: string;
+  readonly command: C;
+  /** When it fires next; undefined for the moment in which the leader computes that. */
+  readonly next: number | undefined;
+  /** The name of the schedule that it is, or is a run of. */
+  readonly schedule?: string;
+  readonly cron?: string;
+  readonly timeZone?: string;
+  /** How often it was postponed, and the code of the last rejection. */
+  readonly attempts: number;
+  readonly error?: string;
+}
+
+/** A timer, a run of a schedule or an effect that has failed for good. */
+export type DeadLetter<C, E> = {
+  readonly id: string;
+  readonly error: string;
+  readonly attempts: number;
+  /** In ms since 1970. */
+  readonly failedAt: number;
+} & (
+  | { readonly type: 'timer'; readonly command: C }
+  | { readonly type: 'schedule'; readonly command: C; readonly schedule: string }
+  | { readonly type: 'effect'; readonly effect: E }
+);
+
+/** The calls for a machine's timers and dead letters. */
+export interface BacklogCalls<C, E> {
+  /** Lists the timers and schedules. It reads in pages, so changes meanwhile may be missed. */
+  timers(options?: ReadOptions): AsyncIterable<MachineTimer<C>>;
+  /** Lists what has failed for good, in the same way. */
+  deadLetters(options?: ReadOptions): AsyncIterable<DeadLetter<C, E>>;
+  /**
+   * Runs dead letters again, with their ids and no attempts used. Returns how many of the ids it
+   * found.
+   */
+  retry(ids: string | readonly string[], options?: WriteOptions): Promise<number>;
+  /** Deletes dead letters. Returns how many of the ids it found. */
+  discard(ids: string | readonly string[], options?: WriteOptions): Promise<number>;
+}
+
+export class Backlog<C, E> implements BacklogCalls<C, E> {
+  readonly #machine: RawMachine;
+  readonly #codec: CommandCodec<C> | undefined;
+
+  constructor(machine: RawMachine, codec: CommandCodec<C> | undefined) {
+    this.#machine = machine;
+    this.#codec = codec;
+  }
+
+  async *timers(options?: ReadOptions): AsyncIterable<MachineTimer<C>> {
+    for await (const { id, header, body, next } of this.#machine.work('timers', options)) {
+      const { schedule, rule, attempts = 0, error } = header;
+      yield {
+        id,
+        command: this.#commandIn(body),
+        next,
+        ...(schedule !== undefined && { schedule: byteStringToUtf8(schedule) }),
+        ...(rule && { cron: rule.cron, timeZone: rule.timeZone }),
+        attempts,
+        ...(error !== undefined && { error }),
+      };
+    }
+  }
+
+  async *deadLetters(options?: ReadOptions): AsyncIterable<DeadLetter<C, E>> {
+    for await (const work of this.#machine.work('deadLetters', options)) yield this.#letterOf(work);
+  }
+
+  #letterOf({ id, header, body }: RawWork): DeadLetter<C, E> {
+    const { schedule, attempts = 0, failedAt = 0 } = header;
+    const common = { id, error: byteStringToUtf8(header.error ?? ''), attempts, failedAt };
+    if (header.isEffect) return { type: 'effect', ...common, effect: decodeAnswer(body) as E };
+    const command = this.#commandIn(body);
+    if (schedule === undefined) return { type: 'timer', ...common, command };
+    return { type: 'schedule', ...common, command, schedule: byteStringToUtf8(schedule) };
+  }
+
+  #commandIn(body: Uint8Array): C {
+    const codec = this.#codec;
+    return codec === undefined ? (decodeMessage(body) as C) : codec.decode(body.subarray(1));
+  }
+
+  retry(ids: string | readonly string[], options?: WriteOptions): Promise<number> {
+    return this.#settle(CommandKind.retry, ids, options);
+  }
+
+  discard(ids: string | readonly string[], options?: WriteOptions): Promise<number> {
+    return this.#settle(CommandKind.discard, ids, options);
+  }
+
+  async #settle(
+    kind: number,
+    given: string | readonly string[],
+    options: WriteOptions | undefined,
+  ): Promise<number> {
+    const ids: unknown = typeof given === 'string' ? [given] : given;
+    if (!Array.isArray(ids) || ids.some((id) => typeof id !== 'string')) {
+      throw new HoldfastError('invalid-argument', 'give the id of a dead letter, or a list of ids');
+    }
+    let found = 0;
+    for (let at = 0; at < ids.length; at += MAX_BATCH) {
+      const body = encodeMessage(kind, ids.slice(at, at + MAX_BATCH));
+      const { payload } = await this.#machine.propose({ body, needs: 1 }, options);
+      found += decodeApplied<number>(payload).result;
+    }
+    return found;
+  }
+}

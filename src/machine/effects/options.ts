@@ -1,0 +1,114 @@
+/** What a handler of effects gets, and the options of `effects`. */
+import { HoldfastError, optionNames, refuseUnknownOptions } from '../../base/index.ts';
+import type { Duration } from '../../client/index.ts';
+import { parseDuration } from '../../client/values/arguments.ts';
+import { callGuarded } from '../../system/index.ts';
+import type { PendingEffect } from './effect.ts';
+
+/** What a handler knows beside the effect. */
+export interface EffectCall<E> extends PendingEffect<E> {
+  /**
+   * Counts the calls for this effect from 1. It includes failures that earlier leaders recorded.
+   */
+  readonly attempt: number;
+  /** Aborts at the `timeout`, and when this node no longer leads. */
+  readonly signal: AbortSignal;
+}
+
+/** The effect is done once the handler has resolved. */
+export type EffectHandler<E> = (effect: E, call: EffectCall<E>) => unknown;
+
+export interface EffectOptions<E> {
+  /** Ends the handling on this node. */
+  readonly signal?: AbortSignal;
+  /** The most handlers that run at a time; 16 by default. */
+  readonly concurrency?: number;
+  /**
+   * A call that takes longer has failed: its `signal` aborts, and another effect takes its place.
+   * Absent: calls may take any time, and the log warns of one that takes more than 30 s.
+   */
+  readonly timeout?: Duration;
+  /**
+   * After so many failed calls an effect becomes a dead letter. Absent: it is tried until it
+   * succeeds. Needs the registry and level 4.
+   */
+  readonly attempts?: number;
+  /**
+   * The pause after a failed call, or a function of the number of failed calls. By default it
+   * doubles from 0.1 to 30 s.
+   */
+  readonly retryDelay?: Duration | ((attempts: number) => Duration);
+  /**
+   * Called with each error of the handler. Absent: a warning of the process reports the third error
+   * for the same effect.
+   */
+  readonly onError?: (error: unknown, call: EffectCall<E>) => void;
+}
+
+/** The options with their defaults. */
+export interface EffectSettings {
+  readonly concurrency: number;
+  readonly timeoutMs: number | undefined;
+  readonly attempts: number;
+  readonly retryDelayMs: (attempts: number) => number;
+}
+
+const NAMES = optionNames<EffectOptions<unknown>>({
+  signal: true,
+  concurrency: true,
+  timeout: true,
+  attempts: true,
+  retryDelay: true,
+  onError: true,
+});
+const DEFAULT_CONCURRENCY = 16;
+const FIRST_PAUSE_MS = 100;
+const LONGEST_PAUSE_MS = 30_000;
+
+/** @throws HoldfastError `invalid-argument` */
+export function effectSettings<E>(
+  handler: EffectHandler<E>,
+  options: EffectOptions<E>,
+): EffectSettings {
+  refuseUnknownOptions('effects', options, NAMES);
+  const { signal, concurrency = DEFAULT_CONCURRENCY, onError = handler } = options;
+  const { timeout, attempts = Infinity, retryDelay } = options;
+  if (typeof handler !== 'function') refuse('the handler is a function');
+  if (typeof onError !== 'function') refuse('onError is a function');
+  if (signal !== undefined && typeof signal.aborted !== 'boolean') {
+    refuse('signal takes an AbortSignal');
+  }
+  checkCount('concurrency', concurrency);
+  if (attempts !== Infinity) checkCount('attempts', attempts);
+  const timeoutMs = timeout === undefined ? undefined : parseDuration(timeout, 'timeout');
+  return { concurrency, timeoutMs, attempts, retryDelayMs: delaysOf(retryDelay) };
+}
+
+function delaysOf(retryDelay: EffectOptions<never>['retryDelay']): (attempts: number) => number {
+  if (retryDelay === undefined) return doubling;
+  if (typeof retryDelay !== 'function') {
+    const ms = delayMs(retryDelay);
+    return () => ms;
+  }
+  return (attempts) =>
+    callGuarded('`retryDelay` of `effects`', () => delayMs(retryDelay(attempts))) ??
+    doubling(attempts);
+}
+
+function delayMs(delay: Duration): number {
+  return delay === 0 ? 0 : parseDuration(delay, 'retryDelay');
+}
+
+function doubling(attempts: number): number {
+  return Math.min(FIRST_PAUSE_MS * 2 ** (attempts - 1), LONGEST_PAUSE_MS);
+}
+
+function checkCount(name: string, count: number): void {
+  if (!Number.isSafeInteger(count) || count < 1) {
+    refuse(`${name} ${count}: it is a whole number from 1`);
+  }
+}
+
+function refuse(rule: string): never {
+  throw new HoldfastError('invalid-argument', `effects: ${rule}`);
+}

@@ -1,0 +1,68 @@
+import { HoldfastError } from '../../base/index.ts';
+import { setImmediate, setTimeout } from '../../system/index.ts';
+
+const FIRST_PAUSE_MS = 50;
+const LONGEST_PAUSE_MS = 2_000;
+
+/**
+ * Reports to the cluster what became of effects. Reports that are added in one turn, or while a
+ * command is under way, share the next one. A command that fails is proposed again: a second report
+ * is harmless.
+ */
+export class Reports<Report> {
+  readonly #propose: (reports: readonly Report[]) => Promise<unknown>;
+  readonly #batchSize: number;
+  /** By the ids of their effects. */
+  readonly #waiting = new Map<string, Report>();
+  #sending: Promise<void> | undefined = undefined;
+  #isClosed = false;
+
+  constructor(propose: (reports: readonly Report[]) => Promise<unknown>, batchSize: number) {
+    this.#propose = propose;
+    this.#batchSize = batchSize;
+  }
+
+  /** Replaces an earlier report about the same effect. */
+  add(id: string, report: Report): void {
+    this.#waiting.set(id, report);
+    this.#sending ??= this.#send();
+  }
+
+  /** Resolves once everything was reported, or one more attempt has failed. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#sending;
+  }
+
+  async #send(): Promise<void> {
+    const waiting = this.#waiting;
+    let pauseMs = FIRST_PAUSE_MS;
+    while (waiting.size > 0) {
+      await new Promise<void>((resolve) => setImmediate(resolve));
+      const batch = this.#nextBatch();
+      try {
+        await this.#propose(batch.map(([, report]) => report));
+        for (const [id, report] of batch) if (waiting.get(id) === report) waiting.delete(id);
+        pauseMs = FIRST_PAUSE_MS;
+      } catch (error) {
+        // A machine that was dropped has no effects any more.
+        if (error instanceof HoldfastError && error.code === 'no-such-machine') waiting.clear();
+        // The effects are still pending, and a later leader gives them out again.
+        if (this.#isClosed) break;
+        await pause(pauseMs);
+        pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+      }
+    }
+    this.#sending = undefined;
+  }
+
+  #nextBatch(): readonly (readonly [string, Report])[] {
+    const batch: [string, Report][] = [];
+    for (const entry of this.#waiting) if (batch.push(entry) === this.#batchSize) break;
+    return batch;
+  }
+}
+
+function pause(ms: number): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, ms));
+}

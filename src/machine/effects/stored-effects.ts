@@ -1,0 +1,131 @@
+/** The effects in a machine's state: the commands that add, end and retry them, and who follows. */
+import { byteStringToUtf8, utf8ToByteString } from '../../base/index.ts';
+import type { GuestCall, TimerRecord } from '../../registry/index.ts';
+import { decodeAnswer } from '../messages.ts';
+import { addChange, Change } from '../state/digest.ts';
+import { lastHash, lastSize, notKept, sealed } from '../state/json.ts';
+import type { EffectTables } from '../state/state.ts';
+import {
+  effectId,
+  pendingEffect,
+  storedEffect,
+  type EffectFailure,
+  type EffectNote,
+  type PendingEffect,
+} from './effect.ts';
+import type { EffectSource } from './handling.ts';
+import { openEffects } from './pending.ts';
+
+type Listener<E> = (made: readonly PendingEffect<E>[]) => void;
+
+export class StoredEffects<E> implements EffectSource<E> {
+  readonly #tables: EffectTables;
+  /** The effects of the commands that are open. */
+  #made: PendingEffect<E>[] = [];
+  #listener: Listener<E> | undefined = undefined;
+  #onDropped: (() => void) | undefined = undefined;
+
+  constructor(tables: EffectTables) {
+    this.#tables = tables;
+  }
+
+  /** The id of the oldest effect, while this process has no handler. */
+  get unhandled(): string | undefined {
+    if (this.#listener !== undefined) return undefined;
+    const [oldest] = this.#tables.effects.keys();
+    return oldest as string | undefined;
+  }
+
+  get oldestDate(): number | undefined {
+    const [oldest] = this.#tables.effectNotes.keys();
+    return oldest === undefined ? undefined : this.noteOf(String(oldest))?.date;
+  }
+
+  has(id: string): boolean {
+    return this.#tables.effects.has(id);
+  }
+
+  noteOf(id: string): EffectNote | undefined {
+    return this.#tables.effectNotes.get(id) as EffectNote | undefined;
+  }
+
+  /** @param date undefined where effects have no notes: below level 4, and without the registry */
+  add(index: number, number: number, effect: E, date: number | undefined): void {
+    const id = effectId(index, number);
+    this.#made.push(storedEffect(id, index, number, this.#store(id, effect, date)));
+  }
+
+  #store(id: string, effect: unknown, date: number | undefined): unknown {
+    let kept: unknown;
+    try {
+      kept = sealed(effect);
+    } catch (cause) {
+      throw notKept('the effect', cause);
+    }
+    addChange(Change.effect, lastHash());
+    const stored = this.#tables.effects.set(id, kept, lastSize() + id.length);
+    if (date !== undefined) this.#note(id, { date });
+    return stored;
+  }
+
+  #note(id: string, note: EffectNote): void {
+    const kept = sealed(note);
+    this.#tables.effectNotes.set(id, kept, lastSize() + id.length);
+  }
+
+  remove(id: string): void {
+    this.#tables.effects.delete(id);
+    this.#tables.effectNotes.delete(id);
+  }
+
+  /**
+   * Notes failed attempts. After its last one an effect becomes a dead letter, if there is space.
+   */
+  fail(failures: readonly EffectFailure[], call: GuestCall): void {
+    for (const { id, attempts, error, isLast } of failures) {
+      if (!this.has(id)) continue;
+      const due = this.noteOf(id)?.date ?? call.date;
+      const header = { isEffect: true, due, attempts, error: utf8ToByteString(error) } as const;
+      if (isLast && call.addDeadLetter(id, { header, body: this.#jsonOf(id) })) this.remove(id);
+      else this.#note(id, { date: due, attempts, error });
+    }
+  }
+
+  #jsonOf(id: string): Uint8Array {
+    return Buffer.from(JSON.stringify(this.#tables.effects.get(id)));
+  }
+
+  /** Makes a dead letter an effect again, with the same id and no attempts. */
+  restore(id: string, { body }: TimerRecord, date: number): void {
+    const text = byteStringToUtf8(id);
+    this.#made.push(pendingEffect(text, this.#store(text, decodeAnswer(body), date)));
+  }
+
+  /** The open commands are kept. */
+  commit(): void {
+    if (this.#made.length === 0) return;
+    const made = this.#made;
+    this.#made = [];
+    this.#listener?.(made);
+  }
+
+  takeBack(): void {
+    this.#made = [];
+  }
+
+  dropped(): void {
+    this.#onDropped?.();
+  }
+
+  /** The listener gets the effects of open commands once these are kept. */
+  follow(listener: Listener<E>, onDropped?: () => void): Iterator<PendingEffect<E>> {
+    this.#listener = listener;
+    this.#onDropped = onDropped;
+    return openEffects(this.#tables.effects, new Set(this.#made.map(({ id }) => id)));
+  }
+
+  unfollow(): void {
+    this.#listener = undefined;
+    this.#onDropped = undefined;
+  }
+}

@@ -1,0 +1,85 @@
+/**
+ * The rules of schedules: their form, which `apply` checks, and their dates, which the leader
+ * finds.
+ */
+import { Cron } from 'croner';
+import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
+import type { MissedRuns, ScheduleRule } from '../registry/index.ts';
+
+/** When a schedule runs. */
+export interface ScheduleOptions {
+  /**
+   * Minute, hour, day of the month, month and weekday, such as `0 2 * * *`; with six fields,
+   * seconds come first. `@hourly`, `@daily`, `@weekly`, `@monthly` and `@yearly` work too.
+   */
+  readonly cron: string;
+  /** A name such as `Europe/Berlin`; `UTC` by default. */
+  readonly timeZone?: string;
+  /**
+   * What follows an outage in which runs were due: `once`, one run for all of them, which is the
+   * default; `all`, each of them in order; `skip`, no run that is more than a minute late.
+   */
+  readonly missed?: MissedRuns;
+}
+
+const NAMES = optionNames<ScheduleOptions>({ cron: true, timeZone: true, missed: true });
+const MISSED: readonly MissedRuns[] = ['once', 'all', 'skip'];
+const MAX_RULE_CHARS = 256;
+const CRON = /^(?:@[a-z]+|[\w*,/#?+-]+(?: [\w*,/#?+-]+){4,5})$/;
+const TIME_ZONE = /^[A-Za-z][\w/+-]*$/;
+const MAX_CACHED_RULES = 1000;
+
+/**
+ * Checks only what is the same on every node. Their time zone data and cron libraries may differ.
+ *
+ * @throws HoldfastError `invalid-value`
+ */
+export function scheduleRule(options: string | ScheduleOptions): ScheduleRule {
+  const given = typeof options === 'string' ? { cron: options } : options;
+  refuseUnknownOptions('schedule', given, NAMES);
+  const { timeZone = 'UTC', missed = 'once' } = given;
+  const cron = typeof given.cron === 'string' ? given.cron.trim().replaceAll(/\s+/g, ' ') : '';
+  if (cron.length > MAX_RULE_CHARS || !CRON.test(cron)) {
+    throw invalid("cron has five or six fields, such as '0 2 * * *'");
+  }
+  if (
+    typeof timeZone !== 'string' ||
+    timeZone.length > MAX_RULE_CHARS ||
+    !TIME_ZONE.test(timeZone)
+  ) {
+    throw invalid("timeZone is a name such as 'Europe/Berlin'");
+  }
+  if (!MISSED.includes(missed)) throw invalid("missed is 'once', 'all' or 'skip'");
+  return { cron, timeZone, missed };
+}
+
+function invalid(rule: string): HoldfastError {
+  return new HoldfastError('invalid-value', `schedule: ${rule}`);
+}
+
+/** The last result for each rule, since many schedules tend to have the same one. */
+const lastRuns = new Map<string, { readonly after: number; readonly due: number }>();
+
+/** Returns the first run after a date. Throws for a rule that is wrong, or has no further run. */
+export function nextRun(cron: string, timeZone: string, after: number): number {
+  const rule = `${cron} ${timeZone}`;
+  const last = lastRuns.get(rule);
+  if (last !== undefined && last.after <= after && after < last.due) return last.due;
+  checkTimeZone(timeZone);
+  const due = new Cron(cron, { timezone: timeZone }).nextRun(new Date(after))?.getTime();
+  if (due === undefined) throw new Error(`'${cron}' names no date in the future`);
+  if (lastRuns.size >= MAX_CACHED_RULES) lastRuns.clear();
+  lastRuns.set(rule, { after, due });
+  return due;
+}
+
+const knownZones = new Set<string>();
+
+function checkTimeZone(timeZone: string): void {
+  if (knownZones.has(timeZone)) return;
+  try {
+    knownZones.add(new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone);
+  } catch {
+    throw new Error(`the leader does not know the time zone '${timeZone}'`);
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * A 32-bit digest of what the present command does, by which replicas are compared. It is a sum, so
+ * the order of changes does not count. The log keeps digests: other rules need a new level.
+ */
+
+/** Of a longer text, about so many characters at even distances count. */
+const SAMPLED_CHARS = 64;
+const PRIME = 0x01000193;
+
+const float = new DataView(new ArrayBuffer(8));
+let digest = 0;
+
+/** The kinds of changes. */
+export const Change = {
+  set: 1,
+  delete: 2,
+  clear: 3,
+  property: 4,
+  result: 5,
+  effect: 6,
+  event: 7,
+  timer: 8,
+  cancel: 9,
+  key: 10,
+} as const;
+
+export function resetDigest(): void {
+  digest = 0;
+}
+
+export function currentDigest(): number {
+  return digest;
+}
+
+/** Adds one change, with the hashes of its subject and of its new value. */
+export function addChange(kind: number, subject = 0, value = 0): void {
+  const hash = mix(mix(kind, subject), value);
+  digest = (digest + Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d)) | 0;
+}
+
+export function mix(hash: number, part: number): number {
+  return Math.imul((hash << 5) | (hash >>> 27), PRIME) ^ part;
+}
+
+export function hashOfNumber(number: number): number {
+  if ((number | 0) === number) return number | 0;
+  float.setFloat64(0, number);
+  return mix(float.getInt32(0), float.getInt32(4));
+}
+
+export function hashOfText(text: string): number {
+  const step = Math.ceil(text.length / SAMPLED_CHARS);
+  let hash = text.length;
+  for (let at = text.length - 1; at >= 0; at -= step) {
+    hash = Math.imul(hash ^ text.charCodeAt(at), PRIME);
+  }
+  return hash;
+}
+
+export function hashOfBytes(bytes: Uint8Array): number {
+  const step = Math.ceil(bytes.length / SAMPLED_CHARS);
+  let hash = bytes.length;
+  for (let at = bytes.length - 1; at >= 0; at -= step) hash = Math.imul(hash ^ bytes[at]!, PRIME);
+  return hash;
+}
+
+/** The hash of the key of a `StateMap` or a `SortedMap`. */
+export function hashOfKey(key: string | number | readonly (string | number)[]): number {
+  if (typeof key === 'string') return hashOfText(key);
+  if (typeof key === 'number') return hashOfNumber(key);
+  return key.reduce<number>((hash, part) => mix(hash, hashOfKey(part)), key.length);
+}

@@ -1,0 +1,56 @@
+/** Keeps the timers and effects that failed for good, until someone retries or discards them. */
+import type { Act } from '../act.ts';
+import type { ByteString } from '../language/basics.ts';
+import { deadLetterKey } from '../language/reserved-keys.ts';
+import {
+  decodeTimer,
+  encodeTimer,
+  type TimerHeader,
+  type TimerRecord,
+} from '../language/timer-record.ts';
+import { GuestRecords } from './guest-records.ts';
+
+/** The changes of dead letters in one command. */
+export class DeadLetters {
+  readonly #act: Act;
+  readonly #records: GuestRecords;
+  readonly #added: [machine: ByteString, id: ByteString, header: TimerHeader][] = [];
+
+  constructor(act: Act) {
+    this.#act = act;
+    this.#records = new GuestRecords(act, act.state.store.deadLetters);
+  }
+
+  get addedBytes(): number {
+    return this.#records.addedBytes;
+  }
+
+  /**
+   * Returns false if the machine has `maxMachineTimers` dead letters. No dead letter is ever
+   * dropped to make space: the caller keeps the work, and tries again later.
+   */
+  add(machine: ByteString, id: ByteString, { header, body }: TimerRecord): boolean {
+    const { limits, date } = this.#act.state;
+    if (this.#records.countOf(machine) >= limits.maxMachineTimers) return false;
+    this.#records.checkChangeCount();
+    const value = encodeTimer({ header: { ...header, failedAt: date }, body });
+    this.#records.put(deadLetterKey(machine, id), { value, expiresAt: undefined });
+    this.#added.push([machine, id, header]);
+    return true;
+  }
+
+  /** Removes a dead letter and returns it; undefined if there is none with this id. */
+  take(machine: ByteString, id: ByteString): TimerRecord | undefined {
+    const key = deadLetterKey(machine, id);
+    const record = this.#records.find(key);
+    const letter = record && decodeTimer(record.value);
+    this.#records.remove(key);
+    return letter;
+  }
+
+  /** Makes the changes as part of the revision under way. */
+  keep(): void {
+    this.#records.keep();
+    for (const added of this.#added) this.#act.state.guests.observer?.deadLetter(...added);
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * Fires timers and schedules. From level 4 on none is lost: its command is applied, or the timer is
+ * postponed, or it becomes a dead letter.
+ */
+import { byteStringToUtf8 } from '../../base/index.ts';
+import type { Act, CommandOf } from '../act.ts';
+import type { Caller } from '../guest.ts';
+import { NO_SESSION, type ByteString } from '../language/basics.ts';
+import { behindName, datedTimerKey, isDatedTimer, nameIn } from '../language/reserved-keys.ts';
+import {
+  CALENDAR_LEVEL,
+  decodeTimer,
+  encodeTimer,
+  type TimerRecord,
+} from '../language/timer-record.ts';
+import type { RegistryRefusal, RegistryResult } from '../language/types.ts';
+import type { RegistryState } from '../state.ts';
+import type { KeyEntry } from '../store/key-version.ts';
+import { DeadLetters } from './dead-letters.ts';
+import { bytesOfRecord } from './guest-growth.ts';
+import { callMachine } from './machines.ts';
+
+/**
+ * A postponed timer is due again after a second, or after 5 ms for each timer of its machine: an
+ * attempt takes two revisions, and 200 a second leave history to others. A lock seldom holds up
+ * many timers, so there the pause doubles from a second up to that.
+ */
+const RETRY = { firstMs: 1000, perTimerMs: 5 };
+/** Rejections whose cause can pass without a change of the program. */
+const TEMPORARY: ReadonlySet<RegistryRefusal['code']> = new Set([
+  'state-full',
+  'overloaded',
+  'locked',
+]);
+/** With `missed: 'skip'`, a run that is later than this does not take place. */
+const MISSED_MS = 60_000;
+
+/** A timer that is due. */
+interface DueTimer extends TimerRecord {
+  readonly machine: ByteString;
+  readonly id: ByteString;
+}
+
+/** Removes a timer that is due, or moves a schedule on, and applies its command. */
+export function fireTimer(state: RegistryState, entry: KeyEntry): void {
+  const { store } = state;
+  const timer = readTimer(state, entry);
+  const { machine, header, body } = timer;
+  const timerBytes = header.rule === undefined ? bytesOfRecord(entry.key, body.length) : 0;
+  if (header.rule === undefined) store.remove(entry, 'expired', '');
+  else if (!advanceSchedule(state, timer)) return;
+  const act = { ...actOfLeader(state), timerBytes, timer: callerOf(timer) };
+  const result = callMachine(act, { type: 'machine', machine, needs: 1, body });
+  state.commit();
+  if (result.type !== 'error') return;
+  if (state.level < CALENDAR_LEVEL) state.guests.observer?.timerLost(machine, result.message);
+  else keepFailed(state, timer, result);
+}
+
+function actOfLeader(state: RegistryState): Act {
+  return { state, session: NO_SESSION, node: '', index: state.store.index };
+}
+
+function readTimer(state: RegistryState, { key, latest }: KeyEntry): DueTimer {
+  const place = { machine: nameIn(key), id: behindName(key) };
+  if (isDatedTimer(key)) return { ...place, ...decodeTimer(latest.value) };
+  const due = state.leaderClock - (state.store.time - latest.expiresAt!);
+  // The machine may keep the bytes, and the store uses their memory again.
+  return { ...place, header: { due }, body: new Uint8Array(latest.value) };
+}
+
+function callerOf({ id, header: { schedule, due = 0 } }: DueTimer): Caller {
+  if (schedule === undefined) return { type: 'timer', id, due };
+  return { type: 'schedule', name: byteStringToUtf8(schedule), due };
+}
+
+/**
+ * Leaves the schedule to the leader, which computes its next run. The command that follows may
+ * replace or cancel it. Returns whether the run that is due takes place.
+ */
+function advanceSchedule(state: RegistryState, timer: DueTimer): boolean {
+  const { attempts, due, error: _error, ...header } = timer.header;
+  const { missed } = header.rule!;
+  const after = missed === 'all' ? (due ?? state.date) : state.date;
+  putDated(state, { ...timer, header: { ...header, after } }, undefined);
+  state.commit();
+  if (due === undefined) return false;
+  return missed !== 'skip' || attempts !== undefined || state.date - due <= MISSED_MS;
+}
+
+function keepFailed(
+  state: RegistryState,
+  timer: DueTimer,
+  { code, message }: RegistryRefusal,
+): void {
+  const { store, guests } = state;
+  const { machine, header } = timer;
+  const attempts = (header.attempts ?? 0) + 1;
+  if (TEMPORARY.has(code) || !addDeadLetter(state, runOf(timer, attempts), message)) {
+    const longestMs = Math.max(RETRY.firstMs, RETRY.perTimerMs * store.timers.of(machine));
+    const doubledMs = code === 'locked' ? RETRY.firstMs * 2 ** (attempts - 1) : Infinity;
+    const pauseMs = Math.min(doubledMs, longestMs);
+    // Only the code: a state that is full has no memory for messages.
+    const postponed = { ...timer, header: { ...header, attempts, error: code } };
+    putDated(state, postponed, state.leaderClock + pauseMs);
+    const why = TEMPORARY.has(code) ? message : `${message}; there is no space for a dead letter`;
+    guests.observer?.timerPostponed(machine, why);
+  }
+  state.commit();
+}
+
+/** The run that failed. That of a schedule gets an id of its own, since the schedule goes on. */
+function runOf(timer: DueTimer, attempts: number): DueTimer {
+  const { rule, after: _after, ...header } = timer.header;
+  const id = rule === undefined ? timer.id : `${header.due}${timer.id}`;
+  return { ...timer, id, header: { ...header, attempts } };
+}
+
+/** Returns false if the machine has too many dead letters, or the state is full. */
+function addDeadLetter(state: RegistryState, timer: DueTimer, error: ByteString): boolean {
+  const { machine, id, header, body } = timer;
+  const letters = new DeadLetters(actOfLeader(state));
+  const isAdded = letters.add(machine, id, { header: { ...header, error }, body });
+  if (!isAdded || letters.addedBytes > state.budget.freeBytes()) return false;
+  letters.keep();
+  return true;
+}
+
+function putDated({ store }: RegistryState, timer: DueTimer, expiresAt: number | undefined): void {
+  const key = datedTimerKey(timer.machine, timer.id);
+  const stored = store.values.store(encodeTimer(timer));
+  store.put({ key, stored, session: NO_SESSION, expiresAt, node: '' });
+}
+
+/**
+ * Takes the next runs of schedules from the leader, whose time zone data thus hold for all
+ * replicas. A schedule without a next run becomes a dead letter.
+ */
+export function planSchedules(
+  { state }: Act,
+  { plans }: CommandOf<'planSchedules'>,
+): RegistryResult {
+  const { store } = state;
+  for (const { key, revision, due, error } of plans) {
+    const entry = store.unplanned.has(key) ? store.find(key) : undefined;
+    // The schedule may have been replaced since the leader read it.
+    if (entry?.live?.modRevision !== revision) continue;
+    const timer = readTimer(state, entry);
+    if (error === '') putDated(state, { ...timer, header: { ...timer.header, due } }, due);
+    else if (addDeadLetter(state, timer, error)) store.remove(entry, 'request', '');
+    // Without a date in its header it does not run then, and is only planned again.
+    else putDated(state, timer, state.leaderClock + MISSED_MS);
+  }
+  return { type: 'done', revision: state.commit() };
+}

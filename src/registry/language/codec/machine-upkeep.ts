@@ -1,0 +1,84 @@
+import type { ByteReader, ByteWriter } from '../../../base/index.ts';
+import type { Revision } from '../basics.ts';
+import type { EntryDigests, MachineUpkeepCommand, SchedulePlan } from '../machine-types.ts';
+import { CALENDAR_LEVEL } from '../timer-record.ts';
+import type { CommandForms } from './command-form.ts';
+import { readCount } from './format.ts';
+
+export const machineUpkeepForms: CommandForms<MachineUpkeepCommand> = {
+  planSchedules: {
+    number: 56,
+    level: CALENDAR_LEVEL,
+    leaderOnly: true,
+    write(writer, { plans }) {
+      writer.varint(plans.length);
+      for (const { key, revision, due, error } of plans) {
+        writer.byteString(key).varint(revision).varint(due).byteString(error);
+      }
+    },
+    read: (reader) => ({
+      type: 'planSchedules',
+      plans: Array.from({ length: readCount(reader, 4) }, () => readPlan(reader)),
+    }),
+  },
+  checkMachines: {
+    number: 57,
+    level: CALENDAR_LEVEL,
+    leaderOnly: true,
+    write(writer, { machines }) {
+      writer.varint(machines.length);
+      for (const machine of machines) writeDigests(writer, machine);
+    },
+    read: (reader) => ({
+      type: 'checkMachines',
+      machines: Array.from({ length: readCount(reader, 2) }, () => readDigests(reader)),
+    }),
+  },
+  migrateMachine: {
+    number: 59,
+    level: CALENDAR_LEVEL,
+    leaderOnly: true,
+    write(writer, { machine, version }) {
+      writer.byteString(machine).varint(version);
+    },
+    read(reader) {
+      const machine = reader.byteString();
+      return { type: 'migrateMachine', machine, version: reader.varint() };
+    },
+  },
+  acceptMachine: {
+    number: 58,
+    level: CALENDAR_LEVEL,
+    isLogged: true,
+    bytesOf: ({ machine }) => machine.length,
+    write(writer, { machine }) {
+      writer.byteString(machine);
+    },
+    read: (reader) => ({ type: 'acceptMachine', machine: reader.byteString() }),
+  },
+};
+
+function readPlan(reader: ByteReader): SchedulePlan {
+  const key = reader.byteString();
+  const revision = reader.varint() as Revision;
+  return { key, revision, due: reader.varint(), error: reader.byteString() };
+}
+
+/** Each index is written as its distance from the one before. */
+function writeDigests(writer: ByteWriter, { machine, indexes, digests }: EntryDigests): void {
+  writer.byteString(machine).varint(indexes.length);
+  for (const [i, index] of indexes.entries()) {
+    writer.varint(index - (indexes[i - 1] ?? 0)).u32(digests[i]! >>> 0);
+  }
+}
+
+function readDigests(reader: ByteReader): EntryDigests {
+  const machine = reader.byteString();
+  const indexes: number[] = [];
+  const digests: number[] = [];
+  for (let left = readCount(reader, 5); left > 0; left--) {
+    indexes.push((indexes.at(-1) ?? 0) + reader.varint());
+    digests.push(reader.u32() | 0);
+  }
+  return { machine, indexes, digests };
+}

@@ -1,0 +1,64 @@
+/**
+ * The value of a dated timer, a schedule or a dead letter: one line of JSON, then the bytes of the
+ * machine's command or effect. Texts in the header are byte strings.
+ */
+import { bytesToByteString, byteStringToBytes, MalformedBytesError } from '../../base/index.ts';
+import type { ByteString } from './basics.ts';
+
+/** The level that brought dated timers, schedules, dead letters and digests of machines. */
+export const CALENDAR_LEVEL = 4;
+
+/** What happens to runs of a schedule whose date passed while the cluster could not run them. */
+export type MissedRuns = 'once' | 'all' | 'skip';
+
+export interface ScheduleRule {
+  readonly cron: ByteString;
+  readonly timeZone: ByteString;
+  readonly missed: MissedRuns;
+}
+
+/** Dates are ms since 1970. */
+export interface TimerHeader {
+  /** The name of the schedule that this is, or that this is a run of. */
+  readonly schedule?: ByteString;
+  /** Only a schedule has it. */
+  readonly rule?: ScheduleRule;
+  /** The next run of a schedule is the first one after this date. */
+  readonly after?: number;
+  /** The date for which it was set. A postponed timer keeps it. */
+  readonly due?: number;
+  readonly isEffect?: true;
+  /** How often it has failed, and the last error. */
+  readonly attempts?: number;
+  readonly error?: ByteString;
+  /** When it became a dead letter. */
+  readonly failedAt?: number;
+}
+
+export interface TimerRecord {
+  readonly header: TimerHeader;
+  readonly body: Uint8Array;
+}
+
+const NEWLINE = 0x0a;
+
+/** No id of another timer begins like that of a schedule. */
+export function scheduleId(name: ByteString): ByteString {
+  return `@${name}`;
+}
+
+export function encodeTimer({ header, body }: TimerRecord): Uint8Array {
+  const line = byteStringToBytes(`${JSON.stringify(header)}\n`);
+  const value = new Uint8Array(line.length + body.length);
+  value.set(line);
+  value.set(body, line.length);
+  return value;
+}
+
+/** The body is a copy, since the store reuses the memory of values. */
+export function decodeTimer(value: Uint8Array): TimerRecord {
+  const end = value.indexOf(NEWLINE);
+  if (end === -1) throw new MalformedBytesError('a timer without a header');
+  const header = JSON.parse(bytesToByteString(value.subarray(0, end))) as TimerHeader;
+  return { header, body: new Uint8Array(value.subarray(end + 1)) };
+}

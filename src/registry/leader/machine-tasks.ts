@@ -1,0 +1,89 @@
+/** What the leader proposes for users' state machines: runs of schedules, digests, migrations. */
+import { byteStringToUtf8, messageOf, oneLine, utf8ToByteString } from '../../base/index.ts';
+import { tryMigration } from '../commands/machine-migration.ts';
+import type { ByteString } from '../language/basics.ts';
+import { BARE_HEADER, encodeCommand } from '../language/codec/command.ts';
+import type { SchedulePlan } from '../language/machine-types.ts';
+import { behindName, nameIn } from '../language/reserved-keys.ts';
+import { CALENDAR_LEVEL, decodeTimer } from '../language/timer-record.ts';
+import type { RegistryState } from '../state.ts';
+
+/** A date takes about 0.3 ms to compute, and up to 10 ms if there is none. */
+const PLANS_PER_COMMAND = 64;
+const MAX_ERROR_CHARS = 500;
+/** Each command with digests costs a sync. A crash leaves the entries of so long without any. */
+const DIGESTS_EVERY_MS = 250;
+const DIGESTS_PER_COMMAND = 10_000;
+const MIGRATE_AGAIN_MS = 60_000;
+
+type Versions = ReadonlyMap<ByteString, number>;
+
+export class MachineTasks {
+  readonly #state: () => RegistryState;
+  /** The cluster time at which the next digests are due. */
+  #digestsAt = -Infinity;
+  /** The cluster time at which a migration that failed is tried again. */
+  #migrationAt = -Infinity;
+
+  constructor(state: () => RegistryState) {
+    this.#state = state;
+  }
+
+  due(time: number): Uint8Array | undefined {
+    return this.#digestsDue(time) ?? this.#plans();
+  }
+
+  /** The command that converts a machine to a version that all members have, if that works. */
+  migration(time: number, cluster: { readonly machines?: Versions }): Uint8Array | undefined {
+    const state = this.#state();
+    const { guests, level } = state;
+    if (!guests.hasNewer || level < CALENDAR_LEVEL || time < this.#migrationAt) return undefined;
+    for (const [machine, version] of cluster.machines ?? []) {
+      if (!guests.needsMigration(machine, version) || guests.digests.diverged.has(machine))
+        continue;
+      if (tryMigration(state, machine, version)) {
+        return encodeCommand(BARE_HEADER, { type: 'migrateMachine', machine, version });
+      }
+      this.#migrationAt = time + MIGRATE_AGAIN_MS;
+    }
+    return undefined;
+  }
+
+  /** The command with the digests that the log lacks; undefined if it has all. */
+  digests(): Uint8Array | undefined {
+    const machines = this.#state().guests.digests.unchecked(DIGESTS_PER_COMMAND);
+    if (machines.length === 0) return undefined;
+    return encodeCommand(BARE_HEADER, { type: 'checkMachines', machines });
+  }
+
+  #digestsDue(time: number): Uint8Array | undefined {
+    const command = time < this.#digestsAt ? undefined : this.digests();
+    if (command !== undefined) this.#digestsAt = time + DIGESTS_EVERY_MS;
+    return command;
+  }
+
+  #plans(): Uint8Array | undefined {
+    const { unplanned } = this.#state().store;
+    if (unplanned.size === 0) return undefined;
+    const plans: SchedulePlan[] = [];
+    for (const key of unplanned) {
+      const plan = this.#plan(key);
+      if (plans.push(plan) === PLANS_PER_COMMAND || plan.error !== '') break;
+    }
+    return encodeCommand(BARE_HEADER, { type: 'planSchedules', plans });
+  }
+
+  #plan(key: ByteString): SchedulePlan {
+    const { store, guests } = this.#state();
+    const { value, modRevision: revision } = store.find(key)!.latest;
+    const { rule, after = 0 } = decodeTimer(value).header;
+    const [cron, timeZone] = [byteStringToUtf8(rule!.cron), byteStringToUtf8(rule!.timeZone)];
+    try {
+      const due = guests.known.get(nameIn(key))!.nextRun!(cron, timeZone, after);
+      return { key, revision, due, error: '' };
+    } catch (error) {
+      const why = utf8ToByteString(oneLine(messageOf(error), MAX_ERROR_CHARS));
+      return { key, revision, due: 0, error: `schedule ${behindName(key).slice(1)}: ${why}` };
+    }
+  }
+}

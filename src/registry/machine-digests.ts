@@ -1,0 +1,94 @@
+/**
+ * Notices when a machine of this replica does something else with an entry of the log than it did
+ * on the leader: after an edit of `apply` without a new version, or if `apply` is not
+ * deterministic.
+ *
+ * Each replica notes a digest of what the machine did in each entry. The leader appends its digests
+ * to the log, and every replica compares them with its own, also when it replays its log. A
+ * difference changes nothing in the replicated state, so it cannot stop a cluster.
+ */
+import type { ByteString } from './language/basics.ts';
+import type { EntryDigests } from './language/machine-types.ts';
+
+/** Without a leader that appends digests, a replica forgets the older half of so many. */
+const MAX_UNCHECKED = 100_000;
+
+interface Unchecked {
+  readonly indexes: number[];
+  readonly digests: number[];
+}
+
+export class MachineDigests {
+  readonly #unchecked = new Map<ByteString, Unchecked>();
+  /** The first log index that differed, by machine. Snapshots keep it with the state it spoiled. */
+  diverged: ReadonlyMap<ByteString, number> = new Map();
+
+  /** Adds the digest of one command to that of its entry. */
+  note(machine: ByteString, index: number, digest: number): void {
+    if (this.diverged.has(machine)) return;
+    let own = this.#unchecked.get(machine);
+    if (own === undefined) this.#unchecked.set(machine, (own = { indexes: [], digests: [] }));
+    const { indexes, digests } = own;
+    const last = indexes.length - 1;
+    if (last >= 0 && indexes[last] === index) {
+      digests[last] = (Math.imul(digests[last]!, 31) + digest) | 0;
+      return;
+    }
+    if (indexes.length >= MAX_UNCHECKED) forget(own, MAX_UNCHECKED / 2);
+    indexes.push(index);
+    digests.push(digest | 0);
+  }
+
+  /** The digests that the log does not have yet: for `limit` entries at most. */
+  unchecked(limit: number): readonly EntryDigests[] {
+    const all: EntryDigests[] = [];
+    let left = limit;
+    for (const [machine, own] of this.#unchecked) {
+      const indexes = own.indexes.slice(0, left);
+      if (indexes.length > 0) all.push({ machine, indexes, digests: own.digests.slice(0, left) });
+      left -= indexes.length;
+    }
+    return all;
+  }
+
+  /**
+   * Compares the leader's digests with those of this replica, which has none for the entries in its
+   * snapshot. Returns the first log index that differs.
+   */
+  check({ machine, indexes, digests }: EntryDigests): number | undefined {
+    const own = this.#unchecked.get(machine);
+    if (own === undefined) return undefined;
+    let at = 0;
+    for (const [i, index] of indexes.entries()) {
+      while (at < own.indexes.length && own.indexes[at]! < index) at++;
+      if (own.indexes[at] !== index || own.digests[at++] === digests[i]) continue;
+      this.#unchecked.delete(machine);
+      this.diverged = new Map(this.diverged).set(machine, index);
+      return index;
+    }
+    forget(own, at);
+    return undefined;
+  }
+
+  /** The present state of the machine counts as right, or the machine was dropped. */
+  reset(machine: ByteString): void {
+    this.#unchecked.delete(machine);
+    if (!this.diverged.has(machine)) return;
+    this.diverged = new Map(Array.from(this.diverged).filter(([name]) => name !== machine));
+  }
+}
+
+function forget({ indexes, digests }: Unchecked, count: number): void {
+  indexes.splice(0, count);
+  digests.splice(0, count);
+}
+
+/** Says what happened to a machine, why, and how to go on. */
+export function describeDivergence(machine: ByteString, index: number): string {
+  return (
+    `machine ${machine} did something else at log index ${index} than when the entry was first ` +
+    'applied, so this node does not serve it. Likely causes: `apply` was changed without a new ' +
+    '`version`, or it uses a clock, randomness or other outside data. Restart with the earlier ' +
+    `code, or keep the present state: \`holdfast machine accept ${machine}\``
+  );
+}

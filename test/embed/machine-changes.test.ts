@@ -1,0 +1,212 @@
+/** Machines whose code changes between two starts of their nodes, or differs between nodes. */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test, type TestContext } from 'node:test';
+import {
+  connect,
+  defineStateMachine,
+  FileLogStore,
+  Holdfast,
+  op,
+  StateMap,
+  type HoldfastNode,
+  type RegistryNodeOptions,
+} from '../../src/index.ts';
+import { formatMetrics } from '../../src/metrics/index.ts';
+import { SETTINGS, startCluster, until } from './support/cluster.ts';
+
+type Machines = NonNullable<RegistryNodeOptions['machines']>;
+
+/** Starts one node again and again on the same data. */
+function restarts(t: TestContext) {
+  const path = mkdtempSync(join(tmpdir(), 'holdfast-changes-'));
+  t.after(() => rmSync(path, { recursive: true, force: true }));
+  const lines: string[] = [];
+  const start = (machines: Machines, settings = {}): Promise<HoldfastNode> =>
+    Holdfast.start({
+      id: 'a',
+      listen: '127.0.0.1:0',
+      store: new FileLogStore({ path }),
+      machines,
+      settings: { ...SETTINGS, ...settings },
+      log: (_, line) => lines.push(line),
+    });
+  return { start, logged: (pattern: RegExp) => lines.filter((line) => pattern.test(line)) };
+}
+
+const seatsUpTo = (most: number) =>
+  defineStateMachine({
+    name: 'seats',
+    state: () => ({ taken: new StateMap<number, boolean>() }),
+    apply: ({ taken }, seat: number) => void (taken.size < most && taken.set(seat, true)),
+    query: ({ taken }) => taken.size,
+  });
+const other = defineStateMachine({ name: 'other', state: () => ({}), apply: () => 'served' });
+const DIVERGED = { code: 'wrong-version', outcome: 'not-applied', message: /log index \d+/ };
+
+test('[SM-210] an edited apply is noticed on replay, and the earlier code heals it', async (t) => {
+  const { start, logged } = restarts(t);
+  const [seats, edited] = [seatsUpTo(5), seatsUpTo(2)];
+  const indexes: number[] = [];
+  {
+    await using node = await start({ seats, other });
+    for (let seat = 0; seat < 5; seat++)
+      indexes.push((await node.machine(seats).propose(seat)).index);
+  }
+  {
+    await using node = await start({ seats: edited, other }, { snapshotEveryEntries: 20 });
+    await assert.rejects(node.machine(edited).query(), DIVERGED);
+    await assert.rejects(node.machine(edited).propose(9), DIVERGED);
+    const nested = node.registry.txn().then(op.put('k', ''), await node.machine(edited).op(9));
+    await assert.rejects(nested.commit(), DIVERGED);
+    assert.equal((await node.machine(other).propose(1)).result, 'served');
+    for (let i = 0; i < 60; i++) await node.registry.put('key', `${i}`);
+    assert.match(formatMetrics(node.metrics()), /holdfast_machine_diverged\{machine="seats"\} 1/);
+    assert.equal(
+      logged(new RegExp(`seats did something else at log index ${indexes[2]} `)).length,
+      1,
+    );
+  }
+  await using node = await start({ seats, other });
+  assert.equal(await node.machine(seats).query(), 5);
+  assert.equal((await node.registry.get('key'))?.text(), '59');
+});
+
+test('[SM-210] a snapshot keeps the mark, until an operator accepts the state', async (t) => {
+  const { start } = restarts(t);
+  const [seats, edited] = [seatsUpTo(5), seatsUpTo(2)];
+  {
+    await using node = await start({ seats });
+    for (let seat = 0; seat < 5; seat++) await node.machine(seats).propose(seat);
+  }
+  {
+    await using node = await start({ seats: edited });
+    await node.registry.revision();
+    await node.saveSnapshot();
+  }
+  {
+    await using node = await start({ seats: edited });
+    await assert.rejects(node.machine(edited).query(), DIVERGED);
+    await node.machine(edited).accept();
+    assert.equal(await node.machine(edited).query(), 2);
+  }
+  await using node = await start({ seats: edited });
+  assert.equal(await node.machine(edited).query(), 2);
+});
+
+const idsBy = (name: string, make: (uuid: () => string) => string) =>
+  defineStateMachine({
+    name,
+    state: () => ({ ids: new StateMap<string, number>() }),
+    apply({ ids }, _: null, { random }) {
+      for (let i = 0; i < 2; i++) ids.set(make(random.uuid), random());
+    },
+    query: ({ ids }) => [...ids],
+  });
+
+test('[SM-210] followers notice randomness in apply, but not that of the context', async () => {
+  const [wrong, right] = [idsBy('wrong', () => randomUUID()), idsBy('right', (uuid) => uuid())];
+  const settings = { ...SETTINGS, electionTimeoutMs: 1000 };
+  await using cluster = await startCluster(() => ({ machines: { wrong, right }, settings }));
+  const leader = await cluster.leader();
+  await Promise.all([right, right, wrong].map((one) => leader.machine(one).propose(null)));
+  const ids = await leader.machine(right).query();
+  assert.equal(new Set(ids.flat()).size, 8);
+  for (const [id, number] of ids) {
+    assert.match(id, /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+    assert.ok(number >= 0 && number < 1);
+  }
+  for (const follower of cluster.nodes.filter((node) => node !== leader)) {
+    await until('the mark', () =>
+      formatMetrics(follower.metrics()).includes('diverged{machine="wrong"} 1'),
+    );
+    await assert.rejects(follower.machine(wrong).propose(null), DIVERGED);
+    assert.deepEqual(await follower.machine(right).query(), ids);
+    await follower.registry.put('key', 'value');
+  }
+  await using client = await connect({ endpoints: cluster.endpoints });
+  const marks = (await client.status()).map(({ status }) =>
+    Math.sign(status!.machines!.find(({ name }) => name === 'wrong')!.divergedAt!),
+  );
+  assert.deepEqual(
+    marks.toSorted((a, b) => a - b),
+    [0, 1, 1],
+  );
+});
+
+const renamed = (migrate: boolean | 'throws') =>
+  defineStateMachine({
+    name: 'seats',
+    version: 2,
+    state: () => ({
+      taken: new StateMap<number, boolean>(),
+      booked: new StateMap<string, number>(),
+    }),
+    migrate: {
+      2({ taken, booked }) {
+        for (const seat of taken.keys()) booked.set(`seat ${seat}`, seat);
+        taken.clear();
+        if (migrate === 'throws') throw new Error('not yet');
+      },
+    },
+    apply({ taken, booked }, seat: number, { version }) {
+      if (version >= 2) booked.set(`seat ${seat}`, seat);
+      else taken.set(seat, true);
+    },
+    query: ({ taken, booked }) => [taken.size, booked.size],
+  });
+
+test('[SM-211] migrate converts the state once, and a failure keeps the old version', async (t) => {
+  const { start, logged } = restarts(t);
+  const [seats, failing, next] = [seatsUpTo(5), renamed('throws'), renamed(true)];
+  {
+    await using node = await start({ seats });
+    for (const seat of [1, 2]) await node.machine(seats).propose(seat);
+  }
+  {
+    await using node = await start({ seats: failing });
+    await node.machine(failing).propose(3);
+    await until('the warning', () => logged(/cannot migrate to version 2: .*not yet/).length > 0);
+    assert.deepEqual(await node.machine(failing).query(), [3, 0]);
+  }
+  for (const seat of [4, 5]) {
+    await using node = await start({ seats: next });
+    await until('version 2', async () => (await node.machine(next).query())[0] === 0);
+    await node.machine(next).propose(seat);
+    assert.deepEqual(await node.machine(next).query(), [0, seat]);
+  }
+});
+
+test('[SM-211] the log names a property of a snapshot that the code lacks', async (t) => {
+  const { start, logged } = restarts(t);
+  const seats = seatsUpTo(5);
+  {
+    await using node = await start({ seats });
+    await node.machine(seats).propose(1);
+    await node.saveSnapshot();
+  }
+  const lacking = defineStateMachine({ name: 'seats', state: () => ({ booked: 0 }), apply() {} });
+  await using _ = await start({ seats: lacking });
+  assert.equal(logged(/machine seats has data in taken/).length, 1);
+});
+
+test('[SM-212] a lone node takes a new machine at once, and drops one for good', async (t) => {
+  const { start } = restarts(t);
+  {
+    await using node = await start({});
+    await node.registry.put('key', 'value');
+  }
+  {
+    await using node = await start({ other }, { levelDelayMs: 60_000 });
+    await node.machine(other).propose(1);
+    await using client = await connect({ endpoints: [node.address] });
+    await client.registry.dropMachine('other');
+    const [only] = await client.status();
+    assert.deepEqual(only!.status!.droppedMachines, [{ name: 'other', isNeeded: false }]);
+  }
+  await using node = await start({});
+  await node.registry.put('key', 'again');
+});

@@ -1,0 +1,166 @@
+/** The date in `apply`, timers with a date, and schedules. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ScheduleOptions } from '../../src/machine/index.ts';
+import { refused, type Rig } from '../registry/rig.ts';
+import {
+  calendarRig,
+  callsOf,
+  deadLettersOf,
+  runUntil,
+  setClock,
+  settle,
+} from './support/calendar.ts';
+import { commandOf, run, scriptedRig, type Script } from './support/scripted.ts';
+
+const NOTE: Script = { notesCall: true };
+const BERLIN = { cron: '0 2 * * *', timeZone: 'Europe/Berlin' };
+
+const duesOf = (rig: Rig): readonly string[] => callsOf(rig).map(({ due }) => due!.slice(5, 16));
+
+function scheduled(date: string, when: string | ScheduleOptions, script = NOTE): Rig {
+  const rig = calendarRig(date);
+  run(rig, { schedule: ['job', when, script] });
+  settle(rig);
+  return rig;
+}
+
+test('[SM-200] the date is the clock of the leader, and never goes back', () => {
+  const rig = calendarRig('2027-01-10T12:00:00Z');
+  run(rig, NOTE);
+  setClock(rig, '2026-01-01T00:00:00Z');
+  const copy = rig.restored(rig.snapshot());
+  for (const replica of [rig, copy]) {
+    run(replica, NOTE);
+    setClock(replica, '2027-01-11T00:00:00Z');
+    run(replica, NOTE);
+    assert.deepEqual(
+      callsOf(replica).map(({ date }) => date!.slice(0, 13)),
+      ['2027-01-10T12', '2027-01-10T12', '2027-01-11T00'],
+    );
+  }
+});
+
+test('[SM-201] a timer with a date fires then, also if cluster time stood still', () => {
+  const rig = calendarRig('2027-01-10T12:00:00Z');
+  const [id] = run(rig, { at: [Date.parse('2027-01-10T13:00:00Z'), NOTE] }).set;
+  run(rig, { at: [Date.parse('2027-01-12T00:00:00Z'), NOTE] });
+  runUntil(rig, '2027-01-10T12:59:59.999Z');
+  assert.deepEqual(callsOf(rig), []);
+  runUntil(rig, '2027-01-10T14:00:00Z');
+  const date = '2027-01-10T13:00:00.000Z';
+  assert.deepEqual(callsOf(rig), [{ date, type: 'timer', id, due: date }]);
+  const copy = rig.restored(rig.snapshot());
+  setClock(copy, '2027-01-13T00:00:00Z');
+  copy.tick();
+  assert.deepEqual(duesOf(copy), ['01-10T13:00', '01-12T00:00']);
+});
+
+test('[SM-201] a date or a delay that has passed means now, but not in the same entry', () => {
+  const rig = calendarRig('2027-01-10T12:00:00Z');
+  run(rig, { at: [Date.parse('2020-01-01T00:00:00Z'), NOTE], after: [[-1500.5, NOTE]] });
+  rig.tick();
+  assert.equal(callsOf(rig).length, 0);
+  rig.time += 1;
+  rig.tick();
+  assert.equal(callsOf(rig).length, 2);
+});
+
+test('[SM-201] a timer with a date can be cancelled, and takes no seconds or delays', () => {
+  const rig = calendarRig('2027-01-10T12:00:00Z');
+  const { set } = run(rig, { at: [Date.parse('2027-01-10T13:00:00Z'), NOTE] });
+  assert.deepEqual(run(rig, { cancel: [set[0]!, set[0]!] }).cancelled, [true, false]);
+  runUntil(rig, '2027-01-11T00:00:00Z');
+  assert.deepEqual(callsOf(rig), []);
+  for (const date of [1_800_000_000, 5000, 1e20]) {
+    assert.match(
+      refused(rig.do(commandOf({ at: [date, NOTE] })), 'invalid-command'),
+      /ms since 1970/,
+    );
+  }
+});
+
+test('[SM-202] a schedule runs once a night when daylight saving begins and ends', () => {
+  const spring = scheduled('2027-03-26T12:00:00Z', { ...BERLIN, cron: '30 2 * * *' });
+  runUntil(spring, '2027-03-29T12:00:00Z');
+  assert.deepEqual(duesOf(spring), ['03-27T01:30', '03-28T01:00', '03-29T00:30']);
+  const autumn = scheduled('2027-10-29T12:00:00Z', BERLIN);
+  runUntil(autumn, '2027-11-01T12:00:00Z');
+  assert.deepEqual(duesOf(autumn), ['10-30T00:00', '10-31T00:00', '11-01T01:00']);
+  assert.deepEqual(callsOf(autumn)[0], {
+    date: '2027-10-30T00:00:00.000Z',
+    type: 'schedule',
+    name: 'job',
+    due: '2027-10-30T00:00:00.000Z',
+  });
+});
+
+test('[SM-202] runs that an outage missed happen once, all, or not at all', () => {
+  const expected = {
+    once: ['01-11T01:00', '01-14T01:00'],
+    all: ['01-11T01:00', '01-12T01:00', '01-13T01:00', '01-14T01:00'],
+    skip: ['01-14T01:00'],
+  };
+  for (const missed of ['once', 'all', 'skip'] as const) {
+    const rig = scheduled('2027-01-10T12:00:00Z', { ...BERLIN, missed });
+    setClock(rig, '2027-01-13T12:00:00Z');
+    rig.time += 1;
+    runUntil(rig, '2027-01-14T12:00:00Z');
+    assert.deepEqual(duesOf(rig), expected[missed], missed);
+  }
+});
+
+test('[SM-202] a schedule that is set again keeps its next run, unless its rule changes', () => {
+  const rig = scheduled('2027-01-10T12:00:00Z', BERLIN);
+  const { revision } = rig.machine;
+  run(rig, { schedule: ['job', BERLIN, NOTE] });
+  assert.equal(rig.machine.revision, revision);
+  run(rig, { schedule: ['job', '0 18 * * *', NOTE] });
+  runUntil(rig, '2027-01-11T12:00:00Z');
+  run(rig, { unschedule: 'job' });
+  runUntil(rig, '2027-01-20T12:00:00Z');
+  assert.deepEqual(duesOf(rig), ['01-10T18:00']);
+});
+
+test('[SM-202] a run can end its own schedule, and one that throws does not', () => {
+  const ending = scheduled('2027-01-10T12:00:00Z', '@daily', { ...NOTE, unschedule: 'job' });
+  runUntil(ending, '2027-01-13T12:00:00Z');
+  assert.deepEqual(duesOf(ending), ['01-11T00:00']);
+  const failing = scheduled('2027-01-10T12:00:00Z', '@daily', { fails: true });
+  runUntil(failing, '2027-01-13T12:00:00Z');
+  assert.deepEqual(
+    deadLettersOf(failing).map(({ schedule, due }) => `${schedule} ${new Date(due!).getUTCDate()}`),
+    ['job 11', 'job 12', 'job 13'],
+  );
+});
+
+test('[SM-203] replicas take the dates of a schedule from the log, and compute none', () => {
+  const rig = calendarRig('2027-01-10T12:00:00Z');
+  run(rig, { schedule: ['job', BERLIN, NOTE] });
+  const plan = (revision: number, due: string): unknown => {
+    const one = { key: '\0cm\0@job', revision: revision as never, due: Date.parse(due), error: '' };
+    return rig.do({ type: 'planSchedules', plans: [one] });
+  };
+  plan(rig.machine.revision - 1, '2027-01-10T13:00:00Z');
+  plan(rig.machine.revision, '2027-01-10T14:00:00Z');
+  runUntil(rig, '2027-01-10T20:00:00Z');
+  assert.deepEqual(duesOf(rig), ['01-10T14:00']);
+});
+
+test('[SM-203] a rule without a date is a dead letter, and a malformed one is rejected', () => {
+  const wrong = [
+    [{ ...BERLIN, timeZone: 'Europe/Berln' }, /time zone 'Europe\/Berln'/],
+    ['0 0 30 2 *', /no date/],
+    ['61 * * * *', /61/],
+  ] as const;
+  for (const [when, why] of wrong) {
+    const rig = scheduled('2027-01-10T12:00:00Z', when);
+    assert.match(deadLettersOf(rig)[0]!.error!, why);
+    assert.equal(rig.machine.machineSizes[0]!.timers, 0);
+  }
+  const rig = scriptedRig();
+  for (const when of ['every night', '0 2 * *', '2027-01-01T00:00:00']) {
+    const result = rig.do(commandOf({ schedule: ['job', when, NOTE] }));
+    assert.match(refused(result, 'invalid-command'), /five or six fields/);
+  }
+});

@@ -1,0 +1,92 @@
+/** The digest of a command changes with everything that the command does, and with nothing else. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { DefinedGuest } from '../../src/machine/guest.ts';
+import { SortedMap, StateMap, type CommandContext } from '../../src/machine/index.ts';
+import { resultOf, Rig } from '../registry/rig.ts';
+
+const firstState = () => ({
+  map: new StateMap<string, unknown>(),
+  sorted: new SortedMap<[number, string], unknown>(),
+  value: 0 as unknown,
+});
+type Step = (
+  state: ReturnType<typeof firstState>,
+  context: CommandContext<unknown, 0, 0 | 1>,
+) => unknown;
+
+function digestOf(step: Step): number {
+  const guest = new DefinedGuest({
+    writes: [''],
+    state: firstState,
+    apply(state, command: 0 | 1, context) {
+      if (command === 1) return step(state, context);
+      for (const key of ['x', 'y']) state.map.set(key, 0);
+      return state.sorted.set([0, 'x'], 0);
+    },
+  });
+  const rig = new Rig({}, () => new Map([['m', guest]]));
+  rig.raise();
+  for (const body of ['c0', 'c1']) {
+    resultOf(
+      rig.do({ type: 'machine', machine: 'm', needs: 1, body: Buffer.from(body) }),
+      'machine',
+    );
+  }
+  return guest.digest;
+}
+
+const VALUES = [0, 1, 0.5, 0.25, 2 ** 40, 'a', 'b', true, false, null, [1, 2], [2, 1], { a: 3 }];
+const STEPS: readonly Step[] = [
+  () => undefined,
+  ...VALUES.flatMap((value): Step[] => [
+    () => value,
+    ({ map }) => map.set('k', value),
+    ({ sorted }) => sorted.set([1, 'k'], value),
+    (state) => void (state.value = [value]),
+    (_, { effect }) => effect(value),
+    (_, { keys }) => keys.put('k', JSON.stringify(value)),
+  ]),
+  ({ map }) => map.set('other', 0),
+  ({ map }) => void map.delete('x'),
+  ({ map }) => void map.delete('y'),
+  ({ map }) => map.clear(),
+  ({ sorted }) => void sorted.delete([0, 'x']),
+  (_, { keys }) => keys.put('k', '0', { ttl: 5 }),
+  (_, { keys }) => keys.delete('k'),
+  (_, { emit }) => emit(0),
+  (_, { emit }) => emit(1),
+  (_, { emit }) => emit('topic', 0),
+  (_, { after }) => void after(5, 0),
+  (_, { after }) => void after(6, 0),
+  (_, { after, cancel }) => void cancel(after(5, 0)),
+  (_, { at }) => void at(2e12, 0),
+  (_, { schedule }) => schedule('s', '@daily', 0),
+  (_, { schedule }) => schedule('s', '@hourly', 0),
+  (_, { random }) => [random(), random.uuid()],
+];
+
+test('[SM-210] each kind of change gives another digest, by rules that stay as they are', () => {
+  const digests = STEPS.map(digestOf);
+  assert.equal(new Set(digests).size, STEPS.length);
+  // Logs keep digests and random values, so this number changes only with a new level.
+  assert.equal(
+    digests.reduce((sum, one) => (sum + one) | 0),
+    -2081785906,
+  );
+});
+
+test('[SM-210] the order of changes, reads and the length of a value do not matter', () => {
+  const long = 'x'.repeat(200_000);
+  const one = digestOf(({ map }) => {
+    map.set('a', 1);
+    map.set('b', long);
+  });
+  const other = digestOf(({ map }) => {
+    map.set('b', long);
+    map.get('b');
+    map.delete('absent');
+    map.set('a', 1);
+  });
+  assert.equal(one, other);
+});
