@@ -8,6 +8,8 @@ import type { LeadershipOptions, Leaderships, NodeLeadership } from './leadershi
 export interface LocalMachine {
   /** Returns the machine that the node has now. Re-installing the node replaces it. */
   readonly guest: () => unknown;
+  /** False while the node does not serve the machine, since its results differ from the log's. */
+  readonly isServed: () => boolean;
   /** Those of the node, until it is stopped. */
   readonly leaderships: (options: LeadershipOptions) => AsyncIterable<NodeLeadership>;
   /**
@@ -29,9 +31,14 @@ export interface LocalDefinition<Calls> {
 /** How long a node that is stopped waits for work that it has begun as the leader. */
 const FINISHING_MS = 2_000;
 
+interface HostRegistry {
+  machineOf(name: string): unknown;
+  serves(name: string): boolean;
+}
+
 /** Finds the machines of one node. */
 export class LocalMachines {
-  readonly #guest: (name: string) => unknown;
+  readonly #registry: () => HostRegistry;
   readonly #leaderships: Leaderships;
   readonly #warn: (text: string) => void;
   readonly #stopping = new AbortController();
@@ -39,12 +46,12 @@ export class LocalMachines {
   readonly #machines = new Map<string, LocalMachine>();
 
   constructor(
-    guest: (name: string) => unknown,
+    registry: () => HostRegistry,
     leaderships: Leaderships,
     warn: (text: string) => void,
   ) {
     this.#warn = warn;
-    this.#guest = guest;
+    this.#registry = registry;
     this.#leaderships = leaderships;
   }
 
@@ -80,7 +87,8 @@ export class LocalMachines {
     const known = this.#machines.get(name);
     if (known !== undefined) return known;
     const machine: LocalMachine = {
-      guest: () => this.#guest(name),
+      guest: () => this.#registry().machineOf(name),
+      isServed: () => this.#registry().serves(name),
       leaderships: ({ signal }) => {
         const { signal: stopping } = this.#stopping;
         const ends = signal === undefined ? stopping : AbortSignal.any([signal, stopping]);

@@ -143,7 +143,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     this.#server = server;
     this.#parts = parts;
     this.#machines = new LocalMachines(
-      (name) => server.registry.machineOf(name),
+      () => server.registry,
       around.leaderships,
       (text) => around.log.write('warn', text),
     );

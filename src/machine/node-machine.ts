@@ -49,7 +49,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
   async effects(handler: EffectHandler<E>, options: EffectOptions<E> = {}): Promise<void> {
     const settings = effectSettings(handler, options);
     this.#guest();
-    const { leaderships, beforeStop, warn } = this.#local;
+    const { leaderships, beforeStop, warn, isServed } = this.#local;
     await handleOnce(this.#local, {
       handler,
       options,
@@ -57,6 +57,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
       leaderships,
       beforeStop,
       warn,
+      isServed,
       source: () => this.#guest().stored,
       acknowledge: (ids) => this.acknowledge(ids),
       reportFailures: (failures) => this.#reportFailures(failures),

@@ -1,5 +1,7 @@
 import { finish, FIRST_LEVEL, type StateEntry } from '../base/index.ts';
 import { EntryApplier } from './entry-applier.ts';
+import { refuseDiverged } from './commands/machines.ts';
+import { machineOfEvents } from './language/reserved-keys.ts';
 import { skippedEntries } from './commands/skips.ts';
 import { checkBounds, checkLockName } from './queries/bounds.ts';
 import { type Guest, Guests, type GuestSize, type GuestVersions } from './guest.ts';
@@ -182,6 +184,11 @@ export class RegistryStateMachine {
     return this.#state.guests.versions;
   }
 
+  /** False for a machine that differs from the digests in the log. */
+  serves(machine: ByteString): boolean {
+    return !this.#state.guests.digests.diverged.has(machine);
+  }
+
   /** See `StateMachine.isSuspect`. */
   get isSuspect(): boolean {
     return this.#state.guests.digests.diverged.size > 0;
@@ -292,8 +299,10 @@ export class RegistryStateMachine {
       : this.#state.store.locks.keyOf(place.name, place.session);
   }
 
-  /** Returns a refusal when no key is as long as the range's bounds: it cannot be watched. */
+  /** Returns a rejection for a watch with too long bounds, or of a machine that is not served. */
   refuseRange(range: KeyRange): RegistryRefusal | undefined {
+    const machine = machineOfEvents(range.start);
+    if (machine !== undefined && !this.serves(machine)) return refuseDiverged(this.#state, machine);
     return checkBounds(this.#state, range);
   }
 

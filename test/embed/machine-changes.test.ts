@@ -10,6 +10,7 @@ import {
   defineStateMachine,
   FileLogStore,
   Holdfast,
+  ofType,
   op,
   StateMap,
   type HoldfastNode,
@@ -60,6 +61,7 @@ test('[SM-210] an edited apply is noticed on replay, and the earlier code heals 
     await using node = await start({ seats: edited, other }, { snapshotEveryEntries: 20 });
     await assert.rejects(node.machine(edited).query(), DIVERGED);
     await assert.rejects(node.machine(edited).propose(9), DIVERGED);
+    await assert.rejects(node.machine(edited).watch()[Symbol.asyncIterator]().next(), DIVERGED);
     const nested = node.registry.txn().then(op.put('k', ''), await node.machine(edited).op(9));
     await assert.rejects(nested.commit(), DIVERGED);
     assert.equal((await node.machine(other).propose(1)).result, 'served');
@@ -73,6 +75,30 @@ test('[SM-210] an edited apply is noticed on replay, and the earlier code heals 
   await using node = await start({ seats, other });
   assert.equal(await node.machine(seats).query(), 5);
   assert.equal((await node.registry.get('key'))?.text(), '59');
+});
+
+const mailsTo = (to: string) =>
+  defineStateMachine({
+    name: 'mails',
+    effect: ofType<string>(),
+    state: () => ({}),
+    apply: (_state, _: null, { effect }) => effect(to),
+  });
+
+test('[SM-210] the effects of an edited apply wait until it is accepted', async (t) => {
+  const { start } = restarts(t);
+  const [mails, edited] = [mailsTo('Ann'), mailsTo('everybody')];
+  {
+    await using node = await start({ mails });
+    await node.machine(mails).propose(null);
+  }
+  await using node = await start({ mails: edited });
+  const sent: string[] = [];
+  void node.machine(edited).effects((to) => void sent.push(to));
+  for (let i = 0; i < 5; i++) await node.registry.put('key', 'value');
+  assert.equal(sent.length, 0);
+  await node.machine(edited).accept();
+  await until('the effect', () => sent.includes('everybody'));
 });
 
 test('[SM-210] a snapshot keeps the mark, until an operator accepts the state', async (t) => {

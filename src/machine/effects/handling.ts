@@ -36,6 +36,8 @@ export interface HandlingParts<E> {
   /** Absent without the registry, which keeps dead letters. */
   readonly reportFailures?: (failures: readonly EffectFailure[]) => Promise<unknown>;
   readonly warn: (text: string) => void;
+  /** While it returns false, no effect is handed out. Absent: always true. */
+  readonly isServed?: () => boolean;
   /**
    * Has the node call `finish` before it stops, and wait a moment for it. Returns a function that
    * takes it back.
@@ -51,10 +53,10 @@ export interface HandlingParts<E> {
  * the options has aborted, and the last handler has ended.
  */
 export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
-  const { handler, options, settings, warn, reportFailures } = parts;
+  const { handler, options, settings, warn, reportFailures, isServed = () => true } = parts;
   const done = new Reports(parts.acknowledge, ACKNOWLEDGED_TOGETHER);
   const failed = reportFailures && new Reports(reportFailures, MAX_BATCH);
-  const shared = { handler, onError: options.onError, settings, done, failed, warn };
+  const shared = { handler, onError: options.onError, settings, done, failed, warn, isServed };
   const close = (): Promise<unknown> => Promise.all([done.close(), failed?.close()]);
   const runners = new Set<EffectRunner<E>>();
   const stop = new AbortController();

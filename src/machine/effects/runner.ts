@@ -18,6 +18,7 @@ const SLOW_MS = 30_000;
 const WARN_AGAIN_MS = 600_000;
 /** An effect without further attempts is reported so often, until it has become a dead letter. */
 const REPORT_AGAIN_MS = 5_000;
+const UNSERVED_MS = 1_000;
 
 export interface RunnerParts<E> {
   readonly handler: EffectHandler<E>;
@@ -27,6 +28,7 @@ export interface RunnerParts<E> {
   readonly done: Reports<string>;
   readonly failed: Reports<EffectFailure> | undefined;
   readonly warn: (text: string) => void;
+  readonly isServed: () => boolean;
   /** Aborts when the leadership ends. */
   readonly signal: AbortSignal;
 }
@@ -125,6 +127,8 @@ export class EffectRunner<E> {
     const { id } = job.pending;
     const isCurrent = job.attempts === 0 || this.#failing.get(id) === job;
     if (!this.#parts.source.has(id)) this.#failing.delete(id);
+    // The effects of a machine that differs may be such as no client ever caused.
+    else if (!this.#parts.isServed()) this.#queueLater(job, UNSERVED_MS);
     else if (isCurrent && this.#hasAttemptsLeft(job)) await this.#call(job);
     else if (isCurrent) this.#retryLater(job);
     this.#running -= 1;
@@ -204,7 +208,11 @@ export class EffectRunner<E> {
     if (isLast || source.noteOf(pending.id) !== undefined) {
       failed?.add(pending.id, { id: pending.id, attempts, error, isLast });
     }
-    this.#later(isLast ? REPORT_AGAIN_MS : settings.retryDelayMs(attempts), () => {
+    this.#queueLater(job, isLast ? REPORT_AGAIN_MS : settings.retryDelayMs(attempts));
+  }
+
+  #queueLater(job: Job<E>, ms: number): void {
+    this.#later(ms, () => {
       this.#again.push(job);
       this.start();
     });

@@ -41,6 +41,7 @@ export {
   datedTimerKey,
   deadLetterKey,
   eventOrderKey,
+  machineOfEvents,
   timerKey,
   noticeKey,
   noticePrefix,

@@ -212,6 +212,11 @@ export function eventsKey(machine: ByteString, topic: ByteString): ByteString {
   return `\0v${machine}\0${topic}`;
 }
 
+/** The machine whose events, or their order, have this key; undefined for other keys. */
+export function machineOfEvents(key: ByteString): ByteString | undefined {
+  return key.startsWith('\0v') ? nameIn(key + RESERVED) : undefined;
+}
+
 /** The first key after the machine's events. */
 export function eventsEnd(machine: ByteString): ByteString {
   return `\0v${machine}\x01`;

@@ -2,8 +2,7 @@
 import { byteStringToUtf8 } from '../../base/index.ts';
 import {
   eventsEnd,
-  nameIn,
-  reservedKind,
+  machineOfEvents,
   type ByteString,
   type KeyRange,
   type RegistryStateMachine,
@@ -29,9 +28,8 @@ export class DroppedMachines {
   /** Why there is nothing more to come in a range; undefined if there may be. */
   endOf({ start, end }: KeyRange): string | undefined {
     const { dropped } = this.#source.machines;
-    const kind = dropped.size === 0 ? undefined : reservedKind(start);
-    if (end === undefined || (kind !== 'events' && kind !== 'eventOrder')) return undefined;
-    const machine = nameIn(`${start}\0`);
+    const machine = dropped.size === 0 ? undefined : machineOfEvents(start);
+    if (end === undefined || machine === undefined) return undefined;
     if (!dropped.has(machine) || end > eventsEnd(machine)) return undefined;
     return `machine ${byteStringToUtf8(machine)} was dropped`;
   }
