@@ -18,7 +18,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   'src/registry': ['src/base', 'src/registry/language'],
   'src/wire': ['src/base', 'src/system'],
   'src/connections': ['src/base', 'src/system', 'src/metrics', 'src/wire'],
-  'src/log-store': ['src/base', 'src/raft'],
+  'src/log-store': ['src/base', 'src/system', 'src/raft'],
   'src/transport': [
     'src/base',
     'src/connections',

@@ -157,7 +157,7 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
     limits: drawLimits(dice),
     client: {
       requestTimeout: Math.round(slowness * dice.between(300, 1_500)),
-      sessionTtl: Math.round(slowness * dice.between(600, 3_000)),
+      sessionTtl: `${Math.round(slowness * dice.between(600, 3_000))}ms`,
     },
     network: { minLatencyMs: maxLatencyMs * dice.between(0.1, 0.9), maxLatencyMs },
     disks: Array.from({ length: nodes }, () => drawDisk(dice, slowness)),

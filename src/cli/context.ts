@@ -6,6 +6,7 @@ import { withoutLogin } from './cluster-status.ts';
 import { usageError } from './exit.ts';
 import { readLogin, withLoginOptions } from './login.ts';
 import { type Format, parseFormat } from './output.ts';
+import { pathInVariable } from './paths.ts';
 import { readText } from './text-file.ts';
 
 const DEFAULT_ENDPOINTS = '127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402';
@@ -90,10 +91,9 @@ function parsed(name: string, text: string, parse: typeof parseDuration, longest
 
 /** In the container of a node, its variables serve the commands as well. */
 function clientFiles(flags: TlsFlags): TlsFlags {
-  const tlsCa = flags.tlsCa ?? process.env['HOLDFAST_TLS_CA'];
-  const tlsCert = flags.tlsCert ?? process.env['HOLDFAST_TLS_CERT'];
-  const tlsKey = flags.tlsKey ?? process.env['HOLDFAST_TLS_KEY'];
-  // An empty variable counts as one that is not set.
+  const tlsCa = flags.tlsCa ?? pathInVariable('HOLDFAST_TLS_CA');
+  const tlsCert = flags.tlsCert ?? pathInVariable('HOLDFAST_TLS_CERT');
+  const tlsKey = flags.tlsKey ?? pathInVariable('HOLDFAST_TLS_KEY');
   return { ...(tlsCa && { tlsCa }), ...(tlsCert && { tlsCert }), ...(tlsKey && { tlsKey }) };
 }
 

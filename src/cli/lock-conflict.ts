@@ -2,20 +2,22 @@
  * Options of the commands that wait for a lock: for how long, and how to tell a lock that was not
  * free from a command that failed.
  */
+import type { Command } from 'commander';
 import { HoldfastError, type ErrorCode } from '../base/index.ts';
 import { durationOption, numberOption } from './context.ts';
 import { EXIT, usageError, withExitCode } from './exit.ts';
 
 /** `--try` and `--wait`, for the options of a call. */
-export function waitOptions(flags: { readonly try?: boolean; readonly wait?: string }): {
-  try?: true;
-  wait?: number;
-} {
+export function waitOptions(command: Command): { try?: true; wait?: number; timeout?: number } {
+  const flags = command.optsWithGlobals<{ try?: boolean; wait?: string; timeout: string }>();
   if (flags.try === true && flags.wait !== undefined) {
     throw usageError('--try and --wait exclude each other: --try refuses at once');
   }
   if (flags.try === true) return { try: true };
-  return flags.wait === undefined ? {} : { wait: durationOption('--wait', flags.wait) };
+  if (flags.wait !== undefined) return { wait: durationOption('--wait', flags.wait) };
+  // The client warns if the wait lasts longer than a timeout that was given for this call.
+  const isGiven = command.getOptionValueSourceWithGlobals('timeout') === 'cli';
+  return isGiven ? { timeout: durationOption('--timeout', flags.timeout) } : {};
 }
 
 export const CONFLICT_OPTION = [

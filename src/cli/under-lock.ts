@@ -66,7 +66,7 @@ export async function withGuard<T>(
   body: (session: Session, guard: CommandGuard) => Promise<T>,
 ): Promise<T> {
   const openedAt = machineMoment();
-  const session = await registry.openSession({ ttl, label, signal });
+  const session = await registry.openSession({ ttl: `${ttl}ms`, label, signal });
   try {
     const guard = await CommandGuard.start(session, openedAt);
     try {

@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
+import { checkPath } from '../system/typed-path.ts';
 
 export type DurableKind = 'sqlite' | 'level' | 'file';
 
@@ -30,6 +31,7 @@ export function storeKindsIn(directory: string): DurableKind[] {
 
 /** Returns the store inside `path` if that is a data directory of this kind, else `path` itself. */
 export function storePath(path: string, kind: DurableKind): string {
+  checkPath(CLASS_NAMES[kind], path);
   if (existsSync(join(path, STORE_MARKER))) return path;
   const inside = join(path, STORE_NAMES[kind]);
   return existsSync(kind === 'sqlite' ? inside : join(inside, STORE_MARKER)) ? inside : path;

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { utf8ToByteString } from '../../src/base/index.ts';
 import { connect } from '../../src/index.ts';
 import { isOwnName } from '../../src/registry/language/index.ts';
+import { matchCertificate } from '../../src/server/logins/certificate-logins.ts';
 import { strangersHash } from '../../src/wire/index.ts';
 import { resultOf } from '../registry/rig.ts';
 import { RightsRig, ROOT_ROLE } from '../registry/rights-rig.ts';
@@ -51,6 +52,14 @@ test('[API-770] two users who differ only in the form stay apart', () => {
   const own = rig.rights.records;
   const other = resultOf(rig.putUser({ name: decomposed }), 'rights').id;
   rig.putUser({ name: 'j\xfcrgen' });
+  for (const [user, name] of [
+    [admin, `CN=${composed}`],
+    [other, decomposed],
+  ] as const) {
+    const login = { id: 0, user, endsAt: 0, way: { ...way, name } };
+    rig.do({ type: 'putLogin', at: rig.rights.at, login });
+  }
+  assert.equal(matchCertificate(rig.rights, [DECOMPOSED, `CN=${DECOMPOSED}`])?.login.user, other);
   assert.equal(rig.rights.userNamed(composed)?.id, admin);
   assert.equal(rig.rights.userNamed(decomposed)?.id, other);
   assert.equal(rig.rights.userNamed('j\xf6rgen'), undefined);

@@ -1,11 +1,12 @@
 /** Paths and numbers as people write them. These tests change HOME and the working directory. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { meantPath } from '../../src/cli/paths.ts';
-import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { FileLogStore, Holdfast, inspectBackup, MemoryLogStore } from '../../src/index.ts';
 import { runCli } from '../cli/run-cli.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'holdfast-paths-'));
@@ -113,6 +114,22 @@ test('[CLI-774] all commands resolve paths in options, arguments and variables',
   assert.match((await runCli(['whoami', '--user-token-file=~/token', ...to])).stdout, /^ada/);
   const set = { HOLDFAST_USER_TOKEN_FILE: '"${HOME}/token"\r' };
   assert.match((await withVariables(set, () => runCli(['whoami', ...to]))).stdout, /^ada/);
+  const tls = await withVariables({ HOLDFAST_TLS_CA: '~/no-ca\r' }, () =>
+    runCli(['whoami', ...to]),
+  );
+  assert.ok(tls.stderr.includes(`PEM file '${join(home, 'no-ca')}'`), tls.stderr);
   await runCli(['snapshot', 'save', '~/backup', ...to]);
   assert.ok(existsSync(join(home, 'backup')));
+});
+
+test('[API-773] the library founds no store beside the one that was meant', async () => {
+  const rejection = { code: 'invalid-argument', message: /did you mean '.*data', which exists/ };
+  for (const path of FORMS) assert.throws(() => new FileLogStore({ path }), rejection, path);
+  await assert.rejects(inspectBackup('~/data'), rejection);
+  const node = { id: 'a', peers: { a: '127.0.0.1:0' }, store: new MemoryLogStore() };
+  await assert.rejects(Holdfast.start({ ...node, audit: '~/data' }), rejection);
+  const warned = once(process, 'warning');
+  await new FileLogStore({ path: '"kept"' }).close();
+  await new FileLogStore({ path: '~/new' }).close();
+  assert.match(String(await warned), /'~\/new' begins with ~, and paths are taken literally/);
 });

@@ -1,9 +1,11 @@
 /** Warnings about a program's options. Each comes once, so these tests need their own process. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { runCli } from '../cli/run-cli.ts';
+
+const TIMEOUT_MS = 300;
 
 let node: HoldfastNode;
 before(async () => {
@@ -29,10 +31,12 @@ test('[API-774] a TTL that was probably meant as seconds gives one warning', asy
       await registry.put('k', '', { ttl });
     const { code } = await runCli(['put', 'k', '', '--ttl', '60ms', '--endpoints', node.address]);
     assert.equal(code, 0);
+    await runCli(['lock', 'short', '--ttl', '900ms', '--endpoints', node.address]);
   });
   assert.deepEqual(clear, []);
   const odd = await warningsOf(async () => {
-    for (const ttl of [3_600, 60]) await registry.put('k', '', { ttl });
+    await registry.withLock('n', { ttl: 3_600 }, () => Promise.resolve());
+    await registry.put('k', '', { ttl: 60 });
   });
   const rule = 'ttl: 3600 means 3600 milliseconds, not seconds as in Redis or etcd';
   assert.deepEqual(odd, [`${rule}: write '3600s' or '3600ms'`]);
@@ -43,4 +47,23 @@ test('[API-771] a new password that nobody can type gives a warning', async () =
     node.registry.access.addUser('a', { password: '\ufeffa' }),
   );
   assert.match(warning ?? '', /^a new password begins with a byte order mark/);
+});
+
+test('[API-775] a wait for a lock that outlasts `timeout` gives one warning', async () => {
+  const { registry } = node;
+  const behindHolder = (wait: () => Promise<unknown>): Promise<readonly string[]> =>
+    warningsOf(async () => {
+      const holder = await registry.acquire('busy');
+      const waiting = wait();
+      while ((await registry.lockQueue('busy')).length < 2) await setTimeout(5);
+      await setTimeout(TIMEOUT_MS + 50);
+      await holder.unlock();
+      await waiting;
+    });
+  const withLock = (more: object) => () =>
+    registry.withLock('busy', { timeout: TIMEOUT_MS, ...more }, () => Promise.resolve());
+  assert.deepEqual(await behindHolder(withLock({ wait: '1m' })), []);
+  const warning = /waited 300 ms for lock 'busy', .* `wait` the time in the queue$/;
+  assert.match((await behindHolder(withLock({}))).join('|'), warning);
+  assert.deepEqual(await behindHolder(withLock({})), []);
 });

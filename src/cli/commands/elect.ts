@@ -70,24 +70,29 @@ async function lead(leadership: Leadership, stopping: Interruptible): Promise<vo
 async function elect(
   registry: Registry,
   [name, value, file, ...args]: readonly [string, string, ...string[]],
-  flags: ElectFlags,
+  command: Command,
   format: Format,
 ): Promise<void> {
-  const options = { ...waitOptions(flags), ttl: durationOption('--ttl', flags.ttl) };
+  const flags = command.opts<ElectFlags>();
+  const waiting = waitOptions(command);
+  const ttl = durationOption('--ttl', flags.ttl);
   const notFree = conflictCode(flags.conflictExitCode);
   const stopping = interruptible('it was elected');
   try {
     const { signal } = stopping;
     const election = registry.election(name);
     if (file === undefined) {
-      await using leadership = await election.campaign(value, { ...options, signal });
+      await using leadership = await election.campaign(value, {
+        ...waiting,
+        ttl: `${ttl}ms`,
+        signal,
+      });
       printElected(format, leadership);
       await lead(leadership, stopping);
       return;
     }
-    const own = { ttl: options.ttl, label: `election ${name}`, signal };
+    const own = { ttl, label: `election ${name}`, signal };
     const code = await withGuard(registry, own, async (session, guard) => {
-      const { ttl: _, ...waiting } = options;
       await using leadership = await election.campaign(value, { ...waiting, session, signal });
       const running = runUnderLock(leadership, guard, file, args);
       stopping.end();
@@ -136,7 +141,7 @@ Examples:
           } else {
             if (value === undefined)
               throw usageError('elect needs a value to proclaim, or --observe');
-            await elect(registry, [name, value, ...words], flags, format);
+            await elect(registry, [name, value, ...words], command, format);
           }
         });
       },

@@ -80,7 +80,7 @@ ${examples(
     )
     .action(async (name: string, words: string[], flags: LockFlags, command: Command) => {
       const ttl = durationOption('--ttl', flags.ttl);
-      const wait = waitOptions(flags);
+      const wait = waitOptions(command);
       const how = howOptions(flags);
       const notFree = conflictCode(flags.conflictExitCode);
       const [file, ...args] = words;
@@ -110,7 +110,7 @@ ${examples(
     });
 }
 
-type WaitOptions = Pick<LockOptions, 'try' | 'wait' | 'signal'> & HowOptions;
+type WaitOptions = Pick<LockOptions, 'try' | 'wait' | 'timeout' | 'signal'> & HowOptions;
 
 /** Takes the lock with a session that outlives this process by `ttlMs`. */
 async function lockAndLeave(

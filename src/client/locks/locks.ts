@@ -2,6 +2,7 @@ import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
 import type { ByteString, FencingToken, LockMode } from '../../registry/language/index.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
 import { throwAsUnknown } from '../link/errors.ts';
+import { parseDuration } from '../values/arguments.ts';
 import { textOf } from '../values/records.ts';
 import { type Claim, LockClaims } from './lock-claims.ts';
 import { wholeQueue } from '../calls/reads.ts';
@@ -41,6 +42,7 @@ export class Locks {
   /** When to begin watching over locks that were taken just now. */
   readonly #unwatched: Deadlines<Expiring>;
   #suspectedLeft = MOST_SUSPECTED;
+  #hasWarnedOfTimeout = false;
 
   constructor(calls: RegistryCalls) {
     this.#calls = calls;
@@ -69,6 +71,7 @@ export class Locks {
         this.#claims.enterNow(name, acting.session) ?? (await this.#enter(name, acting, end));
       const queued = await this.#enqueue(name, acting, request, end, claim);
       if (!queued.held && request.mayBlockItself) this.#suspect(queued, end);
+      if (!queued.held && waitMs === undefined) this.#warnAfterTimeout(name, request, end);
       try {
         const revision = await untilHeld(this.#calls, queued, end);
         claim.holds();
@@ -87,6 +90,21 @@ export class Locks {
     } finally {
       end.dispose();
     }
+  }
+
+  /** Warns once if a call waits for longer than its `timeout`, which is often taken for `wait`. */
+  #warnAfterTimeout(name: ByteString, { options }: LockRequest, end: WaitEnd): void {
+    const { environment } = this.#calls;
+    if (options.timeout === undefined || environment.warn === undefined) return;
+    const timeoutMs = parseDuration(options.timeout, 'timeout');
+    end.whenLasting(timeoutMs, environment, () => {
+      if (this.#hasWarnedOfTimeout) return;
+      this.#hasWarnedOfTimeout = true;
+      const since = `a call has waited ${timeoutMs} ms for lock '${textOf(name)}', and waits on`;
+      environment.warn?.(
+        `${since}: \`timeout\` limits each request, \`wait\` the time in the queue`,
+      );
+    });
   }
 
   /** Warns once if a call waits long for a lock that another call of this client holds. */

@@ -6,7 +6,8 @@ import {
 } from '../../registry/language/index.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { SessionClock } from '../time/session-clock.ts';
-import { parseTtl, wholeNumber } from '../values/arguments.ts';
+import { wholeNumber } from '../values/arguments.ts';
+import { readTtl } from '../values/ttl.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeMetadata } from '../values/records.ts';
 import { ClientSession, RENEWALS_PER_TTL } from './client-session.ts';
@@ -138,7 +139,7 @@ export class SessionChoice implements ClientSessions {
     knownOptions('session', options);
     const { ttl, keepAlive } = options;
     const wanted = {
-      ttlMs: ttl === undefined ? this.#calls.settings.sessionTtlMs : parseTtl(ttl),
+      ttlMs: ttl === undefined ? this.#calls.settings.sessionTtlMs : readTtl(ttl),
       label: utf8ToByteString(options.label ?? ''),
       metadata: encodeMetadata(options.metadata),
       trapExits: options.trapExits === true,

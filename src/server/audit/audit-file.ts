@@ -3,6 +3,7 @@ import { open, stat } from 'node:fs/promises';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import { Counter, type Metric } from '../../metrics/index.ts';
 import type { Environment } from '../../node/index.ts';
+import { checkPath } from '../../system/typed-path.ts';
 import { dateNow } from '../../system/index.ts';
 import { standardStream, type AuditSink } from './standard-streams.ts';
 
@@ -57,6 +58,7 @@ export class AuditFile {
 
   /** @throws HoldfastError `invalid-argument` when the file cannot be written */
   static async open(path: string, environment: FileEnvironment): Promise<AuditFile> {
+    checkPath('audit', path);
     try {
       return new AuditFile(path, environment, await openFile(path));
     } catch (error) {

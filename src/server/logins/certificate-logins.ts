@@ -25,12 +25,15 @@ export function matchCertificate(
   rights: Rights,
   names: readonly string[],
 ): CertificateMatch | undefined {
-  for (const name of [...names.filter(isCommon), ...names]) {
-    const login = rights.certificateLogin(utf8ToByteString(name));
-    if (login === undefined) continue;
-    return { login, isAlternative: !isCommon(name) && !names.includes(COMMON_NAME_PREFIX + name) };
-  }
-  return undefined;
+  const matches = [...names.filter(isCommon), ...names].flatMap((name) => {
+    const bytes = utf8ToByteString(name);
+    const login = rights.certificateLogin(bytes);
+    if (login?.way.type !== 'certificate') return [];
+    const isAlternative = !isCommon(name) && !names.includes(COMMON_NAME_PREFIX + name);
+    return [{ match: { login, isAlternative }, isExact: login.way.name === bytes }];
+  });
+  // Another Unicode form of a name may belong to another user.
+  return (matches.find(({ isExact }) => isExact) ?? matches[0])?.match;
 }
 
 function isCommon(name: string): boolean {
