@@ -96,7 +96,7 @@ export interface EmbeddedNode extends AsyncDisposable {
   readonly certificateExpiresAt: number | undefined;
   /**
    * Takes another certificate with its key for new connections, in both directions. Those that
-   * exist stay open.
+   * exist stay open, until their certificate expires or `ca` no longer has its authority.
    *
    * @throws HoldfastError `invalid-argument` if the texts do not fit together, are not valid now,
    *   or lack a name or signature that the present certificate has. That one then stays in use.

@@ -160,7 +160,13 @@ function addLogins(user: Command): void {
   user
     .command('certificate <name> <certificate>')
     .description('let clients in as this user whose certificate has this name (CN, DNS or URI)')
-    .addHelpText('after', examples('holdfast user certificate ada ada.example.com'))
+    .addHelpText(
+      'after',
+      examples(
+        'holdfast user certificate ada ada.example.com',
+        'holdfast user certificate ada CN=ada',
+      ),
+    )
     .action(async (name: string, certificate: string, _flags: object, command: Command) => {
       await changeAccess(command, { user: name, certificate, change: 'added' }, (access) =>
         access.addCertificate(name, certificate),

@@ -119,7 +119,7 @@ const FLAGS: Readonly<Record<FlagName, Flag>> = {
   },
   audit: {
     flag: '--audit <file>',
-    help: 'append a line of JSON for each write: who, from where, what; never a value',
+    help: 'append a line of JSON for each write and failed login, never a value; - is stdout',
   },
   'log-format': { flag: '--log-format <format>', help: 'text or json (default: "text")' },
   'log-level': {

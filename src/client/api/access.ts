@@ -211,12 +211,16 @@ export interface ClusterAccess {
   grantRole(user: string, role: string, options?: CallOptions): Promise<void>;
   revokeRole(user: string, role: string, options?: CallOptions): Promise<void>;
   /**
-   * Creates a token with which a program logs in as this user.
+   * Creates a token with which a program logs in as this user. If this client has logged in with a
+   * token, the new one ends with that at the latest.
    * @example
    * const { token } = await registry.access.createToken('reports', { expires: '30d' });
    */
   createToken(user: string, options?: TokenOptions): Promise<NewToken>;
-  /** Lets clients in as this user whose certificate has this name. */
+  /**
+   * Lets clients in as this user whose certificate has this common name, DNS name or URI. `CN=NAME`
+   * accepts the common name only.
+   */
   addCertificate(user: string, certificate: string, options?: CallOptions): Promise<void>;
   /** Ends one password, token or certificate login; see `UserDetails.logins`. */
   removeLogin(id: number, options?: CallOptions): Promise<void>;

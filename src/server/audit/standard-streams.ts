@@ -19,9 +19,10 @@ export function standardStream(path: string): AuditSink | undefined {
   return STANDARD_ERROR.test(path) ? sinkOf(process.stderr) : undefined;
 }
 
+/** The callback of `write` gets each error, too. Without a listener it would end the process. */
+function ignore(): void {}
+
 function sinkOf(stream: Writable): AuditSink {
-  // The callback of `write` gets the error, too. Without a listener it would end the process.
-  const ignore = (): void => undefined;
   stream.on('error', ignore);
   return {
     write: (bytes, from) =>
