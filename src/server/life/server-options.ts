@@ -108,6 +108,7 @@ export interface ServerOptions {
   /**
    * A file to which this node appends a line of JSON for each write of its clients: who, from
    * where, what and with which result, but no values. It may be renamed while the node runs.
+   * Failed logins have a line, too. `-` stands for standard output.
    */
   readonly audit?: string;
   /** Receives the lines of the node's log. Absent: warnings and errors go to standard error. */
