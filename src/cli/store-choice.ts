@@ -56,7 +56,9 @@ export function refuseWithoutData(flags: {
   readonly store: StoreKind;
   readonly data?: string | undefined;
 }): void {
-  if (flags.data !== undefined || flags.store === 'memory') return;
+  // `--data "$UNSET"` is the working directory, which counts only if a node has used it before.
+  const isGiven = flags.data === '' ? storeKindsIn('').length > 0 : flags.data !== undefined;
+  if (isGiven || flags.store === 'memory') return;
   const rule = `--data is needed with --store ${flags.store}`;
   throw usageError(`${rule}: a directory for this node alone`);
 }

@@ -93,6 +93,23 @@ test('[CLI-774] every source of a setting has its paths resolved', async () => {
   }
 });
 
+test('[CLI-774] an empty path founds no cluster in the working directory', async () => {
+  const args = [
+    'config',
+    '--id',
+    'a',
+    '--listen',
+    '127.0.0.1:7400',
+    '--store',
+    'file',
+    '--data',
+    '',
+  ];
+  assert.match((await runCli(args)).stderr, /--data is needed/);
+  mkdirSync('holdfast-log');
+  assert.equal((await runCli(args)).code, 0);
+});
+
 test('[CLI-776] a number with a point before three digits is rejected as ambiguous', async () => {
   writeFileSync(
     'numbers.yaml',
