@@ -31,12 +31,18 @@ export function cookieFor(
  *
  * @throws HttpError for a header that is neither Basic nor Bearer, or damaged
  */
-export function secretIn({ headers }: IncomingMessage, cookie: string): SentSecret | undefined {
-  const { authorization, cookie: cookies = '' } = headers;
+export function secretIn(request: IncomingMessage, cookie: string): SentSecret | undefined {
+  const { authorization } = request.headers;
   if (authorization !== undefined) return secretOf(authorization);
-  const kept = cookies.split(';').map((one) => one.trim());
-  const token = kept.find((one) => one.startsWith(`${cookie}=`))?.slice(cookie.length + 1);
-  return token === undefined || token === '' ? undefined : tokenSecret(token);
+  const token = cookieIn(request, cookie);
+  return token === '' ? undefined : tokenSecret(token);
+}
+
+/** The value of a cookie; '' if there is none, or the header `Authorization` takes its place. */
+export function cookieIn({ headers }: IncomingMessage, name: string): string {
+  if (headers.authorization !== undefined) return '';
+  const kept = (headers.cookie ?? '').split(';').map((one) => one.trim());
+  return kept.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1) ?? '';
 }
 
 function secretOf(authorization: string): SentSecret {

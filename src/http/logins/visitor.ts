@@ -6,8 +6,9 @@ import { namesShownBy, readLoginToken } from '../../wire/index.ts';
 import type { HttpLogins, HttpNode, LoginAccess, PageUser } from '../http-node.ts';
 import { HttpError, json, type Reply } from '../reply.ts';
 import { strangerError, type Trust } from '../rights.ts';
+import { isLocalCookie, LOCAL_SECONDS, LocalLogins } from './local-logins.ts';
 import { PageTokens } from './page-tokens.ts';
-import { cookieFor, cookieName, loginBy, secretIn } from './secrets.ts';
+import { cookieFor, cookieIn, cookieName, loginBy, secretIn } from './secrets.ts';
 
 /** As whom a request acts, and what to show. */
 export interface Visitor extends PageUser, LoginAccess {
@@ -23,12 +24,15 @@ const GUEST = 0;
 /** With these a cookie is refused that has ended, or is damaged. */
 const ENDED: ReadonlySet<string> = new Set(['not-logged-in', 'invalid-argument']);
 const COOKIE_SECONDS = 12 * 3600;
+/** How long a login waits for the cluster. */
+const CLUSTER_TIMEOUT_MS = 2_000;
 const ALL = [{ start: '', end: undefined }];
 const NO_USERS: LoginAccess = { user: undefined, seesSessions: true, reads: ALL, seesLocks: ALL };
 
 export class Visitors {
   readonly #node: HttpNode;
   readonly #tokens = new PageTokens();
+  readonly #local = new LocalLogins();
 
   constructor(node: HttpNode) {
     this.#node = node;
@@ -69,6 +73,8 @@ export class Visitors {
   ): Promise<Pick<PageUser, 'login' | 'token'> | undefined> {
     const isNeeded = !logins.isOpen || trust === 'stranger';
     try {
+      const cookie = cookieIn(request, this.#cookie);
+      if (isLocalCookie(cookie)) return { login: this.#localLogin(cookie, logins) };
       const secret = secretIn(request, this.#cookie);
       if (secret === undefined) return undefined;
       // A password may be meant for a proxy in front of the node.
@@ -87,6 +93,13 @@ export class Visitors {
     }
   }
 
+  /** @throws HoldfastError `invalid-argument`, as for any other cookie that cannot be used */
+  #localLogin(cookie: string, logins: HttpLogins): number {
+    const login = this.#local.find(cookie);
+    if (login !== undefined && logins.accessOf(login) !== undefined) return login;
+    throw new HoldfastError('invalid-argument', 'this cookie has ended, or is of another node');
+  }
+
   /** Answers `POST /login`. `body` is a `LoginBody`, unchecked. */
   async enter(request: IncomingMessage, body: unknown): Promise<Reply> {
     const { user: name, password } = Object(body) as Record<string, unknown>;
@@ -97,19 +110,27 @@ export class Visitors {
     if (logins === undefined) throw new HttpError(404, 'this node has no users');
     const host = hostOf(request);
     const login = await logins.bySecret({ way: 'password', name, password }, host);
-    const token = await this.#tokens.find(
-      `${login} ${host}`,
-      () => this.#tokenFor(name, login, request),
-      // Somebody may have logged out with it.
-      (made) => logins.accessOf(Number(readLoginToken(made).id)) !== undefined,
-    );
-    const cookie = cookieFor(this.#cookie, token, COOKIE_SECONDS, request);
+    const token = await this.#tokens
+      .find(
+        `${login} ${host}`,
+        () => this.#tokenFor(name, login, request),
+        // Somebody may have logged out with it.
+        (made) => logins.accessOf(Number(readLoginToken(made).id)) !== undefined,
+      )
+      .catch((error: unknown) => {
+        // The cluster stores no token without a majority, or while its memory or disks are full.
+        if (!(error instanceof HoldfastError) || ENDED.has(error.code)) throw error;
+        return this.#local.add(login);
+      });
+    const seconds = isLocalCookie(token) ? LOCAL_SECONDS : COOKIE_SECONDS;
+    const cookie = cookieFor(this.#cookie, token, seconds, request);
     return { ...json({ user: name }), headers: { 'set-cookie': cookie } };
   }
 
   async #tokenFor(name: string, login: number, request: IncomingMessage): Promise<string> {
     const { access } = this.#registryOf(login, request);
-    const made = await access.createToken(name, { expires: COOKIE_SECONDS * 1000 });
+    const options = { expires: COOKIE_SECONDS * 1000, timeout: CLUSTER_TIMEOUT_MS };
+    const made = await access.createToken(name, options);
     return made.token;
   }
 
@@ -119,6 +140,11 @@ export class Visitors {
     const reply = { ...json({}), headers: { 'set-cookie': cookie } };
     const { logins } = this.#node;
     if (logins === undefined || request.headers.authorization !== undefined) return reply;
+    const sent = cookieIn(request, this.#cookie);
+    if (isLocalCookie(sent)) {
+      this.#local.remove(sent);
+      return reply;
+    }
     try {
       const secret = secretIn(request, this.#cookie);
       if (secret === undefined) return reply;

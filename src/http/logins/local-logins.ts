@@ -1,0 +1,50 @@
+import { createHash, randomBytes } from 'node:crypto';
+
+const PREFIX = 'local.';
+const SECRET_BYTES = 32;
+/** Beyond this many cookies the oldest one ends. */
+const MAX_COOKIES = 1_000;
+export const LOCAL_SECONDS = 3600;
+
+interface LocalLogin {
+  /** The login of the password, so the cookie ends when that is replaced or its user removed. */
+  readonly login: number;
+  /** A date in ms. */
+  readonly endsAt: number;
+}
+
+export function isLocalCookie(cookie: string): boolean {
+  return cookie.startsWith(PREFIX);
+}
+
+/**
+ * Logins to the page that only this node knows, for times when the cluster cannot store a token. An
+ * operator needs the page most in an outage.
+ */
+export class LocalLogins {
+  /** By the hash of the cookie, so that a lookup's time reveals nothing. The oldest come first. */
+  readonly #logins = new Map<string, LocalLogin>();
+
+  /** Returns the value of a new cookie. */
+  add(login: number): string {
+    const cookie = PREFIX + randomBytes(SECRET_BYTES).toString('base64url');
+    this.#logins.set(hashOf(cookie), { login, endsAt: Date.now() + LOCAL_SECONDS * 1000 });
+    const [oldest] = this.#logins.keys();
+    if (this.#logins.size > MAX_COOKIES) this.#logins.delete(oldest!);
+    return cookie;
+  }
+
+  /** Returns the login of a cookie, or undefined if it is unknown or has ended. */
+  find(cookie: string): number | undefined {
+    const found = this.#logins.get(hashOf(cookie));
+    return found !== undefined && Date.now() < found.endsAt ? found.login : undefined;
+  }
+
+  remove(cookie: string): void {
+    this.#logins.delete(hashOf(cookie));
+  }
+}
+
+function hashOf(cookie: string): string {
+  return createHash('sha256').update(cookie).digest('base64');
+}
