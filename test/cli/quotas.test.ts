@@ -1,5 +1,8 @@
 /** The command quota, and the limits of users. */
 import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { oneNode } from './one-node.ts';
 
@@ -36,4 +39,35 @@ test('[CLI-527] the limits of a user are set one by one', async () => {
   await ok('user', 'limit', 'ada', '--max-sessions', 'none');
   assert.match(await ok('user', 'list'), /^ada .* 0 +500$/m);
   await refused(2, /say what to limit: --max-sessions/, 'user', 'limit', 'ada');
+});
+
+test('[SRV-84] with access closed, users see their own quotas and operators all', async (t) => {
+  const directory = await mkdtemp(join(tmpdir(), 'holdfast-quotas-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const loginOf = async (user: string): Promise<string[]> => {
+    const file = join(directory, user);
+    await writeFile(file, await ok('user', 'token', user), { mode: 0o600 });
+    return ['--user-token-file', file];
+  };
+  await ok('user', 'add', 'ops', '--no-password', '--role', 'root');
+  await ok('role', 'add', 'billing');
+  await ok('role', 'grant', 'billing', 'readwrite', 'billing/');
+  await ok('user', 'add', 'bea', '--no-password', '--role', 'billing');
+  const [ops, bea] = [await loginOf('ops'), await loginOf('bea')];
+  await ok('put', 'orders/1', 'x');
+  await ok('quota', 'set', 'billing/', '--keys', '2');
+  await ok('quota', 'set', 'orders/', '--keys', '1');
+  await ok('access', 'close', ...ops);
+
+  const named = async (...args: string[]): Promise<string[]> => [
+    ...((await ok(...args)).match(/billing\/|orders\/|all keys/g) ?? []),
+  ];
+  assert.deepEqual(await named('status', ...ops), ['billing/', 'orders/']);
+  assert.deepEqual(await named('status'), []);
+  assert.deepEqual(await named('quota', 'list', ...bea), ['billing/']);
+  assert.equal((await named('quota', 'list', ...ops)).length, 3);
+  await refused(1, /not-logged-in/, 'quota', 'list');
+  assert.deepEqual(await named('status', '--user-token-file', join(directory, 'absent')), []);
+  await ok('user', 'remove', 'bea', ...ops);
+  assert.match(await ok('status', ...bea), /leader .* not logged in: /);
 });

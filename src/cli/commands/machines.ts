@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { ConnectOptions, StatusReport } from '../../client/index.ts';
-import { membersIn, refuseMissing, refuseSilence, withoutLogin } from '../cluster-status.ts';
+import { membersIn, refuseMissing, refuseSilence } from '../cluster-status.ts';
 import { clientTarget, withClient } from '../context.ts';
 import { refused } from '../exit.ts';
 import { examples } from '../help.ts';
@@ -22,7 +22,7 @@ const ASK_AGAIN_MS = 100;
 /** The status of the node that has applied most. */
 async function newestOf(target: ConnectOptions): Promise<StatusReport> {
   const { statusOf } = await import('../../client/index.ts');
-  const statuses = await statusOf(withoutLogin(target));
+  const statuses = await statusOf(target);
   refuseSilence(statuses);
   const reached = statuses.flatMap(({ status }) => status ?? []);
   return reached.toSorted((a, b) => b.appliedIndex - a.appliedIndex)[0]!;
@@ -89,10 +89,9 @@ function counted(count: number, one: string, many: string): string {
 /** The members that cannot be started without the machine yet, each with the reason. */
 async function needing(target: ConnectOptions, name: string): Promise<readonly string[]> {
   const { statusOf } = await import('../../client/index.ts');
-  const members = membersIn(await statusOf(withoutLogin(target)));
+  const members = membersIn(await statusOf(target));
   const endpoints = members.map(({ endpoint }) => endpoint);
-  const statuses =
-    endpoints.length === 0 ? [] : await statusOf({ ...withoutLogin(target), endpoints });
+  const statuses = endpoints.length === 0 ? [] : await statusOf({ ...target, endpoints });
   return statuses.flatMap(({ status, error }, i) => {
     const { id } = members[i]!;
     const end = 'until its log says that it can do without';

@@ -59,7 +59,7 @@ export function addQuotaCommands(program: Command): void {
     });
   quota
     .command('list')
-    .description('each quota, and what its keys take now')
+    .description('each quota that you may see, and what its keys take now')
     .addHelpText('after', examples('holdfast quota list'))
     .action(async (_flags: object, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {

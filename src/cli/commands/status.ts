@@ -1,8 +1,9 @@
 /** The command status: whether a cluster is well, and what is wrong with which node. */
 import type { Command } from 'commander';
+import { messageOf, oneLine } from '../../base/index.ts';
 import type { EndpointStatus } from '../../client/index.ts';
 import { refuseMissing, refuseSilence } from '../cluster-status.ts';
-import { clientTarget, durationOption } from '../context.ts';
+import { clientTarget, durationOption, loginTarget } from '../context.ts';
 import { refused } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printText, table } from '../output.ts';
@@ -152,6 +153,17 @@ function statusTable(endpoints: readonly StatusRow[]): string {
   return table(header, rows);
 }
 
+/** A login adds to the status. One that cannot be read must not fail a health check. */
+async function statusTarget(command: Command): ReturnType<typeof clientTarget> {
+  const anonymous = await clientTarget(command);
+  try {
+    return await loginTarget(command);
+  } catch (error) {
+    process.stderr.write(`warning: not logged in: ${oneLine(messageOf(error))}\n`);
+    return anonymous;
+  }
+}
+
 export function addStatusCommand(program: Command): void {
   program
     .command('status')
@@ -169,7 +181,7 @@ the next node. With --wait the exit code is 0 or 1.
 ${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
     )
     .action(async ({ all = false, wait }: StatusFlags, command: Command) => {
-      const { options, target } = await clientTarget(command);
+      const { options, target } = await statusTarget(command);
       const statuses =
         wait === undefined
           ? await settledRows(target, all)

@@ -157,7 +157,16 @@ export class ClientAccess implements ClusterAccess {
   }
 
   async quotas(options: ReadOptions = {}): Promise<readonly QuotaDetails[]> {
-    return (await this.#all(options)).quotas;
+    const deadline = this.#calls.deadline(options, 'read');
+    try {
+      return (await this.#read(true, options, deadline)).quotas;
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || error.code !== 'denied') throw error;
+      const { quotas } = await this.#read(false, options, deadline);
+      // A client that has forgotten to log in must not conclude that there are none.
+      if (quotas.length === 0 && error.fields?.reason === 'anonymous') throw error;
+      return quotas;
+    }
   }
 
   async setQuota(prefix: Key, limits: QuotaLimits, options?: CallOptions): Promise<void> {

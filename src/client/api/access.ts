@@ -243,7 +243,10 @@ export interface ClusterAccess {
    */
   revoke(role: string, right: Right, options?: CallOptions): Promise<void>;
 
-  /** Returns all quotas with what they count now. */
+  /**
+   * Returns the quotas with what they count now: all for an admin, and for other users those whose
+   * keys they may all read.
+   */
   quotas(options?: ReadOptions): Promise<readonly QuotaDetails[]>;
   /**
    * Sets or replaces the quota of a prefix. Writes that would let its keys grow beyond it reject

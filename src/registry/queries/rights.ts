@@ -19,7 +19,7 @@ export function shownRights(
 ): RightsAnswer | RegistryRefusal {
   const user = rights.userOf(login);
   if (user === undefined) return refuse('not-logged-in', 'this login has ended: log in again');
-  const shown = all ? rights.records : ownPart(rights.records, user);
+  const shown = all ? rights.records : ownPart(rights, login, user);
   // Clients add a token's lifetime to this, and a follower only knows the time of its last entry.
   const time = clock.present(now);
   const ends = new Map(loginEnds.sorted.map((end) => [end.id, Math.max(1, end.time)]));
@@ -36,16 +36,17 @@ export function shownRights(
   return { type: 'rights', revision, time, login, user, rights: records, taken, sessions };
 }
 
-/** The user's own record and logins, and the roles of the user and of guests. */
-function ownPart(records: RightsRecords, user: number): RightsRecords {
-  const { guest, roles, users, logins } = records;
+/** The user's own record, logins and quotas, and the roles of the user and of guests. */
+function ownPart(rights: RegistryState['rights'], asking: number, user: number): RightsRecords {
+  const { records } = rights;
+  const { guest, roles, users, logins, quotas } = records;
   const own = new Set([...guest, ...(users.get(user)?.roles ?? [])]);
   return {
     ...records,
     roles: new Map([...roles].filter(([id]) => own.has(id))),
     users: new Map([...users].filter(([id]) => id === user)),
     logins: new Map([...logins].filter(([, login]) => login.user === user)),
-    quotas: new Map(),
+    quotas: new Map([...quotas].filter(([prefix]) => rights.seesQuota(asking, prefix))),
   };
 }
 

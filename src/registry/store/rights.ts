@@ -1,7 +1,8 @@
-import { ByteWriter, crc32, unreachable } from '../../base/index.ts';
+import { ByteWriter, crc32, prefixEnd, unreachable } from '../../base/index.ts';
 import { writeRights } from '../language/codec/rights.ts';
 import { GUEST, NODE, ROOT } from '../language/built-in-rights.ts';
 import { NameIndex } from '../language/names.ts';
+import { FIRST_CLIENT_KEY } from '../language/reserved-keys.ts';
 import type { Login, Need, RightsRecords, Role, User } from '../language/rights-types.ts';
 import type { ByteString, Revision, SessionId } from '../language/basics.ts';
 import { Access } from './access.ts';
@@ -89,6 +90,12 @@ export class Rights {
       default:
         return unreachable(need);
     }
+  }
+
+  /** A quota shows how many keys begin with its prefix, so it takes the right to read them all. */
+  seesQuota(login: number, prefix: ByteString): boolean {
+    const [start, end] = [prefix === '' ? FIRST_CLIENT_KEY : prefix, prefixEnd(prefix)];
+    return this.may(login, { type: 'names', kind: 'keys', verb: 'read', start, end });
   }
 
   /**
