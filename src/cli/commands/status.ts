@@ -61,8 +61,8 @@ function noteOf({ status, error, loginError }: EndpointStatus): string | null {
           ...(status.nearLimits ?? []),
           upgradeNote(status.level?.waitsFor),
           ...(status.machines ?? []).map(machineNote),
-          status.open,
           loginError === undefined ? '' : `not logged in: ${loginError}`,
+          status.open,
         ];
   const said = notes.filter((note) => note !== undefined && note !== '');
   return said.length === 0 ? null : said.join('; ');
