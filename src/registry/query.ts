@@ -83,7 +83,7 @@ function answer(
     case 'locks':
       return listLocks(state, leases, query);
     case 'sessions':
-      return listSessions(state, query);
+      return listSessions(state, query, login);
     case 'session':
       return sessionWithKeys(state, query);
     case 'stats': {
@@ -159,12 +159,15 @@ function range(state: RegistryState, time: number, query: RangeQuery): RegistryA
 
 /** Returns one page of open sessions, ordered by id. */
 function listSessions(
-  { store }: RegistryState,
+  { store, rights }: RegistryState,
   query: Extract<RegistryQuery, { type: 'sessions' }>,
+  login: number,
 ): RegistryAnswer {
   const page = new Page<SessionInfo>(query.limit);
   for (const session of store.sessions.after(query.after)) {
     if (!page.add(openSession(session), sizeOfSession(session))) break;
   }
-  return { type: 'sessions', revision: store.revision, sessions: page.items, more: page.more };
+  // A user who looks up an own session does not learn whether others follow it.
+  const more = page.more && rights.may(login, { type: 'power', power: 'sessions' });
+  return { type: 'sessions', revision: store.revision, sessions: page.items, more };
 }
