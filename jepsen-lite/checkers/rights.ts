@@ -12,6 +12,9 @@ import type { Checker } from './verdict.ts';
 /** Their revision is that of the state which decided. */
 const AT_REVISION: ReadonlySet<string> = new Set(['put', 'txn', 'list', 'local-list']);
 
+/** The user in the calls of a client that may do everything. */
+const NODE = 'a node';
+
 /** A call of a user, or an event that a user received. */
 interface Asked {
   readonly user: string;
@@ -35,8 +38,13 @@ function viewOf(history: readonly Operation[]): RightsHistory {
     rights: new RightsOverTime(history),
     // A watch may have been given up before it began, so only its events count.
     accepted: asked.filter(({ operation: { type, f } }) => type === 'ok' && f !== 'watch'),
-    refused: asked.filter(({ operation }) => operation.error === 'denied'),
+    refused: asked.filter(isRefused),
   };
+}
+
+/** The program around a node must not be taken for a guest either. */
+function isRefused({ user, operation: { error } }: Asked): boolean {
+  return error === 'denied' || (error === 'not-logged-in' && user === NODE);
 }
 
 function missing({ rights }: Allowed, needs: readonly string[]): string | undefined {

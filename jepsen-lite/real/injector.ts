@@ -76,12 +76,13 @@ export class FaultInjector implements Injector {
         return this.#onceLed(() => operator.transfer(fault.to));
       case 'fullMemory':
         return memory.fill();
+      case 'reinstall':
+        return this.#onceLed(() => operator.reinstall(fault.node));
       case 'raiseLevel':
         return nothing(ONE_RELEASE);
       case 'settings':
       case 'apply':
       case 'backup':
-      case 'reinstall':
       case 'copy':
       case 'certificate':
       case 'frozenOwner':

@@ -5,6 +5,7 @@ import type { ProcessCluster } from './process-cluster.ts';
 
 const STATUS_MS = 1_000;
 const VERIFY_MS = 20_000;
+const REINSTALL_MS = 10_000;
 const PROGRESS_KEY = 'jepsen-lite/progress';
 
 export class NetworkAccess implements NodeAccess {
@@ -31,6 +32,12 @@ export class NetworkAccess implements NodeAccess {
       if (this.#admin === connecting) this.#admin = undefined;
     });
     return connecting;
+  }
+
+  async reinstall(id: string): Promise<void> {
+    const { endpoints, clusterName } = this.#cluster;
+    await using client = await connect({ endpoints, clusterName, requestTimeout: '3s' });
+    await client.reinstall(id, { timeout: REINSTALL_MS });
   }
 
   /** The client that changes the membership has to connect anew. */

@@ -36,6 +36,8 @@ export interface NodeAccess {
   status(id: string): Promise<SeenStatus | undefined>;
   /** Rejects with a `HoldfastError` when the cluster cannot be reached. */
   members(): Promise<MemberChanges>;
+  /** Has a node empty its store and be filled again. Absent for nodes without the registry. */
+  reinstall?(id: string): Promise<void>;
   /** Must be called when a node has another address. */
   addressesChanged(): void;
   /** Whether these nodes, which are a majority, commit an entry now. */

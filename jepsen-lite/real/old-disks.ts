@@ -28,12 +28,18 @@ export class OldDisks {
   readonly #kind: StoreKind;
   readonly #nodes: Statuses;
   readonly #patienceMs: number;
+  readonly #rollbacks = new Map<string, number>();
   #kept = 0;
 
   constructor(kind: StoreKind, nodes: Statuses, patienceMs: number = PATIENCE_MS) {
     this.#kind = kind;
     this.#nodes = nodes;
     this.#patienceMs = patienceMs;
+  }
+
+  /** How often a copy has replaced this directory. */
+  rollbacksOf(directory: string): number {
+    return this.#rollbacks.get(directory) ?? 0;
   }
 
   /** Copies the directory of a node that is down, and returns the copy's path. */
@@ -50,6 +56,7 @@ export class OldDisks {
       const [before, now] = [await this.#look(kept), await this.#look(directory)];
       const why = difference(before, now) ?? (await this.#lacking(others, now.lastIndex));
       if (why !== undefined) return { type: 'refused', why };
+      this.#rollbacks.set(directory, this.rollbacksOf(directory) + 1);
       await rm(directory, { recursive: true });
       await rename(kept, directory);
       return { type: 'putBack', through: now.lastIndex };

@@ -199,6 +199,16 @@ export class Operator {
     }
   }
 
+  reinstall(id: string): OperatorEffect {
+    const { access } = this.#parts;
+    const place = this.#lives.place(id);
+    const whyNot = this.#whyNotChange() ?? this.#whyNotLose(place);
+    if (whyNot !== undefined) return nothing(whyNot);
+    if (access.reinstall === undefined) return nothing('only the registry can be reinstalled');
+    place.lost = wholeDiskLost();
+    return this.#memberFault(id, () => access.reinstall!(id));
+  }
+
   #join(): OperatorEffect {
     const spare = this.#lives.places.find(({ isFounder }) => !isFounder);
     if (spare === undefined) return nothing('there is no place for another node');

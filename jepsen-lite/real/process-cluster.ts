@@ -125,6 +125,10 @@ export class ProcessCluster {
     return new ProcessCluster(options, await freePorts(options.nodes + (options.spares ?? 0)));
   }
 
+  get options(): ProcessClusterOptions {
+    return this.#options;
+  }
+
   get ids(): readonly string[] {
     return [...this.#slots.keys()];
   }

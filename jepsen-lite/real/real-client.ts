@@ -8,6 +8,8 @@ import {
 } from '../../src/client/time/environment.ts';
 import type { NamedMachine, RegistryOptions } from '../../src/client/index.ts';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
+import { credentialsOf, type Credentials } from '../../src/client/logins/credentials.ts';
+import { withLogin } from '../../src/client/logins/login-channel.ts';
 import { MemberCalls, type OpenMember } from '../../src/client/link/member-calls.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
 import { RegistryClient } from '../../src/client/registry-client.ts';
@@ -64,6 +66,7 @@ export class RealClient implements CallingClient {
   readonly registry: RegistryClient;
   readonly #environment: StallableEnvironment;
   readonly #proxies: ClientProxies;
+  #credentials: Credentials | undefined = undefined;
 
   private constructor(parts: RealClientParts, proxies: ClientProxies) {
     this.#environment = new StallableEnvironment(parts.random);
@@ -80,7 +83,9 @@ export class RealClient implements CallingClient {
       environment,
       tls: undefined,
     });
-    const open: OpenEndpoint = (address, events) => reach(proxies.addressOf(address), events);
+    const asGuest: OpenEndpoint = (address, events) => reach(proxies.addressOf(address), events);
+    const open: OpenEndpoint = (address, events) =>
+      (this.#credentials ? withLogin(asGuest, this.#credentials) : asGuest)(address, events);
     const patience = { environment, connectTimeoutMs, silenceMs: SILENCE_MS };
     const link = new ClusterLink({
       ...patience,
@@ -100,6 +105,11 @@ export class RealClient implements CallingClient {
 
   machine<Calls>(definition: NamedMachine<Calls>): Calls {
     return this.registry.machine(definition);
+  }
+
+  /** Logs in with this token on the connections that it opens from now on. */
+  useToken(token: string): void {
+    this.#credentials = credentialsOf({ token });
   }
 
   pause(ms: number): Promise<void> {

@@ -2,7 +2,8 @@
 import type { HoldfastClient, NamedMachine, Registry } from '../../src/client/index.ts';
 import type { EtcdCalls } from '../etcd/calls.ts';
 import { ClientRecord, OperationRecorder } from '../workloads/client-record.ts';
-import type { Answer, Invocation, WorkloadContext } from '../workloads/workload.ts';
+import type { NodeConnections } from '../workloads/single-nodes.ts';
+import type { Answer, Invocation, LoginContext, TokenLogin } from '../workloads/workload.ts';
 
 const NS_PER_MS = 1e6;
 
@@ -35,6 +36,8 @@ export interface ContextParts {
   readonly client: CallingClient;
   /** Absent unless the workload calls etcd's API. */
   readonly etcd?: EtcdCalls | undefined;
+  /** Absent where workloads cannot have logins. */
+  readonly logins?: Pick<LoginContext, 'actAs' | 'connections'>;
   readonly node: string;
   readonly random: () => number;
   /** The current factor for a workload's pauses. */
@@ -42,7 +45,7 @@ export interface ContextParts {
   readonly stopped: () => boolean;
 }
 
-export class RecordingContext implements WorkloadContext {
+export class RecordingContext implements LoginContext {
   readonly node: string;
   readonly random: () => number;
   readonly stopped: () => boolean;
@@ -64,6 +67,19 @@ export class RecordingContext implements WorkloadContext {
   get etcd(): EtcdCalls {
     if (this.#parts.etcd === undefined) throw new Error('the workload does not say speaksEtcd');
     return this.#parts.etcd;
+  }
+
+  get connections(): NodeConnections {
+    return this.#logins.connections;
+  }
+
+  actAs(login: TokenLogin): void {
+    this.#logins.actAs(login);
+  }
+
+  get #logins(): NonNullable<ContextParts['logins']> {
+    if (this.#parts.logins === undefined) throw new Error('these clients cannot log in');
+    return this.#parts.logins;
   }
 
   machine<Calls>(definition: NamedMachine<Calls>): Calls {

@@ -5,11 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createStore } from '../../src/cli/store-choice.ts';
-import { drawMoveOfAll } from '../faults/addresses.ts';
-import { drawFaults } from '../faults/draw-faults.ts';
 import type { Fault } from '../faults/fault.ts';
-import { drawFullMemory } from '../faults/full-memory.ts';
-import { overTcp } from '../faults/over-tcp.ts';
 import { withFaultCounts } from '../report/coverage.ts';
 import { wasCarriedOut } from '../report/fault-text.ts';
 import { counted } from '../report/numbers.ts';
@@ -19,7 +15,7 @@ import type { CheckResult, Phase, RunRecord } from '../simulation/run-record.ts'
 import { checkAnswered } from '../simulation/unanswered.ts';
 import { Violations } from '../simulation/violations.ts';
 import { judge } from '../workloads/judging.ts';
-import type { Workload } from '../workloads/workload.ts';
+import type { TokenLogin, Workload } from '../workloads/workload.ts';
 import { ROUTES_VARIABLE } from './child-command.ts';
 import { DiskShim } from './disk-shim/shim.ts';
 import { DiskTroubles } from './disk-troubles.ts';
@@ -32,6 +28,7 @@ import { Healing } from './healing.ts';
 import { FaultInjector } from './injector.ts';
 import { Lives } from './lives.ts';
 import { NetworkAccess } from './network-access.ts';
+import { RealNodeConnections } from './node-connections.ts';
 import { Observer } from './observer.ts';
 import { OldDisks } from './old-disks.ts';
 import { Operator } from './operator.ts';
@@ -46,6 +43,7 @@ import {
 import { PeerProxies } from './proxies.ts';
 import { RealClient } from './real-client.ts';
 import { Recorder, RecordingContext, type ContextParts } from './recorder.ts';
+import { drawRound } from './round-faults.ts';
 import { SnapshotTrials } from './snapshot-trials.ts';
 
 const DEFAULT_NODES = 3;
@@ -110,6 +108,7 @@ class RealRun {
   readonly #lives: Lives;
   readonly #operator: Operator;
   readonly #memory: FullMemory;
+  readonly #connections: RealNodeConnections;
   readonly #schedule: FaultSchedule;
   readonly #healing: Healing;
   readonly #snapshotTrials: SnapshotTrials;
@@ -167,6 +166,7 @@ class RealRun {
     recorder.onUnknown = () => observer.sometimes.met('unknownOutcome');
     this.#operator = operator;
     this.#memory = memory;
+    this.#connections = new RealNodeConnections(cluster, lives.founders, oldDisks);
     const failed = (error: unknown): void => {
       violations.report('harness', `a fault could not be carried out: ${String(error)}`);
     };
@@ -197,6 +197,7 @@ class RealRun {
       serveArguments: [
         ...settingsOf(options).flatMap((setting) => ['--set', setting]),
         ...(options.workload().speaksEtcd === true ? ['--etcd', 'on'] : []),
+        ...(options.workload().hasLogins === true ? ['--hold-level'] : []),
       ],
       nodeArguments: ['--import', PRELOAD],
       environmentOf: (id) => ({
@@ -288,7 +289,9 @@ class RealRun {
     this.#networkClients.push(client);
     const patience = { timeoutMs: requestTimeout, pause: () => sleep(POLL_MS) };
     const etcd = this.#workload.speaksEtcd && realEtcd(this.#cluster, names, patience);
-    return new RecordingContext({ ...parts, client, etcd });
+    const actAs = ({ token }: TokenLogin): void => client.useToken(token);
+    const logins = { actAs, connections: this.#connections };
+    return new RecordingContext({ ...parts, client, etcd, logins });
   }
 
   async #work(client: number): Promise<void> {
@@ -347,19 +350,11 @@ class RealRun {
       clocksMayPart: this.#workload.trustsClocks !== true,
     };
     const restarts = this.own?.restarts(round * roundMs, faultsMs, allMs) ?? [];
-    // Real time is expensive, so two mixes of faults run at once.
-    const mixed = ['one mix', 'another mix']
-      .flatMap((mix) => drawFaults(new Dice(randomFor(seed, `${mix} of round ${round}`)), targets))
-      .map(withoutJournal)
-      .map(overTcp);
-    if (faults.includes('address')) {
-      mixed.push(...drawMoveOfAll(new Dice(randomFor(seed, `moves of round ${round}`)), targets));
-    }
-    if (faults.includes('memory') && this.own === undefined) {
-      // One is enough: most of a round should have writes that are taken.
-      const dice = new Dice(randomFor(seed, `memory in round ${round}`));
-      mixed.push(...drawFullMemory(dice, targets).slice(0, 1));
-    }
+    const can = {
+      fillMemory: this.own === undefined,
+      reinstall: this.#workload.hasLogins === true,
+    };
+    const mixed = drawRound(seed, round, targets, faults, can);
     return [...mixed, ...restarts].toSorted((a, b) => a.atMs - b.atMs);
   }
 
@@ -401,6 +396,7 @@ class RealRun {
     await this.#memory.stop();
     await this.#observer.stop();
     this.own?.end();
+    await this.#connections.stop();
     await this.#cluster.stop();
     await this.#proxies.close();
   }
@@ -484,11 +480,6 @@ function settingsOf({ faults = ALL_GROUPS, machine }: RealOptions): readonly str
   const memory = faults.includes('memory') ? SMALL_MEMORY : {};
   const settings = { ...SETTINGS, ...(machine === undefined ? memory : MACHINE_SETTINGS) };
   return Object.entries(settings).map(([name, value]) => `${name}=${value}`);
-}
-
-/** Every other damage of a disk takes the whole journal. */
-function withoutJournal(fault: Fault): Fault {
-  return fault.type === 'damage' && fault.forMs % 2 === 1 ? { ...fault, how: 'journal' } : fault;
 }
 
 const NOT_TESTED: string[] = [

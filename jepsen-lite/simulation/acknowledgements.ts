@@ -57,6 +57,13 @@ export class Acknowledgements {
       get appliedIndex() {
         return node.appliedIndex;
       },
+      get level() {
+        return node.level;
+      },
+      get replayTarget() {
+        return node.replayTarget ?? 0;
+      },
+      unreplayed: () => node.unreplayed!(),
       start: () => node.start(),
       readBarrier: (consistency, done, options) => {
         const committed = this.lastCommitted();

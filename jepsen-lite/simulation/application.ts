@@ -12,7 +12,7 @@ import {
   levelForCommand,
   RegistryStateMachine,
 } from '../../src/registry/index.ts';
-import type { RegistryLimits, Rights } from '../../src/registry/index.ts';
+import type { RegistryLimits, Revision, Rights } from '../../src/registry/index.ts';
 import { RegistryService } from '../../src/server/index.ts';
 import { checkMachines, guestsOf, type Machines } from '../../src/server/life/machine-options.ts';
 import { Maintenance } from '../../src/server/life/maintenance.ts';
@@ -102,8 +102,12 @@ class WatchedRegistry extends RegistryStateMachine {
   }
 }
 
-function rightsText({ isOpen, records: { users, roles }, digest }: Rights): string {
-  if (isOpen) return 'everybody may do everything';
+/** Logins with an end are left out, since a restored cluster removes them when they are due. */
+function rightsText(rights: Rights): string {
+  if (rights.isOpen) return 'everybody may do everything';
+  const { users, roles, logins } = rights.records;
+  const lasting = new Map([...logins].filter(([, { endsAt }]) => endsAt === 0));
+  const { digest } = rights.with({ logins: lasting, at: 0 as Revision });
   return `guests have few rights, with ${users.size} users and ${roles.size} roles (${digest})`;
 }
 

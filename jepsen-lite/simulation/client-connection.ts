@@ -41,6 +41,8 @@ export interface ConnectionHost {
   readonly lateCommands?: () => LateCommands;
   /** As whom the client acts; undefined if it may do everything, as a node may. */
   readonly login?: number | undefined;
+  /** The welcome has the id of the cluster, which the proof of a login needs. */
+  readonly namesCluster?: boolean;
 }
 
 /** Only nodes write logins into commands, so a node has to refuse this one. */
@@ -104,9 +106,9 @@ export class ClientConnection implements Channel {
       broken: (reason) => this.#broken(reason),
     });
     this.silence(this.#silentUntilMs);
-    const { leaderAddress = '' } = node.raft.status();
+    const { leaderAddress = '', clusterId } = node.raft.status();
     world.at(Math.max(this.#silentUntilMs, world.now + latencyMs()), () => {
-      this.#life.run(() => this.#opened(node.id, leaderAddress));
+      this.#life.run(() => this.#opened(node.id, leaderAddress, clusterId));
     });
     const events = {
       response: (response: Response) => this.#answer(response),
@@ -116,9 +118,13 @@ export class ClientConnection implements Channel {
   }
 
   /** Sends the welcome, as over TCP. It names the leader, or says that none is known. */
-  #opened(nodeId: string, leaderAddress: string): void {
+  #opened(nodeId: string, leaderAddress: string, clusterId: string): void {
     if (this.#closed) return;
-    this.#events.opened(nodeId);
+    this.#events.opened(
+      nodeId,
+      undefined,
+      this.#host.namesCluster === true ? clusterId : undefined,
+    );
     this.#events.response({ type: 'leader', id: 0, address: leaderAddress });
   }
 

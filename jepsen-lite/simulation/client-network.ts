@@ -2,6 +2,7 @@
 import type { Channel } from '../../src/protocol/index.ts';
 import type { EndpointEvents } from '../../src/client/link/link.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
+import { GUEST } from '../../src/registry/index.ts';
 import type { ClientCutFault } from '../faults/fault.ts';
 import { ClientConnection, type ConnectionHost } from './client-connection.ts';
 import { simulatedRegistry } from './client.ts';
@@ -17,6 +18,8 @@ interface SimulatedClient {
   silentUntilMs: number;
   /** As whom it acts on connections that it opens from now on; see `ConnectionHost`. */
   login: number | undefined;
+  /** Opens a connection beside those of `registry`, as a guest or as the node's program. */
+  readonly openTo: (id: string, events: EndpointEvents, asProgram: boolean) => Channel;
 }
 
 export class ClientNetwork {
@@ -85,6 +88,11 @@ export class ClientNetwork {
       connections,
       silentUntilMs: 0,
       login: undefined,
+      openTo: (id, events, asProgram) => {
+        const login = asProgram ? undefined : GUEST;
+        const { address } = cluster.at(id);
+        return new ClientConnection({ ...host, login, namesCluster: true }, life, address, events);
+      },
     };
     return client;
   }

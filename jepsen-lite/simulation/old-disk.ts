@@ -29,6 +29,7 @@ export class OldDisks {
   #regaining: Regaining[] = [];
   /** The stores that went back. */
   readonly #reverted = new Set<string>();
+  readonly #rollbacks = new Map<string, number>();
 
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster;
@@ -42,6 +43,11 @@ export class OldDisks {
       return this.#cluster.at(id).storeId === storeId && log.lastDurable(id) < through;
     });
     return this.#regaining.map(({ id }) => id);
+  }
+
+  /** How often a copy has replaced the node's disk. */
+  rollbacksOf(id: string): number {
+    return this.#rollbacks.get(id) ?? 0;
   }
 
   /** Copies the node's disk as it is now. */
@@ -80,6 +86,7 @@ export class OldDisks {
   putBack({ id, disk, storeId }: Place, { image }: OldDisk): void {
     const { log, sometimes } = this.#cluster;
     this.#reverted.add(storeId);
+    this.#rollbacks.set(id, this.rollbacksOf(id) + 1);
     this.#regaining.push({ id, storeId, through: log.lastDurable(id) });
     disk.replace(image);
     log.forget(id);

@@ -35,7 +35,7 @@ export class Operator implements DiskKnowledge {
   readonly memory: FullMemory;
   readonly #cluster: SimulatedCluster;
   readonly #clients: ClientNetwork;
-  readonly #oldDisks: OldDisks;
+  readonly oldDisks: OldDisks;
   readonly #olderCopies: OlderCopies;
   readonly founding: FoundingBounds;
   /** Nodes that are not restarted, because their failures are permanent for now. */
@@ -44,7 +44,7 @@ export class Operator implements DiskKnowledge {
   constructor(cluster: SimulatedCluster, clients: ClientNetwork) {
     this.#cluster = cluster;
     this.#clients = clients;
-    this.#oldDisks = new OldDisks(cluster);
+    this.oldDisks = new OldDisks(cluster);
     this.#olderCopies = new OlderCopies(cluster, (place) => this.#replaceDisk(place));
     this.founding = new FoundingBounds(cluster);
     this.members = new MemberOperator(cluster, this);
@@ -85,7 +85,7 @@ export class Operator implements DiskKnowledge {
     this.copies.endBeside(id);
     const code = error instanceof HoldfastError ? error.code : 'unknown';
     const message = messageOf(error);
-    if (code === 'corrupt-data' && this.#oldDisks.hasReverted(place)) {
+    if (code === 'corrupt-data' && this.oldDisks.hasReverted(place)) {
       sometimes.met('olderCopyRefused');
       this.#olderCopies.noticed(id);
       this.#cluster.empty(id);
@@ -267,7 +267,7 @@ export class Operator implements DiskKnowledge {
   /** Copies the disk now, and puts the copy in its place later. */
   useOldDisk(place: Place): OperatorEffect {
     if (!this.#cluster.hasSimulatedDisks) return nothing('the stores are real');
-    const old = this.#oldDisks.keep(place);
+    const old = this.oldDisks.keep(place);
     return { targets: [place.id], undo: () => this.#putBack(place, old, MOMENT_LOOKS) };
   }
 
@@ -280,14 +280,14 @@ export class Operator implements DiskKnowledge {
     const witness = this.#olderCopies.witnessOf(place, old.reached);
     const why = this.founding.isUnderWay
       ? 'not all nodes know their cluster yet'
-      : (this.whyNotLose(place) ?? this.#oldDisks.whyNot(place, old, witness !== undefined));
+      : (this.whyNotLose(place) ?? this.oldDisks.whyNot(place, old, witness !== undefined));
     if (why !== undefined || place.node === undefined) {
       const soonMs = this.#timeoutMs / LOOKS_IN_TIMEOUT;
       this.#cluster.world.after(soonMs, () => this.#putBack(place, old, looksLeft - 1));
       return;
     }
     this.end(place.id, false);
-    this.#oldDisks.putBack(place, old);
+    this.oldDisks.putBack(place, old);
     this.#cluster.transfers.wentBack(place.id);
     this.#cluster.start(place.id);
     if (witness !== undefined) this.#olderCopies.watch(place, witness);
@@ -298,7 +298,7 @@ export class Operator implements DiskKnowledge {
    * yet.
    */
   get revertedNodes(): readonly string[] {
-    return [...this.#oldDisks.regaining, ...this.#olderCopies.unnoticed];
+    return [...this.oldDisks.regaining, ...this.#olderCopies.unnoticed];
   }
 
   /**

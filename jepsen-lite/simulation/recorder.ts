@@ -3,7 +3,8 @@ import type { NamedMachine, Registry } from '../../src/client/index.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
 import { EtcdClient, type EtcdCalls } from '../etcd/calls.ts';
 import { ClientRecord, OperationRecorder } from '../workloads/client-record.ts';
-import type { Answer, Invocation, WorkloadContext } from '../workloads/workload.ts';
+import type { NodeConnections } from '../workloads/single-nodes.ts';
+import type { Answer, Invocation, LoginContext, TokenLogin } from '../workloads/workload.ts';
 import type { Life } from './life.ts';
 import type { NodeCalls } from './node-calls.ts';
 import type { World } from './world.ts';
@@ -79,9 +80,11 @@ export interface ContextParts {
   readonly fallAsleep: (ms: number) => void;
   readonly stopped: () => boolean;
   readonly actAs: (login: number) => void;
+  readonly connections: NodeConnections;
 }
 
-export class RecordingContext implements WorkloadContext {
+export class RecordingContext implements LoginContext {
+  readonly connections: NodeConnections;
   readonly registry: Registry;
   /** Calls to the nodes themselves, if they do not replicate the registry. */
   readonly calls: NodeCalls;
@@ -99,6 +102,7 @@ export class RecordingContext implements WorkloadContext {
     this.#parts = parts;
     this.registry = parts.registry;
     this.calls = parts.calls;
+    this.connections = parts.connections;
     this.node = parts.node;
     const { calls, node, founders, timeoutMs } = parts;
     this.etcd = new EtcdClient(() => founders, founders.indexOf(node), {
@@ -114,12 +118,9 @@ export class RecordingContext implements WorkloadContext {
     return this.#parts.registry.machine(definition);
   }
 
-  /**
-   * The client has this login from now on. To be called before its first call; without it, the
-   * client may do everything, as a node may.
-   */
-  actAs(login: number): void {
-    this.#parts.actAs(login);
+  /** Without a login, the client may do everything, as a node may. */
+  actAs({ id }: Pick<TokenLogin, 'id'>): void {
+    this.#parts.actAs(id);
   }
 
   pause(ms: number): Promise<void> {

@@ -246,6 +246,14 @@ class SimulationRun {
       actAs: (login) => {
         client.login = login;
       },
+      connections: {
+        ids: names,
+        environment: life,
+        hasPrograms: true,
+        hasTrueDates: !this.#schedule.faults.some(falsifiesDate),
+        open: client.openTo,
+        rollbacksOf: (id) => this.#operator.oldDisks.rollbacksOf(id),
+      },
     });
   }
 
@@ -323,6 +331,10 @@ class SimulationRun {
       wallMs,
     };
   }
+}
+
+function falsifiesDate(fault: Fault): boolean {
+  return fault.type === 'clockLeap' && fault.clock === 'wall' && typeof fault.machine !== 'number';
 }
 
 const NOT_TESTED = [

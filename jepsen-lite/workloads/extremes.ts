@@ -55,7 +55,7 @@ async function closeAccess({ registry: { access } }: WorkloadContext): Promise<v
 }
 
 async function overdo(context: RecordingContext): Promise<void> {
-  context.actAs(GUEST);
+  context.actAs({ id: GUEST });
   const machine = context.machine(documents);
   for (let round = 0; round < ROUNDS && !context.stopped(); round++) {
     await context.pause(context.random() * MAX_PAUSE_MS);

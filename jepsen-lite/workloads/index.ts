@@ -46,6 +46,7 @@ export const workloads: Readonly<Record<string, CreateWorkload>> = {
   'machine-counters': machineCountersWorkload,
   'machine-bank': machineBankWorkload,
   'machine-timers': machineTimersWorkload,
+  rights: rightsWorkload,
 };
 
 /** These workloads and those that only simulated nodes can run. */
@@ -53,6 +54,5 @@ export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   ...workloads,
   commands: commandsWorkload,
   extremes: extremesWorkload,
-  rights: rightsWorkload,
   outcomes: outcomesWorkload,
 };

@@ -1,42 +1,35 @@
 /**
- * An operator who gives and takes rights. The commands go to the nodes themselves, as those of a
- * program around a node, because their answers have the revision of the change.
+ * An operator who gives and takes rights. It sends the registry's own commands, because their
+ * results have the revision of the change.
  */
-import {
-  decodeAnswer,
-  decodeResult,
-  encodeCommand,
-  encodeQuery,
-  NODE,
-  ROOT,
-  type CommandHeader,
-  type Grant,
-  type RightsCommand,
-  type RightsRecords,
-  type RightsResult,
-  type Role,
-  type SessionId,
-  type User,
-} from '../../src/registry/index.ts';
 import { HoldfastError } from '../../src/base/index.ts';
-import type { RecordingContext } from '../simulation/recorder.ts';
+import type {
+  Grant,
+  RightsAnswer,
+  RightsCommand,
+  RightsRecords,
+  RightsResult,
+  Role,
+  User,
+} from '../../src/registry/index.ts';
 import { pick } from './chance.ts';
+import {
+  AREAS,
+  firstMissing,
+  grantOn,
+  loginsIn,
+  rightsIn,
+  roleOf,
+  tokenOf,
+  tokenWayOf,
+  userOf,
+  USERS,
+} from './rights-setup.ts';
+import { SingleNode } from './single-nodes.ts';
+import type { LoginContext, TokenLogin } from './workload.ts';
 
-/** Users have roles of their own names. */
-export const USERS = ['ada', 'ben'] as const;
-export const AREAS = ['rights/a/', 'rights/b/'] as const;
-
-/** Nobody has it. */
-const FIRST_ROLE = 'first';
 const AGAIN_AFTER_MS = 20;
-const CALL_TIMEOUT_MS = 2_000;
-const HEADER: CommandHeader = {
-  session: 0 as SessionId,
-  sequence: 0,
-  acknowledged: 0,
-  node: '',
-  login: NODE,
-};
+const ALL_RIGHTS = { type: 'rights', all: true } as const;
 const VERBS: readonly Grant['verbs'][] = [
   [],
   ['read'],
@@ -47,44 +40,67 @@ const VERBS: readonly Grant['verbs'][] = [
   ['read', 'lock'],
 ];
 
-/** By user: for example `write rights/a/`. */
-type RightsByUser = Readonly<Record<string, readonly string[]>>;
-
 export class RightsOperator {
-  readonly #context: RecordingContext;
-  /** The founding nodes: others may still belong to another cluster. */
-  readonly #nodes: readonly string[];
+  readonly #context: LoginContext;
+  /** The node that answered the last read. A new one is drawn once it fails. */
+  #serving: string | undefined = undefined;
 
-  constructor(context: RecordingContext, nodes: readonly string[]) {
+  constructor(context: LoginContext) {
     this.#context = context;
-    this.#nodes = nodes;
   }
 
   /**
    * Makes the users and closes access, as far as that is missing. Returns the logins by user;
    * undefined if something is still missing.
    */
-  async prepare(): Promise<ReadonlyMap<string, number> | undefined> {
-    try {
-      const records = await this.#read();
-      if (records === undefined) {
-        await this.#context.pause(AGAIN_AFTER_MS);
-        return undefined;
+  async prepare(): Promise<ReadonlyMap<string, TokenLogin> | undefined> {
+    const { hasPrograms } = this.#context.connections;
+    const records = await this.#read();
+    const missing = records && firstMissing(records, !hasPrograms);
+    if (records !== undefined && missing === undefined) return loginsIn(records);
+    if (records !== undefined && missing !== undefined) {
+      const code = await failureOf(this.#send({ ...missing, at: records.at }));
+      if (code === undefined) return undefined;
+      // Real processes hold their level. A simulation raises it as one of its faults.
+      if (code === 'wrong-version' && !hasPrograms) {
+        await failureOf(this.#node().call({ type: 'member', change: { type: 'raiseLevel' } }));
       }
-      if (records.at === 0) {
-        // The nodes refuse this from clients until the cluster knows rights. Until then no command
-        // like that may be in the log.
-        await this.#context.registry.access.addRole(FIRST_ROLE);
-        return undefined;
-      }
-      const missing = firstMissing(records);
-      if (missing === undefined) return loginsIn(records);
-      await this.#send({ ...missing, at: records.at });
-    } catch (error) {
-      if (!(error instanceof HoldfastError)) throw error;
-      await this.#context.pause(AGAIN_AFTER_MS);
     }
+    await this.#context.pause(AGAIN_AFTER_MS);
     return undefined;
+  }
+
+  /** Creates a token of the first user that ends after this time. */
+  async createToken(lifetimeMs: number): Promise<TokenLogin | undefined> {
+    const [name] = USERS;
+    return await this.#context.invoke(
+      'create-token',
+      { value: { lifetimeMs } },
+      async () => {
+        const { rights, time } = await this.#allRights();
+        const { id: user } = userOf(rights, name)!;
+        const login = { id: 0, user, endsAt: time + lifetimeMs, way: tokenWayOf(name) };
+        return tokenOf(name, (await this.#send({ type: 'putLogin', at: rights.at, login })).id);
+      },
+      ({ id }) => ({ output: { token: id } }),
+    );
+  }
+
+  /** Restores a backup, if the harness can. Resolves to the node of the new cluster. */
+  async restore(): Promise<string | undefined> {
+    const { connections } = this.#context;
+    const records = connections.restore && (await this.#read());
+    if (records === undefined) return undefined;
+    const restored = await this.#context.invoke(
+      'restore',
+      { value: rightsIn(records) },
+      async () => {
+        const node = await connections.restore!();
+        return { node, ...(await this.#allRights(node)) };
+      },
+      ({ rights }) => ({ output: rightsIn(rights) }),
+    );
+    return restored?.node;
   }
 
   /** Replaces the rights of one user, in the role or by giving or taking the role. */
@@ -136,92 +152,39 @@ export class RightsOperator {
   }
 
   async #read(): Promise<RightsRecords | undefined> {
-    const request = encodeQuery({ type: 'rights', all: true });
-    const node = pick(this.#context, this.#nodes);
-    return await this.#context.invoke(
+    this.#serving ??= pick(this.#context, this.#context.connections.ids);
+    const answer = await this.#context.invoke(
       'read-rights',
       {},
-      async () => {
-        const { calls } = this.#context;
-        const bytes = await calls.query(node, request, 'linearizable', CALL_TIMEOUT_MS);
-        const answer = decodeAnswer(bytes);
-        if (answer.type === 'rights') return answer.rights;
-        throw new Error(`a query of rights was answered by ${answer.type}`);
-      },
-      (records) => ({ output: rightsIn(records), revision: records.at }),
+      () => this.#allRights(),
+      ({ rights }) => ({ output: rightsIn(rights), revision: rights.at }),
     );
+    if (answer === undefined) this.#serving = undefined;
+    return answer?.rights;
   }
 
-  async #send(command: RightsCommand): Promise<RightsResult> {
-    const node = pick(this.#context, this.#nodes);
-    const bytes = encodeCommand(HEADER, command);
-    const result = decodeResult(await this.#context.calls.propose(node, bytes, CALL_TIMEOUT_MS));
-    if ('code' in result) throw new HoldfastError(result.code, result.message);
-    if (result.type === 'rights') return result;
-    throw new Error(`a change of rights was answered by ${result.type}`);
+  #allRights(node?: string): Promise<RightsAnswer> {
+    return this.#node(node).query('rights', ALL_RIGHTS, 'linearizable');
+  }
+
+  #send(command: RightsCommand): Promise<RightsResult> {
+    return this.#node().propose('rights', command);
+  }
+
+  #node(node: string | undefined = this.#serving): SingleNode {
+    const { connections } = this.#context;
+    const id = node ?? pick(this.#context, connections.ids);
+    return new SingleNode(connections, id, connections.hasPrograms ? 'program' : 'guest');
   }
 }
 
-type WithoutAt<One> = One extends unknown ? Omit<One, 'at'> : never;
-
-/** What is still to be done until access is closed. Somebody must stay able to change rights. */
-function firstMissing(records: RightsRecords): WithoutAt<RightsCommand> | undefined {
-  const limits = { maxSessions: 0, writesPerSecond: 0 };
-  for (const name of ['admin', ...USERS]) {
-    const role = name === 'admin' ? ROOT : roleOf(records, name);
-    if (role === undefined) {
-      const empty = { id: 0, name, powers: [], auditsReads: false, grants: [] };
-      return { type: 'putRole', role: empty };
-    }
-    const user = userOf(records, name);
-    if (user === undefined) {
-      return { type: 'putUser', user: { id: 0, name, roles: [role.id], ...limits } };
-    }
-    if (loginOf(records, user) === undefined) {
-      const way = { type: 'certificate', name } as const;
-      return { type: 'putLogin', login: { id: 0, user: user.id, endsAt: 0, way } };
-    }
+/** Resolves to the code with which a call failed; undefined if it succeeded. */
+async function failureOf(call: Promise<unknown>): Promise<string | undefined> {
+  try {
+    await call;
+    return undefined;
+  } catch (error) {
+    if (!(error instanceof HoldfastError)) throw error;
+    return error.code;
   }
-  if (records.guest.length === 0) return undefined;
-  return { type: 'setGuest', roles: [], secret: Uint8Array.of(1) };
-}
-
-function loginsIn(records: RightsRecords): ReadonlyMap<string, number> {
-  return new Map(USERS.map((name) => [name, loginOf(records, userOf(records, name)!)!]));
-}
-
-function loginOf({ logins }: RightsRecords, user: User): number | undefined {
-  return [...logins.values()].find((login) => login.user === user.id)?.id;
-}
-
-function roleOf({ roles }: RightsRecords, name: string): Role | undefined {
-  return [...roles.values()].find((role) => role.name === name);
-}
-
-function userOf({ users }: RightsRecords, name: string): User | undefined {
-  return [...users.values()].find((user) => user.name === name);
-}
-
-function grantOn(start: string, verbs: Grant['verbs']): Grant {
-  return { kind: 'keys', verbs, start, end: `${start.slice(0, -1)}0` };
-}
-
-/** A node that applies its log anew lets users read all until access is closed. */
-function rightsIn(records: RightsRecords): RightsByUser {
-  const isOpen = records.guest.includes(ROOT.id);
-  const all = AREAS.flatMap((start) => textsOf(grantOn(start, ['read', 'write'])));
-  return Object.fromEntries(
-    USERS.map((name) => {
-      if (isOpen) return [name, all];
-      const roles = userOf(records, name)?.roles ?? [];
-      const grants = roles.flatMap((id) => records.roles.get(id)?.grants ?? []);
-      return [name, grants.flatMap(textsOf)];
-    }),
-  );
-}
-
-/** The right to write includes that to lock. */
-function textsOf({ verbs, start }: Grant): readonly string[] {
-  const all = verbs.includes('write') ? new Set([...verbs, 'lock']) : verbs;
-  return Array.from(all, (verb) => `${verb} ${start}`);
 }

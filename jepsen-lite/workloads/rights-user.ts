@@ -1,10 +1,10 @@
 /** A user who names the rights that each call needs. Some are there, and some are not. */
 import { branches, op } from '../../src/client/index.ts';
-import type { RecordingContext } from '../simulation/recorder.ts';
 import { inBackground } from './background.ts';
 import { below, pick } from './chance.ts';
 import { readAnswer, writtenAnswer } from './records.ts';
-import { AREAS } from './rights-operator.ts';
+import { AREAS } from './rights-setup.ts';
+import type { WorkloadContext } from './workload.ts';
 
 const MAX_PAUSE_MS = 25;
 const KEYS_PER_AREA = 2;
@@ -12,15 +12,15 @@ const LOCK_WAIT_MS = 60;
 /** Clients open a watch anew after so many events. */
 const MOST_EVENTS = 80;
 
-export function anyKey(context: RecordingContext, area: string): string {
+export function anyKey(context: WorkloadContext, area: string): string {
   return `${area}${below(context, KEYS_PER_AREA)}`;
 }
 
 export class RightsUser {
-  readonly #context: RecordingContext;
+  readonly #context: WorkloadContext;
   readonly #name: string;
 
-  constructor(context: RecordingContext, name: string) {
+  constructor(context: WorkloadContext, name: string) {
     this.#context = context;
     this.#name = name;
   }

@@ -1,75 +1,137 @@
 /**
- * Users put, get, lock and watch, while an operator gives and takes their rights. In simulation
- * only, where a client can be given any login.
+ * Users put, get, lock and watch, while an operator gives and takes their rights. Meanwhile each
+ * node is asked which rights it enforces, and whether it accepts tokens that have ended.
  */
+import { enforcedRights } from '../checkers/enforced-rights.ts';
 import { revisions } from '../checkers/revisions.ts';
 import { rights } from '../checkers/rights.ts';
-import type { RecordingContext } from '../simulation/recorder.ts';
 import { pick } from './chance.ts';
-import { writtenAnswer } from './records.ts';
-import { AREAS, RightsOperator, USERS } from './rights-operator.ts';
-import { anyKey, RightsUser } from './rights-user.ts';
-import type { CreateWorkload } from './workload.ts';
+import { RightsOperator } from './rights-operator.ts';
+import { RightsProbe } from './rights-probe.ts';
+import { ADMIN, AREAS, USERS } from './rights-setup.ts';
+import { RightsUser } from './rights-user.ts';
+import type { Caller } from './single-nodes.ts';
+import type { CreateWorkload, LoginContext, TokenLogin } from './workload.ts';
 
-/** The share of the operator's steps that change rights. */
+/** The shares of the operator's steps that change rights, and that create a token. */
 const CHANGES = 0.4;
+const NEW_TOKENS = 0.1;
 /** How much of the time before access is closed goes into closing it. */
 const PREPARING = 0.8;
+/** The shares of a probe's steps that use a token, write, and fill the quota. */
+const PROBES = { token: 0.25, put: 0.5, quota: 0.2 };
 const MAX_PAUSE_MS = 40;
+const MAX_PROBE_PAUSE_MS = 80;
 const LOOK_AGAIN_MS = 25;
+const TOKEN_LIFETIME_MS = 300;
+/** Older tokens have ended at all nodes that have a leader. */
+const TOKENS_IN_USE = 8;
+/** Guests may write these keys whether access is closed or not, if the harness is a guest. */
+const OUTSIDE = 'rights-';
 
 export const rightsWorkload: CreateWorkload = () => {
-  let nodes: readonly string[] = [];
-  let logins: ReadonlyMap<string, number> | undefined;
-  const isClosed = (): boolean => logins !== undefined;
+  const run = new RightsRun();
   return {
     name: 'rights',
     promise: 'users can do what they have the right to, and nothing else, from each change on',
-    checkers: [revisions, rights],
-    async run(context: RecordingContext, client) {
-      if (client > 0) {
-        while (!isClosed() && !context.stopped()) await context.pause(LOOK_AGAIN_MS);
-        const name = USERS[(client - 1) % USERS.length]!;
-        const login = logins?.get(name);
-        if (login === undefined) return;
-        context.actAs(login);
-        await new RightsUser(context, name).work();
-        return;
-      }
-      nodes = context.calls.nodes();
-      const operator = new RightsOperator(context, nodes);
-      while (!context.stopped()) {
-        logins ??= await operator.prepare();
-        if (logins !== undefined && context.random() < CHANGES) await operator.change();
-        else if (logins === undefined && context.random() < PREPARING) continue;
-        await putAsNode(context);
-        await context.pause(context.random() * MAX_PAUSE_MS);
-      }
-    },
-    async finish(context: RecordingContext) {
-      const [name] = USERS;
-      const login = logins?.get(name);
-      // Some clusters never reach the level that knows rights.
-      if (login === undefined) {
-        await putAsNode(context);
-        await putAsNode(context);
-        return;
-      }
-      context.actAs(login);
-      const operator = new RightsOperator(context, nodes);
-      const user = new RightsUser(context, name);
-      for (const hasRights of [true, false]) {
-        await operator.set(name, hasRights);
-        await user.put(AREAS[0]);
-        await user.get(AREAS[0]);
-      }
-    },
+    trustsClocks: true,
+    hasLogins: true,
+    checkers: [revisions, rights, enforcedRights],
+    run: (context: LoginContext, client) =>
+      client === 0 ? run.operateAndProbe(context) : run.work(context, client),
+    finish: (context: LoginContext) => run.finish(context),
   };
 };
 
-/** Without such writes, a watch that should have ended would receive nothing. */
-async function putAsNode(context: RecordingContext): Promise<void> {
-  const key = anyKey(context, pick(context, AREAS));
-  const what = { key, value: { user: 'a node', needs: [] } };
-  await context.invoke('put', what, () => context.registry.put(key, 'node'), writtenAnswer);
+/** What the clients of one run share. */
+class RightsRun {
+  /** By user; undefined until access is closed. */
+  #logins: ReadonlyMap<string, TokenLogin> | undefined = undefined;
+  #tokens: readonly TokenLogin[] = [];
+
+  async work(context: LoginContext, client: number): Promise<void> {
+    const isReady = (): boolean => this.#logins !== undefined || context.stopped();
+    while (!isReady()) await context.pause(LOOK_AGAIN_MS);
+    const name = USERS[(client - 1) % USERS.length]!;
+    const login = this.#logins?.get(name);
+    if (login === undefined) return;
+    context.actAs(login);
+    await new RightsUser(context, name).work();
+  }
+
+  async operateAndProbe(context: LoginContext): Promise<void> {
+    const probing = context.connections.ids.map((node) => this.#probe(context, node));
+    await Promise.all([this.#operate(context), ...probing]);
+  }
+
+  async #operate(context: LoginContext): Promise<void> {
+    const operator = new RightsOperator(context);
+    while (!context.stopped()) {
+      this.#logins ??= await operator.prepare();
+      if (this.#logins === undefined) {
+        if (context.random() < PREPARING) continue;
+      } else if (context.random() < CHANGES) await operator.change();
+      else if (context.random() < NEW_TOKENS) await this.#addToken(context, operator);
+      await this.#put(context, pick(context, context.connections.ids));
+      await context.pause(context.random() * MAX_PAUSE_MS);
+    }
+  }
+
+  async #addToken(context: LoginContext, operator: RightsOperator): Promise<void> {
+    if (!context.connections.hasTrueDates) return;
+    const token = await operator.createToken(TOKEN_LIFETIME_MS);
+    if (token !== undefined) this.#tokens = [...this.#tokens, token].slice(-TOKENS_IN_USE);
+  }
+
+  async #probe(context: LoginContext, node: string): Promise<void> {
+    const probe = new RightsProbe(context, node);
+    const happens = (share: number): boolean => context.random() < share;
+    while (!context.stopped()) {
+      await probe.askAsGuest();
+      if (this.#tokens.length > 0 && happens(PROBES.token)) {
+        await probe.useToken(pick(context, this.#tokens));
+      }
+      if (this.#logins !== undefined) {
+        if (happens(PROBES.put)) await this.#put(context, node);
+        if (happens(PROBES.quota)) await probe.fillQuota(this.#privileged(context));
+      }
+      await context.pause(context.random() * MAX_PROBE_PAUSE_MS);
+    }
+  }
+
+  /** A caller that may do everything. */
+  #privileged({ connections }: LoginContext): Caller {
+    return connections.hasPrograms ? 'program' : (this.#logins?.get(ADMIN) ?? 'guest');
+  }
+
+  #put(context: LoginContext, node: string): Promise<void> {
+    const caller = this.#privileged(context);
+    return new RightsProbe(context, node).put(caller, caller === 'guest' ? OUTSIDE : undefined);
+  }
+
+  async finish(context: LoginContext): Promise<void> {
+    const [name] = USERS;
+    const login = this.#logins?.get(name);
+    const node = pick(context, context.connections.ids);
+    for (let i = 0; i < 2; i++) await new RightsProbe(context, node).askAsGuest();
+    // Some clusters never reach the level that knows rights.
+    if (login === undefined) {
+      for (let i = 0; i < 2; i++) await this.#put(context, node);
+      return;
+    }
+    context.actAs(login);
+    const operator = new RightsOperator(context);
+    const user = new RightsUser(context, name);
+    for (const hasRights of [true, false]) {
+      await operator.set(name, hasRights);
+      await user.put(AREAS[0]);
+      await user.get(AREAS[0]);
+    }
+    await this.#addToken(context, operator);
+    const restored = await operator.restore();
+    if (restored === undefined) return;
+    const probe = new RightsProbe(context, restored);
+    await probe.askAsGuest();
+    for (const token of this.#tokens.slice(-1)) await probe.useToken(token);
+  }
 }

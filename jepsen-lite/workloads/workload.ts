@@ -7,6 +7,7 @@ import type { Machines } from '../../src/server/life/machine-options.ts';
 import type { Checker } from '../checkers/verdict.ts';
 import type { EtcdCalls } from '../etcd/calls.ts';
 import type { CreateApplication } from '../simulation/application.ts';
+import type { NodeConnections } from './single-nodes.ts';
 
 /** The arguments of a call. */
 export interface Invocation {
@@ -61,6 +62,18 @@ export interface WorkloadContext {
   note(f: string, what: Invocation & Partial<Answer>): void;
 }
 
+/** A client of a workload with logins. */
+export interface LoginContext extends WorkloadContext {
+  readonly connections: NodeConnections;
+  /** `registry` has this login from now on. To be called before its first call. */
+  actAs(login: TokenLogin): void;
+}
+
+export interface TokenLogin {
+  readonly id: number;
+  readonly token: string;
+}
+
 /** Created for every run by a `CreateWorkload`; it may hold data that its clients share. */
 export interface Workload {
   /** The name that `--workload` takes. */
@@ -74,6 +87,11 @@ export interface Workload {
   readonly trustsClocks?: boolean;
   /** Its clients call etcd's API. */
   readonly speaksEtcd?: true;
+  /**
+   * Its clients are `LoginContext`s. On real processes the cluster then starts at the first level,
+   * and nodes are reinstalled.
+   */
+  readonly hasLogins?: true;
   /** The checkers that judge its histories. */
   readonly checkers: readonly Checker[];
   /**

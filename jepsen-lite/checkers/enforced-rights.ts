@@ -1,0 +1,100 @@
+/**
+ * What a node enforces never goes back, whatever has happened to it: rights, the ends of tokens,
+ * and quotas. The key of each probe is the node that it asked.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { describeOperation } from '../history/describe.ts';
+import type { Operation } from '../history/operation.ts';
+import { ruleChecker, type Rule } from './rules.ts';
+import { byCall, endOf, fieldOf, numberOf } from './values.ts';
+import type { Checker } from './verdict.ts';
+
+const NS_PER_MS = 1e6;
+/** Leaders note the date again once it is off by 100 ms, and clocks drift meanwhile. */
+const DATE_TOLERANCE_MS = 250;
+
+interface Probes {
+  /** Successful operations by their names, in the order of their calls. */
+  named(...names: readonly string[]): readonly Operation[];
+}
+
+function viewOf(history: readonly Operation[]): Probes {
+  const done = byCall(history.filter(({ type }) => type === 'ok'));
+  return { named: (...names) => done.filter(({ f }) => names.includes(f)) };
+}
+
+/** A node with the number of its rollbacks; undefined for a probe during a rollback. */
+function diskOf({ key, value, output }: Operation): string | undefined {
+  const rollbacks = numberOf(value, 'rollbacks');
+  return rollbacks === numberOf(output, 'rollbacks') ? `${key} ${rollbacks}` : undefined;
+}
+
+/** While access is open, all revisions of the rights allow the same. */
+function goesBack(earlier: Operation, later: Operation): boolean {
+  if (endOf(earlier) > later.call || fieldOf(earlier.output, 'isOpen') !== false) return false;
+  if (later.f === 'guest-read') return true;
+  return numberOf(later.output, 'at')! < numberOf(earlier.output, 'at')!;
+}
+
+/** One client probes each node, a call at a time, and access is never opened again. */
+const neverBack: Rule<Probes> = (probes) => {
+  const latest = new Map<string, Operation>();
+  for (const probe of probes.named('enforced-rights', 'guest-read')) {
+    const disk = diskOf(probe);
+    if (disk === undefined) continue;
+    const earlier = latest.get(disk);
+    if (earlier !== undefined && goesBack(earlier, probe)) {
+      const calls = `${describeOperation(probe)} came after ${describeOperation(earlier)}`;
+      const message = `the rights that ${probe.key} enforces went back: ${calls}`;
+      return { message, operations: [earlier, probe] };
+    }
+    if (probe.f === 'enforced-rights') latest.set(disk, probe);
+  }
+  return undefined;
+};
+
+const tokensEnd: Rule<Probes> = (probes) => {
+  const created = new Map(
+    probes.named('create-token').map((one) => [numberOf(one.output, 'token'), one]),
+  );
+  for (const use of probes.named('use-token')) {
+    const creation = created.get(numberOf(use.value, 'token'));
+    if (creation === undefined) continue;
+    const ageMs = (use.call - endOf(creation)) / NS_PER_MS;
+    const lateMs = ageMs - numberOf(creation.value, 'lifetimeMs')!;
+    if (lateMs <= DATE_TOLERANCE_MS) continue;
+    const late = `${use.key} accepted a token at least ${Math.floor(lateMs)} ms after its end`;
+    return { message: `${late}: ${describeOperation(use)}`, operations: [creation, use] };
+  }
+  return undefined;
+};
+
+const quotasHold: Rule<Probes> = (probes) => {
+  const over = probes.named('count-quota').find(({ value, output }) => {
+    return (output as number) > numberOf(value, 'maxKeys')!;
+  });
+  const message = over && `more keys are stored than the quota allows: ${describeOperation(over)}`;
+  return message === undefined ? undefined : { message, operations: [over!] };
+};
+
+const restoresKeepRights: Rule<Probes> = (probes) => {
+  const changed = probes.named('restore').find((one) => !isDeepStrictEqual(one.value, one.output));
+  if (changed === undefined) return undefined;
+  const message = `a restored cluster has other rights than its backup: ${describeOperation(changed)}`;
+  return { message, operations: [changed] };
+};
+
+export const enforcedRights: Checker = ruleChecker({
+  name: 'enforced-rights',
+  promise: 'the rights that a node enforces never go back, tokens end on time, and quotas hold',
+  view: viewOf,
+  takes: 'two probes of the rights that a node enforces',
+  couldFail: (probes) => probes.named('enforced-rights').length > 1,
+  rules: [neverBack, tokensEnd, quotasHold, restoresKeepRights],
+  counts: (probes) => ({
+    probes: probes.named('enforced-rights').length,
+    tokens: probes.named('create-token').length,
+    quotas: probes.named('count-quota').length,
+    restores: probes.named('restore').length,
+  }),
+});

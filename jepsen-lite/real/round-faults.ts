@@ -1,0 +1,43 @@
+/** Draws the faults of one round on real processes. */
+import { drawMoveOfAll } from '../faults/addresses.ts';
+import { drawFaults } from '../faults/draw-faults.ts';
+import type { FaultTargets } from '../faults/fault-targets.ts';
+import type { Fault } from '../faults/fault.ts';
+import { drawFullMemory } from '../faults/full-memory.ts';
+import { overTcp } from '../faults/over-tcp.ts';
+import { Dice, randomFor } from '../simulation/random.ts';
+import type { FaultGroup } from './fault-groups.ts';
+
+/** A reinstall needs a whole cluster, so the other faults of its round begin a little later. */
+const REINSTALL_HEAD_START_MS = 2_000;
+
+export function drawRound(
+  seed: number,
+  round: number,
+  targets: FaultTargets,
+  groups: readonly FaultGroup[],
+  can: { readonly fillMemory: boolean; readonly reinstall: boolean },
+): Fault[] {
+  const diceFor = (purpose: string): Dice => new Dice(randomFor(seed, `${purpose} round ${round}`));
+  // Real time is expensive, so two mixes of faults run at once.
+  const mixed = ['one mix of', 'another mix of']
+    .flatMap((mix) => drawFaults(diceFor(mix), targets))
+    .map(withoutJournal)
+    .map(overTcp);
+  if (groups.includes('address')) mixed.push(...drawMoveOfAll(diceFor('moves of'), targets));
+  if (groups.includes('memory') && can.fillMemory) {
+    // One is enough: most of a round should have writes that are taken.
+    mixed.push(...drawFullMemory(diceFor('memory in'), targets).slice(0, 1));
+  }
+  // Other disks cannot be lost in such a round, so only every other round has a reinstall.
+  if (!groups.includes('member') || !can.reinstall || round % 2 === 1) return mixed;
+  const node = diceFor('reinstall in').pick(targets.nodes);
+  const atMs = REINSTALL_HEAD_START_MS;
+  const later = mixed.filter((fault) => fault.atMs > atMs + REINSTALL_HEAD_START_MS / 2);
+  return [{ type: 'reinstall', atMs, forMs: 0, node }, ...later];
+}
+
+/** Every other damage of a disk takes the whole journal. */
+function withoutJournal(fault: Fault): Fault {
+  return fault.type === 'damage' && fault.forMs % 2 === 1 ? { ...fault, how: 'journal' } : fault;
+}

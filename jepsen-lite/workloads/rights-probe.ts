@@ -1,0 +1,105 @@
+/** Asks one node which rights it enforces, while it restarts, lags, or is filled anew. */
+import { prefixEnd } from '../../src/base/index.ts';
+import { ROOT, type RegistryQuery, type Revision } from '../../src/registry/index.ts';
+import { below, pick } from './chance.ts';
+import { AREAS, QUOTA } from './rights-setup.ts';
+import { anyKey } from './rights-user.ts';
+import { SingleNode, type Caller } from './single-nodes.ts';
+import type { Answer, LoginContext, TokenLogin } from './workload.ts';
+
+const OWN_RIGHTS = { type: 'rights', all: false } as const;
+const VALUE = Uint8Array.of(1);
+/** A caller that may do everything needs no right that could be missing. */
+const PRIVILEGED = { user: 'a node', needs: [] } as const;
+
+export class RightsProbe {
+  readonly #context: LoginContext;
+  readonly #node: string;
+
+  constructor(context: LoginContext, node: string) {
+    this.#context = context;
+    this.#node = node;
+  }
+
+  /** Reads the revision of the rights in the node's own state, and then keys as a guest. */
+  async askAsGuest(): Promise<void> {
+    const guest = this.#as('guest');
+    await this.#observe(
+      'enforced-rights',
+      () => guest.query('rights', OWN_RIGHTS, 'local'),
+      ({ rights }) => ({ at: rights.at, isOpen: rights.guest.includes(ROOT.id) }),
+    );
+    await this.#observe(
+      'guest-read',
+      () => guest.query('range', keysUnder(AREAS[0]), 'local'),
+      () => ({}),
+    );
+  }
+
+  /** Logs in, and reads what the node can answer without a leader. */
+  async useToken({ id, token }: TokenLogin): Promise<void> {
+    const what = { key: this.#node, value: { token: id } };
+    await this.#context.invoke('use-token', what, () =>
+      this.#as({ token }).query('rights', OWN_RIGHTS, 'local'),
+    );
+  }
+
+  /** Without such writes, a watch that should have ended would receive nothing. */
+  async put(caller: Caller, prefix: string = pick(this.#context, AREAS)): Promise<void> {
+    await this.#put(caller, anyKey(this.#context, prefix));
+  }
+
+  /** Puts and deletes more keys than the quota allows, and counts them. */
+  async fillQuota(caller: Caller): Promise<void> {
+    const context = this.#context;
+    const key = `${QUOTA.prefix}${below(context, 2 * QUOTA.maxKeys)}`;
+    const node = this.#as(caller);
+    if (context.random() < 0.75) await this.#put(caller, key);
+    else {
+      await context.invoke('delete', { key, value: PRIVILEGED }, () =>
+        node.propose('key', { type: 'delete', key }),
+      );
+    }
+    await context.invoke(
+      'count-quota',
+      { key: this.#node, value: { maxKeys: QUOTA.maxKeys } },
+      () => node.query('range', keysUnder(QUOTA.prefix), 'local'),
+      ({ views }) => ({ output: views.length }),
+    );
+  }
+
+  async #put(caller: Caller, key: string): Promise<void> {
+    const put = {
+      type: 'put',
+      key,
+      value: VALUE,
+      ttlMs: 0,
+      ephemeral: false,
+      lock: false,
+    } as const;
+    await this.#context.invoke(
+      'put',
+      { key, value: PRIVILEGED },
+      () => this.#as(caller).propose('key', put),
+      ({ revision }): Answer => ({ output: null, revision }),
+    );
+  }
+
+  /** Records the node's rollbacks before and after the call, since one may happen meanwhile. */
+  async #observe<T>(f: string, call: () => Promise<T>, seen: (result: T) => object): Promise<void> {
+    const rollbacks = (): number => this.#context.connections.rollbacksOf(this.#node);
+    const what = { key: this.#node, value: { rollbacks: rollbacks() } };
+    await this.#context.invoke(f, what, call, (result) => ({
+      output: { ...seen(result), rollbacks: rollbacks() },
+    }));
+  }
+
+  #as(caller: Caller): SingleNode {
+    return new SingleNode(this.#context.connections, this.#node, caller);
+  }
+}
+
+function keysUnder(start: string): RegistryQuery {
+  const page = { limit: 0, keysOnly: true, revision: 0 as Revision };
+  return { type: 'range', start, end: prefixEnd(start), ...page };
+}

@@ -1,0 +1,112 @@
+/** Calls to one chosen node, each over a connection of its own, which no client repeats. */
+import { HoldfastError, type Consistency } from '../../src/base/index.ts';
+import type { EndpointEvents, LinkRequest, OpenEndpoint } from '../../src/client/link/link.ts';
+import { callOnce } from '../../src/client/link/node-link.ts';
+import { credentialsOf } from '../../src/client/logins/credentials.ts';
+import { withLogin } from '../../src/client/logins/login-channel.ts';
+import type { ClientEnvironment } from '../../src/client/time/environment.ts';
+import type { Channel } from '../../src/protocol/index.ts';
+import {
+  decodeAnswer,
+  decodeResult,
+  encodeCommand,
+  encodeQuery,
+  type RegistryAnswer,
+  type RegistryCommand,
+  type RegistryQuery,
+  type RegistryRefusal,
+  type RegistryResult,
+} from '../../src/registry/index.ts';
+import { BARE_HEADER } from '../../src/registry/language/codec/command.ts';
+
+/** What a harness provides for such calls. */
+export interface NodeConnections {
+  /** The founding nodes: others may still belong to another cluster. */
+  readonly ids: readonly string[];
+  readonly environment: ClientEnvironment;
+  /**
+   * Whether a caller can be the program around a node. If not, the harness itself is a guest, and
+   * needs permissions for everything but the workload's keys.
+   */
+  readonly hasPrograms: boolean;
+  /** False if the run sets the calendar of a node wrong. */
+  readonly hasTrueDates: boolean;
+  open(id: string, events: EndpointEvents, asProgram: boolean): Channel;
+  /** How often an older copy has replaced the node's disk. No node can know what it has lost so. */
+  rollbacksOf(id: string): number;
+  /**
+   * Restores a backup as a new cluster, and resolves to an id for its node. Absent if the harness
+   * checks restored clusters by itself.
+   */
+  restore?(): Promise<string>;
+}
+
+export type Caller = 'guest' | 'program' | { readonly token: string };
+
+const TIMEOUT_MS = 2_000;
+
+/** All calls reject with a `HoldfastError`, also for a rejection by the registry. */
+export class SingleNode {
+  readonly #connections: NodeConnections;
+  readonly #id: string;
+  readonly #caller: Caller;
+
+  constructor(connections: NodeConnections, id: string, caller: Caller) {
+    this.#connections = connections;
+    this.#id = id;
+    this.#caller = caller;
+  }
+
+  async propose<Type extends RegistryResult['type']>(
+    type: Type,
+    command: RegistryCommand,
+  ): Promise<Extract<RegistryResult, { type: Type }>> {
+    const bytes = await this.call({
+      type: 'propose',
+      command: encodeCommand(BARE_HEADER, command),
+    });
+    return expected(type, decodeResult(bytes, { command, node: '' }));
+  }
+
+  async query<Type extends RegistryAnswer['type']>(
+    type: Type,
+    query: RegistryQuery,
+    consistency: Consistency,
+  ): Promise<Extract<RegistryAnswer, { type: Type }>> {
+    const bytes = await this.call({ type: 'query', query: encodeQuery(query), consistency });
+    return expected(type, decodeAnswer(bytes));
+  }
+
+  async call(request: LinkRequest): Promise<Uint8Array> {
+    const caller = this.#caller;
+    const plain: OpenEndpoint = (id, events) =>
+      this.#connections.open(id, events, caller === 'program');
+    const login = typeof caller === 'string' ? plain : withLogin(plain, credentialsOf(caller)!);
+    let rejection: HoldfastError | undefined;
+    const open: OpenEndpoint = (id, events) =>
+      login(id, {
+        opened: (...told) => events.opened(...told),
+        response: (response) => events.response(response),
+        closed: (reason, code) => {
+          if (code === 'not-logged-in') rejection = new HoldfastError(code, reason);
+          events.closed(reason, code);
+        },
+      });
+    const node = { address: this.#id, open, environment: this.#connections.environment };
+    const { response } = await callOnce(node, request, TIMEOUT_MS).catch((error: unknown) => {
+      throw rejection ?? error;
+    });
+    if (response.type === 'ok') return response.payload;
+    throw new Error(`a ${request.type} got a response of type ${response.type}`);
+  }
+}
+
+function expected<Found extends RegistryResult | RegistryAnswer, Type extends string>(
+  type: Type,
+  found: Found,
+): Extract<Found, { type: Type }> {
+  if (found.type === type) return found as Extract<Found, { type: Type }>;
+  if (found.type !== 'error') throw new Error(`expected ${type}, but got ${found.type}`);
+  const { code, message } = found as RegistryRefusal;
+  throw new HoldfastError(code, message);
+}
