@@ -69,7 +69,7 @@ export class RealNodeConnections implements NodeConnections {
     const store = await createStore(one.store, cluster.directory(id));
     await restoreBackup({ file, store, id, peers: { [id]: cluster.endpoint(id) } });
     cluster.startNode(id);
-    const patient = { clusterName, connectTimeout: PATIENCE, requestTimeout: PATIENCE };
+    const patient = { clusterName, requestTimeout: PATIENCE };
     await using restored = await connect({ endpoints: cluster.endpoints, ...patient });
     await restored.registry.revision();
     return RESTORED;
