@@ -7,6 +7,7 @@ import { withLogin } from '../../src/client/logins/login-channel.ts';
 import type { ClientEnvironment } from '../../src/client/time/environment.ts';
 import type { Channel } from '../../src/protocol/index.ts';
 import {
+  BARE_HEADER,
   decodeAnswer,
   decodeResult,
   encodeCommand,
@@ -17,7 +18,6 @@ import {
   type RegistryRefusal,
   type RegistryResult,
 } from '../../src/registry/index.ts';
-import { BARE_HEADER } from '../../src/registry/language/codec/command.ts';
 
 /** What a harness provides for such calls. */
 export interface NodeConnections {

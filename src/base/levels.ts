@@ -53,6 +53,7 @@ export const LEVELS: readonly Level[] = [
       'limits for the JSON that state machines read, and for all permissions together',
       'ranges of earlier revisions count against maxTxnScanned, and increments read 1 KiB at most',
       'errors of the registry have fields',
+      'sessions that a client opened before it had a login pass to its user',
       'names of users may have a colon',
     ],
   },

@@ -17,6 +17,7 @@ import { breakLock, lock, unlock } from './commands/locks.ts';
 import { changeLimits } from './commands/limits.ts';
 import { checkLabel, refuse } from './refusal.ts';
 import {
+  claimSessions,
   closeSession,
   expireSessions,
   openLease,
@@ -218,6 +219,8 @@ function execute(act: Act, command: RegistryCommand): Progress {
       return closeSession(act, command);
     case 'expireSessions':
       return expireSessions(act, command);
+    case 'claimSessions':
+      return claimSessions(act, command);
     case 'tick':
       return { type: 'done', revision: act.state.commit() };
     case 'setLimits':

@@ -11,7 +11,7 @@ import { joinedIn } from './language/codec/command.ts';
 import { atLevel } from './language/codec/error-fields.ts';
 import { withoutLogin } from './language/codec/login.ts';
 import type { EventsSince } from './store/history.ts';
-import type { Session } from './store/session-table.ts';
+import type { Session, SessionTable } from './store/session-table.ts';
 import { RegistryLeaderSide } from './leader/leader-side.ts';
 import { standingOf } from './queries/locks.ts';
 import { placeInKey } from './language/place-keys.ts';
@@ -273,6 +273,11 @@ export class RegistryStateMachine {
 
   #answer(request: Uint8Array, login: number): RegistryAnswer {
     return answerQuery(this.#state, this.leaderSide.leases, request, login);
+  }
+
+  /** The open sessions. */
+  get sessions(): Pick<SessionTable, 'get' | 'ownedBy' | 'named'> {
+    return this.#state.store.sessions;
   }
 
   /** What an open session was opened with. This never changes, so a command may be unfinished. */

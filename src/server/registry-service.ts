@@ -11,7 +11,7 @@ import type {
   LeaderNotice,
   StatusReport,
 } from '../protocol/index.ts';
-import { NODE, type RegistryStateMachine } from '../registry/index.ts';
+import { NODE, type RegistryStateMachine, type Rights } from '../registry/index.ts';
 import type { ClientConnection, PeerCertificates, RenewableTls } from '../transport/index.ts';
 import type { AuditLog } from './audit/audit-log.ts';
 import { Backups } from './requests/backups.ts';
@@ -97,6 +97,8 @@ export class RegistryService {
   #quarantined: string | undefined = undefined;
   /** The registry's level at the last check. */
   #level: number;
+  /** Its permissions at the last check. */
+  #rights: Rights | undefined = undefined;
   /** Some changes are still to be told. */
   #tellsLater = false;
   #state: 'open' | 'stopping' | 'closed' = 'open';
@@ -308,7 +310,11 @@ export class RegistryService {
 
   /** The node applied a batch, or restored a snapshot. */
   applied(): void {
-    const { level } = this.#options.registry;
+    const { level, rights } = this.#options.registry;
+    if (level !== this.#level || rights !== this.#rights) {
+      this.#rights = rights;
+      for (const client of this.#clients) client.conversation.claims.claim();
+    }
     if (level !== this.#level) {
       const hadPlacesMoved = this.#level > FIRST_LEVEL;
       this.#level = level;

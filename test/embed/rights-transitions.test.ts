@@ -151,6 +151,45 @@ test('[SM-153] a node with an empty store is open to nobody before it is filled'
   await assert.rejects(starting, { code: 'aborted' });
 });
 
+test('[SM-154] a session from before the rise of the level is not that of guests', async () => {
+  const store = new MemoryLogStore();
+  const options = { id: 'a', listen: '127.0.0.1:0', store, settings: SETTINGS, holdLevel: true };
+  await using node = await Holdfast.start(options);
+  await using guest = await connect({ endpoints: [node.address] });
+  const lock = await node.registry.acquire('scheduler');
+  const ofGuest = await guest.registry.openSession();
+  assert.equal(node.status().level?.level, 1);
+  await node.raiseLevel();
+  const { access } = node.registry;
+  await access.addRole('public');
+  await access.addUser('ops', { roles: ['root'] });
+  await access.createToken('ops');
+  await access.close({ guestRoles: ['public'] });
+  await assert.rejects(guest.registry.closeSession(lock.session), { code: 'denied' });
+  await guest.registry.closeSession(ofGuest.id);
+});
+
+test('[SM-154] a user claims the session of a guest by renewing it while access is open', async () => {
+  const store = new MemoryLogStore();
+  await using node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store, etcd: true });
+  await node.registry.put('began', '');
+  const { access } = node.registry;
+  await access.addUser('ops', { roles: ['root'] });
+  await access.createToken('ops');
+  await access.addUser('ada');
+  const { token } = await access.createToken('ada');
+  const lease = async (path: string, ID: number, authorization = ''): Promise<unknown> => {
+    const request = { method: 'POST', headers: { authorization }, body: `{"ID":${ID},"TTL":60}` };
+    const response = await fetch(`http://${node.address}/v3/lease/${path}`, request);
+    return ((await response.json()) as { result?: { TTL?: string } }).result?.TTL;
+  };
+  for (const id of [1001, 1002]) await lease('grant', id);
+  assert.equal(await lease('keepalive', 1001, token), '60');
+  await access.close();
+  assert.equal(await lease('keepalive', 1001, token), '60');
+  for (let i = 0; i < 2; i++) assert.equal(await lease('keepalive', 1002, token), undefined);
+});
+
 test('[SM-125] the program of a node stays a node while that is reinstalled', async () => {
   await using cluster = await startCluster();
   const [a, , c] = cluster.nodes as [HoldfastNode, HoldfastNode, HoldfastNode];

@@ -230,6 +230,7 @@ export const COMMANDS: Table<RegistryCommand> = {
   setGuest: [[{ type: 'setGuest', at: revision, roles: [], secret: NONE }, 'admin']],
   joined: [[{ type: 'joined', commands: [] }, LEADER_ONLY]],
   expireSessions: [[{ type: 'expireSessions', sessions: [] }, LEADER_ONLY]],
+  claimSessions: [[{ type: 'claimSessions', opened: [], renewed: [] }, LEADER_ONLY]],
   tick: [[{ type: 'tick' }, LEADER_ONLY]],
   setLimits: [[{ type: 'setLimits', limits: defaultLimits }, LEADER_ONLY]],
   setMemoryLimit: [[{ type: 'setMemoryLimit', limit: undefined }, LEADER_ONLY]],

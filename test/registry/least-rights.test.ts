@@ -24,6 +24,7 @@ import { NONE, resultOf } from './rig.ts';
 /** Nodes refuse these from clients, and `apply` carries them out for nobody but the leader. */
 const LEADERS: readonly string[] = [
   'expireSessions',
+  'claimSessions',
   'tick',
   'setLimits',
   'setMemoryLimit',

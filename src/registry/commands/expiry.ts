@@ -31,6 +31,7 @@ const NAMELESS: ReadonlySet<RegistryCommand['type']> = new Set([
   'openLease',
   'closeSession',
   'expireSessions',
+  'claimSessions',
   'setLimits',
   'setMemoryLimit',
   'changeLimits',

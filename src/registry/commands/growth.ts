@@ -67,6 +67,7 @@ export function growthOf(state: RegistryState, command: RegistryCommand): number
     case 'breakLock':
     case 'closeSession':
     case 'expireSessions':
+    case 'claimSessions':
     case 'tick':
     case 'compact':
     case 'setLimits':

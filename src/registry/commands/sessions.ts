@@ -4,7 +4,7 @@ import { Endings } from './endings.ts';
 import { checkLabel, checkSessionTtl, refuse, show } from '../refusal.ts';
 import { endSessions } from './session-ends.ts';
 import { after, type Progress } from '../steps.ts';
-import { GUEST } from '../store/rights.ts';
+import { GUEST, NODE } from '../store/rights.ts';
 import { Session } from '../store/session-table.ts';
 import { NO_LEASE } from '../language/lease-id.ts';
 import type { RegistryState } from '../state.ts';
@@ -84,6 +84,17 @@ export function expireSessions(act: Act, command: CommandOf<'expireSessions'>): 
     if (session !== undefined) endings.add(session, 'expired');
   }
   return after(endSessions(endings), () => ({ type: 'done', revision: state.commit() }));
+}
+
+/** Skips sessions that have ended or belong to a user. Claimed sessions may exceed `maxSessions`. */
+export function claimSessions(act: Act, command: CommandOf<'claimSessions'>): RegistryResult {
+  const { state, login = GUEST } = act;
+  const user = state.rights.userOf(login) ?? GUEST;
+  // The node that saw a renewal may not have known yet that access is closed.
+  const renewed = state.rights.isOpen || login === NODE ? command.renewed : [];
+  const claimed = user === GUEST ? [] : [...command.opened, ...renewed];
+  for (const id of claimed) state.store.sessions.claim(id, user);
+  return { type: 'done', revision: state.commit() };
 }
 
 export function unknownSession(session: SessionId): RegistryResult {

@@ -152,6 +152,15 @@ export type RegistryCommand =
   | { readonly type: 'closeSession'; readonly session: SessionId }
   /** Proposed by the leader: these sessions were not kept alive. */
   | { readonly type: 'expireSessions'; readonly sessions: readonly SessionId[] }
+  /**
+   * Proposed by a node for a client that has opened or renewed sessions of guests: they pass to the
+   * user of the command's login. Needs the fourth level.
+   */
+  | {
+      readonly type: 'claimSessions';
+      readonly opened: readonly SessionId[];
+      readonly renewed: readonly SessionId[];
+    }
   /** Proposed by the leader, so that keys expire even when there are no other commands. */
   | { readonly type: 'tick' }
   /** Proposed by the leader: the limits that the nodes were started with. */

@@ -7,6 +7,8 @@ import { encodeResult } from '../language/codec/result.ts';
 import { refuseLogin } from '../acting-session.ts';
 import type { RegistryState } from '../state.ts';
 import { GUEST, NODE } from '../store/rights.ts';
+import type { KeyEntry } from '../store/key-version.ts';
+import { isReserved } from '../language/reserved-keys.ts';
 import { sessionIn } from '../language/lease-id.ts';
 import type { LeaseQuery, LeaseState } from '../language/types.ts';
 import type { SessionId } from '../language/basics.ts';
@@ -23,6 +25,9 @@ const NOTED_AFTER_MS = [1_000, 60_000] as const;
 const MAX_EXPIRED_TOGETHER = 512;
 /** Leases of closed sessions that are tolerated, in addition to one for each open session. */
 const STALE_LEASES = 1024;
+
+/** Bounds the work of one lease query. Further keys count as readable. */
+const MAX_KEYS_CHECKED = 10_000;
 
 /** For a session that has ended. */
 const NO_TIME: LeaseState = { ttlMs: 0, remainingMs: 0 };
@@ -128,9 +133,12 @@ export class SessionLeases {
     const { sessions } = store;
     const seesAll = rights.may(login, { type: 'power', power: 'sessions' });
     // A key shows its lease to its readers, who must not take a live lease for ended.
+    let checksLeft = MAX_KEYS_CHECKED;
+    const mayRead = ({ key }: KeyEntry): boolean =>
+      --checksLeft < 0 || (!isReserved(key) && rights.mayUseKey(login, 'read', key));
     const isKnown = (id: SessionId): boolean => {
       const open = query.areSessions ? undefined : sessions.get(id);
-      return open !== undefined && (open.lease !== undefined || open.keys.length > 0);
+      return open !== undefined && (open.lease !== undefined || open.keys.some(mayRead));
     };
     const leases = query.leases.map((id): LeaseState => {
       const session = query.areSessions ? sessionIn(id) : sessions.withLease(id)?.id;

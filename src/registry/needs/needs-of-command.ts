@@ -95,6 +95,7 @@ export function needsOf(command: RegistryCommand, now: Circumstances): Requireme
     case 'joined':
     // Nodes refuse these from clients.
     case 'expireSessions':
+    case 'claimSessions':
     case 'tick':
     case 'setLimits':
     case 'setMemoryLimit':

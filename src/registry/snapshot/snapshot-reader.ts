@@ -9,6 +9,7 @@ import {
 import { causeOf } from '../language/codec/events.ts';
 import { readLimits } from '../language/codec/limits.ts';
 import { readMemoryLimit } from '../language/codec/memory-limit.ts';
+import { CLAIMS_LEVEL } from '../language/codec/claims.ts';
 import { rightsChangedAt } from '../commands/login-terms.ts';
 import { readLoginTerms, readRights, RIGHTS_LEVEL } from '../language/codec/rights.ts';
 import { readRecord } from '../language/codec/record.ts';
@@ -245,6 +246,7 @@ export class SnapshotReader {
     const owner = state.level >= RIGHTS_LEVEL ? reader.varint() : 0;
     const opened = { id, ttlMs, label, metadata, openedAt, trapExits };
     this.#session = new Session({ ...opened, lease, owner });
+    if (state.level >= CLAIMS_LEVEL && owner === 0) this.#session.owner = reader.varint();
     this.#session.window.acknowledge(floor);
     state.store.sessions.add(this.#session);
   }

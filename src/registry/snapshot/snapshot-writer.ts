@@ -1,5 +1,6 @@
 import { ByteWriter, crc32, FIRST_LEVEL } from '../../base/index.ts';
 import { causeNumber } from '../language/codec/events.ts';
+import { CLAIMS_LEVEL } from '../language/codec/claims.ts';
 import { writeLimits } from '../language/codec/limits.ts';
 import { MEMORY_LIMIT_LEVEL, writeMemoryLimit } from '../language/codec/memory-limit.ts';
 import { writeRecord } from '../language/codec/record.ts';
@@ -48,6 +49,7 @@ const KEYS_PER_PAUSE = 4096;
 interface SessionCut {
   readonly session: Session;
   readonly window: DedupWindow;
+  readonly owner: number;
 }
 
 /**
@@ -88,7 +90,7 @@ export class SnapshotCut {
     this.placesMovedAt = state.store.locks.movedAt;
     this.sessions = Array.from(state.store.sessions.values(), (session) => {
       session.window.shared = true;
-      return { session, window: session.window };
+      return { session, window: session.window, owner: session.owner };
     });
     this.machines = state.level < MACHINES_LEVEL ? [] : state.guests.cut();
     this.lastMachineIndex = state.guests.lastIndex;
@@ -141,8 +143,9 @@ export function* writeInPlace(cut: SnapshotCut): Generator<Uint8Array, void, und
 /** Yields whenever there are enough items for a block, or when it took long to find any. */
 function* writeItems(cut: SnapshotCut, items: ByteWriter): Generator<undefined> {
   writeMeta(items, cut);
-  for (const { session, window } of cut.sessions) {
-    writeSession(items, session, window, cut.level);
+  for (const one of cut.sessions) {
+    const { window } = one;
+    writeSession(items, one, cut.level);
     if (items.length >= FULL_BYTES) yield;
     for (const [sequence, result] of window.answers()) {
       items.u8(ItemTag.answer).varint(sequence).bytes(encodeResult(result));
@@ -190,8 +193,7 @@ function versionAt(level: number): number {
 
 function writeSession(
   items: ByteWriter,
-  session: Session,
-  window: DedupWindow,
+  { session, window, owner }: SessionCut,
   level: number,
 ): void {
   items.u8(ItemTag.session);
@@ -200,7 +202,8 @@ function writeSession(
   if (level < LEASES_LEVEL) return;
   items.boolean(session.lease !== undefined);
   if (session.lease !== undefined) writeLease(items, session.lease);
-  items.varint(session.owner);
+  items.varint(session.opener);
+  if (level >= CLAIMS_LEVEL && session.opener === 0) items.varint(owner);
 }
 
 /** Writes the keys as of the compact revision. */

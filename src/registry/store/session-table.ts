@@ -1,5 +1,6 @@
 import { DedupWindow } from './dedup-window.ts';
 import type { KeyEntry } from './key-version.ts';
+import { GUEST } from '../language/built-in-rights.ts';
 import { isEdgeOrNotice } from '../language/reserved-keys.ts';
 import type { StateMemory } from './state-memory.ts';
 import type { ByteString, LeaseId, Revision, SessionId } from '../language/basics.ts';
@@ -34,7 +35,9 @@ export class Session implements SessionFields {
   readonly openedAt: number;
   readonly trapExits: boolean;
   readonly lease: LeaseId | undefined;
-  readonly owner: number;
+  readonly opener: number;
+  /** The id of the user to whom it belongs: the opener, unless a user has claimed it from guests. */
+  owner: number;
   window: DedupWindow = new DedupWindow();
   /**
    * The latest revision when this replica applied the session's opening; undefined if it restored
@@ -57,6 +60,7 @@ export class Session implements SessionFields {
     this.openedAt = fields.openedAt;
     this.trapExits = fields.trapExits;
     this.lease = fields.lease;
+    this.opener = fields.owner;
     this.owner = fields.owner;
   }
 
@@ -125,6 +129,15 @@ export class SessionTable {
   /** The number of sessions that belong to a user. */
   ownedBy(user: number): number {
     return this.#owned.get(user) ?? 0;
+  }
+
+  /** Gives an open session of guests to a user. */
+  claim(id: SessionId, user: number): void {
+    const session = this.#sessions.get(id);
+    if (session?.owner !== GUEST) return;
+    this.#owns(GUEST, -1);
+    this.#owns(user, 1);
+    session.owner = user;
   }
 
   #owns(user: number, by: 1 | -1): void {

@@ -63,7 +63,7 @@ export class Hasher {
     writeSessionFields(this.#writer, session);
     // Nothing for other sessions, whose hashes may be of a time before the level rose.
     if (session.lease !== undefined) writeLease(this.#writer, session.lease);
-    if (session.owner !== 0) this.#writer.varint(session.owner);
+    if (session.opener !== 0) this.#writer.varint(session.opener);
     this.#hash(this.#writer.finish());
   }
 

@@ -43,6 +43,7 @@ import {
   refusedInQuarantine,
   tooLarge,
 } from './request-rules.ts';
+import { SessionClaims } from './session-claims.ts';
 
 /** One client, as seen by the service. */
 export interface ClientEnd {
@@ -56,6 +57,7 @@ export interface ClientEnd {
 type RequestOf<Type extends Request['type']> = Extract<Request, { type: Type }>;
 
 export class Conversation implements RequestEnds {
+  readonly claims: SessionClaims;
   readonly #context: ConversationContext;
   readonly #outlet: Outlet;
   readonly #open = new IdTable<OpenRequest>();
@@ -75,6 +77,7 @@ export class Conversation implements RequestEnds {
       if (context.registry.isWhole) this.#answerQuery(held);
       else this.#awaitBarrier(held, 'local', undefined);
     });
+    this.claims = new SessionClaims(context, this, outlet.client);
     this.#long = new LongRequests(context, outlet, this.#share, this);
   }
 
@@ -316,13 +319,17 @@ export class Conversation implements RequestEnds {
     if (this.#mayNameLogin) request.command = withLogin(this.login, command);
     this.#context.node.propose(
       request.command,
-      (answer) => this.#answered(request.id, open, answer),
+      (answer) => {
+        if (answer.type === 'ok') this.claims.proposed(answer.payload);
+        this.#answered(request.id, open, answer);
+      },
       timeoutMs === 0 ? { holder: request } : { timeoutMs, holder: request },
     );
   }
 
   #askLeader({ id, query, timeoutMs }: RequestOf<'leaderQuery'>, open: OpenRequest): void {
     this.#share.begin(open);
+    this.claims.asks(query);
     this.#context.node.leaderQuery(
       this.#mayNameLogin ? withLeaseLogin(this.login, query) : query,
       (answer) => this.#answered(id, open, answer),

@@ -106,6 +106,7 @@ const GENERATORS: Generators = {
   openLease: (s) => ({ ...opening(s), lease: lease(s) }),
   closeSession: (s) => ({ session: session(s) }),
   expireSessions: (s) => ({ sessions: s.list(512, 2, () => session(s)) }),
+  claimSessions: (s) => ({ opened: s.list(512, 2, () => session(s)), renewed: [session(s)] }),
   tick: () => ({}),
   setLimits: (s) => ({ limits: { ...s.known.limits, ...lowered(s) } }),
   changeLimits: (s) => ({ limits: lowered(s) }),

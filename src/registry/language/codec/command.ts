@@ -10,6 +10,7 @@ import type { CommandHeader, FencingToken, RegistryCommand, SessionRequest } fro
 import type { ByteString, Revision, SessionId } from '../basics.ts';
 import { LEASES_LEVEL, readLease, writeLease } from '../lease-id.ts';
 import type { RegistryLimits } from '../limit-types.ts';
+import { claimSessionsForm } from './claims.ts';
 import { bareForm, type CommandForm, type CommandForms } from './command-form.ts';
 import {
   FIRST_VERSION,
@@ -222,6 +223,7 @@ const forms: CommandForms<RegistryCommand> = {
     read: (reader) => ({ type: 'changeLimits', limits: readSomeLimits(reader) }),
   },
   setMemoryLimit: memoryLimitForm,
+  claimSessions: claimSessionsForm,
   ...rightsForms,
   ...machineForms,
   ...machineUpkeepForms,

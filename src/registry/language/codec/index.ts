@@ -1,5 +1,7 @@
 export { decodeAnswer, encodeAnswer } from './answer.ts';
+export { CLAIMS_LEVEL } from './claims.ts';
 export {
+  BARE_HEADER,
   decodeCommand,
   decodeWithin,
   encodeCommand,
@@ -29,5 +31,12 @@ export { JOINING_LEVEL, resultsIn, splitResults } from './joined.ts';
 export { withLogin, withoutLogin } from './login.ts';
 export { decodeNotice } from './notice.ts';
 export { EDGE_TYPES } from './table.ts';
-export { decodeResult, encodeResult, isRefusal, revisionIn, type SentCommand } from './result.ts';
+export {
+  decodeResult,
+  encodeResult,
+  isRefusal,
+  openedIn,
+  revisionIn,
+  type SentCommand,
+} from './result.ts';
 export { MAX_TXN_DEPTH } from './txn.ts';

@@ -66,6 +66,12 @@ export function isRefusal(result: Uint8Array): boolean {
   return result[VERSION_BYTES] === Tag.error;
 }
 
+/** The session that an encoded result has opened; undefined for other results. */
+export function openedIn(result: Uint8Array): SessionId | undefined {
+  const decoded = result[VERSION_BYTES] === Tag.session ? decodeResult(result) : undefined;
+  return decoded?.type === 'session' ? decoded.session : undefined;
+}
+
 /** The revision in an encoded result that is no refusal, without decoding the rest. */
 export function revisionIn(result: Uint8Array): Revision {
   const reader = openReader(result, 'result');

@@ -1,0 +1,129 @@
+/**
+ * Gives a client's sessions to its user, if they were opened before the client had one: below the
+ * level of users, or before its certificate stood for a user. Otherwise they would stay those of
+ * guests. The client would lose them when access is closed, and other guests could end them.
+ *
+ * A client claims the sessions that it has opened on this connection, and those that it renews
+ * while it may use all sessions anyway.
+ */
+import { MalformedBytesError } from '../../base/index.ts';
+import {
+  BARE_HEADER,
+  CLAIMS_LEVEL,
+  decodeLeaseQuery,
+  encodeCommand,
+  GUEST,
+  NODE,
+  openedIn,
+  type SessionId,
+} from '../../registry/index.ts';
+import type { ConnectedClient } from './connected-client.ts';
+import type { ConversationContext } from './conversation-context.ts';
+
+/** Further sessions are claimed once these have been. */
+const MAX_TOGETHER = 512;
+
+type Reason = 'opened' | 'renewed';
+
+export class SessionClaims {
+  readonly #context: Pick<ConversationContext, 'node' | 'registry'>;
+  readonly #client: { readonly login: number };
+  readonly #hasCertificate: boolean;
+  /** Sessions of the client that may belong to guests. Most clients never have one. */
+  #unclaimed: Map<SessionId, Reason> | undefined = undefined;
+  /** Ended sessions are removed once there are this many. */
+  #pruneAtSize = 0;
+  #isClaiming = false;
+
+  constructor(
+    context: Pick<ConversationContext, 'node' | 'registry'>,
+    client: { readonly login: number },
+    { certificateNames }: ConnectedClient,
+  ) {
+    this.#context = context;
+    this.#client = client;
+    this.#hasCertificate = certificateNames.length > 0;
+  }
+
+  /** A command of the client has this result. */
+  proposed(result: Uint8Array): void {
+    const session = openedIn(result);
+    if (session === undefined || !this.#mayHaveUser) return;
+    const isNamed = this.#client.login !== GUEST && this.#context.registry.level >= CLAIMS_LEVEL;
+    if (!isNamed) this.#add([session], 'opened');
+  }
+
+  /** The client sends this query to the leader. */
+  asks(query: Uint8Array): void {
+    const { rights, sessions } = this.#context.registry;
+    const mayUseAll = rights.isOpen || this.#client.login === NODE;
+    if (mayUseAll && this.#mayHaveUser && sessions.ownedBy(GUEST) > 0) {
+      const ofGuests = this.#renewedBy(query).filter((id) => sessions.get(id)?.owner === GUEST);
+      this.#add(ofGuests, 'renewed');
+    }
+    this.claim();
+  }
+
+  /** Claims what can be claimed. To be called when the level or the permissions have changed. */
+  claim(): void {
+    if (this.#unclaimed === undefined || this.#isClaiming) return;
+    const { node, registry } = this.#context;
+    const { login } = this.#client;
+    const user = registry.rights.userOf(login) ?? GUEST;
+    if (user === GUEST || registry.level < CLAIMS_LEVEL) return;
+    const sessions = [...this.#prune()].slice(0, MAX_TOGETHER);
+    if (sessions.length === 0) return;
+    this.#isClaiming = true;
+    const by = (reason: Reason): SessionId[] =>
+      sessions.flatMap(([id, why]) => (why === reason ? [id] : []));
+    const command = {
+      type: 'claimSessions',
+      opened: by('opened'),
+      renewed: by('renewed'),
+    } as const;
+    node.propose(encodeCommand({ ...BARE_HEADER, login }, command), (answer) => {
+      this.#isClaiming = false;
+      // After a failure, the next renewal tries again.
+      if (answer.type === 'error') return;
+      for (const [id] of sessions) this.#unclaimed?.delete(id);
+      this.claim();
+    });
+  }
+
+  get #mayHaveUser(): boolean {
+    return this.#hasCertificate || this.#client.login !== GUEST;
+  }
+
+  #add(sessions: readonly SessionId[], reason: Reason): void {
+    for (const id of sessions) {
+      this.#unclaimed ??= new Map();
+      if (!this.#unclaimed.has(id)) this.#unclaimed.set(id, reason);
+    }
+    if ((this.#unclaimed?.size ?? 0) > this.#pruneAtSize) this.#prune();
+  }
+
+  /** The id of a session is the index of the entry that opens it, which may be yet to be applied. */
+  #prune(): ReadonlyMap<SessionId, Reason> {
+    const { node, registry } = this.#context;
+    const left = [...(this.#unclaimed ?? [])].filter(
+      ([id]) => id > node.appliedIndex || registry.sessions.get(id)?.owner === GUEST,
+    );
+    const unclaimed = new Map(left);
+    this.#unclaimed = left.length === 0 ? undefined : unclaimed;
+    this.#pruneAtSize = 2 * left.length;
+    return unclaimed;
+  }
+
+  #renewedBy(bytes: Uint8Array): readonly SessionId[] {
+    try {
+      const query = decodeLeaseQuery(bytes);
+      if (query.type === 'keepAlive') return query.sessions;
+      const { sessions } = this.#context.registry;
+      const leases = query.renew ? query.leases : [];
+      return leases.flatMap((lease) => sessions.named(lease, query.areSessions)?.id ?? []);
+    } catch (error) {
+      if (error instanceof MalformedBytesError) return [];
+      throw error;
+    }
+  }
+}
