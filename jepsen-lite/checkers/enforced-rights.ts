@@ -80,8 +80,8 @@ const quotasHold: Rule<Probes> = (probes) => {
 const restoresKeepRights: Rule<Probes> = (probes) => {
   const changed = probes.named('restore').find((one) => !isDeepStrictEqual(one.value, one.output));
   if (changed === undefined) return undefined;
-  const message = `a restored cluster has other rights than its backup: ${describeOperation(changed)}`;
-  return { message, operations: [changed] };
+  const what = 'a restored cluster has other rights than its backup';
+  return { message: `${what}: ${describeOperation(changed)}`, operations: [changed] };
 };
 
 export const enforcedRights: Checker = ruleChecker({

@@ -45,6 +45,8 @@ export interface ProcessClusterOptions {
   readonly environmentOf?: (id: string) => Readonly<Record<string, string>>;
   /** Further arguments for every `serve`. */
   readonly serveArguments?: readonly string[];
+  /** Arguments that follow and override these, asked for at each start. */
+  readonly lastArguments?: () => readonly string[];
   /** Further arguments for Node.js itself, for example `--cpu-prof`. */
   readonly nodeArguments?: readonly string[];
 }
@@ -201,6 +203,7 @@ export class ProcessCluster {
         ...place,
         ...(argumentsOf?.(id) ?? []),
         ...serveArguments,
+        ...(this.#options.lastArguments?.() ?? []),
       ],
       // Commands to own state machines contain bytes.
       { stdio: ['ignore', 'pipe', 'pipe', 'ipc'], serialization: 'advanced', env, detached },

@@ -22,6 +22,7 @@ import { DiskTroubles } from './disk-troubles.ts';
 import { ALL_GROUPS, kindsForMachines, kindsOf } from './fault-groups.ts';
 import { realEtcd } from './etcd-client.ts';
 import { FaultSchedule } from './fault-schedule.ts';
+import { FirstLevel } from './first-level.ts';
 import { FullMemory, SMALL_MEMORY } from './full-memory.ts';
 import { Guard } from './guard.ts';
 import { Healing } from './healing.ts';
@@ -97,6 +98,8 @@ interface Parts {
 class RealRun {
   /** Undefined for the registry. */
   readonly own: OwnMachine | undefined;
+  /** Undefined for a cluster that begins at the newest level. */
+  readonly firstLevel: FirstLevel | undefined;
   readonly #options: RealOptions;
   readonly #workload: Workload;
   readonly #cluster: ProcessCluster;
@@ -125,6 +128,7 @@ class RealRun {
     const { cluster, proxies, recorder, troubles } = parts;
     this.#options = options;
     this.#workload = options.workload();
+    this.firstLevel = this.#workload.hasLogins && new FirstLevel();
     this.#cluster = cluster;
     this.#proxies = proxies;
     this.#recorder = recorder;
@@ -197,8 +201,8 @@ class RealRun {
       serveArguments: [
         ...settingsOf(options).flatMap((setting) => ['--set', setting]),
         ...(options.workload().speaksEtcd === true ? ['--etcd', 'on'] : []),
-        ...(options.workload().hasLogins === true ? ['--hold-level'] : []),
       ],
+      lastArguments: () => run?.firstLevel?.arguments ?? [],
       nodeArguments: ['--import', PRELOAD],
       environmentOf: (id) => ({
         ...troubles.environmentOf(id),
@@ -251,6 +255,7 @@ class RealRun {
   }
 
   async #setUp(): Promise<void> {
+    await this.firstLevel?.found(this.#lives, this.#observer);
     for (const id of this.#lives.founders) this.#lives.start(id);
     const hasLeader = (): boolean => this.#observer.leader() !== undefined;
     if (!(await this.#until(READY_MS, hasLeader))) {

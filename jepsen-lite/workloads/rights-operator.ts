@@ -63,7 +63,8 @@ export class RightsOperator {
       if (code === undefined) return undefined;
       // Real processes hold their level. A simulation raises it as one of its faults.
       if (code === 'wrong-version' && !hasPrograms) {
-        await failureOf(this.#node().call({ type: 'member', change: { type: 'raiseLevel' } }));
+        const raise = { type: 'member', change: { type: 'raiseLevel' } } as const;
+        await this.#context.invoke('raise-level', {}, () => this.#node().call(raise));
       }
     }
     await this.#context.pause(AGAIN_AFTER_MS);

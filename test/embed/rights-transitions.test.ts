@@ -152,9 +152,14 @@ test('[SM-153] a node with an empty store is open to nobody before it is filled'
 });
 
 test('[SM-154] a session from before the rise of the level is not that of guests', async () => {
-  const store = new MemoryLogStore();
-  const options = { id: 'a', listen: '127.0.0.1:0', store, settings: SETTINGS, holdLevel: true };
-  await using node = await Holdfast.start(options);
+  const stores = new Map(['a', 'b', 'c'].map((id) => [id, new MemoryLogStore()]));
+  // A cluster that is restarted before its first election begins at the first level.
+  const slow = { ...SETTINGS, electionTimeoutMs: 60_000 };
+  const founded = await startCluster((id) => ({ store: stores.get(id)!, settings: slow }));
+  await founded[Symbol.asyncDispose]();
+  const held = (id: string): object => ({ store: stores.get(id)!, holdLevel: true });
+  await using cluster = await startCluster(held, founded.endpoints);
+  const node = cluster.nodes[0]!;
   await using guest = await connect({ endpoints: [node.address] });
   const lock = await node.registry.acquire('scheduler');
   const ofGuest = await guest.registry.openSession();
@@ -169,7 +174,7 @@ test('[SM-154] a session from before the rise of the level is not that of guests
   await guest.registry.closeSession(ofGuest.id);
 });
 
-test('[SM-154] a user claims the session of a guest by renewing it while access is open', async () => {
+test('[SM-154] a user claims a session of guests by renewing it in an open cluster', async () => {
   const store = new MemoryLogStore();
   await using node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store, etcd: true });
   await node.registry.put('began', '');

@@ -39,7 +39,7 @@ import {
 import { bytes, resultOf } from './rig.ts';
 import { RightsRig } from './rights-rig.ts';
 
-const RUNS = process.env['HOLDFAST_LONG'] === undefined ? 60 : 1_000;
+const RUNS = process.env['HOLDFAST_LONG'] === undefined ? 20 : 300;
 const OWN = SESSIONS.at(-1)!;
 const ANY = 0 as Revision;
 

@@ -86,7 +86,7 @@ export function expireSessions(act: Act, command: CommandOf<'expireSessions'>): 
   return after(endSessions(endings), () => ({ type: 'done', revision: state.commit() }));
 }
 
-/** Skips sessions that have ended or belong to a user. Claimed sessions may exceed `maxSessions`. */
+/** Skips sessions that have ended or belong to a user. A claim ignores `maxSessions`. */
 export function claimSessions(act: Act, command: CommandOf<'claimSessions'>): RegistryResult {
   const { state, login = GUEST } = act;
   const user = state.rights.userOf(login) ?? GUEST;

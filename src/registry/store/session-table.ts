@@ -36,7 +36,7 @@ export class Session implements SessionFields {
   readonly trapExits: boolean;
   readonly lease: LeaseId | undefined;
   readonly opener: number;
-  /** The id of the user to whom it belongs: the opener, unless a user has claimed it from guests. */
+  /** The id of its user: the opener, unless a user has claimed it from guests. */
   owner: number;
   window: DedupWindow = new DedupWindow();
   /**

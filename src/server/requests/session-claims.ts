@@ -102,7 +102,7 @@ export class SessionClaims {
     if ((this.#unclaimed?.size ?? 0) > this.#pruneAtSize) this.#prune();
   }
 
-  /** The id of a session is the index of the entry that opens it, which may be yet to be applied. */
+  /** A session's id is the index of the entry that opens it, which may not be applied yet. */
   #prune(): ReadonlyMap<SessionId, Reason> {
     const { node, registry } = this.#context;
     const left = [...(this.#unclaimed ?? [])].filter(
