@@ -68,6 +68,10 @@ export interface HttpLogins {
   byCertificate(socket: Socket): number;
   /** Rejects with `not-logged-in` or `overloaded`. */
   bySecret(secret: Secret, host: string): Promise<number>;
+  /** The cookie for a token that the login of a password has created. It ends with both. */
+  cookieFor(login: number, token: string, host: string): string;
+  /** Resolves to the token in a cookie, or to any other text. Rejects with `not-logged-in`. */
+  tokenInCookie(cookie: string, host: string): Promise<string>;
   /** Notes a request whose token or cookie cannot be read, for the audit log. */
   rejected(way: 'token', host: string): void;
   /** Undefined for a login that has ended. */

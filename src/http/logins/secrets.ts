@@ -27,14 +27,12 @@ export function cookieFor(
 }
 
 /**
- * What the header `Authorization` has, or else the cookie; undefined without both.
+ * What the header `Authorization` has, or else the token of the cookie; undefined without both.
  *
  * @throws HttpError for a header that is neither Basic nor Bearer, or damaged
  */
-export function secretIn(request: IncomingMessage, cookie: string): SentSecret | undefined {
-  const { authorization } = request.headers;
-  if (authorization !== undefined) return secretOf(authorization);
-  const token = cookieIn(request, cookie);
+export function secretIn({ headers }: IncomingMessage, token: string): SentSecret | undefined {
+  if (headers.authorization !== undefined) return secretOf(headers.authorization);
   return token === '' ? undefined : tokenSecret(token);
 }
 

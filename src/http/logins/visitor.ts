@@ -75,7 +75,7 @@ export class Visitors {
     try {
       const cookie = cookieIn(request, this.#cookie);
       if (isLocalCookie(cookie)) return { login: this.#localLogin(cookie, logins) };
-      const secret = secretIn(request, this.#cookie);
+      const secret = secretIn(request, await logins.tokenInCookie(cookie, hostOf(request)));
       if (secret === undefined) return undefined;
       // A password may be meant for a proxy in front of the node.
       if (!isNeeded && secret.way === 'password') return undefined;
@@ -122,8 +122,9 @@ export class Visitors {
         if (!(error instanceof HoldfastError) || ENDED.has(error.code)) throw error;
         return this.#local.add(login);
       });
-    const seconds = isLocalCookie(token) ? LOCAL_SECONDS : COOKIE_SECONDS;
-    const cookie = cookieFor(this.#cookie, token, seconds, request);
+    const cookie = isLocalCookie(token)
+      ? cookieFor(this.#cookie, token, LOCAL_SECONDS, request)
+      : cookieFor(this.#cookie, logins.cookieFor(login, token, host), COOKIE_SECONDS, request);
     return { ...json({ user: name }), headers: { 'set-cookie': cookie } };
   }
 
@@ -146,7 +147,7 @@ export class Visitors {
       return reply;
     }
     try {
-      const secret = secretIn(request, this.#cookie);
+      const secret = secretIn(request, await logins.tokenInCookie(sent, hostOf(request)));
       if (secret === undefined) return reply;
       const login = await logins.bySecret(secret, hostOf(request));
       await this.#registryOf(login, request).access.removeLogin(login);

@@ -18,6 +18,7 @@ import { isExpiredToken, passwordOf, tokenOf } from './client-login.ts';
 import { refusalOf, type LoginAttempt, type LoginClient } from './failed-logins.ts';
 import { KnownPasswords } from './known-passwords.ts';
 import type { Logins } from './logins.ts';
+import { cookieOf, readCookie, tokenIn } from './page-cookies.ts';
 import { endOfPass, isPass, loginInPass, openPass, sealPass } from './passes.ts';
 import { Turns } from './turns.ts';
 
@@ -163,6 +164,28 @@ export class WebLogins {
       if (isWrong && this.isOpen) return undefined;
       throw error;
     }
+  }
+
+  /** The cookie for a token that the login of a password has created; see `page-cookies.ts`. */
+  cookieFor(login: number, token: string, host: string): string {
+    const cookie = cookieOf(this.#logins.registry.rights, login, token);
+    if (cookie === undefined) throw this.rejected('password', host);
+    return cookie;
+  }
+
+  /**
+   * Resolves to the token in a cookie, and to any other text as it is. Rejects with `not-logged-in`
+   * if the cookie's password has ended.
+   */
+  async tokenInCookie(text: string, host: string): Promise<string> {
+    const cookie = readCookie(text);
+    if (cookie === undefined) return text;
+    await this.#recovered('isComplete');
+    // The password may be new here.
+    if (cookie.token > this.#logins.registry.rights.records.lastId) await this.#catchUp();
+    const token = tokenIn(this.#logins.registry.rights, cookie);
+    if (token === undefined) throw this.rejected('token', host);
+    return token;
   }
 
   /** Whether a login was removed, or has expired. */

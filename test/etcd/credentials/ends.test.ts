@@ -123,7 +123,7 @@ const TABLE: Readonly<Record<string, Row>> = {
     issue: byPassword(async (site) => ({ cookie: await site.pageCookie() })),
     ends: {
       'logging out': { end: (site, issued) => site.post('/logout', {}, issued) },
-      'the removal of its user': WITH_PASSWORD['the removal of its user']!,
+      ...WITH_PASSWORD,
     },
   },
   'a token': {

@@ -1,0 +1,51 @@
+/**
+ * Cookies of the live page: `hc1.LOGIN.TOKEN.MASKED`.
+ *
+ * A cookie stands for a stored token, so that logging out ends it at all nodes. The token's secret
+ * is masked with a key of the password that has logged in. The browser never learns that secret, so
+ * the cookie also ends with the password.
+ */
+import { createHmac } from 'node:crypto';
+import type { Rights } from '../../registry/index.ts';
+import { loginTokenText, readLoginToken } from '../../wire/index.ts';
+
+const PATTERN = /^hc1\.(\d{1,16})\.(\d{1,16})\.([\w-]{43})$/;
+
+export interface PageCookie {
+  /** The id of the password's login. */
+  readonly login: number;
+  readonly token: number;
+  readonly masked: Uint8Array;
+}
+
+/** Undefined if the password's login is gone. */
+export function cookieOf(rights: Rights, login: number, token: string): string | undefined {
+  const { id, secret } = readLoginToken(token);
+  const masked = toggleMask(rights, login, Number(id), secret);
+  return masked && `hc1.${login}.${id}.${masked.toString('base64url')}`;
+}
+
+/** Undefined for other texts, such as the plain tokens that release 0.3 has put into cookies. */
+export function readCookie(text: string): PageCookie | undefined {
+  const [, login, token, masked] = PATTERN.exec(text) ?? [];
+  if (masked === undefined) return undefined;
+  return { login: Number(login), token: Number(token), masked: Buffer.from(masked, 'base64url') };
+}
+
+/** Undefined if the password's login is gone. The token has yet to be checked. */
+export function tokenIn(rights: Rights, { login, token, masked }: PageCookie): string | undefined {
+  const secret = toggleMask(rights, login, token, masked);
+  return secret && loginTokenText(token, secret);
+}
+
+function toggleMask(
+  { records }: Rights,
+  login: number,
+  token: number,
+  secret: Uint8Array,
+): Buffer | undefined {
+  const way = records.logins.get(login)?.way;
+  if (way?.type !== 'password') return undefined;
+  const mask = createHmac('sha256', way.server).update(`cookie ${token}`).digest();
+  return Buffer.from(secret.map((byte, i) => byte ^ mask[i]!));
+}
