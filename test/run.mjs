@@ -48,6 +48,7 @@ const LONG = [
   'test/jepsen-lite/real-disk.test.ts',
   'test/jepsen-lite/real-machine.test.ts',
   'test/jepsen-lite/real-memory.test.ts',
+  'test/jepsen-lite/real-rights.test.ts',
   'test/jepsen-lite/real.test.ts',
   'test/jepsen-lite/replay-file.test.ts',
   'test/jepsen-lite/seed-runs.test.ts',

@@ -62,7 +62,7 @@ export class RightsOperator {
       const code = await failureOf(this.#send({ ...missing, at: records.at }));
       if (code === undefined) return undefined;
       // Real processes hold their level. A simulation raises it as one of its faults.
-      if (code === 'wrong-version' && !hasPrograms) {
+      if (code === 'invalid-command' && !hasPrograms) {
         const raise = { type: 'member', change: { type: 'raiseLevel' } } as const;
         await this.#context.invoke('raise-level', {}, () => this.#node().call(raise));
       }

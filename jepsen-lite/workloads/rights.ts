@@ -20,6 +20,8 @@ const NEW_TOKENS = 0.1;
 const PREPARING = 0.8;
 /** The shares of a probe's steps that use a token, write, and fill the quota. */
 const PROBES = { token: 0.25, put: 0.5, quota: 0.2 };
+/** Faults may keep real processes from closing access. Enough to do so once all is healed. */
+const LAST_PREPARING_STEPS = 30;
 const MAX_PAUSE_MS = 40;
 const MAX_PROBE_PAUSE_MS = 80;
 const LOOK_AGAIN_MS = 25;
@@ -110,6 +112,9 @@ class RightsRun {
   }
 
   async finish(context: LoginContext): Promise<void> {
+    const operator = new RightsOperator(context);
+    const steps = context.connections.hasPrograms ? 0 : LAST_PREPARING_STEPS;
+    for (let i = 0; i < steps; i++) this.#logins ??= await operator.prepare();
     const [name] = USERS;
     const login = this.#logins?.get(name);
     const node = pick(context, context.connections.ids);
@@ -120,7 +125,6 @@ class RightsRun {
       return;
     }
     context.actAs(login);
-    const operator = new RightsOperator(context);
     const user = new RightsUser(context, name);
     for (const hasRights of [true, false]) {
       await operator.set(name, hasRights);
