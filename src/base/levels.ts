@@ -52,6 +52,7 @@ export const LEVELS: readonly Level[] = [
       'dates, schedules and migrations for state machines, and digests of what they did',
       'limits for the JSON that state machines read, and for all permissions together',
       'ranges of earlier revisions count against maxTxnScanned, and increments read 1 KiB at most',
+      'a transaction reads the last keys of a range without visiting the others',
       'errors of the registry have fields',
       'sessions that a client opened before it had a login pass to its user',
       'names of users may have a colon',

@@ -21,6 +21,9 @@ export const GROUP_SIZE = 32;
 const RESULT_BYTES_PER_TURN = 4 * 1024 * 1024;
 /** Smaller results are not counted: the number of waiting reads bounds their sum. */
 const LARGE_RESULT_BYTES = 4096;
+/** The time for queries in one turn. Quicker ones are not counted, for the same reason. */
+const QUERY_MS_PER_TURN = 10;
+const SLOW_QUERY_MS = 0.02;
 
 type Resume = () => void;
 
@@ -28,6 +31,7 @@ export class PacedRequests {
   readonly #defer: (callback: () => void) => unknown;
   #handled = 0;
   #resultBytes = 0;
+  #queryMs = 0;
   #waiting: Resume[] = [];
   #isScheduled = false;
   /** Counts the turns in which anything was counted. */
@@ -68,8 +72,15 @@ export class PacedRequests {
     this.#resultBytes += bytes;
   }
 
+  /** Counts the time of a query, which may visit many keys for a short result. */
+  spendQueryMs(elapsedMs: number): void {
+    if (elapsedMs < SLOW_QUERY_MS) return;
+    this.#schedule();
+    this.#queryMs += elapsedMs;
+  }
+
   get takesResults(): boolean {
-    return this.#resultBytes < RESULT_BYTES_PER_TURN;
+    return this.#resultBytes < RESULT_BYTES_PER_TURN && this.#queryMs < QUERY_MS_PER_TURN;
   }
 
   get hasCapacity(): boolean {
@@ -92,6 +103,7 @@ export class PacedRequests {
     this.#isScheduled = false;
     this.#handled = 0;
     this.#resultBytes = 0;
+    this.#queryMs = 0;
     this.turn += 1;
     let done = 0;
     try {

@@ -14,6 +14,7 @@ export { joinedIn } from './language/codec/command.ts';
 export { LOGIN_TERMS_LEVEL, RIGHTS_LEVEL } from './language/codec/rights.ts';
 export type { LargeRevision, RegistryContext, RegistryCounts } from './replica.ts';
 export { RegistryStateMachine } from './state-machine.ts';
+export type { Steps } from './steps.ts';
 export { type EventsSince } from './store/history.ts';
 export type { NotedDates } from './store/noted-dates.ts';
 export { valueBytes } from './store/key-version.ts';

@@ -1,16 +1,16 @@
-import { finish, MalformedBytesError, unreachable, type ErrorFields } from '../base/index.ts';
+import { MalformedBytesError, unreachable, type ErrorFields } from '../base/index.ts';
 import { askMachine } from './commands/machines.ts';
-import { checkBounds, checkSoughtKey, MAX_PAGE_BYTES } from './queries/bounds.ts';
+import { checkSoughtKey } from './queries/bounds.ts';
 import { decodeQuery, UnknownQueryError } from './language/codec/query.ts';
-import { checkRange, countRange, inKeyOrder, readRange } from './queries/ranges.ts';
+import { answerRange } from './queries/range-query.ts';
 import { type Leases, listLocks, lockPlace, lockQueue, timeOf } from './queries/locks.ts';
 import { PresentCircumstances } from './needs/circumstances.ts';
 import { FIRST_CLIENT_KEY } from './language/reserved-keys.ts';
 import { judge } from './needs/judge.ts';
 import { needsOfQuery } from './needs/needs-of-query.ts';
 import { refuse } from './refusal.ts';
-import { MAX_QUERY_SCANNED, ScanBudget } from './queries/scan.ts';
 import type { RegistryState } from './state.ts';
+import type { Steps } from './steps.ts';
 import { sessionWithKeys } from './queries/session-keys.ts';
 import { shownRights } from './queries/rights.ts';
 import { answerTree } from './queries/trees.ts';
@@ -25,21 +25,21 @@ import {
   pastSessions,
   sizeOfSession,
 } from './queries/past-sessions.ts';
-import { dueTimeOf, timeline } from './queries/moments.ts';
+import { timeline } from './queries/moments.ts';
 import type { RegistryAnswer, RegistryQuery } from './language/query-types.ts';
-import type { KeyView, RangeQuery, SessionInfo } from './language/types.ts';
+import type { KeyView, SessionInfo } from './language/types.ts';
 import type { ByteString } from './language/basics.ts';
 
 /**
  * Answers a query of a login from the present state. It never throws because of the bytes of a
- * query.
+ * query. For a range it returns steps: see `answerRange`.
  */
 export function answerQuery(
   state: RegistryState,
   leases: Leases,
   bytes: Uint8Array,
   login: number,
-): RegistryAnswer {
+): RegistryAnswer | Steps<RegistryAnswer> {
   let query: RegistryQuery;
   try {
     query = decodeQuery(bytes);
@@ -68,14 +68,14 @@ function answer(
   leases: Leases,
   query: Exclude<RegistryQuery, { type: 'rights' }>,
   login: number,
-): RegistryAnswer {
+): RegistryAnswer | Steps<RegistryAnswer> {
   const { store } = state;
   const { revision } = store;
   switch (query.type) {
     case 'get':
       return get(state, timeOf(state, leases), query.key);
     case 'range':
-      return range(state, timeOf(state, leases), query);
+      return answerRange(state, timeOf(state, leases), query);
     case 'lockQueue':
       return lockQueue(state, leases, query);
     case 'lockPlace':
@@ -135,26 +135,6 @@ function get(state: RegistryState, time: number, key: ByteString): RegistryAnswe
     entry === undefined && view.lock === undefined ? checkSoughtKey(state, key) : undefined;
   if (refusal !== undefined) return refusal;
   return { type: 'get', revision: store.revision, time, view };
-}
-
-function range(state: RegistryState, time: number, query: RangeQuery): RegistryAnswer {
-  const refusal = checkRange(state, query) ?? checkBounds(state, query);
-  if (refusal !== undefined) return refusal;
-  const { revision } = state.store;
-  const budget = new ScanBudget(MAX_QUERY_SCANNED, false, dueTimeOf(state, query.revision));
-  if (query.select?.countOnly === true) {
-    return { type: 'count', revision, ...finish(countRange(state, query, budget)) };
-  }
-  const room = { bytes: MAX_PAGE_BYTES, budget, atLeastOne: true };
-  const { views, more, next } = finish(readRange(state, query, room));
-  if (next === undefined || inKeyOrder(query)) {
-    return { type: 'range', revision, time, views, more, next };
-  }
-  return refuse(
-    'too-large',
-    `a range that is sorted may visit ${MAX_QUERY_SCANNED} keys at most, and counts one more for ` +
-      'every 64 bytes of values it sorts by: narrow it, or read it in key order',
-  );
 }
 
 /** Returns one page of open sessions, ordered by id. */

@@ -14,6 +14,7 @@ import type { EventsSince } from './store/history.ts';
 import type { Session, SessionTable } from './store/session-table.ts';
 import { RegistryLeaderSide } from './leader/leader-side.ts';
 import { standingOf } from './queries/locks.ts';
+import { RangeReader } from './queries/range-reader.ts';
 import { placeInKey } from './language/place-keys.ts';
 import { INITIAL_LIMITS } from './language/initial-limits.ts';
 import { limitsAt, limitsText, resolveLimits } from './language/limits.ts';
@@ -267,12 +268,37 @@ export class RegistryStateMachine {
 
   /** Answers an encoded query with an encoded `RegistryAnswer`, which may be an error. */
   query(request: Uint8Array, login: number = NODE): Uint8Array {
-    const answer = atLevel<RegistryAnswer>(this.#answer(request, login), this.level);
-    return this.#pool.encode<RegistryAnswer>(writeAnswer, answer);
+    return finish(this.#querySteps(request, login));
   }
 
-  #answer(request: Uint8Array, login: number): RegistryAnswer {
-    return answerQuery(this.#state, this.leaderSide.leases, request, login);
+  /**
+   * Like `query`, if that takes one step. Otherwise returns steps that begin anew, so a query takes
+   * no memory while it waits. Commands may be applied between the steps, but none may be unfinished
+   * during one. A caller that gives up has to call `return`.
+   */
+  queryInSteps(request: Uint8Array, login: number): Uint8Array | Steps<Uint8Array> {
+    const answer = answerQuery(this.#state, this.leaderSide.leases, request, login);
+    if ('type' in answer) return this.#encoded(answer);
+    const first = answer.next();
+    if (first.done === true) return this.#encoded(first.value);
+    answer.return(undefined as never);
+    return this.#querySteps(request, login);
+  }
+
+  *#querySteps(request: Uint8Array, login: number): Steps<Uint8Array> {
+    const answer = answerQuery(this.#state, this.leaderSide.leases, request, login);
+    return this.#encoded('type' in answer ? answer : yield* answer);
+  }
+
+  #encoded(answer: RegistryAnswer): Uint8Array {
+    return this.#pool.encode(writeAnswer, atLevel(answer, this.level));
+  }
+
+  /** Opens a reader for ranges at these revisions. Undefined while a command is unfinished. */
+  openReader(revisions: readonly Revision[]): RangeReader | undefined {
+    const state = this.#state;
+    if (!this.isWhole) return undefined;
+    return new RangeReader(state, revisions, () => this.#state === state);
   }
 
   /** The open sessions. */

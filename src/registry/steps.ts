@@ -51,35 +51,54 @@ export function sortByKey<T extends { readonly key: string }>(items: Iterable<T>
 
 type Order<T> = (a: T, b: T) => number;
 
-/** A stable sort: items that are equal in this order stay in theirs. */
-export function* sortInSteps<T>(items: Iterable<T>, order: Order<T>): Steps<T[]> {
+/**
+ * A stable sort: items that are equal in this order stay in theirs. An item that takes long to
+ * compare has a weight above 1, and counts as so many items of a step.
+ */
+export function* sortInSteps<T>(
+  items: Iterable<T>,
+  order: Order<T>,
+  weightOf: (item: T) => number = () => 1,
+): Steps<T[]> {
   let runs: T[][] = [];
   let run: T[] = [];
+  let weight = 0;
   for (const item of items) {
     run.push(item);
-    if (run.length < ITEMS_PER_STEP) continue;
+    weight += weightOf(item);
+    if (weight < ITEMS_PER_STEP) continue;
     runs.push(run.toSorted(order));
     run = [];
+    weight = 0;
     yield;
   }
   runs.push(run.toSorted(order));
   while (runs.length > 1) {
     const longer: T[][] = [];
     for (let i = 0; i < runs.length; i += 2) {
-      longer.push(yield* merge(runs[i]!, runs[i + 1] ?? [], order));
+      longer.push(yield* merge(runs[i]!, runs[i + 1] ?? [], order, weightOf));
     }
     runs = longer;
   }
   return runs[0]!;
 }
 
-function* merge<T>(one: readonly T[], other: readonly T[], order: Order<T>): Steps<T[]> {
+function* merge<T>(
+  one: readonly T[],
+  other: readonly T[],
+  order: Order<T>,
+  weightOf: (item: T) => number,
+): Steps<T[]> {
   const merged: T[] = [];
-  let [i, j] = [0, 0];
+  let [i, j, weight] = [0, 0, 0];
   while (i < one.length || j < other.length) {
     const isNext = j === other.length || (i < one.length && order(one[i]!, other[j]!) <= 0);
-    merged.push(isNext ? one[i++]! : other[j++]!);
-    if (merged.length % ITEMS_PER_STEP === 0) yield;
+    const item = isNext ? one[i++]! : other[j++]!;
+    merged.push(item);
+    weight += weightOf(item);
+    if (weight < ITEMS_PER_STEP) continue;
+    weight = 0;
+    yield;
   }
   return merged;
 }

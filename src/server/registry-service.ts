@@ -19,6 +19,7 @@ import { ClientUsers } from './requests/client-users.ts';
 import { describeClient, type ConnectedClient } from './requests/connected-client.ts';
 import type { ClientEnd } from './requests/conversation.ts';
 import type { ConversationContext, Examine, Maintain } from './requests/conversation-context.ts';
+import { LongQueries } from './requests/long-queries.ts';
 import { Grants } from './requests/grants.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServiceLimits } from './limits.ts';
 import { LimitRefusals } from './monitoring/limit-refusals.ts';
@@ -131,6 +132,7 @@ export class RegistryService {
       registry: options.registry,
       hub,
       grants: new Grants(options.registry),
+      longQueries: new LongQueries(options.registry, options.environment),
       logins,
       backups: new Backups(options.registry, options.environment, limits),
       limits,
@@ -144,7 +146,7 @@ export class RegistryService {
       watches: (range, client) => options.audit?.watches(range, client),
       unheard: (open, response, client) => options.audit?.ended(open, response, client),
       query: (request, login) => {
-        const answer = options.registry.query(request, login);
+        const answer = options.registry.queryInSteps(request, login);
         options.node.clock.read(options.environment.now());
         return answer;
       },

@@ -14,6 +14,7 @@ import {
   type SessionId,
 } from '../../src/registry/index.ts';
 import { PLACE_UNITS } from '../../src/registry/queries/lock-history.ts';
+import type { RegistryAnswer } from '../../src/registry/language/query-types.ts';
 import { MAX_QUERY_SCANNED } from '../../src/registry/queries/scan.ts';
 import { answerQuery } from '../../src/registry/query.ts';
 import { RegistryState } from '../../src/registry/state.ts';
@@ -230,7 +231,7 @@ test('[PAST-4] a page of sessions takes the same work wherever it begins', () =>
       looks = 0;
       const query = encodeQuery({ type, revision: rev(0), after, limit: 5 });
       const leases = { now: 0, remainingMs: () => undefined };
-      const answer = answerOf(answerQuery(state, leases, query, NODE), type);
+      const answer = answerOf(answerQuery(state, leases, query, NODE) as RegistryAnswer, type);
       const wanted = Array.from({ length: 8 }, (_, i) => after + 1 + i);
       assert.deepEqual(
         answer.sessions.map(({ id }) => id),

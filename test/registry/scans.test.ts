@@ -79,6 +79,16 @@ test('[REG-70] ranges of one transaction visit no more keys together than the li
   resultOf(run(rig, [{ type: 'deleteRange', start: '', end: undefined }]), 'txn');
 });
 
+test('[REG-70] from level 4 on, the last keys of a range are as free as its first', () => {
+  const rig = filled(11);
+  const last = selected({ descending: true }, { limit: 1 });
+  isTooMuch(run(rig, [last]));
+  rig.raise();
+  const [found] = resultOf(run(rig, [last]), 'txn').results;
+  assert.equal(found?.type === 'range' && found.views[0]?.record?.key, 'k000010');
+  isTooMuch(run(rig, [selected({ descending: true, maxModRevision: 1 as Revision })]));
+});
+
 test('[REG-70] values compared or sorted by count with their length', () => {
   const rig = new Rig({ maxTxnScanned: 10 });
   rig.put('k', 'x'.repeat(64 * 8));
@@ -138,7 +148,9 @@ test('[REG-15] [REG-70] nor does the reason for which it is refused', () => {
 
 test('[REG-71] one answer visits at most its limit of keys, and returns where to continue', () => {
   const rig = filled(MAX_QUERY_SCANNED + 1);
+  // History is too short to find the last key in it.
   const late = { minModRevision: (MAX_QUERY_SCANNED + 1) as Revision };
+  rig.do({ type: 'compact', revision: rig.machine.revision });
   const last = `k${MAX_QUERY_SCANNED}`;
   const list = answerOf(rig.ask(selected(late, { limit: 5 })), 'range');
   assert.deepEqual([list.views.length, list.more, list.next], [0, true, last]);

@@ -122,7 +122,7 @@ test('[WHO-6] a query that itself takes long is logged', async () => {
   const service = new TestService();
   const { node, open, log } = service;
   const query = node.registry.query.bind(node.registry);
-  node.registry.query = (request) => {
+  node.registry.queryInSteps = (request) => {
     service.unseenMs = 1_500;
     return query(request);
   };

@@ -12,6 +12,7 @@ import { SIZES_FIRST_LEVEL } from '../language/codec/item-limit.ts';
 import {
   bytesOfRead,
   checkRange,
+  isPlainRange,
   readRange,
   RECORD_BYTES,
   spendOnRange,
@@ -282,7 +283,7 @@ export class Planner {
     const { state, keepsResult } = this.#act;
     if (state.level < SIZES_FIRST_LEVEL || query.select?.countOnly === true) return;
     const { maxTxnReadBytes } = state.limits;
-    const isUncharged = query.revision !== 0 && query.select === undefined;
+    const isUncharged = query.revision !== 0 && isPlainRange(state, query);
     const mostBytes = heapOfResults(maxTxnReadBytes, maxTxnReadBytes / RECORD_BYTES);
     const mayNotFit = keepsResult === true && mostBytes > state.budget.freeResultBytes;
     if (!isUncharged && !mayNotFit) return;

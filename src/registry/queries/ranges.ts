@@ -1,24 +1,17 @@
-import { compareStored, EMPTY_VALUE, KeyVersion } from '../store/key-version.ts';
+import { SIZES_FIRST_LEVEL } from '../language/codec/item-limit.ts';
+import { EMPTY_VALUE, KeyVersion } from '../store/key-version.ts';
 import { checkRevision } from './moments.ts';
+import { FirstInOrder, hasFilter, isByKey, matches } from './ordering.ts';
+import { recentVersions } from './recent-versions.ts';
 import { refuse } from '../refusal.ts';
 import { type ScanBudget, scanInSteps } from './scan.ts';
-import { ITEMS_PER_STEP, sortInSteps, type Steps } from '../steps.ts';
+import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { RegistryState } from '../state.ts';
-import type {
-  KeyRange,
-  KeyView,
-  RangeQuery,
-  RangeSelection,
-  RegistryRefusal,
-} from '../language/types.ts';
+import type { KeyRange, KeyView, RangeQuery, RegistryRefusal } from '../language/types.ts';
 import type { ByteString, Revision } from '../language/basics.ts';
 
 /** The assumed size of a record, without its key and value. */
 export const RECORD_BYTES = 64;
-/** `FirstInOrder` sorts what it has kept as soon as that is so many times what is wanted. */
-const SORTED_PER_WANTED = 4;
-/** If more are wanted, it keeps all, and sorts them in steps at the end. */
-const MAX_SORTED_AT_ONCE = 1024;
 
 /** How large an answer may be, and how many keys may be visited for it. */
 export interface ReadRoom {
@@ -83,33 +76,84 @@ export function* readRange(
     views.push({ record, lock: lockOf(state, record.key, query.revision) });
     return true;
   };
-  const { select } = query;
-  if (inKeyOrder(query)) {
-    const next = yield* visit(state, query, room.budget, take);
+  if (query.select === undefined) {
+    const next = yield* scanInSteps(state, query, query.revision, room.budget, take);
     return { views, more: more || next !== undefined, bytes, next };
   }
   // The one after the last shows that there are more.
-  const found = new FirstInOrder(orderOf(select!), limit + 1);
-  const byValue = select!.sortBy === 'value';
-  const next = yield* visit(state, query, room.budget, (record) => {
-    found.add(record);
-    return !byValue || room.budget.spendOnValue(record.valueLength);
-  });
-  if (room.budget.spent) return { views, more: true, bytes, next: next ?? query.start };
-  for (const record of yield* found.sorted()) {
-    if (!take(record)) break;
+  const wanted = Math.min(limit, Math.max(1, Math.floor(room.bytes / RECORD_BYTES))) + 1;
+  const size = (found: KeyVersion): number =>
+    bytesOfRead(found) - (query.keysOnly ? found.valueLength : 0);
+  const most = { bytes: room.bytes, size };
+  const { records, next } = yield* firstRecords(state, query, room.budget, wanted, most);
+  for (const record of records) {
+    if (!take(record)) return { views, more, bytes, next: undefined };
     if (views.length % ITEMS_PER_STEP === 0) yield;
   }
-  return { views, more, bytes, next };
+  return { views, more: next !== undefined, bytes, next };
 }
 
+/** Ends a scan in key order with the record that follows once so many bytes were found. */
+interface SizeLimit {
+  readonly bytes: number;
+  readonly size: (record: KeyVersion) => number;
+}
+
+/** Finds the first `wanted` matching versions in the query's order. `next`: see `RangeRead`. */
+export function* firstRecords(
+  state: RegistryState,
+  query: RangeQuery,
+  budget: ScanBudget,
+  wanted: number,
+  most?: SizeLimit,
+): Steps<{ readonly records: KeyVersion[]; readonly next: ByteString | undefined }> {
+  const { select, start, end, revision } = query;
+  const recent = budget.replicated
+    ? undefined
+    : yield* recentVersions(state, query, wanted, budget.dueAt);
+  if (recent === undefined && isByKey(select)) {
+    const records: KeyVersion[] = [];
+    let left = most?.bytes ?? Infinity;
+    const range = { start, end, isBackwards: select?.descending === true };
+    const next = yield* scanInSteps(state, range, revision, budget, (record) => {
+      if (!matches(record, select)) return true;
+      const goesOn = records.push(record) < wanted && left >= 0;
+      left -= most?.size(record) ?? 0;
+      return goesOn;
+    });
+    return { records, next };
+  }
+  const found = new FirstInOrder(select!, wanted);
+  if (recent !== undefined) {
+    for (const record of recent) found.add(record);
+    return { records: yield* found.sorted(), next: undefined };
+  }
+  const byValue = select!.sortBy === 'value';
+  const next = yield* found.during(
+    visit(state, query, budget, (record) => {
+      found.add(record);
+      return !byValue || budget.spendOnValue(record.valueLength);
+    }),
+  );
+  if (budget.spent) return { records: [], next: next ?? start };
+  return { records: yield* found.sorted(), next };
+}
+
+/** Counts for a transaction, with its changes under way. */
 export function* countRange(
   state: RegistryState,
   query: RangeQuery,
   budget: ScanBudget,
 ): Steps<RangeCount> {
-  if (isPlainCount(state, query, budget))
-    return { count: state.store.countLive(query), next: undefined };
+  if (!isPlainCount(state, query, budget)) return yield* countByScan(state, query, budget);
+  return { count: state.store.countLive(query), next: undefined };
+}
+
+export function* countByScan(
+  state: RegistryState,
+  query: RangeQuery,
+  budget: ScanBudget,
+): Steps<RangeCount> {
   let count = 0;
   const next = yield* visit(state, query, budget, () => {
     count++;
@@ -120,7 +164,7 @@ export function* countRange(
 
 /**
  * Charges the budget for a range that a transaction will read. Counts from the index are free, and
- * so are plain ranges, which the size of the answer limits.
+ * so are plain ranges (see `isPlainRange`), which the size of the answer limits.
  */
 export function* spendOnRange(
   state: RegistryState,
@@ -128,14 +172,20 @@ export function* spendOnRange(
   budget: ScanBudget,
 ): Steps<void> {
   const { select } = query;
-  if (select === undefined || isPlainCount(state, query, budget)) return;
-  const byValue = select.sortBy === 'value' && !select.countOnly;
+  if (isPlainRange(state, query) || isPlainCount(state, query, budget)) return;
+  const byValue = select?.sortBy === 'value' && !select.countOnly;
   yield* visit(
     state,
     query,
     budget,
     (record) => !byValue || budget.spendOnValue(record.valueLength),
   );
+}
+
+/** Whether a transaction reads all keys in their order, or from level 4 on in the reverse one. */
+export function isPlainRange({ level }: RegistryState, { select }: RangeQuery): boolean {
+  if (select === undefined) return true;
+  return level >= SIZES_FIRST_LEVEL && isByKey(select) && !select.countOnly && !hasFilter(select);
 }
 
 /** Whether the index knows the count, because the query counts all present keys. */
@@ -146,9 +196,7 @@ function isPlainCount(
 ): boolean {
   if (select === undefined || !select.countOnly) return false;
   if (store.expiry.due(dueAt) !== undefined) return false;
-  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = select;
-  const bounds = minModRevision + maxModRevision + minCreateRevision + maxCreateRevision;
-  return bounds === 0 && (revision === 0 || revision === store.revision);
+  return !hasFilter(select) && (revision === 0 || revision === store.revision);
 }
 
 /** Passes the matching versions to `take`, in key order, until it returns false. */
@@ -168,60 +216,8 @@ function visit(
   );
 }
 
-function matches(record: KeyVersion, select: RangeSelection | undefined): boolean {
-  if (select === undefined) return true;
-  const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = select;
-  return (
-    record.modRevision >= minModRevision &&
-    (maxModRevision === 0 || record.modRevision <= maxModRevision) &&
-    record.createRevision >= minCreateRevision &&
-    (maxCreateRevision === 0 || record.createRevision <= maxCreateRevision)
-  );
-}
-
 export function inKeyOrder({ select }: RangeQuery): boolean {
   return select === undefined || (select.sortBy === 'key' && !select.descending);
-}
-
-type Order = (a: KeyVersion, b: KeyVersion) => number;
-
-function orderOf({ sortBy, descending }: RangeSelection): Order {
-  const sign = descending ? -1 : 1;
-  if (sortBy === 'value') return (a, b) => sign * compareStored(a.stored, b.stored);
-  return (a, b) => {
-    const [left, right] = [a[sortBy], b[sortBy]];
-    return left === right ? 0 : left < right ? -sign : sign;
-  };
-}
-
-/**
- * Finds the first versions in an order. Of very many it sorts only those that may be among them.
- * Versions that are equal in this order keep the one in which they were added.
- */
-class FirstInOrder {
-  readonly #order: Order;
-  readonly #count: number;
-  #kept: KeyVersion[] = [];
-  /** Once there are enough, the last of them: what does not come before it is left out. */
-  #last: KeyVersion | undefined;
-
-  constructor(order: Order, count: number) {
-    this.#order = order;
-    this.#count = count;
-  }
-
-  add(version: KeyVersion): void {
-    if (this.#last !== undefined && this.#order(version, this.#last) >= 0) return;
-    this.#kept.push(version);
-    const count = this.#count;
-    if (count > MAX_SORTED_AT_ONCE || this.#kept.length < SORTED_PER_WANTED * count) return;
-    this.#kept = this.#kept.toSorted(this.#order).slice(0, count);
-    this.#last = this.#kept.at(-1);
-  }
-
-  *sorted(): Steps<KeyVersion[]> {
-    return (yield* sortInSteps(this.#kept, this.#order)).slice(0, this.#count);
-  }
 }
 
 function lockOf({ store }: RegistryState, key: ByteString, revision: Revision): KeyView['lock'] {

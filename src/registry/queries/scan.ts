@@ -19,31 +19,31 @@ const BYTES_PER_UNIT = 64;
  * one for every 64 bytes of values that are compared.
  */
 export class ScanBudget {
-  /**
-   * Whether all replicas must spend the same. Otherwise deleted keys that the index skips are free.
-   */
+  /** Whether all replicas must spend the same. Otherwise keys that are deleted are free. */
   readonly replicated: boolean;
   /**
    * Keys that were due at this cluster time are left out, although they are not deleted yet. By
    * default none is.
    */
   readonly dueAt: number;
-  #left: number;
+  /** The units that were spent so far. */
+  used = 0;
+  readonly #units: number;
 
   constructor(units: number, replicated: boolean, dueAt: number = -Infinity) {
-    this.#left = units;
+    this.#units = units;
     this.replicated = replicated;
     this.dueAt = dueAt;
   }
 
   get spent(): boolean {
-    return this.#left < 0;
+    return this.used > this.#units;
   }
 
   /** Returns false when the budget is exceeded. */
   spend(units: number): boolean {
-    this.#left -= units;
-    return this.#left >= 0;
+    this.used += units;
+    return !this.spent;
   }
 
   spendOnValue(bytes: number): boolean {
@@ -54,17 +54,22 @@ export class ScanBudget {
 /** For scans that something else bounds. */
 export const UNLIMITED: ScanBudget = new ScanBudget(Infinity, false);
 
+export interface ScannedRange extends KeyRange {
+  /** From the last key to the first. */
+  readonly isBackwards?: boolean;
+}
+
 /**
  * Passes the keys of a range as of `revision` (0: now, with the changes under way) to `take`, in
  * key order, until that returns false. When the budget is spent, returns the first key that was not
- * visited; the first key of the range is always visited. It pauses after some keys.
+ * visited; the first key of the range is always visited. It pauses after some units of work.
  *
  * With a replicated budget, all replicas at the same log index spend the same. So a deleted key
  * counts only while it is in readable history: each replica removes it at its own pace after that.
  */
 export function* scanInSteps(
   { store, compaction }: RegistryState,
-  range: KeyRange,
+  range: ScannedRange,
   revision: Revision,
   budget: ScanBudget,
   take: (record: KeyVersion) => boolean,
@@ -72,17 +77,21 @@ export function* scanInSteps(
   const asOf = revision === 0 ? store.nextRevision : revision;
   let isFirst = true;
   let stoppedAt: ByteString | undefined;
-  let left = ITEMS_PER_STEP;
+  let pausesAt = 0;
   let pausedAt: ByteString | undefined;
+  const freeUpTo = budget.replicated ? compaction.compactRevision : asOf;
   const visit = (entry: KeyEntry): boolean => {
-    if (left-- === 0) {
+    if (budget.used >= pausesAt) {
       pausedAt = entry.key;
       return false;
     }
     const { latest } = entry;
     // Some replicas have removed this key already, so it must not even count as the first of the
     // range.
-    if (latest.deleted && latest.modRevision <= compaction.compactRevision) return true;
+    if (latest.deleted && latest.modRevision <= freeUpTo) {
+      pausesAt--;
+      return true;
+    }
     let units = 1;
     let version: KeyVersion | undefined = latest;
     for (; version !== undefined && version.modRevision > asOf; units++) version = version.previous;
@@ -94,13 +103,17 @@ export function* scanInSteps(
     if (version === undefined || version.deleted) return true;
     return isDueAt(version, budget.dueAt) || take(version);
   };
-  const { end } = range;
-  for (let start = range.start; ; start = pausedAt) {
-    left = ITEMS_PER_STEP;
+  for (let { start, end } = range; ;) {
+    pausesAt = budget.used + ITEMS_PER_STEP;
     pausedAt = undefined;
-    if (revision === 0 && !budget.replicated) store.scanLive({ start, end }, visit);
+    const isPresent = revision === 0 || (revision === store.revision && !store.isChanging);
+    const isLive = isPresent && !budget.replicated;
+    if (range.isBackwards === true) store.scanBackwards({ start, end }, isLive, visit);
+    else if (isLive) store.scanLive({ start, end }, visit);
     else store.scan(start, (entry) => (end === undefined || entry.key < end) && visit(entry));
     if (pausedAt === undefined) return stoppedAt;
+    if (range.isBackwards === true) end = `${pausedAt as ByteString}\0`;
+    else start = pausedAt;
     yield;
   }
 }

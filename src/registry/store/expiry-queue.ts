@@ -23,6 +23,19 @@ export class ExpiryQueue {
     return top !== undefined && top.latest.expiresAt! <= time ? top : undefined;
   }
 
+  /** The keys that are due at `time`, in any order; undefined if there are more than `most`. */
+  allDue(time: number, most: number): KeyEntry[] | undefined {
+    const first = this.due(time);
+    const found = first === undefined ? [] : [first];
+    for (const { expirySlot } of found) {
+      if (found.length > most) return undefined;
+      for (const below of this.#heap.slice(2 * expirySlot + 1, 2 * expirySlot + 3)) {
+        if (below.latest.expiresAt! <= time) found.push(below);
+      }
+    }
+    return found;
+  }
+
   /**
    * Adds, moves or removes an entry as its TTL requires; to be called after `entry.latest` changed.
    */

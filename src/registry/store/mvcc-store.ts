@@ -157,6 +157,11 @@ export class MvccStore {
     this.#index.scanCounted(start, end, visit);
   }
 
+  /** Passes the entries of a range to `visit` from the last; `isLive` as in `scanLive`. */
+  scanBackwards(range: KeyRange, isLive: boolean, visit: (entry: KeyEntry) => boolean): void {
+    this.#index.scanBackwards(range.start, range.end, isLive, visit);
+  }
+
   /** The number of live keys in a range; the cost hardly depends on it. */
   countLive({ start, end }: KeyRange): number {
     return this.#index.count(start, end);

@@ -171,6 +171,28 @@ export class OrderedIndex<T extends Keyed> {
     }
   }
 
+  /**
+   * Passes the items of a range to `visit` from the last to the first, until it returns false. With
+   * `skips` it leaves out chunks without counted items.
+   */
+  scanBackwards(
+    start: ByteString,
+    end: ByteString | undefined,
+    skips: boolean,
+    visit: (item: T) => boolean,
+  ): void {
+    const first = Math.max(this.#chunkOf(start), 0);
+    for (let at = this.#lastChunkOf(end); at >= first; at--) {
+      if (skips && this.#counts[at] === 0) continue;
+      const chunk = this.#chunks[at]!;
+      let place = end === undefined ? chunk.length : this.#lowerBound(chunk, end);
+      while (--place >= 0) {
+        const item = this.#itemAt(chunk, place);
+        if (item.key < start || !visit(item)) return;
+      }
+    }
+  }
+
   /** To be called when an item begins (1) or ceases (-1) to be counted. */
   recount(key: ByteString, by: 1 | -1): void {
     this.#counts[this.#chunkOf(key)]! += by;
@@ -181,27 +203,26 @@ export class OrderedIndex<T extends Keyed> {
    * the last).
    */
   count(start: ByteString, end: ByteString | undefined): number {
-    const lows = this.#lows;
     const first = Math.max(this.#chunkOf(start), 0);
+    const last = this.#lastChunkOf(end);
+    if (last < first) return 0;
+    let count = this.#countWithin(this.#chunks[first]!, start, end);
+    for (let at = first + 1; at < last; at++) count += this.#counts[at]!;
+    return last === first ? count : count + this.#countWithin(this.#chunks[last]!, start, end);
+  }
+
+  #countWithin(chunk: (T | number)[], start: ByteString, end: ByteString | undefined): number {
+    const stop = end === undefined ? chunk.length : this.#lowerBound(chunk, end);
     let count = 0;
-    for (let at = first; at < lows.length; at++) {
-      if (end !== undefined && lows[at]! >= end) break;
-      const next = lows[at + 1];
-      const isWhole = at > first && (end === undefined || (next !== undefined && next <= end));
-      count += isWhole ? this.#counts[at]! : this.#countWithin(this.#chunks[at]!, start, end);
+    for (let place = this.#lowerBound(chunk, start); place < stop; place++) {
+      count += this.#isPacked(chunk[place]!) ? 1 : this.#countOf(this.#itemAt(chunk, place));
     }
     return count;
   }
 
-  #countWithin(chunk: (T | number)[], start: ByteString, end: ByteString | undefined): number {
-    let count = 0;
-    for (let place = 0; place < chunk.length; place++) {
-      const item = chunk[place]!;
-      const key = this.#keyOf(item);
-      if (key < start || (end !== undefined && key >= end)) continue;
-      count += this.#isPacked(item) ? 1 : this.#countOf(this.#itemAt(chunk, place));
-    }
-    return count;
+  /** The index of the last chunk that may have keys before `end`; -1 when there is none. */
+  #lastChunkOf(end: ByteString | undefined): number {
+    return end === undefined ? this.#chunks.length - 1 : this.#chunkOf(end);
   }
 
   #isPacked(item: T | number): boolean {

@@ -9,12 +9,13 @@ import type {
   Response,
   StatusReport,
 } from '../../protocol/index.ts';
-import type { KeyRange, RegistryStateMachine } from '../../registry/index.ts';
+import type { KeyRange, RegistryStateMachine, Steps } from '../../registry/index.ts';
 import type { Logins } from '../logins/logins.ts';
 import type { Backups } from './backups.ts';
 import type { ConnectedClient } from './connected-client.ts';
 import type { Grants } from './grants.ts';
 import type { ServiceLimits } from '../limits.ts';
+import type { LongQueries } from './long-queries.ts';
 import type { OpenRequest } from './open-request.ts';
 import type { UserShares } from './user-shares.ts';
 import type { WatchHub } from '../watches/watch-hub.ts';
@@ -36,6 +37,7 @@ export interface ConversationContext {
   readonly registry: RegistryStateMachine;
   readonly hub: WatchHub;
   readonly grants: Grants;
+  readonly longQueries: LongQueries;
   readonly backups: Backups;
   readonly logins: Logins;
   readonly limits: ServiceLimits;
@@ -52,9 +54,9 @@ export interface ConversationContext {
   unheard(open: OpenRequest, response: Response, client: ConnectedClient): void;
   /**
    * Reads the registry for a login, and then the node's clock: the log of slow requests needs the
-   * time.
+   * time. Steps are for `longQueries`.
    */
-  query(request: Uint8Array, login: number): Uint8Array;
+  query(request: Uint8Array, login: number): Uint8Array | Steps<Uint8Array>;
   /** Hears of each watch that begins. */
   watches(range: KeyRange, client: ConnectedClient): void;
   /** The client with the user that it has logged in as. */

@@ -73,7 +73,7 @@ export class Conversation implements RequestEnds {
     this.#outlet = outlet;
     this.#login = new ClientLogin(context.logins, visitorOf(outlet.client), login);
     this.#share = new ClientShare(context.limits, context.users, this.#login, outlet.connection);
-    this.#held = new HeldQueries(outlet, (held) => {
+    this.#held = new HeldQueries(outlet, context.longQueries, (held) => {
       if (context.registry.isWhole) this.#answerQuery(held);
       else this.#awaitBarrier(held, 'local', undefined);
     });
@@ -369,7 +369,7 @@ export class Conversation implements RequestEnds {
       consistency,
       (error) => {
         if (error !== undefined) this.#answered(held.id, held.open, { type: 'error', error });
-        else if (this.#held.takesResults) this.#answerQuery(held);
+        else if (this.#held.takesResults) this.#held.run(held);
         else this.#hold(held);
       },
       options,
@@ -383,9 +383,17 @@ export class Conversation implements RequestEnds {
   }
 
   #answerQuery({ id, open, query }: HeldQuery): void {
+    if (!this.isOpen(id, open)) return this.#share.end(open);
+    const steps = this.#context.query(query, this.login);
+    if (steps instanceof Uint8Array) return this.#queried(id, open, steps);
+    if (open.type === 'call') open.stages ??= this.#context.node.clock.stages();
+    const done = (result: Uint8Array | undefined): void => this.#queried(id, open, result);
+    this.#held.holdLong({ steps, isWanted: () => this.isOpen(id, open), done });
+  }
+
+  #queried(id: number, open: OpenRequest, result: Uint8Array | undefined): void {
     this.#share.end(open);
-    if (this.#open.get(id) !== open) return;
-    const result = this.#context.query(query, this.login);
+    if (result === undefined) return;
     this.#held.count(result.length);
     this.answer(id, result);
   }

@@ -1,4 +1,7 @@
+import { isQuickQuery } from '../../registry/index.ts';
+import { machineClock } from '../../system/index.ts';
 import type { Outlet } from './conversation-context.ts';
+import type { LongQueries, LongQuery } from './long-queries.ts';
 import type { OpenRequest } from './open-request.ts';
 
 /** After so many bytes of results, a client lets the others that wait go first. */
@@ -18,10 +21,15 @@ export class HeldQueries {
   readonly #outlet: Outlet;
   readonly #respond: (query: HeldQuery) => void;
   readonly #queries: HeldQuery[] = [];
+  readonly #longQueries: LongQueries;
+  /** Those that take several steps. The node has one of them at a time. */
+  readonly #long: LongQuery[] = [];
+  #hasLongUnderWay = false;
   #resultBytes = 0;
   #waitsForTurn = false;
 
-  constructor(outlet: Outlet, respond: (query: HeldQuery) => void) {
+  constructor(outlet: Outlet, longQueries: LongQueries, respond: (query: HeldQuery) => void) {
+    this.#longQueries = longQueries;
     this.#outlet = outlet;
     this.#respond = respond;
   }
@@ -36,6 +44,33 @@ export class HeldQueries {
     this.#outlet.connection?.pace.spendResult(resultBytes);
   }
 
+  /** Responds to a query at once, and counts its time against the turn. */
+  run(query: HeldQuery): void {
+    const pace = this.#outlet.connection?.pace;
+    if (pace === undefined || isQuickQuery(query.query)) return this.#respond(query);
+    const begunAt = machineClock.now();
+    this.#respond(query);
+    pace.spendQueryMs(machineClock.now() - begunAt);
+  }
+
+  holdLong(query: LongQuery): void {
+    this.#long.push(query);
+    this.#releaseLong();
+  }
+
+  #releaseLong(): void {
+    if (this.#hasLongUnderWay || !this.#outlet.writable) return;
+    const query = this.#long.shift();
+    if (query === undefined) return;
+    this.#hasLongUnderWay = true;
+    const done = (result: Uint8Array | undefined): void => {
+      this.#hasLongUnderWay = false;
+      query.done(result);
+      this.#releaseLong();
+    };
+    this.#longQueries.add({ ...query, done });
+  }
+
   hold(query: HeldQuery): void {
     this.#queries.push(query);
     this.#awaitTurn();
@@ -43,6 +78,7 @@ export class HeldQueries {
 
   /** Responds to as many queries as possible. */
   release(): void {
+    this.#releaseLong();
     if (this.#waitsForTurn) return;
     const pace = this.#outlet.connection?.pace;
     const untilBytes = this.#resultBytes + TURN_BYTES;
@@ -58,6 +94,7 @@ export class HeldQueries {
 
   clear(): void {
     this.#queries.length = 0;
+    for (const query of this.#long.splice(0)) query.done(undefined);
   }
 
   /** An outlet that is full calls `release` itself once it has drained. */

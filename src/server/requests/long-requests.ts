@@ -113,7 +113,7 @@ export class LongRequests {
       place,
       decided: () => {
         const query = encodeQuery({ ...place, type: 'lockPlace' });
-        const payload = this.#context.query(query, this.#ends.login);
+        const payload = this.#context.registry.query(query, this.#ends.login);
         this.#ends.answer(id, payload);
       },
       stopped: (why) =>

@@ -1,0 +1,83 @@
+import type { HistoryPin } from '../store/compaction.ts';
+import { countAtRevision } from './counts.ts';
+import { checkRevision, dueTimeOf } from './moments.ts';
+import { firstRecords } from './ranges.ts';
+import { ScanBudget } from './scan.ts';
+import type { RegistryState } from '../state.ts';
+import type { Steps } from '../steps.ts';
+import type { RangeQuery } from '../language/types.ts';
+import type { KeyRecord, Revision } from '../language/basics.ts';
+
+/**
+ * Reads ranges of any size at fixed revisions, while commands are applied between its steps. Its
+ * records are the store's own versions, so a result takes one reference for each key, however
+ * large the values are. They are valid until the reader is closed or lost. It authorizes nobody.
+ */
+export class RangeReader {
+  /** The latest revision when it was opened. Queries for revision 0 read this one. */
+  readonly revision: Revision;
+  readonly #state: RegistryState;
+  readonly #isCurrent: () => boolean;
+  readonly #oldest: Revision;
+  readonly #dueTimes = new Map<Revision, number>();
+  readonly #pin: HistoryPin;
+  #isReleased = false;
+
+  /**
+   * @param revisions those of all queries that it will read
+   * @param isCurrent false once a snapshot has replaced the state
+   */
+  constructor(state: RegistryState, revisions: readonly Revision[], isCurrent: () => boolean) {
+    this.revision = state.store.revision;
+    this.#state = state;
+    this.#isCurrent = isCurrent;
+    const fixed = revisions.map((revision) => revision || this.revision);
+    this.#oldest = Math.min(...fixed) as Revision;
+    for (const revision of fixed) {
+      if (checkRevision(state, revision) !== undefined) this.#isReleased = true;
+      else this.#dueTimes.set(revision, dueTimeOf(state, revision));
+    }
+    const kept = (): Revision => this.#keptRevision();
+    this.#pin = {
+      get compactRevision(): Revision {
+        return kept();
+      },
+    };
+    state.compaction.pin(this.#pin);
+  }
+
+  /** A revision cannot be read any more, or it was closed. No step or record may be used then. */
+  get isLost(): boolean {
+    return this.#isReleased || !this.#isCurrent();
+  }
+
+  /** `more`: the limit has left out some records. */
+  *read(query: RangeQuery): Steps<{ records: readonly KeyRecord[]; more: boolean }> {
+    const limit = query.limit === 0 ? Infinity : query.limit;
+    const { records } = yield* firstRecords(this.#state, ...this.#fixed(query), limit + 1);
+    const more = records.length > limit;
+    if (more) records.pop();
+    return { records, more };
+  }
+
+  *count(query: RangeQuery): Steps<number> {
+    return (yield* countAtRevision(this.#state, ...this.#fixed(query))).count;
+  }
+
+  close(): void {
+    this.#isReleased = true;
+    this.#state.compaction.unpin(this.#pin);
+  }
+
+  #fixed(query: RangeQuery): [RangeQuery, ScanBudget] {
+    const revision = query.revision || this.revision;
+    return [{ ...query, revision }, new ScanBudget(Infinity, false, this.#dueTimes.get(revision))];
+  }
+
+  /** Compacted history is kept for the reader only while the node has memory to spare. */
+  #keptRevision(): Revision {
+    const { compaction, budget, store } = this.#state;
+    this.#isReleased ||= this.#oldest < compaction.compactRevision && budget.hasMuchGarbage;
+    return this.#isReleased ? store.revision : this.#oldest;
+  }
+}

@@ -1,0 +1,52 @@
+/** Finds the result of a range in history, if it consists of the keys that changed last. */
+import { changeAt, changeCount } from '../store/history.ts';
+import { isDueAt, type KeyVersion } from '../store/key-version.ts';
+import { isByKey, matches } from './ordering.ts';
+import type { RegistryState } from '../state.ts';
+import { ITEMS_PER_STEP, sortByKey, type Steps } from '../steps.ts';
+import type { RangeQuery } from '../language/types.ts';
+
+/**
+ * Returns versions of the range in key order, among which are its first `wanted`. That works for a
+ * lower bound of revisions, and for the newest revisions first. Returns undefined if history is
+ * too short, or if a scan of the range costs less.
+ */
+export function* recentVersions(
+  { store, compaction }: RegistryState,
+  query: RangeQuery,
+  wanted: number,
+  dueAt: number,
+): Steps<KeyVersion[] | undefined> {
+  const { start, end, revision, select } = query;
+  if (select === undefined || revision === 0) return undefined;
+  const { sortBy } = select;
+  const oldest = Math.max(select.minModRevision, select.minCreateRevision);
+  const isNewestFirst =
+    select.descending && (sortBy === 'modRevision' || sortBy === 'createRevision');
+  if (!isNewestFirst && oldest <= compaction.compactRevision) return undefined;
+  const keys = store.countLive(query);
+  if (keys <= ITEMS_PER_STEP) return undefined;
+  const revisions = Math.max(1, revision - oldest + 1);
+  // A scan in key order ends once it has enough, and at best each revision contributes one key.
+  const scanned = isByKey(select) ? Math.min(keys, (wanted * keys) / revisions) : keys;
+  if (scanned < (isNewestFirst ? Math.min(wanted, revisions) : revisions)) return undefined;
+  const found: KeyVersion[] = [];
+  /** The versions that no version of an earlier revision can precede in the order. */
+  const leading = new Set<KeyVersion>();
+  let visited = 0;
+  for (let at: number = revision; at >= oldest && leading.size < wanted; at--) {
+    if (at <= compaction.compactRevision) return undefined;
+    const changes = store.history.at(at)!;
+    for (let place = 0; place < changeCount(changes); place++) {
+      if (++visited > scanned) return undefined;
+      if (visited % ITEMS_PER_STEP === 0) yield;
+      const change = changeAt(changes, place);
+      if (change.key < start || (end !== undefined && change.key >= end)) continue;
+      const version = store.find(change.key)?.at(revision);
+      if (version === undefined || isDueAt(version, dueAt) || !matches(version, select)) continue;
+      if (version === change) found.push(version);
+      if (isNewestFirst && version[sortBy] === at) leading.add(version);
+    }
+  }
+  return yield* sortByKey(found);
+}
