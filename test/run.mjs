@@ -72,6 +72,7 @@ const LONG = [
   'test/machine/verify.test.ts',
   'test/node/large-states.test.ts',
   'test/process/connection-floods.test.ts',
+  'test/process/large-ranges.test.ts',
   'test/process/skip-runbook.test.ts',
 ];
 /** At full length these bound how long a node is busy, so they run one at a time. */
@@ -80,6 +81,7 @@ const EXTREMES = [
   'test/machine/extremes/worst-cases.test.ts',
   'test/process/connection-floods.test.ts',
   'test/process/connection-table.test.ts',
+  'test/process/large-ranges.test.ts',
 ];
 /** Two for each of two cores, since tests wait for disks, timers and elections half of the time. */
 const PROCESSES = isExtreme ? 1 : 4;

@@ -155,7 +155,7 @@ export function registryApplication(
         openChannel: service.openChannel,
         etcd: {
           usesTls: false,
-          maxAnswerBytes: service.limits.maxBacklogBytes,
+          openReader: (revisions) => registry.openReader(revisions),
           watchWindowBytes: service.limits.watchWindowBytes,
           level: () => registry.level,
           revision: () => registry.revision,

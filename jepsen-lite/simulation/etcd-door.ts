@@ -4,19 +4,31 @@ import type { EtcdNode } from '../../src/etcd/index.ts';
 import { KV } from '../../src/etcd/kv/kv.ts';
 import { LEASE } from '../../src/etcd/leases/leases.ts';
 import {
-  AnswerSpace,
   Authors,
   Headers,
+  inScope,
   LeaseNames,
   NEEDED_LEVEL,
   NodeCalls,
   type Client,
+  type ClientConnection,
 } from '../../src/etcd/node/index.ts';
 import type { UnaryMethod } from '../../src/etcd/services/index.ts';
 import type { OpenChannel } from '../../src/protocol/index.ts';
 import { errorOf, METHODS, type EtcdMethod } from '../etcd/calls.ts';
 
 const SERVICES = { ...KV, ...LEASE };
+
+/** A connection that has all the time and memory that it asks for. */
+const UNLIMITED: ClientConnection = {
+  maxResponseHeapBytes: Infinity,
+  work: { run: (_bytes, work) => work() },
+  count: () => undefined,
+  awaitTurn: (response) => {
+    response.begin();
+    return () => undefined;
+  },
+};
 
 /** What one client finds at one node. */
 export class EtcdAtNode {
@@ -44,7 +56,7 @@ export class EtcdAtNode {
       headers: new Headers(node),
       leases: new LeaseNames(node),
       authors: new Authors(() => Promise.resolve()),
-      space: new AnswerSpace(node.maxAnswerBytes),
+      connection: UNLIMITED,
       software: 'jepsen-lite',
       address: 'simulated',
       tidyUp: (work) => work(client),
@@ -59,8 +71,9 @@ export class EtcdAtNode {
     try {
       if (this.#client.node.level() < NEEDED_LEVEL) throw etcdError('notCapable');
       const asked = codec.decode(METHODS[name][1], request);
-      const answered = await method.answer(this.#client, asked, timeoutMs);
-      return codec.encode(METHODS[name][2], answered);
+      return await inScope(UNLIMITED, async (scope) =>
+        codec.encode(METHODS[name][2], await method.answer(this.#client, asked, timeoutMs, scope)),
+      );
     } catch (error) {
       throw errorOf(statusOf(error));
     }

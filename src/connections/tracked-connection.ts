@@ -8,6 +8,7 @@ import type { ConnectionLimits } from './limits.ts';
 import type { Account, ConnectionBudget } from './connection-budget.ts';
 import type { PacedRequests } from './paced-requests.ts';
 import { PacedWork } from './paced-work.ts';
+import type { LargeResponse, ResponseTurns } from './response-turns.ts';
 import { queuedWrites, sentBytes } from './socket-queue.ts';
 
 /** The heap that a write takes while it waits in a socket. */
@@ -24,6 +25,7 @@ export interface ConnectionOwner {
   readonly backlog: ConnectionBudget;
   readonly heap: ConnectionBudget;
   readonly pace: PacedRequests;
+  readonly responses: ResponseTurns;
   /** Returns why the client is rejected; undefined if it counts as a client now. */
   admit(connection: TrackedConnection): string | undefined;
   admitPeer(connection: TrackedConnection): void;
@@ -32,6 +34,14 @@ export interface ConnectionOwner {
   rejected(connection: TrackedConnection, line: string): void;
   wasCut(connection: TrackedConnection, cause: CutCause, reason: string): void;
   closed(connection: TrackedConnection): void;
+}
+
+/** Memory that is kept beside the handler, such as watches. Its owners add and subtract. */
+interface Tally {
+  backlogBytes: number;
+  /** Events that wait to be encoded. They are part of the backlog. */
+  eventBytes: number;
+  heapBytes: number;
 }
 
 const bySocket = new WeakMap<Socket, TrackedConnection>();
@@ -51,8 +61,7 @@ export class TrackedConnection {
   readonly work: PacedWork;
   readonly backlog: Account;
   readonly heap: Account;
-  /** Memory that is kept beside the handler, such as watches. Its owners add and subtract. */
-  readonly tally: { backlogBytes: number; heapBytes: number } = { backlogBytes: 0, heapBytes: 0 };
+  readonly tally: Tally = { backlogBytes: 0, eventBytes: 0, heapBytes: 0 };
   /** Called when the backlog was counted and has changed. */
   onBacklog: (() => void) | undefined = undefined;
   readonly #owner: ConnectionOwner;
@@ -101,6 +110,11 @@ export class TrackedConnection {
   /** Bytes of responses that wait for the client to read. */
   get unreadBytes(): number {
     return this.#socket.writableLength + (this.#handler?.outputBytes ?? 0);
+  }
+
+  /** The most heap that one large response may take. */
+  get maxResponseHeapBytes(): number {
+    return this.#owner.responses.maxHeapBytes;
   }
 
   /** Names the client, if its protocol knows more than the address. */
@@ -170,6 +184,21 @@ export class TrackedConnection {
     this.#owner.enforceBudgets();
   }
 
+  /** Changes the tally, and counts the memory anew. Growth may cut any connection. */
+  count(what: keyof Tally, bytes: number): void {
+    this.tally[what] += bytes;
+    if (bytes > 0) this.account();
+    else this.measure();
+  }
+
+  /** Queues a large response. Returns what has to be called once it is sent, or given up. */
+  awaitTurn(response: LargeResponse): () => void {
+    const { responses } = this.#owner;
+    if (this.#isClosed) response.abort();
+    else responses.add(this, response);
+    return () => responses.remove(this, response);
+  }
+
   /**
    * Why the client may not open another watch; undefined if it may. One connection gets half of
    * the heap budget at most. Unlike `account`, this cuts no connection before it returns.
@@ -198,9 +227,11 @@ export class TrackedConnection {
     // Without a handler, what has arrived is part of a hello, or is dropped after a rejection.
     const keptBytes = handler?.inputBytes ?? Math.min(socket.bytesRead, MAX_HELLO_BYTES);
     const inputBytes = keptBytes + socket.readableLength;
-    const backlogBytes = unreadBytes + inputBytes + this.work.waitingBytes + tally.backlogBytes;
+    const queuedBytes = this.work.waitingBytes + tally.backlogBytes + tally.eventBytes;
+    const backlogBytes = unreadBytes + inputBytes + queuedBytes;
     const writesBytes = unreadBytes === 0 ? 0 : this.#queuedWrites * QUEUED_WRITE_BYTES;
-    const heapBytes = writesBytes + (handler?.heapBytes ?? 0) + tally.heapBytes;
+    const responsesBytes = this.#owner.responses.heapBytesOf(this);
+    const heapBytes = writesBytes + responsesBytes + (handler?.heapBytes ?? 0) + tally.heapBytes;
     const hasChanged = backlogBytes !== this.backlog.bytes;
     this.#owner.backlog.set(this.backlog, backlogBytes);
     this.#owner.heap.set(this.heap, heapBytes);
@@ -251,6 +282,7 @@ export class TrackedConnection {
     this.work.clear();
     this.#owner.backlog.set(this.backlog, 0);
     this.#owner.heap.set(this.heap, 0);
+    this.#owner.responses.closed(this);
     this.#owner.closed(this);
   }
 }

@@ -18,6 +18,7 @@ import type { CutCause } from './handler.ts';
 import { withDefaults, type ConnectionLimits } from './limits.ts';
 import { ConnectionBudget } from './connection-budget.ts';
 import { PacedRequests } from './paced-requests.ts';
+import { ResponseTurns } from './response-turns.ts';
 import { TrackedConnection, type ConnectionOwner } from './tracked-connection.ts';
 
 const MAX_CHECK_INTERVAL_MS = 250;
@@ -33,6 +34,7 @@ export class ConnectionTracker implements ConnectionOwner {
   readonly pace: PacedRequests = new PacedRequests();
   /** Called for each connection that shows a certificate which is not trusted. */
   onUntrusted: ((socket: TLSSocket) => void) | undefined = undefined;
+  readonly responses: ResponseTurns;
   readonly #log: CutLog;
   readonly #all = new Set<TrackedConnection>();
   readonly #pending = new AddressGroups<TrackedConnection>();
@@ -58,6 +60,7 @@ export class ConnectionTracker implements ConnectionOwner {
       maxHeapBytes,
       `the streams, requests and watches of all clients take over ${maxHeapBytes} bytes of heap`,
     );
+    this.responses = new ResponseTurns(this.backlog, this.heap);
     this.#log = new CutLog(log);
     const shortestMs = Math.min(clientStallMs, clientIdleMs, this.limits.handshakeTimeoutMs);
     const wantedMs = Math.max(MIN_CHECK_INTERVAL_MS, shortestMs / CHECKS_PER_DEADLINE);

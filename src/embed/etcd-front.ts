@@ -3,12 +3,7 @@ import type { Socket } from 'node:net';
 import { HoldfastError } from '../base/index.ts';
 import { connectionOf } from '../connections/index.ts';
 import { EtcdDoor, type EtcdNode } from '../etcd/index.ts';
-import {
-  clientOn,
-  connectionsHeapBytes,
-  VisitorBacklog,
-  type RunningServer,
-} from '../server/index.ts';
+import { clientOn, VisitorBacklog, type RunningServer } from '../server/index.ts';
 import { speaksHttp2 } from '../wire/index.ts';
 
 /**
@@ -40,8 +35,7 @@ export function byVersion(
 export function etcdView(server: RunningServer, usesTls: boolean): EtcdNode {
   return {
     usesTls,
-    maxAnswerBytes: server.service.limits.maxBacklogBytes,
-    maxAnswerHeapBytes: connectionsHeapBytes(),
+    openReader: (revisions) => server.registry.openReader(revisions),
     watchWindowBytes: server.service.limits.watchWindowBytes,
     level: () => server.registry.level,
     revision: () => server.registry.revision,
@@ -59,6 +53,7 @@ export function etcdView(server: RunningServer, usesTls: boolean): EtcdNode {
       const client = clientOn(socket);
       const backlog = new VisitorBacklog(connection, server.service.limits);
       return {
+        connection,
         get isGuest() {
           return server.service.webLogins.isGuest(socket);
         },

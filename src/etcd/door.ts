@@ -22,7 +22,6 @@ import { LEASE } from './leases/leases.ts';
 import { LOCK } from './locks/lock.ts';
 import {
   Authors,
-  AnswerSpace,
   Callers,
   Founding,
   Headers,
@@ -97,7 +96,6 @@ export class EtcdDoor {
       authors: new Authors((sessions, timeoutMs) =>
         own.leaderQuery({ type: 'keepAlive', sessions }, timeoutMs),
       ),
-      space: new AnswerSpace(node.maxAnswerBytes, node.maxAnswerHeapBytes),
       leaders: new LeaderWatch(node),
       founding: new Founding(node),
       streams: new Set(),

@@ -144,7 +144,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     for (const stream of this.#streams.values()) {
       const step = stream.id;
       if (stream.awaitsData) return { phase: 'body', step, progressBytes: this.#dataBytes };
-      if (stream.hasEnded) {
+      if (stream.awaitsReading) {
         return { phase: 'response', step, progressBytes: this.outflow.releasedBytes };
       }
     }

@@ -41,6 +41,8 @@ export class Stream implements Sender {
   window: number = INITIAL_WINDOW;
   /** The client has sent everything. */
   isHalfClosed = false;
+  /** The rest of the response follows as fast as the client reads it. */
+  isEnding = false;
   /** The length of the body so far. */
   #length = 0;
   #isClosed = false;
@@ -55,6 +57,11 @@ export class Stream implements Sender {
   /** Nothing can be sent any more. */
   get hasEnded(): boolean {
     return this.#isClosed || this.last !== undefined;
+  }
+
+  /** Nothing but the client keeps this stream from ending. */
+  get awaitsReading(): boolean {
+    return this.hasEnded || (this.isEnding && this.waiting.length > 0);
   }
 
   get awaitsData(): boolean {

@@ -1,7 +1,7 @@
 /** A watch from a revision that is yet to come, as after a cluster was restored from a backup. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { codec, type Draft } from '../../src/etcd/api/index.ts';
+import { codec, protobufFormat, type Draft } from '../../src/etcd/api/index.ts';
 import type { Client, WatchReceiver } from '../../src/etcd/node/index.ts';
 import { KeyWatch } from '../../src/etcd/watches/key-watch.ts';
 import { encodeEvents, type Revision } from '../../src/registry/language/index.ts';
@@ -26,7 +26,13 @@ test('[ETCD-6] progress of a watch from the future tells no revision that is yet
   const request = codec.decode('WatchCreateRequest', codec.encode('WatchCreateRequest', create));
   const told: Draft<'WatchResponse'>[] = [];
   const send = (message: Draft<'WatchResponse'>): void => void told.push(message);
-  const outlet = { send, part: () => bytes(''), share: nothing, end: nothing };
+  const outlet = {
+    format: protobufFormat,
+    send,
+    part: () => bytes(''),
+    share: nothing,
+    end: nothing,
+  };
   const one = KeyWatch.of({ client, outlet, advanced: nothing, ended: nothing }, 0, request)!;
   void one.begin();
   node!.news({ type: 'watchStarted', id: 1, revision: START - 1 });

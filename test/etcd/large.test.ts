@@ -68,19 +68,3 @@ test('[ETCD-48] a watch gets the previous values of a revision that is very larg
   assert.equal(parts.flatMap((part) => part.events).length, KEYS.length);
   watches.cancel();
 });
-
-const limited = served({ serviceLimits: { maxBacklogBytes: 2_500_000 } });
-
-test('[ETCD-47] the memory of answers is limited', async () => {
-  const { etcd } = limited();
-  const value = new Uint8Array(600_000);
-  for (const key of KEYS.slice(0, 5)) await etcd.call('Put', { key: bytes(key), value });
-  const tooMany = { code: 8, message: 'etcdserver: too many requests' };
-  await assert.rejects(etcd.call('Range', LARGE), tooMany);
-  const success = KEYS.slice(0, 5).map((key) => ({ request_range: { key: bytes(key) } }));
-  await assert.rejects(etcd.call('Txn', { success }), tooMany);
-  for (let i = 0; i < 5; i++) {
-    assert.equal((await etcd.call('Range', { ...LARGE, limit: 2 })).kvs.length, 2);
-  }
-  assert.equal((await etcd.call('Range', { ...LARGE, keys_only: true })).count, 5);
-});

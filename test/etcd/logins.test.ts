@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
 import { AUTH } from '../../src/etcd/auth/auth.ts';
 import {
+  type CallScope,
   Callers,
   type Client,
   type SharedByClients,
@@ -109,9 +110,10 @@ test('[ETCD-30] a login waits while many passwords are being checked', async () 
   const logins = { passFor: () => answers.shift()!() };
   const client = { node: { logins }, headers: { at: () => ({}) } } as unknown as Client;
   const method = AUTH['Authenticate'] as UnaryMethod;
-  assert.deepEqual(await method.answer(client, {}, 7_000), { header: {}, token: 'token' });
+  const scope = {} as CallScope;
+  assert.deepEqual(await method.answer(client, {}, 7_000, scope), { header: {}, token: 'token' });
   answers.push(() => Promise.reject(busy));
-  await assert.rejects(method.answer(client, {}, 100), { code: 'overloaded' });
+  await assert.rejects(method.answer(client, {}, 100, scope), { code: 'overloaded' });
 });
 
 test('[ETCD-30] who is gone before the token was checked gets no channel', async () => {

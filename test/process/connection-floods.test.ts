@@ -40,8 +40,6 @@ interface Flood {
   readonly reads?: boolean;
   /** The number of keys that the registry has before. */
   readonly keys?: number;
-  /** What a client receives, where requests are rejected and their connection stays. */
-  readonly receives?: RegExp;
   readonly logs?: RegExp;
 }
 
@@ -149,7 +147,6 @@ const FLOODS: readonly Flood[] = [
         OPENING,
         times(50, (call) => grpcCall(call, 'KV/Range', RANGE)),
       ),
-    receives: /too many requests/,
   },
   {
     name: 'incomplete bodies',
@@ -235,21 +232,16 @@ const SETUP = {
   serviceLimits: { maxBacklogBytes: MAX_BACKLOG_BYTES },
 } as const;
 
-for (const { name, connections, sends, reads, keys = 0, receives, logs } of FLOODS) {
+for (const { name, connections, sends, reads, keys = 0, logs } of FLOODS) {
   test(`[CONN-3] [CONN-4] the leader stays and serves others beside ${name}`, async () => {
     const bytes = sends();
     await using cluster = await SmallCluster.start(SETUP);
     await cluster.fill(keys);
     await cluster.survives(async () => {
       const sockets: Socket[] = [];
-      let hasReceived = receives === undefined;
-      const onData = (data: Buffer): void => {
-        hasReceived ||= receives!.test(data.toString('latin1'));
-      };
       while (sockets.length < connections) {
         const socket = await cluster.dial();
         sockets.push(reads === true ? socket.resume() : socket);
-        if (receives !== undefined) socket.on('data', onData);
         socket.write(bytes.subarray(0, FIRST_BYTES));
       }
       // The node has accepted all of them after this, so the rest of all arrives together.
@@ -259,7 +251,6 @@ for (const { name, connections, sends, reads, keys = 0, receives, logs } of FLOO
       const { leader } = cluster;
       if (logs !== undefined)
         await until(() => leader.log.some(isLogged) || !leader.lives, 'a cut', CUT_PATIENCE_MS);
-      await until(() => hasReceived || !leader.lives, 'a rejection', CUT_PATIENCE_MS);
       await sleep(SETTLE_MS);
       const { peaks } = await leader.report();
       assert.ok(peaks['holdfast_connection_memory_bytes backlog']! < 1.25 * MAX_BACKLOG_BYTES);

@@ -85,8 +85,8 @@ export class SmallNode implements AsyncDisposable {
     return (await this.report()).memory;
   }
 
-  /** With `lead`, the node also asks for leadership. */
-  async report(wish: 'report' | 'lead' = 'report'): Promise<Report> {
+  /** With `lead`, the node also asks for leadership. With `time`, it begins to time stalls. */
+  async report(wish: 'report' | 'lead' | 'time' = 'report'): Promise<Report> {
     this.#report = undefined;
     if (this.lives) this.#process.send(wish);
     await until(() => this.#report !== undefined || !this.lives, 'an answer of the node');

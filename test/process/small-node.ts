@@ -12,6 +12,8 @@ export interface Report {
   readonly term: number;
   /** The highest value of each sample of the connection metrics, by its name and label values. */
   readonly peaks: Readonly<Record<string, number>>;
+  /** The most processor time between two turns of the event loop, since the wish `time`. */
+  readonly stallMs: number;
 }
 
 const SAMPLE_MS = 50;
@@ -44,11 +46,28 @@ function sample(): void {
   }
 }
 
+let stallMs = 0;
+let stallTimer: NodeJS.Timeout | undefined;
+
+/** Processor time includes other threads, and elapsed time other processes: the lesser counts. */
+function timeStalls(): void {
+  let [usage, atMs] = [process.cpuUsage(), performance.now()];
+  stallMs = 0;
+  clearInterval(stallTimer);
+  stallTimer = setInterval(() => {
+    const { user, system } = process.cpuUsage(usage);
+    stallMs = Math.max(stallMs, Math.min((user + system) / 1000, performance.now() - atMs));
+    [usage, atMs] = [process.cpuUsage(), performance.now()];
+  }, 1);
+}
+
 setInterval(sample, SAMPLE_MS);
 process.on('message', (message) => {
   if (message === 'lead') node.transfer(node.id).catch(() => undefined);
+  if (message === 'time') timeStalls();
   sample();
   const { role, term } = node.status();
-  process.send?.({ report: { memory: process.memoryUsage(), role, term, peaks } satisfies Report });
+  const report: Report = { memory: process.memoryUsage(), role, term, peaks, stallMs };
+  process.send?.({ report });
 });
 process.send?.({ address: node.address });

@@ -1,4 +1,4 @@
-import { ItemCount } from '../protobuf/index.ts';
+import { ItemCount, protobufChunks, type Chunks } from '../protobuf/index.ts';
 import { codec, type MessageName } from './messages.ts';
 
 /** Twice as many values as the largest transaction has that the registry takes. */
@@ -9,8 +9,15 @@ export interface MessageFormat {
   /** Reads a request. Throws `StatusError` or `MalformedBytesError`. */
   decode(name: MessageName, bytes: Uint8Array): unknown;
   encode(name: MessageName, draft: object): Uint8Array;
-  /** Joins two encoded messages, of which each has the fields that the other lacks. */
+  /** Prepares a long message in steps. Its chunks are encoded as they are taken. */
+  encodeInChunks(name: MessageName, draft: object): Iterator<undefined, Chunks, undefined>;
+  /**
+   * Joins two encoded messages, of which each has the fields that the other lacks. `other` may be
+   * the first piece of one.
+   */
   join(one: Uint8Array, other: Uint8Array): Uint8Array;
+  /** Joins encoded messages that have nothing but one list, the same. Returns pieces of one. */
+  joinLists(messages: readonly Uint8Array[]): readonly Uint8Array[];
 }
 
 /** The limit of one request. */
@@ -21,6 +28,8 @@ export function requestItems(): ItemCount {
 export const protobufFormat: MessageFormat = {
   decode: (name, bytes) => codec.decode(name, bytes, requestItems()),
   encode: (name, draft) => codec.encode(name, draft),
+  encodeInChunks: (name, draft) => protobufChunks(codec.plans.get(name)!, draft),
+  joinLists: (messages) => messages,
   // Fields may come in any order.
-  join: (one, other) => (other.length === 0 ? one : Buffer.concat([one, other])),
+  join: (one, other) => (one.length === 0 ? other : Buffer.concat([one, other])),
 };

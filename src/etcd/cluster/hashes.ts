@@ -8,7 +8,7 @@ import type { KeyRecord, RangeQuery, Revision } from '../../registry/language/in
 import type { Draft, Message } from '../api/index.ts';
 import { keyRange } from '../kv/key-ranges.ts';
 import { readPage, type Page } from '../kv/pages.ts';
-import { checkKept, oldestKept, ofRevision } from '../kv/read-range.ts';
+import { checkKept, oldestKept, ofRevision } from '../kv/revisions.ts';
 import type { Client } from '../node/index.ts';
 
 const ALL_KEYS = keyRange(new Uint8Array(1), new Uint8Array(1));

@@ -19,8 +19,19 @@ export interface Call {
   allowSilence(): void;
   /** Counts memory that stays in use until the call ends. */
   retain(bytes: number): void;
-  /** Sends a message. `sent` is called once the client's windows have let all of it pass. */
-  send(message: Uint8Array, sent?: () => void): void;
+  /**
+   * Sends a message, which may consist of several pieces. `sent` is called once the client's
+   * windows have let all of it pass.
+   */
+  send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void;
+  /**
+   * Begins the call's only message, whose bytes follow by `sendPiece`. The client has to read them
+   * within the deadline for responses.
+   *
+   * @param length as `encodeInChunks` of the call's format has found it
+   */
+  beginMessage(length: number | undefined): void;
+  sendPiece(piece: Uint8Array, sent?: () => void): void;
   /** Ends the call. Nothing can be sent afterwards. */
   end(status: Status): void;
 }

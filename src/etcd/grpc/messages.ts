@@ -5,11 +5,27 @@ const HEADER_BYTES = 5;
 const MIN_ROOM_BYTES = 1024;
 const NOTHING = new Uint8Array(0);
 
+/** The longest message whose length fits into its header. */
+const MAX_MESSAGE_BYTES = 2 ** 32 - 1;
+
 export function frameMessage(message: Uint8Array): Uint8Array {
-  const frame = Buffer.allocUnsafe(HEADER_BYTES + message.length);
+  return frameFirstPiece(message, message.length);
+}
+
+/**
+ * Puts the header before the first piece of a message of this length.
+ *
+ * @throws StatusError for a message that no header can announce
+ */
+export function frameFirstPiece(first: Uint8Array, length: number): Uint8Array {
+  if (length > MAX_MESSAGE_BYTES) {
+    const text = `grpc: message too large (${length} bytes): read the range with a limit`;
+    throw new StatusError(StatusCode.resourceExhausted, text);
+  }
+  const frame = Buffer.allocUnsafe(HEADER_BYTES + first.length);
   frame[0] = 0;
-  frame.writeUInt32BE(message.length, 1);
-  frame.set(message, HEADER_BYTES);
+  frame.writeUInt32BE(length, 1);
+  frame.set(first, HEADER_BYTES);
   return frame;
 }
 

@@ -4,7 +4,7 @@ import type { Stream, StreamHandler } from '../../http2/index.ts';
 import type { Call, CallHandler, Peer } from './call.ts';
 import { lastHeaders, RESPONSE, timeoutOf } from './headers.ts';
 import type { LargeMessages } from './large-messages.ts';
-import { frameMessage, MessageReader } from './messages.ts';
+import { frameFirstPiece, frameMessage, MessageReader } from './messages.ts';
 import { StatusCode, StatusError, type Status } from './status.ts';
 
 /** What a client may send on a stream before the node has read it. */
@@ -73,11 +73,25 @@ export class StreamCall implements Call, StreamHandler {
     this.#stream.keep(this.#reader.heldBytes + this.#retainedBytes);
   }
 
-  send(message: Uint8Array, sent?: () => void): void {
+  send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void {
+    if (message instanceof Uint8Array) return this.sendPiece(frameMessage(message), sent);
+    const length = message.reduce((sum, piece) => sum + piece.length, 0);
+    for (let i = 0; i < message.length; i++) {
+      const piece = i === 0 ? frameFirstPiece(message[0]!, length) : message[i]!;
+      this.sendPiece(piece, i === message.length - 1 ? sent : undefined);
+    }
+  }
+
+  beginMessage(length: number | undefined): void {
+    this.#stream.isEnding = true;
+    this.sendPiece(frameFirstPiece(new Uint8Array(0), length!));
+  }
+
+  sendPiece(piece: Uint8Array, sent?: () => void): void {
     if (this.#hasEnded) return;
     if (!this.#hasResponded) this.#stream.respond(RESPONSE);
     this.#hasResponded = true;
-    this.#stream.send(frameMessage(message), sent);
+    this.#stream.send(piece, sent);
   }
 
   end(status: Status): void {

@@ -40,24 +40,39 @@ export class JsonCall implements Call {
   /** The connection counts the body until the response has ended. */
   retain(): void {}
 
-  send(message: Uint8Array, sent?: () => void): void {
+  send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void {
     if (this.hasEnded) return;
-    if (!this.#isStream) return this.#answer(200, message, sent);
+    const pieces = message instanceof Uint8Array ? [message] : message;
+    if (!this.#isStream) {
+      return this.#answer(200, pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces), sent);
+    }
     if (!this.#response.headersSent) this.#response.writeHead(200, HEADERS);
     // In one piece, since some clients take each piece for a message.
-    const line = Buffer.concat([BEFORE_MESSAGE, message, AFTER_MESSAGE]);
-    this.#response.write(line, () => this.#left(sent));
+    this.sendPiece(Buffer.concat([BEFORE_MESSAGE, ...pieces, AFTER_MESSAGE]), sent);
+  }
+
+  beginMessage(): void {
+    if (!this.hasEnded) this.#response.writeHead(200, HEADERS);
+  }
+
+  sendPiece(piece: Uint8Array, sent?: () => void): void {
+    if (this.hasEnded) return;
+    this.#response.write(piece, () => this.#left(sent));
     this.#connection.account();
   }
 
   end(status: Status): void {
     if (this.hasEnded) return;
-    if (!this.#isStream) return this.#answer(httpStatusOf(status), errorBody(status));
+    const { headersSent } = this.#response;
+    if (!this.#isStream && !headersSent)
+      return this.#answer(httpStatusOf(status), errorBody(status));
     if (status.code === 0) {
       this.#response.end();
       return;
     }
-    if (!this.#response.headersSent) this.#response.writeHead(httpStatusOf(status), HEADERS);
+    // Part of the message was sent, so only a broken connection can show the failure.
+    if (!this.#isStream) return this.#connection.cut('memory', status.message);
+    if (!headersSent) this.#response.writeHead(httpStatusOf(status), HEADERS);
     this.#response.end(streamError(status));
   }
 

@@ -9,7 +9,14 @@ import {
   type MessageName,
 } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
-import { isDefault, type FieldPlan, type ItemCount, type MessagePlan } from '../protobuf/index.ts';
+import {
+  isDefault,
+  segmentsOf,
+  type FieldPlan,
+  type ItemCount,
+  type List,
+  type MessagePlan,
+} from '../protobuf/index.ts';
 import { ENUMERATIONS, SHORT_NUMBERS } from './names.ts';
 import { TextParts } from './text-parts.ts';
 
@@ -32,6 +39,8 @@ const MAX_BLANK_BYTES = 64;
 const EMPTY_LENGTH = '{}'.length;
 const SPACE = 0x20;
 const COMMA = Buffer.from(',');
+const LIST_START = '['.charCodeAt(0);
+const LIST_END = Buffer.from(']}');
 
 /** How a field stands in JSON. */
 interface JsonField {
@@ -54,6 +63,16 @@ const MESSAGES: ReadonlyMap<MessagePlan, JsonMessage> = new Map(
 export const jsonCodec: MessageFormat = {
   decode: (name, bytes) => readMessage(planOf(name), parsed(bytes), 1, requestItems()),
   encode: (name, draft) => encodeMessage(planOf(name), draft),
+  encodeInChunks: (name, draft) => {
+    const value = { length: undefined, chunks: chunksOf(planOf(name), draft) };
+    return { next: () => ({ done: true, value }) };
+  },
+  joinLists: (messages) => {
+    if (messages.length === 1) return messages;
+    const open = messages.map((message) => message.subarray(0, -LIST_END.length));
+    const rest = open.slice(1).flatMap((one) => [COMMA, one.subarray(one.indexOf(LIST_START) + 1)]);
+    return [open[0]!, ...rest, LIST_END];
+  },
   join: (one, other) => {
     if (one.length === EMPTY_LENGTH) return other;
     if (other.length === EMPTY_LENGTH) return one;
@@ -94,7 +113,7 @@ function writeMessage(message: MessagePlan, draft: object, text: TextParts): voi
     const { plan } = field;
     const value = values[plan.name];
     if (value === undefined) continue;
-    const list = plan.isRepeated ? (value as readonly unknown[]) : undefined;
+    const list = plan.isRepeated ? (value as List<unknown>) : undefined;
     if (list === undefined ? isDefault(plan, value) : list.length === 0) continue;
     text.add(`${before}"${plan.name}":`);
     before = ',';
@@ -102,13 +121,52 @@ function writeMessage(message: MessagePlan, draft: object, text: TextParts): voi
       writeValue(field, value, text);
       continue;
     }
-    list.forEach((one, i) => {
+    for (let i = 0; i < list.length; i++) {
       text.add(i === 0 ? '[' : ',');
-      writeValue(field, one, text);
-    });
+      writeValue(field, list.at(i), text);
+    }
     text.add(']');
   }
   text.add(before === '{' ? '{}' : '}');
+}
+
+/** The same text as `writeMessage` makes, a segment at a time. */
+function* chunksOf(message: MessagePlan, draft: object): Generator<Uint8Array, void> {
+  /** The messages that are open, each with the field that was written last. */
+  const open: { readonly plan: MessagePlan; last?: FieldPlan }[] = [{ plan: message }];
+  const end = (): string => {
+    const { last } = open.pop()!;
+    return last === undefined ? '{}' : last.isRepeated ? ']}' : '}';
+  };
+  for (const segment of segmentsOf(message, draft)) {
+    if (segment.type === 'close') {
+      yield Buffer.from(end());
+      continue;
+    }
+    const { field } = segment;
+    const within = open.at(-1)!;
+    const text = new TextParts();
+    text.add(beforeValue(within.last, field));
+    within.last = field;
+    if (segment.type === 'values') {
+      const json = MESSAGES.get(within.plan)!.byName.get(field.name)!;
+      segment.values.forEach((value, i) => {
+        if (i > 0) text.add(',');
+        writeValue(json, value, text);
+      });
+    } else {
+      open.push({ plan: field.type as MessagePlan });
+    }
+    yield text.finish();
+  }
+  yield Buffer.from(end());
+}
+
+/** What stands between the last value of a message and the next. */
+function beforeValue(last: FieldPlan | undefined, next: FieldPlan): string {
+  if (last === next) return ',';
+  const separator = last === undefined ? '{' : last.isRepeated ? '],' : ',';
+  return `${separator}"${next.name}":${next.isRepeated ? '[' : ''}`;
 }
 
 function writeValue(field: JsonField, value: unknown, text: TextParts): void {

@@ -1,14 +1,17 @@
 /** etcd's service KV: reads and writes of keys. */
-import { bytesToByteString, HoldfastError } from '../../base/index.ts';
-import type { Revision } from '../../registry/language/index.ts';
+import { bytesToByteString, finish, HoldfastError } from '../../base/index.ts';
+import { indexTxnResult, type Revision } from '../../registry/language/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
-import type { Client } from '../node/index.ts';
+import type { CallScope, Client } from '../node/index.ts';
 import { answering, unary, type Service } from '../services/index.ts';
 import { hasChanged, translateTxn, type Reading } from './operations.ts';
 import { rangeStream } from './range-stream.ts';
-import { oldestKept, ofRevision, range } from './read-range.ts';
+import { range } from './read-range.ts';
 import { onlyRanges, readTogether } from './read-txn.ts';
+import { oldestKept, ofRevision } from './revisions.ts';
 
+/** A longer result of a transaction is read in steps, and counted until it is sent. */
+const SHORT_RESULT_BYTES = 4096;
 const ONLY = { compare: [], failure: [] } as const;
 const NO_OP = {
   request_range: undefined,
@@ -30,14 +33,20 @@ async function put(
   client: Client,
   request: Message<'PutRequest'>,
   timeoutMs: number,
+  scope: CallScope,
 ): Promise<Draft<'PutResponse'>> {
   const { key, value, lease } = request;
   const isPlain =
     lease === 0n && !request.prev_kv && !request.ignore_value && !request.ignore_lease;
   if (!isPlain || key.length === 0) {
     const success = [{ ...NO_OP, request_put: request }];
-    const { responses = [], header } = await transact(client, { ...ONLY, success }, timeoutMs);
-    return { ...responses[0]?.response_put, header };
+    const { responses = [], header } = await transact(
+      client,
+      { ...ONLY, success },
+      timeoutMs,
+      scope,
+    );
+    return { ...responses.at(0)?.response_put, header };
   }
   const { revision } = await client.calls.propose(
     'key',
@@ -51,23 +60,29 @@ export async function deleteRange(
   client: Client,
   request: Message<'DeleteRangeRequest'>,
   timeoutMs: number,
+  scope: CallScope,
 ): Promise<Draft<'DeleteRangeResponse'>> {
   const success = [{ ...NO_OP, request_delete_range: request }];
-  const { responses = [], header } = await transact(client, { ...ONLY, success }, timeoutMs);
-  return { ...responses[0]?.response_delete_range, header };
+  const { responses = [], header } = await transact(client, { ...ONLY, success }, timeoutMs, scope);
+  return { ...responses.at(0)?.response_delete_range, header };
 }
 
 export async function transact(
   client: Client,
   request: Message<'TxnRequest'>,
   timeoutMs: number,
+  scope: CallScope,
 ): Promise<Draft<'TxnResponse'>> {
   const { command, answer } = translateTxn(request);
   const ranges = onlyRanges(request);
-  if (ranges !== undefined) return readTogether(client, ranges, timeoutMs);
-  const result = await client.calls.propose('txn', command, timeoutMs).catch((error: unknown) => {
+  if (ranges !== undefined) return readTogether(client, ranges, timeoutMs, scope);
+  const encoded = await client.calls.transact(command, timeoutMs).catch((error: unknown) => {
     throw ofTxn(error);
   });
+  const isShort = encoded.length < SHORT_RESULT_BYTES;
+  if (!isShort) scope.count('backlogBytes', encoded.length);
+  const steps = indexTxnResult(encoded);
+  const result = isShort ? finish(steps) : await scope.run(steps);
   let revision = result.revision - (hasChanged(result) ? 1 : 0);
   const reading: Reading = {
     leases: client.leases,

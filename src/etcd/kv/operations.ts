@@ -2,18 +2,18 @@
 import { bytesToByteString } from '../../base/index.ts';
 import {
   NO_LEASE,
+  type IndexedBranch,
+  type IndexedOpResult,
   type KeyView,
-  type TxnBranchResult,
   type TxnCommand,
   type TxnOp,
-  type TxnOpResult,
 } from '../../registry/language/index.ts';
 import { etcdError, leaseIdOf, type Draft, type Message } from '../api/index.ts';
 import type { LeaseNames } from '../node/index.ts';
 import { compareOf } from './compares.ts';
 import { demandKey, keyRange } from './key-ranges.ts';
 import { countQuery, leavesOut, rangeQuery } from './range-queries.ts';
-import { keyValue, recordsIn } from './records.ts';
+import { keyValue, keyValues } from './records.ts';
 
 /** Compares or operations of one branch, those of nested transactions included. */
 const MAX_OPS = 128;
@@ -31,12 +31,12 @@ export interface Reading {
 interface Translated {
   readonly ops: readonly TxnOp[];
   /** Makes the answer from the results of `ops`. */
-  readonly answer: (results: readonly TxnOpResult[], reading: Reading) => Draft<'ResponseOp'>;
+  readonly answer: (results: readonly IndexedOpResult[], reading: Reading) => Draft<'ResponseOp'>;
 }
 
 export interface TranslatedTxn {
   readonly command: TxnCommand;
-  readonly answer: (result: TxnBranchResult, reading: Reading) => Draft<'TxnResponse'>;
+  readonly answer: (result: IndexedBranch, reading: Reading) => Draft<'TxnResponse'>;
 }
 
 /** @throws StatusError */
@@ -96,8 +96,8 @@ function translateRange(request: Message<'RangeRequest'>): Translated {
   return {
     ops: leavesOut(query) || countsForFree ? [query, count] : [query],
     answer: ([found, counted], { leases, header }) => {
-      const { views, more } = resultOf('range', found);
-      const kvs = recordsIn(views).map((record) => keyValue(record, leases));
+      const { records, more } = resultOf('range', found);
+      const kvs = keyValues(records, leases);
       const all = counted === undefined ? kvs.length : resultOf('count', counted).count;
       return { response_range: { header: header(), kvs, more, count: all } };
     },
@@ -138,30 +138,30 @@ function translateDeletion(request: Message<'DeleteRangeRequest'>): Translated {
     ops: request.prev_kv ? [before, deletion] : [deletion],
     answer: (results, { leases, header, changed }) => {
       const { deleted } = resultOf('deleteRange', results.at(-1));
-      const found = request.prev_kv ? recordsIn(resultOf('range', results[0]).views) : [];
+      const found = request.prev_kv ? resultOf('range', results[0]).records : [];
       if (deleted > 0) changed();
-      const previous = found.map((record) => keyValue(record, leases));
+      const previous = keyValues(found, leases);
       return { response_delete_range: { header: header(), deleted, prev_kvs: previous } };
     },
   };
 }
 
 /** The results stand in the order of the operations, so each has the type of its own. */
-function resultOf<Type extends TxnOpResult['type']>(
+function resultOf<Type extends IndexedOpResult['type']>(
   type: Type,
-  result: TxnOpResult | undefined,
-): Extract<TxnOpResult, { type: Type }> {
+  result: IndexedOpResult | undefined,
+): Extract<IndexedOpResult, { type: Type }> {
   if (result?.type !== type) throw new TypeError(`${String(result?.type)} in place of ${type}`);
-  return result as Extract<TxnOpResult, { type: Type }>;
+  return result as Extract<IndexedOpResult, { type: Type }>;
 }
 
-function viewIn(result: TxnOpResult | undefined): KeyView {
+function viewIn(result: IndexedOpResult | undefined): KeyView {
   if (result === undefined || !('view' in result)) throw new TypeError('no view of a key');
   return result.view;
 }
 
 /** Whether a transaction has changed a key, and so made a revision. */
-export function hasChanged({ results }: TxnBranchResult): boolean {
+export function hasChanged({ results }: IndexedBranch): boolean {
   return results.some((result) => {
     if (result.type === 'txn') return hasChanged(result);
     return result.type === 'put' || (result.type === 'deleteRange' && result.deleted > 0);

@@ -22,11 +22,11 @@ export interface Page {
   readonly revision: Revision;
   /** The latest one then. */
   readonly latest: Revision;
-  /** Asks for the next page. Undefined after the last one. */
+  /** Asks for the next page, with the same limit. Undefined after the last one. */
   readonly rest: RangeQuery | undefined;
 }
 
-/** Reads the beginning of a range in the order of its keys. */
+/** Reads the beginning of a range. Only a range in the order of its keys can be continued. */
 export function readPage(
   { calls }: Client,
   query: RangeQuery,
@@ -41,10 +41,24 @@ function pageOf(query: RangeQuery, answer: RegistryAnswer & { type: 'range' }): 
   const { views, more, revision: latest } = answer;
   const records = recordsIn(views);
   const revision = query.revision === 0 ? latest : query.revision;
-  const isFull = query.limit > 0 && records.length >= query.limit;
-  if (!more || isFull) return { records, more, revision, latest, rest: undefined };
+  if (!more) return { records, more, revision, latest, rest: undefined };
   const start = answer.next ?? `${records.at(-1)!.key}\0`;
-  const limit = query.limit === 0 ? 0 : query.limit - records.length;
-  const rest = { ...query, start, revision, limit };
-  return { records, more, revision, latest, rest };
+  return { records, more, revision, latest, rest: { ...query, start, revision } };
+}
+
+export async function countAt(
+  { calls }: Client,
+  query: RangeQuery,
+  { consistency, timeoutMs }: Moment,
+): Promise<{ readonly count: number; readonly latest: Revision }> {
+  const first = await calls.query('count', query, consistency, timeoutMs);
+  let { count, next } = first;
+  const revision = query.revision === 0 ? first.revision : query.revision;
+  while (next !== undefined) {
+    const rest = { ...query, start: next, revision };
+    const answer = await calls.query('count', rest, 'local', timeoutMs);
+    count += answer.count;
+    next = answer.next;
+  }
+  return { count, latest: first.revision };
 }

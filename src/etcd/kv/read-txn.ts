@@ -1,9 +1,15 @@
 /** Ranges of a transaction that does nothing else. They cost no entry in the log. */
 import type { Draft, Message } from '../api/index.ts';
-import type { Client } from '../node/index.ts';
-import { range } from './read-range.ts';
+import type { CallScope, Client } from '../node/index.ts';
+import { readLargeRanges, type LargeRanges } from './large-ranges.ts';
+import { smallRange } from './read-range.ts';
+import { bytesOf, FEW_RECORDS } from './records.ts';
 
 type RangeRequest = Message<'RangeRequest'>;
+
+/** Beyond either figure, the ranges of a transaction are read as large ranges. */
+const MAX_RECORDS = 2 * FEW_RECORDS;
+const MAX_BYTES = 1024 * 1024;
 
 /** The ranges of a transaction that has nothing else, and no condition. */
 export function onlyRanges({
@@ -21,30 +27,42 @@ export async function readTogether(
   client: Client,
   requests: readonly RangeRequest[],
   timeoutMs: number,
+  scope: CallScope,
 ): Promise<Draft<'TxnResponse'>> {
+  const { revision, responses } =
+    (await readSmallRanges(client, requests, timeoutMs)) ??
+    (await readLargeRanges(client, requests, timeoutMs, scope));
+  return {
+    header: client.headers.at(revision),
+    succeeded: true,
+    responses: responses.map((found) => ({ response_range: { ...found, header: { revision } } })),
+  };
+}
+
+/** Undefined if they return too much together. */
+async function readSmallRanges(
+  client: Client,
+  requests: readonly RangeRequest[],
+  timeoutMs: number,
+): Promise<LargeRanges | undefined> {
   const serializable = requests.every((request) => request.serializable);
-  const responses: Draft<'ResponseOp'>[] = [];
-  let revision = 0;
-  const share = client.space.begin();
-  try {
-    for (const request of requests) {
-      const isFirst = responses.length === 0;
-      const { header, ...found } = await range(
-        client,
-        {
-          ...request,
-          // What the first range has read, this node has.
-          serializable: serializable || !isFirst,
-          revision: request.revision > 0 ? request.revision : revision,
-        },
-        timeoutMs,
-      );
-      share.take(found.kvs ?? []);
-      if (isFirst) revision = header?.revision ?? 0;
-      responses.push({ response_range: { header: { revision }, ...found } });
-    }
-  } finally {
-    share.release();
+  const responses: Draft<'RangeResponse'>[] = [];
+  let [revision, records, bytes] = [0, 0, 0];
+  for (const request of requests) {
+    const isFirst = responses.length === 0;
+    const fixed = {
+      // What the first range has read, this node has.
+      serializable: serializable || !isFirst,
+      revision: request.revision > 0 ? request.revision : revision,
+    };
+    const found = await smallRange(client, { ...request, ...fixed }, timeoutMs);
+    if (found === undefined) return undefined;
+    const { kvs = [], header } = found;
+    records += kvs.length;
+    bytes += kvs.reduce((sum, one) => sum + bytesOf(one), 0);
+    if (records > MAX_RECORDS || bytes > MAX_BYTES) return undefined;
+    if (isFirst) revision = header?.revision ?? 0;
+    responses.push(found);
   }
-  return { header: client.headers.at(revision), succeeded: true, responses };
+  return { revision, responses };
 }

@@ -2,25 +2,31 @@
 import { codec, type Draft, type Message, type MessageName } from '../api/index.ts';
 import { transact } from '../kv/kv.ts';
 import { range } from '../kv/read-range.ts';
-import type { Client } from '../node/index.ts';
+import { inScope, type Client } from '../node/index.ts';
 
 /** How long one step may take. The calls of which it is a part may wait for longer. */
 export const STEP_MS = 7_000;
 
-export async function readRange(
+export function readRange(
   client: Client,
   request: Draft<'RangeRequest'>,
 ): Promise<Message<'RangeResponse'>> {
   const whole = complete('RangeRequest', request);
-  return complete('RangeResponse', await range(client, whole, STEP_MS));
+  return inScope(client.connection, async (scope) => {
+    const response = await range(client, whole, STEP_MS, scope);
+    return complete('RangeResponse', response);
+  });
 }
 
-export async function commit(
+export function commit(
   client: Client,
   request: Draft<'TxnRequest'>,
 ): Promise<Message<'TxnResponse'>> {
   const whole = complete('TxnRequest', request);
-  return complete('TxnResponse', await transact(client, whole, STEP_MS));
+  return inScope(client.connection, async (scope) => {
+    const response = await transact(client, whole, STEP_MS, scope);
+    return complete('TxnResponse', response);
+  });
 }
 
 function complete<Name extends MessageName>(name: Name, draft: Draft<Name>): Message<Name> {

@@ -2,7 +2,7 @@
 import type { Draft, Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import { deleteRange } from '../kv/kv.ts';
-import type { Client } from '../node/index.ts';
+import type { CallScope, Client } from '../node/index.ts';
 import { unary, waiting, type Service } from '../services/index.ts';
 import { awaitTurn } from './turn.ts';
 
@@ -28,8 +28,9 @@ async function unlock(
   client: Client,
   { key }: Message<'UnlockRequest'>,
   timeoutMs: number,
+  scope: CallScope,
 ): Promise<Draft<'HeaderResponse'>> {
   const request = { key, range_end: ONE_KEY, prev_kv: false };
-  const { header } = await deleteRange(client, request, timeoutMs);
+  const { header } = await deleteRange(client, request, timeoutMs, scope);
   return { header };
 }

@@ -18,7 +18,7 @@ const ENDED = Number.MAX_SAFE_INTEGER;
 /** Everybody who calls over one connection: each call can have the token of another user. */
 export class Callers {
   readonly #visit: Visit;
-  readonly #common: SharedByClients & Pick<Client, 'address'>;
+  readonly #common: SharedByClients & Pick<Client, 'address' | 'connection'>;
   /** By their logins; undefined for calls without a token. */
   readonly #clients = new Map<number | undefined, Client>();
   readonly #logins = new Map<string, number>();
@@ -30,7 +30,7 @@ export class Callers {
     common: SharedByClients,
   ) {
     this.#visit = visit;
-    this.#common = { ...common, address };
+    this.#common = { ...common, address, connection: visit.connection };
   }
 
   /**

@@ -1,7 +1,6 @@
 import type { Authors } from './authors.ts';
-import type { AnswerSpace } from './answer-space.ts';
 import type { Headers } from './node-identity.ts';
-import type { EtcdNode } from './etcd-node.ts';
+import type { ClientConnection, EtcdNode } from './etcd-node.ts';
 import type { LeaseNames } from './lease-names.ts';
 import type { NodeCalls } from './node-calls.ts';
 
@@ -11,13 +10,13 @@ export interface SharedByClients {
   readonly headers: Headers;
   readonly leases: LeaseNames;
   readonly authors: Authors;
-  readonly space: AnswerSpace;
 }
 
 /** The client that makes a call, as the methods of this API need it. */
 export interface Client extends SharedByClients {
   /** With the rights of this client. */
   readonly calls: NodeCalls;
+  readonly connection: ClientConnection;
   /** What it is, for example `etcd client grpc-go/1.60.1`. */
   readonly software: string;
   /** Its IP address. */

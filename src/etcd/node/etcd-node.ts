@@ -1,7 +1,15 @@
 /** What the API needs of the node that it belongs to. */
 import type { Socket } from 'node:net';
+import type { TrackedConnection } from '../../connections/index.ts';
 import type { OpenChannel, StatusReport } from '../../protocol/index.ts';
-import type { LeaseId, LoginWay, SessionId } from '../../registry/language/index.ts';
+import type {
+  KeyRecord,
+  LeaseId,
+  LoginWay,
+  RangeQuery,
+  Revision,
+  SessionId,
+} from '../../registry/language/index.ts';
 
 /** The level whose formats this API needs: puts that name their lease. */
 export const NEEDED_LEVEL = 3;
@@ -16,10 +24,8 @@ export interface EtcdNode {
   chosenLease(session: SessionId): LeaseId | undefined;
   /** Whether the addresses of the members are for TLS. */
   readonly usesTls: boolean;
-  /** How many bytes the answers to all clients may take. */
-  readonly maxAnswerBytes: number;
-  /** How much of the heap they may take before they are encoded; any amount by default. */
-  readonly maxAnswerHeapBytes?: number;
+  /** Opens a reader for ranges at these revisions. Undefined during a long command. */
+  openReader(revisions: readonly Revision[]): RangeReader | undefined;
   /** So many bytes are sent to a watch before it has to confirm some. */
   readonly watchWindowBytes: number;
   readonly logins: EtcdLogins;
@@ -27,6 +33,19 @@ export interface EtcdNode {
   readonly openChannel: OpenChannel;
   /** Takes the client at the other end of a socket, or returns why it does not. */
   admit(socket: Socket): Visit | string;
+}
+
+type Steps<T> = Iterator<undefined, T, undefined>;
+
+/** Reads ranges of any size from the node's store, in steps. It checks no permissions. */
+export interface RangeReader {
+  /** The latest revision when it was opened, which queries for revision 0 read. */
+  readonly revision: Revision;
+  /** The node has dropped a revision. No step may be taken then, and no record be read. */
+  readonly isLost: boolean;
+  read(query: RangeQuery): Steps<{ records: readonly KeyRecord[]; more: boolean }>;
+  count(query: RangeQuery): Steps<number>;
+  close(): void;
 }
 
 /** Tells as whom clients act. Logins are numbers. */
@@ -54,8 +73,17 @@ export interface EtcdLogins {
   hashPassword(password: string): Promise<LoginWay>;
 }
 
+/** The time and the memory that a node gives to the connection of a client. */
+export interface ClientConnection extends Pick<
+  TrackedConnection,
+  'awaitTurn' | 'count' | 'maxResponseHeapBytes'
+> {
+  readonly work: Pick<TrackedConnection['work'], 'run'>;
+}
+
 /** A connection that was admitted. */
 export interface Visit {
+  readonly connection: ClientConnection;
   /** No certificate tells who the client is. */
   readonly isGuest: boolean;
   /**

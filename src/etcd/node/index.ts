@@ -1,9 +1,16 @@
 /** The node behind the API: the calls that every client has, and what answers say of it. */
 export { Authors } from './authors.ts';
-export { AnswerSpace, bytesOf } from './answer-space.ts';
+export { CallScope, inScope } from './call-scope.ts';
 export { Callers } from './callers.ts';
 export type { Client, SharedByClients } from './client.ts';
-export { NEEDED_LEVEL, type EtcdLogins, type EtcdNode, type Visit } from './etcd-node.ts';
+export {
+  NEEDED_LEVEL,
+  type ClientConnection,
+  type EtcdLogins,
+  type EtcdNode,
+  type RangeReader,
+  type Visit,
+} from './etcd-node.ts';
 export { Founding } from './founding.ts';
 export { LeaderWatch } from './leader-watch.ts';
 export { LeaseNames } from './lease-names.ts';

@@ -15,6 +15,7 @@ import {
   encodeCommand,
   encodeLeaseQuery,
   encodeQuery,
+  isRefusal as isEncodedRefusal,
   type LeaseAnswer,
   type LeaseQuery,
   type RegistryAnswer,
@@ -23,6 +24,7 @@ import {
   type RegistryRefusal,
   type RegistryResult,
   type SessionId,
+  type TxnCommand,
 } from '../../registry/language/index.ts';
 import {
   finishes,
@@ -43,6 +45,7 @@ type Asked = WithoutId<Request>;
 /** What operators ask for. */
 type Operation = Extract<Request, { type: 'member' | 'transfer' | 'examine' }>;
 type ResultOf<Type extends RegistryResult['type']> = Extract<RegistryResult, { type: Type }>;
+type Read<Result> = (payload: Uint8Array) => Result;
 type AnswerOf<Type extends RegistryAnswer['type']> = Extract<RegistryAnswer, { type: Type }>;
 
 /** What the node sends on a watch. */
@@ -124,14 +127,36 @@ export class NodeCalls {
     command: RegistryCommand,
     timeoutMs: number,
   ): Promise<ResultOf<Type>> {
+    return this.#write((payload) => this.#decoded(type, command, payload), command, timeoutMs);
+  }
+
+  /** Like `propose`, but the result stays encoded, since it may have very many records. */
+  transact(command: TxnCommand, timeoutMs: number): Promise<Uint8Array> {
+    const read = (payload: Uint8Array): Uint8Array => {
+      if (isEncodedRefusal(payload)) this.#decoded('txn', command, payload);
+      return payload;
+    };
+    return this.#write(read, command, timeoutMs);
+  }
+
+  /** Throws the refusal if there is one. */
+  #decoded<Type extends RegistryResult['type']>(
+    type: Type,
+    command: RegistryCommand,
+    payload: Uint8Array,
+  ): ResultOf<Type> {
+    return expected(type, decodeResult(payload, { command, node: this.#node }));
+  }
+
+  #write<Result>(read: Read<Result>, command: RegistryCommand, timeoutMs: number): Promise<Result> {
     const { author } = this.#caller;
     if (author === undefined || (command.type !== 'put' && command.type !== 'txn')) {
-      return this.#propose(type, command, timeoutMs, NO_SESSION);
+      return this.#propose(read, command, timeoutMs, NO_SESSION);
     }
     const session = author.sessionFor(this.#openSession);
     return typeof session === 'number'
-      ? this.#propose(type, command, timeoutMs, session)
-      : session.then((opened) => this.#propose(type, command, timeoutMs, opened));
+      ? this.#propose(read, command, timeoutMs, session)
+      : session.then((opened) => this.#propose(read, command, timeoutMs, opened));
   }
 
   /** A user whose sessions are limited needs them for leases. History names the user anyway. */
@@ -142,27 +167,25 @@ export class NodeCalls {
     const own = { type: 'rights', all: false } as const;
     const { user, rights } = await this.query('rights', own, 'local', timeoutMs);
     if ((rights.users.get(user)?.maxSessions ?? 0) > 0) return NO_SESSION;
-    return (await this.#propose('session', command, timeoutMs, NO_SESSION)).session;
+    return (await this.propose('session', command, timeoutMs)).session;
   };
 
   /** Writes of a user that come too soon wait, as long as the call has time. */
-  #propose<Type extends RegistryResult['type']>(
-    type: Type,
+  #propose<Result>(
+    read: Read<Result>,
     command: RegistryCommand,
     timeoutMs: number,
     session: SessionId,
-  ): Promise<ResultOf<Type>> {
+  ): Promise<Result> {
     const node = this.#node;
     const bytes = encodeCommand({ session, sequence: 0, acknowledged: 0, node }, command);
-    const read = (payload: Uint8Array): ResultOf<Type> =>
-      expected(type, decodeResult(payload, { command, node }));
     const endsAtMs = machineClock.now() + timeoutMs;
-    const write = (): Promise<ResultOf<Type>> =>
+    const write = (): Promise<Result> =>
       this.#call({ type: 'propose', command: bytes, timeoutMs }, read, (error) => {
         if (!(error instanceof HoldfastError)) return undefined;
         if (error.code === 'session-expired' && session !== NO_SESSION) {
           // That was either the author's session or a lease in the command.
-          return this.#propose(type, command, timeoutMs, NO_SESSION).then((result) => {
+          return this.#propose(read, command, timeoutMs, NO_SESSION).then((result) => {
             this.#caller.author?.lost(session);
             return result;
           });
@@ -251,7 +274,7 @@ export class NodeCalls {
    */
   #call<Result>(
     request: Asked,
-    read: (payload: Uint8Array) => Result,
+    read: Read<Result>,
     again?: (error: Error) => Promise<Result> | undefined,
   ): Promise<Result> {
     return new Promise((resolve, reject) => {

@@ -12,8 +12,14 @@ const utf8 = new TextEncoder();
  * and nothing is measured or copied before.
  */
 export class BackwardsWriter {
-  #bytes: Uint8Array = brieflyUsedBytes(FIRST_BYTES);
-  #start: number = FIRST_BYTES;
+  #bytes: Uint8Array;
+  #start: number;
+
+  /** @param bytes the length of what will be written, if it is known */
+  constructor(bytes: number = FIRST_BYTES) {
+    this.#bytes = bytes > FIRST_BYTES ? Buffer.allocUnsafe(bytes) : brieflyUsedBytes(bytes);
+    this.#start = bytes;
+  }
 
   /** The number of bytes written so far. */
   get length(): number {

@@ -5,6 +5,7 @@ import {
   planned,
   type Draft,
   type FieldPlan,
+  type List,
   type Message,
   type MessagePlan,
   type MessageTable,
@@ -103,8 +104,8 @@ function writeMessage(plan: MessagePlan, draft: object, writer: BackwardsWriter)
     const value = values[field.name];
     if (value === undefined) continue;
     if (field.isRepeated) {
-      const list = value as readonly unknown[];
-      for (let at = list.length - 1; at >= 0; at--) writeField(field, list[at], writer);
+      const list = value as List<unknown>;
+      for (let at = list.length - 1; at >= 0; at--) writeField(field, list.at(at), writer);
     } else if (!isDefault(field, value)) {
       writeField(field, value, writer);
     }
@@ -117,7 +118,12 @@ export function isDefault({ type }: FieldPlan, value: unknown): boolean {
   return type === 'bytes' ? (value as Uint8Array).length === 0 : !value;
 }
 
-function writeField({ number, type }: FieldPlan, value: unknown, writer: BackwardsWriter): void {
+/** Writes one value with its tag. */
+export function writeField(
+  { number, type }: FieldPlan,
+  value: unknown,
+  writer: BackwardsWriter,
+): void {
   const before = writer.length;
   if (type === 'int') writer.int(value as number);
   else if (type === 'long') writer.long(value as bigint);

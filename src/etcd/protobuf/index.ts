@@ -1,4 +1,6 @@
 /** Reads and writes the messages of protobuf, as a table describes them. */
 export { isDefault, MessageCodec } from './codec.ts';
-export type { Draft, FieldPlan, Message, MessagePlan } from './message-table.ts';
+export type { Draft, FieldPlan, List, Message, MessagePlan } from './message-table.ts';
 export { ItemCount } from './item-count.ts';
+export { protobufChunks, type Chunks } from './chunks.ts';
+export { isLong, itemsIn, segmentsOf } from './segments.ts';

@@ -37,6 +37,12 @@ export type Message<Table, Name extends keyof Table> = {
   readonly [Field in keyof Table[Name]]: ReadField<Table, Table[Name][Field]>;
 };
 
+/** The values of a repeated field: an array, or a long list that makes each item on demand. */
+export interface List<Item> {
+  readonly length: number;
+  at(index: number): Item | undefined;
+}
+
 type WrittenType<Table, Type> = Type extends keyof Scalars
   ? Scalars[Type]
   : Type extends keyof Table
@@ -44,7 +50,7 @@ type WrittenType<Table, Type> = Type extends keyof Scalars
     : never;
 
 type WrittenField<Table, Field> = Field extends `${number} ${infer Type}*`
-  ? readonly WrittenType<Table, Type>[]
+  ? List<WrittenType<Table, Type>>
   : Field extends `${number} ${infer Type}`
     ? WrittenType<Table, Type>
     : never;

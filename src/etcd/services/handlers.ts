@@ -1,9 +1,11 @@
 /** Carries out a call by its method: reads its messages, and writes the answers. */
 import { SMALL_MESSAGE_BYTES } from '../../connections/index.ts';
 import { alarms, machineClock } from '../../system/index.ts';
-import { statusOf, type MessageFormat, type MessageName } from '../api/index.ts';
+import { codec, statusOf, type MessageFormat } from '../api/index.ts';
 import { OK, StatusCode, type Call, type CallHandler, type Status } from '../grpc/index.ts';
-import type { Client } from '../node/index.ts';
+import { CallScope, type Client } from '../node/index.ts';
+import { isLong } from '../protobuf/index.ts';
+import { sendInPieces } from './long-response.ts';
 import type { StreamMethod, UnaryMethod } from './method.ts';
 
 /** A unary method takes at most so long, whatever its client allows. */
@@ -67,6 +69,7 @@ class SingleAnswer implements CallHandler {
   readonly #client: Client;
   readonly #method: UnaryMethod;
   readonly #any: AnyCall;
+  readonly #scope: CallScope;
   /** When the client stops waiting. */
   readonly #lateAtMs: number;
 
@@ -74,6 +77,7 @@ class SingleAnswer implements CallHandler {
     this.#client = client;
     this.#method = method;
     this.#any = any;
+    this.#scope = new CallScope(client.connection);
     const { timeoutMs } = any.call;
     this.#lateAtMs = timeoutMs === undefined ? Infinity : machineClock.now() + timeoutMs;
   }
@@ -86,17 +90,24 @@ class SingleAnswer implements CallHandler {
       const answer = await (bytes.length < SMALL_MESSAGE_BYTES
         ? this.#answer(bytes)
         : Promise.resolve(call.pace(bytes.length, () => this.#answer(bytes))));
-      call.send(format.encode(response, answer));
+      if (isLong(codec.plans.get(response)!, answer)) {
+        await sendInPieces(this.#any, response, answer, this.#scope);
+      } else {
+        call.send(format.encode(response, answer));
+      }
       call.end(OK);
     } catch (error) {
       call.end(machineClock.now() < this.#lateAtMs ? statusOf(error) : TOO_LATE);
+    } finally {
+      this.#scope.close();
     }
   }
 
   #answer(bytes: Uint8Array): Promise<object> {
     const { call, format } = this.#any;
     const timeoutMs = Math.min(call.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS);
-    return this.#method.answer(this.#client, format.decode(this.#method.request, bytes), timeoutMs);
+    const request = format.decode(this.#method.request, bytes);
+    return this.#method.answer(this.#client, request, timeoutMs, this.#scope);
   }
 
   halfClosed(): void {
@@ -104,28 +115,21 @@ class SingleAnswer implements CallHandler {
     this.#any.call.end({ code: StatusCode.internal, message: 'grpc: no whole message' });
   }
 
-  closed(): void {}
-}
-
-/** The bytes of responses that are sent repeatedly. */
-const shared = new WeakMap<object, Map<MessageFormat, Uint8Array>>();
-
-function encodedOnce(format: MessageFormat, name: MessageName, response: object): Uint8Array {
-  const formats = shared.get(response);
-  const known = formats?.get(format);
-  if (known !== undefined) return known;
-  const encoded = format.encode(name, response);
-  shared.set(response, new Map(formats).set(format, encoded));
-  return encoded;
+  closed(): void {
+    this.#scope.close();
+  }
 }
 
 function streaming(client: Client, method: StreamMethod, { call, format }: AnyCall): CallHandler {
   const inlet = method.open(client, {
+    format,
     send: (response, sent) => call.send(format.encode(method.response, response), sent),
     // A copy, since a view would keep its whole buffer in memory.
     part: (fields) => Uint8Array.from(format.encode(method.response, fields)),
-    share: (response, own, sent) =>
-      call.send(format.join(encodedOnce(format, method.response, response), own), sent),
+    share: (response, own, sent) => {
+      const first = format.join(own, response[0]!);
+      call.send(response.length === 1 ? first : response.with(0, first), sent);
+    },
     end: (status) => call.end(status),
   });
   const { timeoutMs } = call;

@@ -1,15 +1,15 @@
 /** How a method of the API is described, for every way in which clients can call it. */
-import type { Draft, Message, MessageName } from '../api/index.ts';
+import type { Draft, Message, MessageFormat, MessageName } from '../api/index.ts';
 import type { Status } from '../grpc/index.ts';
-import type { Client } from '../node/index.ts';
+import type { CallScope, Client } from '../node/index.ts';
 
 /** One message in, one message out. */
 export interface UnaryMethod {
   readonly type: 'unary';
   readonly request: MessageName;
   readonly response: MessageName;
-  /** Rejects with what `statusOf` understands. */
-  answer(client: Client, request: unknown, timeoutMs: number): Promise<object>;
+  /** Rejects with what `statusOf` understands. The scope stays open until the response is sent. */
+  answer(client: Client, request: unknown, timeoutMs: number, scope: CallScope): Promise<object>;
 }
 
 export function unary<Request extends MessageName, Response extends MessageName>(
@@ -19,6 +19,7 @@ export function unary<Request extends MessageName, Response extends MessageName>
     client: Client,
     request: Message<Request>,
     timeoutMs: number,
+    scope: CallScope,
   ) => Promise<Draft<Response>>,
 ): UnaryMethod {
   return { type: 'unary', request, response, answer };
@@ -26,15 +27,16 @@ export function unary<Request extends MessageName, Response extends MessageName>
 
 /** What goes to the client of a stream. */
 export interface StreamOutlet<Response> {
+  readonly format: MessageFormat;
   /** `sent` is called once the client's windows have let the message pass. */
   send(response: Response, sent?: () => void): void;
   /** Encodes fields for `share`. */
   part(fields: Response): Uint8Array;
   /**
-   * Like `send`, for a response that goes to several clients, and is encoded once. `own` is a
-   * `part` with the fields in which they differ, and which `response` lacks.
+   * Like `send`, for a response that goes to several clients, and was encoded once, in pieces.
+   * `own` is a `part` with the fields in which they differ, and which `response` lacks.
    */
-  share(response: Response, own: Uint8Array, sent?: () => void): void;
+  share(response: readonly Uint8Array[], own: Uint8Array, sent?: () => void): void;
   end(status: Status): void;
 }
 

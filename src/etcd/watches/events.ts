@@ -2,8 +2,8 @@
 import { byteStringToBytes } from '../../base/index.ts';
 import type { KeyEvent } from '../../registry/language/index.ts';
 import type { Draft } from '../api/index.ts';
-import { keyValue } from '../kv/records.ts';
-import { bytesOf, type LeaseNames } from '../node/index.ts';
+import { bytesOf, keyValue } from '../kv/records.ts';
+import type { LeaseNames } from '../node/index.ts';
 
 const DELETE = 1;
 
@@ -19,21 +19,6 @@ export function eventOf(
   return { type: DELETE, kv, ...before };
 }
 
-/** Cuts events into messages of about this size, for clients that asked for it. */
-export function fragments(
-  events: readonly Draft<'Event'>[],
-  maxBytes: number,
-): readonly (readonly Draft<'Event'>[])[] {
-  const parts: Draft<'Event'>[][] = [[]];
-  let bytes = 0;
-  for (const event of events) {
-    const size = bytesOf(event.kv) + bytesOf(event.prev_kv);
-    if (bytes > 0 && bytes + size > maxBytes) {
-      parts.push([]);
-      bytes = 0;
-    }
-    parts.at(-1)!.push(event);
-    bytes += size;
-  }
-  return parts;
+export function bytesOfEvent({ kv, prev_kv: previous }: Draft<'Event'>): number {
+  return bytesOf(kv) + bytesOf(previous);
 }

@@ -5,7 +5,7 @@ import { StatusCode, StatusError } from '../grpc/index.ts';
 import { keyRange } from '../kv/key-ranges.ts';
 import type { Client, NodeWatch, WatchNews, WatchReceiver } from '../node/index.ts';
 import type { StreamOutlet } from '../services/index.ts';
-import { batchOf, wishOf, type Batch, type Wish } from './batches.ts';
+import { wishOf, withBatch, type Batch, type Wish } from './batches.ts';
 
 const CONFIRMED_SHARE = 1 / 4;
 const FIRST_KEY = new Uint8Array(1);
@@ -36,7 +36,7 @@ export class KeyWatch implements WatchReceiver {
   readonly #wish: Wish;
   readonly #from: number;
   readonly #wantsProgress: boolean;
-  /** News that has to wait for an earlier look-up. */
+  /** News that has to wait until earlier events are encoded. */
   #work: Promise<void> | undefined = undefined;
   /** Bytes from the node for which no credit is on its way. */
   #unconfirmedBytes = 0;
@@ -62,7 +62,7 @@ export class KeyWatch implements WatchReceiver {
     this.#id = id;
     this.#idPart = owner.outlet.part({ watch_id: id });
     this.#range = range;
-    this.#wish = wishOf(request);
+    this.#wish = wishOf(request, owner.outlet.format);
     this.#from = Math.max(0, request.start_revision);
     this.#wantsProgress = request.progress_notify;
   }
@@ -121,15 +121,18 @@ export class KeyWatch implements WatchReceiver {
     const done =
       this.#work === undefined ? this.#take(news) : this.#work.then(() => this.#take(news));
     if (done === undefined) return;
-    const work: Promise<void> = done.then(() => this.#finished(work));
+    const bytes = news instanceof Error || news.type !== 'watchEvents' ? 0 : news.payload.length;
+    const work: Promise<void> = done.then(() => this.#finished(work, bytes));
     this.#work = work;
+    this.#owner.client.connection.count('eventBytes', bytes);
   }
 
-  #finished(work: Promise<void>): void {
+  #finished(work: Promise<void>, bytes: number): void {
+    this.#owner.client.connection.count('eventBytes', -bytes);
     if (this.#work === work) this.#work = undefined;
   }
 
-  /** A promise, which never rejects, only where something has to be looked up. */
+  /** A promise, which never rejects, only for many events, or if some need a look-up. */
   #take(news: WatchNews | Error): Promise<void> | undefined {
     if (this.#isOver) return undefined;
     if (news instanceof Error) return this.#failed(news);
@@ -156,15 +159,12 @@ export class KeyWatch implements WatchReceiver {
   }
 
   #events(payload: Uint8Array): Promise<void> | undefined {
-    const batch = batchOf(this.#owner.client, payload, this.#wish);
-    if (!(batch instanceof Promise)) return this.#tell(batch, payload.length);
-    return batch.then(
-      (found) => this.#tell(found, payload.length),
-      (error: unknown) => this.#owner.outlet.end(statusOf(error)),
-    );
+    const { client, outlet } = this.#owner;
+    const sent = withBatch(client, payload, this.#wish, this);
+    return sent?.catch((error: unknown) => outlet.end(statusOf(error)));
   }
 
-  #tell({ messages, revision }: Batch, bytes: number): undefined {
+  sendBatch({ messages, revision }: Batch, bytes: number): void {
     if (this.#isOver) return;
     const { client, outlet } = this.#owner;
     const sent = this.#confirmation(bytes);

@@ -11,24 +11,18 @@ import type { Client } from '../node/index.ts';
 
 const LOCAL = { consistency: 'local', timeoutMs: 7_000 } as const;
 
-/**
- * The node leaves the previous records out of a revision that is very large. This adds them.
- * Returns nothing if none is missing.
- */
-export function completed(
-  client: Client,
-  events: readonly KeyEvent[],
-): Promise<readonly KeyEvent[]> | undefined {
-  return events.some(isIncomplete) ? complete(client, events) : undefined;
-}
-
-function isIncomplete({ type, record, previous }: KeyEvent): boolean {
+/** The node leaves the previous records out of a revision that is very large. */
+export function lacksPrevious({ type, record, previous }: KeyEvent): boolean {
   return previous === undefined && (type === 'delete' || record.version > 1);
 }
 
-async function complete(client: Client, events: readonly KeyEvent[]): Promise<readonly KeyEvent[]> {
+/** Adds the previous records that events lack. */
+export async function completed(
+  client: Client,
+  events: readonly KeyEvent[],
+): Promise<readonly KeyEvent[]> {
   const byRevision = new Map<Revision, ByteString[]>();
-  for (const { record } of events.filter(isIncomplete)) {
+  for (const { record } of events.filter(lacksPrevious)) {
     const keys = byRevision.get(record.modRevision) ?? [];
     byRevision.set(record.modRevision, keys);
     keys.push(record.key);

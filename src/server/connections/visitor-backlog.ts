@@ -41,10 +41,11 @@ export class VisitorBacklog {
   }
 
   #update(): void {
-    const { unreadBytes } = this.connection;
+    const { unreadBytes, tally } = this.connection;
     const { pauseOutputBytes, maxOutputBytes } = this.#limits;
     const fullBytes = EVENT_PAUSES * pauseOutputBytes;
-    const holdsEvents = unreadBytes >= (this.#holdsEvents ? fullBytes / 2 : fullBytes);
+    const eventBytes = unreadBytes + tally.eventBytes;
+    const holdsEvents = eventBytes >= (this.#holdsEvents ? fullBytes / 2 : fullBytes);
     const holdsQueries = unreadBytes >= maxOutputBytes;
     const goesOn = (this.#holdsEvents && !holdsEvents) || (this.#holdsQueries && !holdsQueries);
     this.#holdsEvents = holdsEvents;

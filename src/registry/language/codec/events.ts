@@ -67,16 +67,25 @@ function writeEvent(writer: ByteWriter, event: KeyEvent, withPrevious: boolean):
  * Throws `MalformedBytesError` for bytes that `encodeEvents` cannot have made. Values are views.
  */
 export function decodeEvents(bytes: Uint8Array): RevisionEvents[] {
+  return [...decodeEventsInParts(bytes, Infinity)];
+}
+
+/** The same a revision at a time. One with more than `most` events comes in several parts. */
+export function* decodeEventsInParts(
+  bytes: Uint8Array,
+  most: number,
+): Generator<RevisionEvents, void> {
   const reader = openReader(bytes, 'events');
-  const revisions: RevisionEvents[] = [];
   for (let left = readCount(reader, 2); left > 0; left--) {
     const revision = reader.varint() as Revision;
-    const events: KeyEvent[] = [];
-    for (let more = readCount(reader, 9); more > 0; more--) events.push(readEvent(reader));
-    revisions.push({ revision, events });
+    let more = readCount(reader, 9);
+    do {
+      const events: KeyEvent[] = [];
+      for (; more > 0 && events.length < most; more--) events.push(readEvent(reader));
+      yield { revision, events };
+    } while (more > 0);
   }
   reader.end();
-  return revisions;
 }
 
 function readEvent(reader: ByteReader): KeyEvent {

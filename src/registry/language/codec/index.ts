@@ -15,7 +15,14 @@ export {
 } from './command.ts';
 export { MAX_COMMAND_ITEMS } from './item-limit.ts';
 export { MAX_BATCH_BYTES, MAX_PART_BYTES } from './joined.ts';
-export { causeNumber, causeOf, decodeEvents, encodeEvents, encodeEventsInSteps } from './events.ts';
+export {
+  causeNumber,
+  causeOf,
+  decodeEvents,
+  decodeEventsInParts,
+  encodeEvents,
+  encodeEventsInSteps,
+} from './events.ts';
 export {
   decodeLeaseAnswer,
   decodeLeaseQuery,
@@ -27,6 +34,7 @@ export {
 export { denialIn } from './error.ts';
 export { encodedWithoutFields, resultsWithoutFields } from './error-fields.ts';
 export { decodeQuery, encodeQuery, isQuickQuery, isTreeQuery } from './query.ts';
+export { indexTxnResult, type IndexedBranch, type IndexedOpResult } from './indexed-txn.ts';
 export { JOINING_LEVEL, resultsIn, splitResults } from './joined.ts';
 export { withLogin, withoutLogin } from './login.ts';
 export { decodeNotice } from './notice.ts';

@@ -27,7 +27,7 @@ import { readView, writeView } from './record.ts';
  * of stack.
  */
 export const MAX_TXN_DEPTH = 32;
-const RECORDS_PER_STEP = 1024;
+export const RECORDS_PER_STEP = 1024;
 
 /**
  * These numbers are in the log: add new ones, never change one. A new operation needs a new level,
@@ -71,6 +71,9 @@ const ResultTag = {
   count: 7,
   machine: 9,
 } as const satisfies Record<TxnOpResult['type'], number>;
+
+export const RANGE_RESULT: number = ResultTag.range;
+export const TXN_RESULT: number = ResultTag.txn;
 
 /** The level that a cluster needs for the transaction. */
 export function levelOfTxn({ compares, success, failure }: TxnCommand): number {
@@ -328,7 +331,7 @@ export function readBranchResult(reader: ByteReader, depth = 1): TxnBranchResult
   return { succeeded, results };
 }
 
-function readOpResult(reader: ByteReader, depth: number): TxnOpResult {
+export function readOpResult(reader: ByteReader, depth: number): TxnOpResult {
   const tag = reader.u8();
   switch (tag) {
     case ResultTag.put:

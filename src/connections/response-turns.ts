@@ -1,0 +1,112 @@
+import { MIB } from '../base/index.ts';
+import type { ConnectionBudget } from './connection-budget.ts';
+
+/** What a response that is sent in pieces has under way: the largest value in base64, and more. */
+const PIECE_BYTES = 2 * MIB;
+/** Large responses reserve at most this share of each budget, and those of one connection that. */
+const SHARE = 1 / 2;
+const CONNECTION_SHARE = 1 / 8;
+
+/** A response that is read, encoded and sent in pieces. */
+export interface LargeResponse {
+  /** The heap that it takes until it is sent. */
+  readonly heapBytes: number;
+  /** Its turn has come. */
+  begin(): void;
+  /** The connection was closed, before or during its turn. */
+  abort(): void;
+}
+
+/** What the responses have reserved whose turn it is. */
+interface Reserved {
+  count: number;
+  heapBytes: number;
+}
+
+interface Queue extends Reserved {
+  readonly waiting: Set<LargeResponse>;
+  readonly begun: Set<LargeResponse>;
+}
+
+/**
+ * Lets large responses begin while the budgets have capacity for them, so that they wait instead of
+ * getting connections cut. One response may always begin, and connections take turns.
+ */
+export class ResponseTurns {
+  readonly #backlog: ConnectionBudget;
+  readonly #heap: ConnectionBudget;
+  /** By connection, in the order of their next turns. */
+  readonly #queues = new Map<object, Queue>();
+  readonly #all: Reserved = { count: 0, heapBytes: 0 };
+
+  constructor(backlog: ConnectionBudget, heap: ConnectionBudget) {
+    this.#backlog = backlog;
+    this.#heap = heap;
+  }
+
+  /** The most heap that one response may take. */
+  get maxHeapBytes(): number {
+    return SHARE * this.#heap.maxBytes;
+  }
+
+  /** The heap that the responses of a connection take. */
+  heapBytesOf(connection: object): number {
+    return this.#queues.get(connection)?.heapBytes ?? 0;
+  }
+
+  /** `begin` may be called before this returns. */
+  add(connection: object, response: LargeResponse): void {
+    const empty = { count: 0, heapBytes: 0, waiting: new Set(), begun: new Set() } as Queue;
+    const queue = this.#queues.get(connection) ?? empty;
+    this.#queues.set(connection, queue);
+    queue.waiting.add(response);
+    this.#beginNext();
+  }
+
+  /** The response was sent, or is not needed any more. */
+  remove(connection: object, response: LargeResponse): void {
+    const queue = this.#queues.get(connection);
+    if (queue === undefined) return;
+    queue.waiting.delete(response);
+    if (queue.begun.delete(response)) this.#reserve(queue, response, -1);
+    if (queue.waiting.size + queue.begun.size === 0) this.#queues.delete(connection);
+    this.#beginNext();
+  }
+
+  closed(connection: object): void {
+    const queue = this.#queues.get(connection);
+    if (queue === undefined) return;
+    this.#queues.delete(connection);
+    for (const response of queue.begun) this.#reserve(queue, response, -1);
+    for (const response of [...queue.begun, ...queue.waiting]) response.abort();
+    this.#beginNext();
+  }
+
+  #beginNext(): void {
+    // A connection that gets a turn moves to the end, where this loop meets it again.
+    for (const [connection, queue] of this.#queues) {
+      const [response] = queue.waiting;
+      if (response === undefined || !this.#fits(queue, response, CONNECTION_SHARE)) continue;
+      if (!this.#fits(this.#all, response, SHARE)) return;
+      queue.waiting.delete(response);
+      queue.begun.add(response);
+      this.#reserve(queue, response, 1);
+      this.#queues.delete(connection);
+      this.#queues.set(connection, queue);
+      response.begin();
+    }
+  }
+
+  #fits({ count, heapBytes }: Reserved, response: LargeResponse, share: number): boolean {
+    if (count === 0) return true;
+    if ((count + 1) * PIECE_BYTES > share * this.#backlog.maxBytes) return false;
+    return heapBytes + response.heapBytes <= share * this.#heap.maxBytes;
+  }
+
+  #reserve(queue: Queue, { heapBytes }: LargeResponse, sign: 1 | -1): void {
+    for (const reserved of [queue, this.#all]) {
+      reserved.count += sign;
+      reserved.heapBytes += sign * heapBytes;
+    }
+  }
+}
