@@ -416,18 +416,19 @@ export class RegistryStateMachine {
   /**
    * Returns changes of keys from `start` (included) to `end` (excluded; undefined: to the last),
    * from revision `from` on, for at most `limit` revisions that have any. To be repeated from
-   * `next` on until that is above the latest revision.
+   * `next` on until that is above the latest revision. For `skipped` see `History.since`.
    */
   eventsSince(
     from: Revision,
     start: ByteString,
     end: ByteString | undefined,
     limit: number,
+    skipped?: number,
   ): EventsSince {
     const { compaction, store } = this.#state;
     const { compactRevision } = compaction;
     if (from <= compactRevision) return { type: 'compacted', compactRevision };
-    return store.history.since(from, this.revision, start, end, limit);
+    return store.history.since(from, this.revision, start, end, limit, skipped);
   }
 
   /**

@@ -36,7 +36,7 @@ function grpcOf(address: string): Call {
     const [path, , message] = CALLS[name];
     const etcd = new EtcdClient(address);
     const stream = etcd.begin(`/etcdserverpb.${path}`);
-    stream.end(frameMessage(codec.encode(message, draft as never)));
+    stream.end(frameMessage(codec.encode(message, draft)));
     let length = 0;
     await new Promise<void>((resolve, reject) => {
       stream.on('data', (chunk: Buffer) => (length += chunk.length) >= enough && resolve());

@@ -62,7 +62,8 @@ export class CallScope {
     return new Promise((resolve, reject) => {
       if (this.#isClosed) throw ended();
       this.#interrupt = reject;
-      start((value) => (value instanceof Promise ? value.then(resolve, reject) : resolve(value)));
+      // A promise that is resolved with another one could not be interrupted any more.
+      start((value) => void Promise.resolve(value).then(resolve, reject));
     });
   }
 

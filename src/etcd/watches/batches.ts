@@ -63,7 +63,10 @@ export function withBatch(
   if (batch === undefined) batches.set(wish, (batch = new Batch(payload, wish)));
   if (payload.length <= UNPACED_BYTES) {
     while (!batch.isFinished && batch.step(client));
-    if (batch.isFinished) return void to.sendBatch(batch, payload.length);
+    if (batch.isFinished) {
+      to.sendBatch(batch, payload.length);
+      return undefined;
+    }
   }
   return finishAndSend(client, batch, (finished) => to.sendBatch(finished, payload.length));
 }

@@ -23,6 +23,8 @@ export type EventsSince =
       readonly events: readonly RevisionEvents[];
       readonly next: Revision;
       readonly scanned: number;
+      /** Revision `next` was read up to this change, and `events` has a part of it. */
+      readonly resumeAt?: number;
     }
   /** History begins after `compactRevision`. */
   | { readonly type: 'compacted'; readonly compactRevision: Revision };
@@ -123,7 +125,8 @@ export class History {
   /**
    * Changes of keys from `start` (included) to `end` (excluded), for at most `limit` revisions
    * between `from` and `through` that have any. All changes of a revision within the range are
-   * returned together.
+   * returned together, unless the caller takes parts: then `skipped` is `resumeAt` of its last
+   * call, or 0.
    */
   since(
     from: number,
@@ -131,6 +134,7 @@ export class History {
     start: ByteString,
     end: ByteString | undefined,
     limit: number,
+    skipped?: number,
   ): EventsSince {
     const events: RevisionEvents[] = [];
     const stop = Math.min(through, from + MAX_SCANNED - 1);
@@ -138,12 +142,31 @@ export class History {
     let next = from;
     for (; next <= stop && left > 0 && events.length < limit; next++) {
       const changes = this.at(next)!;
+      if (skipped !== undefined && !('version' in changes) && changes.length > MAX_SCANNED) {
+        if (next > from) break;
+        return partOf(changes, skipped, start, end);
+      }
       left -= changeCount(changes);
       const within = filterRevision(changes, start, end);
       if (within !== undefined) events.push(within);
     }
     return { type: 'events', events, next: next as Revision, scanned: MAX_SCANNED - left };
   }
+}
+
+function partOf(
+  changes: readonly KeyVersion[],
+  skipped: number,
+  start: ByteString,
+  end: ByteString | undefined,
+): EventsSince {
+  const part = changes.slice(skipped, skipped + MAX_SCANNED);
+  const within = filterRevision(part, start, end);
+  const revision = changes[0]!.modRevision;
+  const found = { type: 'events', events: within ? [within] : [], scanned: part.length } as const;
+  const resumeAt = skipped + part.length;
+  if (resumeAt < changes.length) return { ...found, next: revision, resumeAt };
+  return { ...found, next: (revision + 1) as Revision };
 }
 
 /**

@@ -42,21 +42,22 @@ export function cutPieces(
   revisions.forEach((revision, i) => {
     bytes += revisionBytes(revision, withPrevious);
     if (bytes < pieceBytes && i < revisions.length - 1) return;
-    const part = revisions.slice(from, i + 1);
-    const through = revision.revision;
-    pieces.push({
-      revisions: part,
-      through,
-      withPrevious,
-      bytes,
-      payload: undefined,
-      encoding: undefined,
-      isEncoded: false,
-    });
+    pieces.push(pieceOf(revisions.slice(from, i + 1), withPrevious, bytes));
     from = i + 1;
     bytes = 0;
   });
   return pieces;
+}
+
+/** @param bytes the sum of `revisionBytes` */
+export function pieceOf(
+  revisions: readonly RevisionEvents[],
+  withPrevious: boolean,
+  bytes: number,
+): EventPiece {
+  const through = revisions.at(-1)!.revision;
+  const unencoded = { payload: undefined, encoding: undefined, isEncoded: false };
+  return { revisions, through, withPrevious, bytes, ...unencoded };
 }
 
 /**
@@ -87,7 +88,7 @@ function* encodingOf(
   return payload.length > maxBytes ? undefined : payload;
 }
 
-function revisionBytes(revision: RevisionEvents, withPrevious: boolean): number {
+export function revisionBytes(revision: RevisionEvents, withPrevious: boolean): number {
   let bytes = 0;
   for (const { record, previous } of revision.events) {
     bytes += EVENT_OVERHEAD_BYTES + recordBytes(record);

@@ -1,5 +1,10 @@
-import type { RegistryStateMachine, Revision, RevisionEvents } from '../../registry/index.ts';
-import { cutPieces, type EventPiece } from './event-pieces.ts';
+import type {
+  KeyEvent,
+  RegistryStateMachine,
+  Revision,
+  RevisionEvents,
+} from '../../registry/index.ts';
+import { cutPieces, pieceOf, revisionBytes, type EventPiece } from './event-pieces.ts';
 import { selectEvents, wantsPrevious, type WatchSelection } from './event-filter.ts';
 
 /** What watches need from the registry. */
@@ -23,7 +28,16 @@ export type HistorySlice =
       /** The first revision that was not read. */
       readonly next: number;
     }
-  | { readonly type: 'compacted'; readonly firstRevision: number };
+  | { readonly type: 'compacted'; readonly firstRevision: number }
+  | Gathering;
+
+/** The selected events of a large revision of which a part was read. Read again for the next. */
+interface Gathering {
+  readonly type: 'gathering';
+  readonly events: KeyEvent[];
+  readonly bytes: number;
+  readonly resumeAt: number;
+}
 
 /** Revisions with changes that are read from history at once, before they are divided. */
 const REVISIONS_PER_SLICE = 512;
@@ -32,8 +46,8 @@ const MAX_KEPT_SLICES = 256;
 
 /**
  * Reads history in slices of limited size. Slices are kept while any watch is behind, so that
- * watches of the same range, filter and position share the reading and the encoding. A slice never
- * changes.
+ * watches of the same range, filter and position share the reading and the encoding. A finished
+ * slice never changes.
  */
 export class HistoryReader {
   readonly #source: WatchSource;
@@ -53,14 +67,17 @@ export class HistoryReader {
 
   /** Reads from revision `from` on, which may be compacted. */
   read(selection: WatchSelection, from: number): HistorySlice {
-    return this.#kept.get(placeOf(selection, from)) ?? this.#read(selection, from);
+    const kept = this.#kept.get(placeOf(selection, from));
+    return kept === undefined || kept.type === 'gathering'
+      ? this.#read(selection, from, kept)
+      : kept;
   }
 
   /**
    * The oldest revision that history still has, if it is later than `from`; undefined otherwise.
    */
   compactedBeyond(from: number): number | undefined {
-    const part = this.#source.eventsSince(from as Revision, '', undefined, 1);
+    const part = this.#source.eventsSince(from as Revision, '', undefined, 1, 0);
     return part.type === 'compacted' ? part.compactRevision + 1 : undefined;
   }
 
@@ -85,14 +102,27 @@ export class HistoryReader {
     this.#keptBytes = 0;
   }
 
-  #read(selection: WatchSelection, from: number): HistorySlice {
+  #read(selection: WatchSelection, from: number, before: Gathering | undefined): HistorySlice {
     const { start, end, filter } = selection;
-    const part = this.#source.eventsSince(from as Revision, start, end, REVISIONS_PER_SLICE);
+    const skipped = before?.resumeAt ?? 0;
+    const part = this.#source.eventsSince(
+      from as Revision,
+      start,
+      end,
+      REVISIONS_PER_SLICE,
+      skipped,
+    );
     if (part.type === 'compacted') {
+      this.#drop(placeOf(selection, from));
       return { type: 'compacted', firstRevision: part.compactRevision + 1 };
     }
     this.#scanned += part.scanned;
     const revisions = selectEvents(part.events, selection);
+    if (before !== undefined || part.resumeAt !== undefined) {
+      const slice = gathered(before, revisions[0], wantsPrevious(filter), from, part.resumeAt);
+      this.#keep(placeOf(selection, from), slice);
+      return slice;
+    }
     const pieces = cutPieces(revisions, wantsPrevious(filter), this.#sliceBytes);
     const slices = pieces.map((piece, i): HistorySlice => {
       const isLast = i === pieces.length - 1;
@@ -101,8 +131,8 @@ export class HistoryReader {
     const [first = { type: 'events', piece: undefined, next: part.next } as const] = slices;
     // In reverse order, so that the slices needed next are kept if there are too many.
     for (let i = slices.length - 1; i > 0; i--) {
-      const before = pieces[i - 1];
-      if (before !== undefined) this.#keep(placeOf(selection, before.through + 1), slices[i]!);
+      const piece = pieces[i - 1];
+      if (piece !== undefined) this.#keep(placeOf(selection, piece.through + 1), slices[i]!);
     }
     this.#keep(placeOf(selection, from), first);
     return first;
@@ -114,8 +144,8 @@ export class HistoryReader {
     this.#keptBytes += bytesOf(slice);
     for (const [oldest, kept] of this.#kept) {
       if (this.#kept.size <= MAX_KEPT_SLICES && this.#keptBytes <= this.#maxKeptBytes) return;
-      // Encoding a large one takes several turns, and would begin anew if it were dropped.
-      if (oldest !== place && !isBeingEncoded(kept)) this.#drop(oldest);
+      // A large one takes many turns to read and encode, and would begin anew if it were dropped.
+      if (oldest !== place && !isUnderWay(kept)) this.#drop(oldest);
     }
   }
 
@@ -127,7 +157,25 @@ export class HistoryReader {
   }
 }
 
-function isBeingEncoded(slice: HistorySlice): boolean {
+/** Adds a part of a large revision. After the last one, the slice has the whole revision. */
+function gathered(
+  before: Gathering | undefined,
+  part: RevisionEvents | undefined,
+  withPrevious: boolean,
+  revision: number,
+  resumeAt: number | undefined,
+): HistorySlice {
+  const events = before?.events ?? [];
+  for (const event of part?.events ?? []) events.push(event);
+  const bytes = (before?.bytes ?? 0) + (part === undefined ? 0 : revisionBytes(part, withPrevious));
+  if (resumeAt !== undefined) return { type: 'gathering', events, bytes, resumeAt };
+  const whole = [{ revision: revision as Revision, events }];
+  const piece = events.length === 0 ? undefined : pieceOf(whole, withPrevious, bytes);
+  return { type: 'events', piece, next: revision + 1 };
+}
+
+function isUnderWay(slice: HistorySlice): boolean {
+  if (slice.type === 'gathering') return true;
   return slice.type === 'events' && slice.piece?.encoding !== undefined;
 }
 

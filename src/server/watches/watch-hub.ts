@@ -458,15 +458,15 @@ export class WatchHub {
 
   /** Sends the next slice of history; returns its cost, without that of reading it. */
   #step(watcher: Watcher): number {
-    const from = watcher.next;
     // A client in this process gives credit while it is sent to, which must not queue the watcher.
     watcher.state = 'stepping';
-    const slice = this.#history.read(watcher, from);
+    const slice = this.#history.read(watcher, watcher.next);
     if (slice.type === 'compacted') {
       this.#endCompacted(watcher, slice.firstRevision);
       return 0;
     }
-    if (slice.piece !== undefined && !encodePiece(slice.piece, this.#options.maxPayloadBytes)) {
+    const { maxPayloadBytes } = this.#options;
+    if (slice.type === 'gathering' || (slice.piece && !encodePiece(slice.piece, maxPayloadBytes))) {
       watcher.state = 'blocked';
       this.#proceed(watcher);
       return ENCODING_COST_BYTES;
