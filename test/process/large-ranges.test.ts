@@ -1,16 +1,19 @@
 /** How long the largest reads hold the thread of a node, and what memory they take. */
 import assert from 'node:assert/strict';
 import { request } from 'node:http';
+import { connect as connectHttp2 } from 'node:http2';
 import { test } from 'node:test';
 import { connect } from '../../src/client/index.ts';
 import { codec, type Draft, type MessageName } from '../../src/etcd/api/index.ts';
 import { frameMessage } from '../../src/etcd/grpc/messages.ts';
 import { jsonCodec } from '../../src/etcd/json/index.ts';
-import { EtcdClient, statusOf } from '../etcd/support/client.ts';
+import { statusOf } from '../etcd/support/client.ts';
 import { SmallNode } from './greedy-clients.ts';
 
 const MIB = 1024 * 1024;
 const MAX_STALL_MS = 100;
+/** With the default of 64 KiB, a large response takes thousands of round trips. */
+const WINDOW_BYTES = 16 * MIB;
 const KEYS = 100_000;
 const BATCH = 2_000;
 const MANY = { key: Buffer.from('m/'), range_end: Buffer.from('m0') };
@@ -34,14 +37,18 @@ type Call = <Name extends keyof typeof CALLS>(
 function grpcOf(address: string): Call {
   return async (name, draft, enough = Infinity) => {
     const [path, , message] = CALLS[name];
-    const etcd = new EtcdClient(address);
-    const stream = etcd.begin(`/etcdserverpb.${path}`);
+    const settings = { initialWindowSize: WINDOW_BYTES };
+    const session = connectHttp2(`http://${address}`, { settings }, () =>
+      session.setLocalWindowSize(WINDOW_BYTES),
+    );
+    const headers = { ':method': 'POST', 'content-type': 'application/grpc' };
+    const stream = session.request({ ...headers, ':path': `/etcdserverpb.${path}` });
     stream.end(frameMessage(codec.encode(message, draft)));
     let length = 0;
     await new Promise<void>((resolve, reject) => {
       stream.on('data', (chunk: Buffer) => (length += chunk.length) >= enough && resolve());
       statusOf(stream).then(resolve, reject);
-    }).finally(() => etcd.close());
+    }).finally(() => session.destroy());
     return length;
   };
 }
