@@ -29,7 +29,12 @@ import { WebLogins } from './logins/web-logins.ts';
 import { LocalChannel, type LocalChannelHooks } from './connections/local-channel.ts';
 import { MemberConnections } from './connections/member-connections.ts';
 import { isMember, openDoor, refuseOwnMember } from './connections/member-rules.ts';
-import { limitTexts, mayName, nearLimits, nearLimitsMetric } from './monitoring/near-limits.ts';
+import {
+  limitTexts,
+  nearLimits,
+  nearLimitsMetric,
+  visibleLimits,
+} from './monitoring/near-limits.ts';
 import { PacedWrites } from './connections/paced-writes.ts';
 import type { MachineActivity } from './monitoring/machine-activity.ts';
 import type { UnhandledEffects } from './monitoring/unhandled-effects.ts';
@@ -378,8 +383,7 @@ export class RegistryService {
     const date = this.#options.environment.date?.();
     const around = { revision, clusterName, certificate, machines, unhandled, date };
     const isAuthorized = login === NODE || this.#context.logins.recovery.canAuthorize;
-    const seesNames = isAuthorized && mayName(registry, login);
-    const near = seesNames ? limitTexts(nearLimits(registry, this.#shares)) : [];
+    const near = isAuthorized ? limitTexts(visibleLimits(registry, this.#shares, login)) : [];
     return {
       ...reportOf(node.status(), around),
       ...openDoor(peerRule, registry.rights.isOpen),

@@ -63,6 +63,7 @@ test('[SRV-84] with access closed, users see their own quotas and operators all'
     ...((await ok(...args)).match(/billing\/|orders\/|all keys/g) ?? []),
   ];
   assert.deepEqual(await named('status', ...ops), ['billing/', 'orders/']);
+  assert.deepEqual(await named('status', '--all', '--wait', '1m', ...bea), ['billing/']);
   assert.deepEqual(await named('status'), []);
   assert.deepEqual(await named('quota', 'list', ...bea), ['billing/']);
   assert.equal((await named('quota', 'list', ...ops)).length, 3);

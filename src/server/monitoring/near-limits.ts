@@ -1,6 +1,6 @@
 /** Finds the quotas and users that are near their limits. */
 import { gauge, type Metric } from '../../metrics/index.ts';
-import type { RegistryStateMachine } from '../../registry/index.ts';
+import { GUEST, type RegistryStateMachine } from '../../registry/index.ts';
 import { shownBytes } from '../requests/shown-bytes.ts';
 import type { UserShares } from '../requests/user-shares.ts';
 
@@ -39,9 +39,23 @@ export function nearLimits(registry: Registry, shares: UserShares): readonly Nea
   return found.toSorted((a, b) => b.used / b.limit - a.used / a.limit);
 }
 
-/** Whether somebody with this login may see the names of users. */
-export function mayName({ rights }: Registry, login: number): boolean {
-  return rights.may(login, { type: 'power', power: 'sessions' });
+/** A user who may see sessions sees all of them. Others see their own limits and quotas. */
+export function visibleLimits(
+  registry: Registry,
+  shares: UserShares,
+  login: number,
+): readonly NearLimit[] {
+  const { rights } = registry;
+  const near = nearLimits(registry, shares);
+  if (rights.may(login, { type: 'power', power: 'sessions' })) return near;
+  const user = rights.records.users.get(rights.userOf(login) ?? GUEST);
+  return near.filter(({ kind, name }) =>
+    isQuota(kind) ? rights.seesQuota(login, name) : name === user?.name,
+  );
+}
+
+function isQuota(kind: NearLimit['kind']): boolean {
+  return kind === 'keys' || kind === 'bytes';
 }
 
 /** At most so many texts that a status stays short. */
@@ -52,8 +66,7 @@ export function limitTexts(near: readonly NearLimit[]): readonly string[] {
 }
 
 function limitText({ kind, name, used, limit }: NearLimit): string {
-  const isPrefix = kind === 'keys' || kind === 'bytes';
-  const of = isPrefix ? `under ${shownBytes(name)}` : `of ${shownBytes(name)}`;
+  const of = isQuota(kind) ? `under ${shownBytes(name)}` : `of ${shownBytes(name)}`;
   const what = kind === 'writes' ? 'writes a second' : kind;
   return `${what} ${of}: ${used} of ${limit}`;
 }
