@@ -14,7 +14,7 @@ const JOINED = 'zod';
 const HARMLESS = new Set(['INVALID_ANNOTATION', 'CIRCULAR_DEPENDENCY', 'THIS_IS_UNDEFINED']);
 
 export default {
-  input: [join(modules, 'main.js'), join(modules, 'hang-up.js')],
+  input: ['main', 'hang-up', 'library', 'library-hooks'].map((name) => join(modules, `${name}.js`)),
   output: {
     dir: output,
     chunkFileNames: '[name].js',

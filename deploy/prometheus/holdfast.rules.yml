@@ -185,6 +185,40 @@ groups:
             Find the prefix with `holdfast quota list`, or the user with `holdfast user list`. Delete keys or close sessions,
             or raise the limit with `holdfast quota set` or `holdfast user limit`.
 
+      - alert: HoldfastDeadLetters
+        expr: max by (job, machine) (holdfast_machine_dead_letters) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/runbooks.md#holdfastdeadletters
+          summary: '{{ $value }} timers or effects of machine {{ $labels.machine }} have failed for good'
+          description: >-
+            `holdfast machine dead-letters {{ $labels.machine }}` shows their errors. Remove the cause, then retry or discard them.
+
+      - alert: HoldfastEffectOld
+        expr: min by (job, machine) (holdfast_machine_oldest_effect_seconds) > 900
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/runbooks.md#holdfasteffectold
+          summary: 'An effect of machine {{ $labels.machine }} has waited for {{ $value | humanizeDuration }}'
+          description: >-
+            Its handler fails, hangs, is too slow, or is missing on the leader. `holdfast machine effects {{ $labels.machine }}`
+            shows the attempts and the last error.
+
+      - alert: HoldfastMachineDiverged
+        expr: holdfast_machine_diverged == 1
+        labels:
+          severity: critical
+        annotations:
+          runbook: docs/runbooks.md#holdfastmachinediverged
+          summary: '{{ $labels.instance }} does not serve machine {{ $labels.machine }}, whose results differ'
+          description: >-
+            `apply` was changed without a new version, or is not deterministic. Restart the node with the earlier code soon,
+            while it has the log to replay.
+
       - alert: HoldfastBackupOld
         expr: time() - max by (job) (max_over_time(holdfast_backup_time_seconds[14d])) > 36 * 3600
         labels:

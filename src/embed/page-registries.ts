@@ -5,7 +5,7 @@
 import { hostname } from 'node:os';
 import { embeddedRegistry, type EmbeddedOptions } from '../client/embedded.ts';
 import type { Registry } from '../client/index.ts';
-import type { PageUser } from '../http/index.ts';
+import type { PageRegistry, PageUser } from '../http/index.ts';
 import type { RunningServer } from '../server/index.ts';
 import { LeaderView } from './leader-view.ts';
 
@@ -14,7 +14,7 @@ const MAX_OPEN = 100;
 const NAME = 'the live page';
 
 interface Opened {
-  readonly registry: Registry;
+  readonly registry: PageRegistry;
   readonly leader: LeaderView;
 }
 
@@ -28,7 +28,7 @@ export class PageRegistries {
     this.#options = options;
   }
 
-  of(user: PageUser): Registry {
+  of(user: PageUser): PageRegistry {
     return this.#openedFor(user).registry;
   }
 

@@ -162,6 +162,8 @@ const STATUS: Readonly<Partial<Record<HoldfastError['code'], number>>> = {
   'invalid-argument': 400,
   'invalid-key': 400,
   'too-large': 413,
+  'no-such-machine': 404,
+  'wrong-version': 409,
   locked: 409,
   compacted: 410,
   overloaded: 429,

@@ -1,6 +1,6 @@
 /** What the HTTP server needs of the node that it belongs to. */
 import type { Socket } from 'node:net';
-import type { Registry } from '../client/index.ts';
+import type { NamedMachine, Registry } from '../client/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import type { StatusReport } from '../protocol/index.ts';
 
@@ -78,6 +78,11 @@ export interface HttpLogins {
   accessOf(login: number): LoginAccess | undefined;
 }
 
+/** A registry, and the state machines beside it. */
+export interface PageRegistry extends Registry {
+  machine<Calls>(definition: NamedMachine<Calls>): Calls;
+}
+
 /** A node that takes part in its cluster. */
 export interface HttpNode {
   /** The conditions under which the node can serve clients. */
@@ -93,7 +98,7 @@ export interface HttpNode {
   /** Absent on a node with a state machine of its own, like the next two. */
   readonly logins?: HttpLogins;
   /** The registry with the rights of this user, who is named in the log and the audit file. */
-  registryOf?(user: PageUser): Registry;
+  registryOf?(user: PageUser): PageRegistry;
   /** The same as the leader sees it, which alone knows how long sessions have left. */
   throughLeader?(user: PageUser): Registry;
   /** Ends what `registryOf` and `throughLeader` have opened. */

@@ -20,6 +20,7 @@ import { OpenKeys } from './command-keys.ts';
 import { OpenTimers } from './command-timers.ts';
 import { firstEffects } from './effects/pending.ts';
 import { StoredEffects } from './effects/stored-effects.ts';
+import { inspect } from './inspection.ts';
 import {
   CommandKind,
   decodeQuery,
@@ -248,6 +249,8 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     const [kind] = request;
     if (kind === QueryKind.own) return encodeAnswer(this.#ask(asked as Q));
     if (kind === QueryKind.pending) return encodeAnswer(firstEffects(this.#state, Number(asked)));
+    const inspected = inspect(this.options, this.#state, kind, asked);
+    if (inspected !== undefined) return inspected;
     throw new HoldfastError('invalid-argument', 'query through `use(node)`');
   }
 

@@ -1,6 +1,6 @@
 /** State machines of your own with typed commands, above the raw `StateMachine`. */
 export type { Caller, MissedRuns } from '../registry/index.ts';
-export type { BacklogCalls, DeadLetter, MachineTimer } from './backlog.ts';
+export type { BacklogCalls, DeadLetter, MachineTimer } from '../client/machines/backlog.ts';
 export type { CommandKeys, CommandPutOptions } from './command-keys.ts';
 export type { Emit } from './command-timers.ts';
 export { defineStateMachine, type StateMachineDefinition } from './define.ts';

@@ -1,47 +1,13 @@
-/**
- * Commands, queries and their answers as bytes. The first byte of a command or query tells its
- * kind. Commands stay in the log, so a released kind keeps its meaning.
- */
+/** Commands, queries and their answers as bytes, with the checks of their values. */
 import { HoldfastError, isBytes, messageOf } from '../base/index.ts';
+import { decodeMessage, encodeMessage, type CommandCodec } from '../client/machines/messages.ts';
+import { CommandKind } from '../registry/index.ts';
 import { unawaited } from '../system/index.ts';
 import { checkJsonLimits } from './json-limits.ts';
 import { checkJson, MAX_DEPTH } from './state/json.ts';
 
-/** Turns commands into bytes and back. `decode` runs on every replica, with the same result. */
-export interface CommandCodec<C> {
-  encode(command: C): Uint8Array;
-  decode(bytes: Uint8Array): C;
-}
-
-export const CommandKind = {
-  /** A command of the user. */
-  own: 0x63,
-  /** The ids of effects that are done. */
-  acknowledgement: 0x61,
-  /** From level 4 on: failed calls of the handler of effects. */
-  failures: 0x66,
-  /** From level 4 on: the ids of dead letters that run again, or are deleted. */
-  retry: 0x72,
-  discard: 0x64,
-} as const;
-
-export const QueryKind = {
-  /** A query of the user. */
-  own: 0x71,
-  /** The first effects that are not acknowledged. */
-  pending: 0x70,
-} as const;
-
-/** `kind`, then the JSON of the value. */
-export function encodeMessage(kind: number, value: unknown): Uint8Array {
-  return Buffer.from(String.fromCharCode(kind) + (JSON.stringify(value) ?? ''));
-}
-
-/** The text behind the kind. */
-export function decodeMessage(bytes: Uint8Array): unknown {
-  const text = utf8(bytes, 1);
-  return text === '' ? undefined : JSON.parse(text);
-}
+export * from '../client/machines/messages.ts';
+export { CommandKind, QueryKind } from '../registry/index.ts';
 
 /**
  * Like `decodeMessage`, for bytes that any client may have made.
@@ -81,26 +47,8 @@ export function refuseUnlessJson(value: unknown, what: string): void {
   }
 }
 
-/** What a command returned, and where it is in the log. */
-export interface Applied<R> {
-  readonly result: R;
-  /**
-   * The log index of the command, or a higher number where several commands share an entry. No
-   * other command has it, and later ones have higher ones.
-   */
-  readonly index: number;
-}
-
 export function encodeApplied(index: number, result: unknown): Uint8Array {
   return Buffer.from(`${index} ${JSON.stringify(result) ?? ''}`);
-}
-
-export function decodeApplied<R>(bytes: Uint8Array): Applied<R> {
-  const text = utf8(bytes, 0);
-  const end = text.indexOf(' ');
-  const json = text.slice(end + 1);
-  const result = json === '' ? undefined : JSON.parse(json);
-  return { result, index: Number(text.slice(0, end)) };
 }
 
 /** The answer to a query. It has no bytes if there is none. */
@@ -108,14 +56,4 @@ export function encodeAnswer(value: unknown): Uint8Array {
   if (value === undefined) return new Uint8Array(0);
   refuseUnlessJson(value, 'the answer');
   return Buffer.from(JSON.stringify(value));
-}
-
-export function decodeAnswer(bytes: Uint8Array): unknown {
-  return bytes.length === 0 ? undefined : JSON.parse(utf8(bytes, 0));
-}
-
-/** A view of Node's buffers decodes short texts faster than a `TextDecoder`. */
-function utf8(bytes: Uint8Array, from: number): string {
-  const { buffer, byteOffset, length } = bytes;
-  return Buffer.from(buffer, byteOffset + from, length - from).toString();
 }

@@ -8,7 +8,7 @@ import type {
   ReadOptions,
   WriteOptions,
 } from '../client/index.ts';
-import { Backlog, type BacklogCalls } from './backlog.ts';
+import { Backlog, type BacklogCalls } from '../client/machines/backlog.ts';
 import { requestOf } from './command-body.ts';
 import {
   decodeAnswer,

@@ -11,6 +11,10 @@ import { connect } from '../../dist/src/client/index.js';
 const IDS = ['a', 'b', 'c'];
 /** For each step. A step that works takes a few seconds. */
 const LONGEST_MS = 60_000;
+/** The dashboard has panels for state machines. */
+const MACHINES = `import { defineStateMachine } from 'holdfast';
+const idle = defineStateMachine({ name: 'idle', state: () => ({}), apply() {} });
+export const machines = { idle };`;
 
 /** Throws if a series or an alert does not arrive. Ends everything that it has started. */
 export async function watchCluster() {
@@ -37,8 +41,11 @@ async function ended(child) {
 async function watch(directory, begin) {
   const [web, ...endpoints] = await freeAddresses(1 + IDS.length);
   const peers = IDS.map((id, i) => `${id}=${endpoints[i]}`).join();
+  const machines = join(directory, 'machines.mjs');
+  writeFileSync(machines, MACHINES);
   const nodes = IDS.map((id, i) => {
     const options = ['--id', id, '--listen', endpoints[i], '--peers', peers, '--store', 'memory'];
+    options.push('--machines', machines);
     return begin(process.execPath, 'dist/src/cli/main.js', 'serve', ...options);
   });
   configure(directory, endpoints);

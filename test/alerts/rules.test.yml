@@ -248,6 +248,57 @@ tests:
         eval_time: 4m
         exp_samples: [{ labels: '{alertname="HoldfastQuotaRefusals"}', value: 1 }]
 
+  - name: HoldfastDeadLetters, once for all nodes
+    interval: 15s
+    input_series:
+      - {
+          series: 'holdfast_machine_dead_letters{job="holdfast",instance="a",machine="jobs"}',
+          values: '0x8 2x12',
+        }
+      - {
+          series: 'holdfast_machine_dead_letters{job="holdfast",instance="b",machine="jobs"}',
+          values: '0x8 2x12',
+        }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 2m, exp_samples: [] }
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="HoldfastDeadLetters"}', value: 1 }]
+
+  - name: HoldfastEffectOld, and not for a node that only lags
+    interval: 15s
+    input_series:
+      - {
+          series: 'holdfast_machine_oldest_effect_seconds{job="holdfast",instance="a",machine="jobs"}',
+          values: '0+15x80',
+        }
+      - {
+          series: 'holdfast_machine_oldest_effect_seconds{job="holdfast",instance="b",machine="jobs"}',
+          values: '2000+15x80',
+        }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - expr: *firing
+        eval_time: 17m
+        exp_samples: [{ labels: '{alertname="HoldfastEffectOld"}', value: 1 }]
+
+  - name: HoldfastMachineDiverged
+    interval: 15s
+    input_series:
+      - {
+          series: 'holdfast_machine_diverged{job="holdfast",instance="well",machine="jobs"}',
+          values: '0x20',
+        }
+      - {
+          series: 'holdfast_machine_diverged{job="holdfast",instance="sick",machine="jobs"}',
+          values: '0x8 1x12',
+        }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 1m, exp_samples: [] }
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: [{ labels: '{alertname="HoldfastMachineDiverged",instance="sick"}', value: 1 }]
+
   - name: HoldfastBackupOld, also after the node that sent the last one was restarted
     interval: 1h
     input_series:

@@ -176,6 +176,6 @@ test('[CLI-130] recover tells what to do with the store of an embedded node', as
   const lacking = await runCli(['recover', '--data', join(directory, 'like-serve')]);
   assert.match(
     lacking.stderr,
-    /uses machine sum, version 1; .*: call `backupStore` with its `mach/,
+    /uses machine sum, version 1; .*: give --machines a file that exports/,
   );
 });

@@ -140,6 +140,8 @@ const NEEDS: Readonly<Record<string, readonly [number, number, number]>> = {
   'GET /ui/sessions': [401, 403, 403],
   'GET /ui/keys': [401, 403, 200],
   'GET /ui/key': [401, 403, 200],
+  'GET /ui/machine': [401, 403, 403],
+  'PUT /ui/dead-letter': [401, 403, 403],
   'PUT /ui/key': [401, 403, 200],
   'DELETE /ui/key': [401, 403, 200],
   'POST /logout': [200, 200, 200],
@@ -150,8 +152,10 @@ test('[HTTP-31] each route takes its rights once guests have none', async () => 
   const visitors = [{}, { headers: basic('nobody') }, { headers: basic('ada') }];
   const found: Record<string, readonly number[]> = {};
   for (const route of Object.keys(NEEDS)) {
-    const query = route.endsWith('/key') && !route.startsWith('PUT') ? '?key=jobs/new' : '';
-    const body = route.startsWith('PUT') ? { key: 'jobs/new', value: '1' } : {};
+    const ofKey = route.endsWith('/key') && !route.startsWith('PUT') ? '?key=jobs/new' : '';
+    const query = route.endsWith('/machine') ? '?machine=jobs&part=timers' : ofKey;
+    const letter = { machine: 'jobs', id: '1/0', action: 'retry' };
+    const body = route.startsWith('PUT') ? { key: 'jobs/new', value: '1', ...letter } : {};
     const more = /^(?:GET|DELETE)/.test(route) ? {} : { body };
     const answers = visitors.map((visitor) => ask(`${route}${query}`, { ...visitor, ...more }));
     found[route] = (await Promise.all(answers)).map(({ status }) => status);

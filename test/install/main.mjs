@@ -90,6 +90,11 @@ async function judge(name, specifier) {
   console.log(`${name}: the program compiles`);
   const said = await run(project, process.execPath, 'main.js');
   console.log(said.trim().replace(/^/gm, `${name}: `));
+
+  const node = ['--id', 'a', '--listen', '127.0.0.1:0', '--store', 'memory'];
+  const log = await run(project, 'npx', 'holdfast', 'serve', ...node, '--machines', 'machines.mjs');
+  if (!log.includes('an internal command gets denied')) throw new Error(`serve logs:\n${log}`);
+  console.log(`${name}: holdfast serve runs the machines of a file`);
   return filesOf(join(project, 'node_modules/holdfast'));
 }
 

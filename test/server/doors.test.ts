@@ -94,6 +94,8 @@ const HTTP: Readonly<Record<string, Right>> = {
   'GET /ui/sessions': 'view',
   'GET /ui/keys': 'view',
   'GET /ui/key': 'view',
+  'GET /ui/machine': 'view',
+  'PUT /ui/dead-letter': 'change',
   'PUT /ui/key': 'change',
   'DELETE /ui/key': 'change',
 };

@@ -6,49 +6,84 @@ import { membersIn, refuseMissing, refuseSilence } from '../cluster-status.ts';
 import { clientTarget, withClient } from '../context.ts';
 import { refused } from '../exit.ts';
 import { examples } from '../help.ts';
+import { isOld, waitText } from '../machine-notes.ts';
 import { printResult } from '../output.ts';
 import { agrees } from '../passwords.ts';
 import { printList, type ListLook } from '../print-list.ts';
+import { addMachineCalls } from './machine-calls.ts';
+import { addMachineLists } from './machine-lists.ts';
 
 type Machine = NonNullable<StatusReport['machines']>[number];
 
 /** A machine that is or was in force. */
 interface Listed extends Pick<Machine, 'name' | 'version' | 'bytes' | 'timers' | 'effects'> {
+  readonly deadLetters: number;
+  readonly oldestEffectMs: number;
+  /** The ids of the nodes that do not serve the machine, since their results differ. */
+  readonly divergedOn: readonly string[];
   readonly dropped: boolean;
 }
 
 const ASK_AGAIN_MS = 100;
 
-/** The status of the node that has applied most. */
-async function newestOf(target: ConnectOptions): Promise<StatusReport> {
+/** The statuses of the nodes that respond. The first is that of the node that has applied most. */
+async function statusesOf(target: ConnectOptions): Promise<readonly StatusReport[]> {
   const { statusOf } = await import('../../client/index.ts');
   const statuses = await statusOf(target);
   refuseSilence(statuses);
   const reached = statuses.flatMap(({ status }) => status ?? []);
-  return reached.toSorted((a, b) => b.appliedIndex - a.appliedIndex)[0]!;
+  return reached.toSorted((a, b) => b.appliedIndex - a.appliedIndex);
 }
 
-function listedIn({ machines = [], droppedMachines = [] }: StatusReport): readonly Listed[] {
+function listedIn(statuses: readonly StatusReport[]): readonly Listed[] {
+  const { machines = [], droppedMachines = [] } = statuses[0]!;
   const used = machines
     .filter(({ version }) => version > 0)
-    .map(({ name, version, bytes, timers, effects }) => {
-      return { name, version, bytes, timers, effects, dropped: false };
+    .map(({ name, version, bytes, timers, effects, deadLetters = 0, oldestEffectMs = 0 }) => {
+      const divergedOn = statuses
+        .filter((status) => status.machines?.some((one) => one.name === name && one.divergedAt))
+        .map(({ id }) => id);
+      const work = { timers, effects, deadLetters, oldestEffectMs };
+      return { name, version, bytes, ...work, divergedOn, dropped: false };
     });
-  const nothing = { version: 0, bytes: 0, timers: 0, effects: 0 };
+  const work = { timers: 0, effects: 0, deadLetters: 0, oldestEffectMs: 0 };
+  const nothing = { version: 0, bytes: 0, ...work, divergedOn: [] };
   return [...used, ...droppedMachines.map(({ name }) => ({ name, ...nothing, dropped: true }))];
 }
 
 const MACHINES: ListLook<Listed> = {
   json: (machine) => machine,
-  lines: ({ name, version, bytes, timers, effects, dropped }) => {
-    if (dropped) return [[name, 'dropped']];
+  lines: (machine) => {
+    const { name, version, bytes, timers, effects, deadLetters, divergedOn } = machine;
+    if (machine.dropped) return [[name, 'dropped']];
     const held = [`bytes=${bytes}`, `timers=${timers}`, `effects=${effects}`];
-    return [[name, `version=${version}`, ...held]];
+    const problems = [
+      ...(deadLetters > 0 ? [`dead-letters=${deadLetters}`] : []),
+      ...(isOld(machine) ? [`oldest-effect=${waitText(machine)}`] : []),
+      ...(divergedOn.length > 0 ? [`diverged=${divergedOn.join(',')}`] : []),
+    ];
+    return [[name, `version=${version}`, ...held, ...problems]];
   },
-  columns: ['name', 'version', 'bytes', 'timers', 'effects'],
-  rows: ({ name, version, bytes, timers, effects, dropped }) => [
-    dropped ? [name, 'dropped'] : [name, version, bytes, timers, effects],
+  columns: [
+    'name',
+    'version',
+    'bytes',
+    'timers',
+    'effects',
+    'oldest effect',
+    'dead letters',
+    'diverged on',
   ],
+  rows: (machine) => {
+    const { name, version, bytes, timers, effects, deadLetters, divergedOn } = machine;
+    if (machine.dropped) return [[name, 'dropped']];
+    const problems = [
+      effects > 0 ? waitText(machine) : null,
+      deadLetters,
+      divergedOn.join(',') || null,
+    ];
+    return [[name, version, bytes, timers, effects, ...problems]];
+  },
 };
 
 function addList(machine: Command): void {
@@ -59,13 +94,13 @@ function addList(machine: Command): void {
     .addHelpText('after', examples('holdfast machine list -w table'))
     .action(async (_flags: object, command: Command) => {
       const { options, target } = await clientTarget(command);
-      await printList(options.format, listedIn(await newestOf(target)), MACHINES);
+      await printList(options.format, listedIn(await statusesOf(target)), MACHINES);
     });
 }
 
 /** Says what will be lost, and asks. */
 async function agreesToLose(target: ConnectOptions, name: string): Promise<boolean> {
-  const { machines = [] } = await newestOf(target);
+  const { machines = [] } = (await statusesOf(target))[0]!;
   const machine = machines.find((one) => one.name === name && one.version > 0);
   // The cluster refuses the command, and says why.
   if (machine === undefined) return true;
@@ -145,5 +180,7 @@ export function addMachineCommands(program: Command): void {
     .command('machine')
     .description('state machines of users, which programs have added to the nodes');
   addList(machine);
+  addMachineLists(machine);
+  addMachineCalls(machine);
   addDrop(machine);
 }

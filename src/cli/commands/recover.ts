@@ -3,11 +3,12 @@ import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, WrongProgramError } from '../../base/index.ts';
 import { globalFormat } from '../context.ts';
 import { removeLockFiles, whileLocked, type StillLocked } from '../data-lock.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
+import { loadMachines } from '../machines-file.ts';
 import { printJson, printLine, type Format } from '../output.ts';
 import { createStore, durableKind, storeKindsIn } from '../store-choice.ts';
 import { furthest, survey, type Survivor } from '../survivors.ts';
@@ -19,6 +20,7 @@ interface RecoverFlags {
   readonly abandon?: string;
   readonly peers?: string;
   readonly cluster?: string;
+  readonly machines?: string;
   readonly skipEntry?: string;
   readonly verbose?: boolean;
 }
@@ -32,6 +34,7 @@ export function addRecoverCommand(program: Command): void {
     .option('--abandon <cluster-id>', 'id of the cluster to give up; without it nothing changes')
     .option('--peers <list>', 'every node of the new cluster (default: this node alone)')
     .option('--cluster <name>', 'name of the cluster; see serve', 'holdfast')
+    .option('--machines <file>', 'the state machines that the nodes were started with; see serve')
     .option('--skip-entry <tokens>', 'leave out a log entry that cannot be applied; see serve')
     .option('--verbose', 'print the token of each entry before it is applied')
     .addHelpText(
@@ -124,6 +127,7 @@ function existing(data: string): string {
 
 async function rescue(flags: RecoverFlags, data: string): Promise<Survivor> {
   const { backupStore } = await import('../../index.ts');
+  const { machines = {} } = flags.machines === undefined ? {} : await loadMachines(flags.machines);
   const store = await createStore(durableKind(flags.store, data), resolve(data));
   const file = `${resolve(data)}.rescued.hfb`;
   const clusterName = flags.cluster ?? 'holdfast';
@@ -132,9 +136,15 @@ async function rescue(flags: RecoverFlags, data: string): Promise<Survivor> {
     file,
     force: true,
     clusterName,
+    machines,
     skipEntries: flags.skipEntry?.split(',') ?? [],
     logLevel: flags.verbose === true ? 'debug' : 'warn',
     log: (level, line) => process.stderr.write(`${data}: ${level} ${line}\n`),
+  }).catch((error: unknown) => {
+    const cause = error instanceof HoldfastError ? error.cause : undefined;
+    if (!(cause instanceof WrongProgramError)) throw error;
+    const remedy = 'give --machines a file that exports the machines of the nodes';
+    throw new HoldfastError('wrong-version', `${cause.lack}: ${remedy}`, { cause });
   });
   return { ...backup, file, data };
 }

@@ -10,6 +10,7 @@ import { makeDirectory } from '../../log-store/directory.ts';
 import { whileLocked } from '../data-lock.ts';
 import { EXIT, exitCodeOf, withExitCode } from '../exit.ts';
 import { examples } from '../help.ts';
+import { loadMachines, startMachines } from '../machines-file.ts';
 import { ignoresHangUp } from '../nohup.ts';
 import { NodeLog } from '../node-log.ts';
 import { createStore, refuseWithoutData } from '../store-choice.ts';
@@ -26,6 +27,10 @@ SQLite if better-sqlite3 is installed, and otherwise in files, which need no dri
 
 Without --peers and --join the node is a cluster of its own. The first start of a cluster waits
 until all its founding nodes have met; afterwards a majority is enough.
+
+The file of --machines has \`export const machines = { orders }\`, with what defineStateMachine
+returned. If it exports a function \`start\`, that is called with the running node, to give it the
+handlers of effects. Start every node with the same file.
 
 With --tls-cert and --tls-key the port accepts TLS only; with --tls-ca as well, peers and clients
 need a certificate of that authority. Start every node so. --peer-certificates says which of these
@@ -73,7 +78,9 @@ async function startNode({ values, given, notices }: Config, log: NodeLog): Prom
   refuseWithoutData(values);
   const { checkOptions, startOptions, tlsFiles, tlsOptions } =
     await import('../config/start-options.ts');
-  const options = { ...startOptions(values), ...(await tlsOptions(values)) };
+  const file = values.machines === undefined ? undefined : await loadMachines(values.machines);
+  const machines = file === undefined ? {} : { machines: file.machines };
+  const options = { ...startOptions(values), ...(await tlsOptions(values)), ...machines };
   const adminFile = values['admin-file'];
   const admin = adminFile === undefined ? undefined : await readAdmin(adminFile);
   // Before the store creates its directory.
@@ -96,6 +103,7 @@ async function startNode({ values, given, notices }: Config, log: NodeLog): Prom
   node.log('info', `${id} serves ${listen} from ${kind}`);
   if (options.tls !== undefined) watchCertificates(node, tlsFiles(values), options.tls);
   if (admin !== undefined) void restoreAdmin(node, admin);
+  if (file !== undefined) void startMachines(file, node);
   return node;
 }
 

@@ -6,6 +6,7 @@ import { refuseMissing, refuseSilence } from '../cluster-status.ts';
 import { clientTarget, durationOption, loginTarget } from '../context.ts';
 import { refused } from '../exit.ts';
 import { examples } from '../help.ts';
+import { machineNote } from '../machine-notes.ts';
 import { printJson, printText, table } from '../output.ts';
 import { hasLeader, missingIn, readyRows, settledRows, type StatusRow } from '../status-rows.ts';
 
@@ -101,14 +102,6 @@ function upgradeNote(waitsFor = ''): string {
 }
 
 type MachineReport = NonNullable<NonNullable<EndpointStatus['status']>['machines']>[number];
-
-function machineNote({ name, newest, waitsFor, effects, lacksHandler }: MachineReport): string {
-  const notes = [
-    waitsFor === '' ? '' : `machine ${name} ${newest}: ${waitsFor}`,
-    lacksHandler ? `machine ${name}: no handler for the effects that wait (${effects})` : '',
-  ];
-  return notes.filter((note) => note !== '').join('; ');
-}
 
 /** The machines in force, such as `orders 2, queue 1`. */
 function machinesText(machines: readonly MachineReport[] = []): string | null {

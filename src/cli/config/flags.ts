@@ -23,6 +23,7 @@ export type FlagName =
   | 'cluster'
   | 'advertise'
   | 'route'
+  | 'machines'
   | 'hold-level'
   | 'skip-entry'
   | 'tls-ca'
@@ -69,6 +70,10 @@ const FLAGS: Readonly<Record<FlagName, Flag>> = {
   route: {
     flag: '--route <list>',
     help: 'where this node reaches its peers instead: b=host:port,...',
+  },
+  machines: {
+    flag: '--machines <file>',
+    help: 'JavaScript module with state machines of your own; see below',
   },
   'hold-level': {
     flag: '--hold-level',

@@ -59,6 +59,7 @@ const ofFlags = {
   cluster: text.default('holdfast'),
   advertise: addressSchema.optional(),
   route: addresses.optional(),
+  machines: text.optional(),
   'hold-level': yesOrNo.default(false),
   'skip-entry': text.optional(),
   'tls-ca': text.optional(),
@@ -95,6 +96,7 @@ export interface ConfigValues extends NumberValues {
   readonly cluster: string;
   readonly advertise?: string | undefined;
   readonly route?: Readonly<Record<string, string>> | undefined;
+  readonly machines?: string | undefined;
   readonly 'hold-level': boolean;
   readonly 'skip-entry'?: string | undefined;
   readonly 'tls-ca'?: string | undefined;

@@ -24,6 +24,13 @@ export interface RawWork extends TimerRecord {
   readonly id: string;
   /** When it fires, in ms since 1970. */
   readonly next: number | undefined;
+  /** The `after` of a list that continues behind this item. */
+  readonly cursor: string;
+}
+
+export interface RawWorkOptions extends ReadOptions {
+  /** The `cursor` of the item behind which the list begins. */
+  readonly after?: string | undefined;
 }
 
 /** The calls of one state machine, with requests and answers as bytes. */
@@ -34,7 +41,7 @@ export interface RawMachine {
   /** Returns the command as an operation of a transaction. Its result is the payload. */
   operation(command: RawMachineCommand): Operation<Uint8Array>;
   watch(options?: MachineWatchOptions): MachineWatch;
-  work(kind: 'timers' | 'deadLetters', options?: ReadOptions): AsyncIterable<RawWork>;
+  work(kind: 'timers' | 'deadLetters', options?: RawWorkOptions): AsyncIterable<RawWork>;
   accept(options?: CallOptions): Promise<void>;
 }
 

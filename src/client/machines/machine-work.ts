@@ -1,5 +1,5 @@
 /** Reads the records of a machine's timers and dead letters. */
-import { byteStringToUtf8 } from '../../base/index.ts';
+import { byteStringToUtf8, utf8ToByteString } from '../../base/index.ts';
 import {
   behindName,
   datedTimerKey,
@@ -12,27 +12,35 @@ import {
 } from '../../registry/language/index.ts';
 import { dateNow } from '../../system/index.ts';
 import type { ReadOptions } from '../api/keys.ts';
-import type { RawWork } from '../api/machines.ts';
+import type { RawWork, RawWorkOptions } from '../api/machines.ts';
 import { readPage } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { consistencyOf } from '../values/arguments.ts';
 
 const PAGE_RECORDS = 500;
+/** A cursor begins with the kind of its record. Those with a header and a date come first. */
+const [DATED, PLAIN] = ['d', 'p'];
 
 export async function* readWork(
   calls: RegistryCalls,
   machine: ByteString,
   kind: 'timers' | 'deadLetters',
-  options: ReadOptions,
+  { after = '', ...options }: RawWorkOptions,
 ): AsyncGenerator<RawWork, undefined> {
-  const keyOf = kind === 'timers' ? datedTimerKey : deadLetterKey;
-  for await (const { record } of recordsUnder(calls, keyOf(machine, ''), options)) {
-    yield { id: idOf(record), ...decodeTimer(record.value), next: record.expiresAt };
+  const from = after === '' ? '' : `${utf8ToByteString(after.slice(1))}\0`;
+  const isInPlain = after.startsWith(PLAIN);
+  if (!isInPlain) {
+    const prefix = (kind === 'timers' ? datedTimerKey : deadLetterKey)(machine, '');
+    for await (const { record } of recordsUnder(calls, prefix, from, options)) {
+      const id = idOf(record);
+      yield { id, ...decodeTimer(record.value), next: record.expiresAt, cursor: DATED + id };
+    }
   }
   if (kind === 'deadLetters') return;
-  for await (const { record, time } of recordsUnder(calls, timerKey(machine, ''), options)) {
-    const next = dateNow() + record.expiresAt! - time;
-    yield { id: idOf(record), header: {}, body: record.value, next };
+  const records = recordsUnder(calls, timerKey(machine, ''), isInPlain ? from : '', options);
+  for await (const { record, time } of records) {
+    const [id, next] = [idOf(record), dateNow() + record.expiresAt! - time];
+    yield { id, header: {}, body: record.value, next, cursor: PLAIN + id };
   }
 }
 
@@ -44,11 +52,12 @@ function idOf({ key }: KeyRecord): string {
 async function* recordsUnder(
   calls: RegistryCalls,
   prefix: ByteString,
+  from: ByteString,
   options: ReadOptions,
 ): AsyncGenerator<{ readonly record: KeyRecord; readonly time: number }, undefined> {
   const end = `${prefix.slice(0, -1)}\x01`;
   const fixed = { end, limit: PAGE_RECORDS, keysOnly: false, revision: 0 as Revision };
-  for (let start = prefix, more = true; more;) {
+  for (let start = prefix + from, more = true; more;) {
     const page = await readPage({ type: 'range', start, ...fixed }, (query) =>
       calls.query(query, consistencyOf(options), calls.deadline(options, 'read')),
     );

@@ -13,6 +13,7 @@ import type {
   NamedMachine,
   RawMachine,
   RawWork,
+  RawWorkOptions,
 } from '../api/machines.ts';
 import type { Operation } from '../api/transactions.ts';
 import { watchMachine } from './machine-watch.ts';
@@ -74,7 +75,7 @@ class NetworkMachine implements RawMachine {
     return watchMachine(this.#calls, this.#name, options);
   }
 
-  work(kind: 'timers' | 'deadLetters', options: ReadOptions = {}): AsyncIterable<RawWork> {
+  work(kind: 'timers' | 'deadLetters', options: RawWorkOptions = {}): AsyncIterable<RawWork> {
     return readWork(this.#calls, this.#name, kind, options);
   }
 

@@ -1,7 +1,7 @@
 /** Keeps the view in the part of the address after `#`, so that a link shows the same view. */
 import type { Text } from './data.ts';
 
-export const TABS = ['locks', 'sessions', 'keys', 'changes'] as const;
+export const TABS = ['locks', 'sessions', 'keys', 'changes', 'machines'] as const;
 export type Tab = (typeof TABS)[number];
 
 export interface Place {
@@ -13,7 +13,7 @@ export interface Place {
   readonly prefix: Text;
   /** Only locks that sessions wait for. */
   readonly isWaited: boolean;
-  /** The lock, session, key or revision whose details are open. */
+  /** The lock, session, key, revision or machine whose details are open. */
   readonly chosen: Text | undefined;
 }
 

@@ -68,6 +68,11 @@ export interface MachineView {
   /** On the answering node. */
   readonly bytes: number;
   readonly timers: number;
+  /** These two are absent where there are none. */
+  readonly effects?: number;
+  readonly deadLetters?: number;
+  /** The log index since which the responding node does not serve the machine. */
+  readonly divergedAt?: number;
   /** Why a newer version is not in force. */
   readonly waitsFor?: string;
 }

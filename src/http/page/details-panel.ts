@@ -3,6 +3,7 @@ import { addressOfEntry, isSame } from './address.ts';
 import { ChangeDetails, LockDetails, SessionDetails, type Details } from './entry-details.ts';
 import { KeyDetails } from './key-details.ts';
 import { changeId, changeText, subjectOf } from './lists.ts';
+import { MachineDetails } from './machine-details.ts';
 import type { Model } from './model.ts';
 import { NoAnswer, Refusal } from './server.ts';
 import { lineText, momentText } from './text.ts';
@@ -34,6 +35,7 @@ export class DetailsPanel {
     if (tab === 'locks') return new LockDetails(this.#model, chosen);
     if (tab === 'sessions') return new SessionDetails(this.#model, chosen);
     if (tab === 'keys') return new KeyDetails(this.#model, chosen);
+    if (tab === 'machines') return new MachineDetails(this.#model, chosen);
     return new ChangeDetails(this.#model, chosen);
   }
 
@@ -81,6 +83,9 @@ function recentChanges({ changes, deniedChanges, place, now }: Model): Child[] {
   });
   if (place.tab === 'changes') {
     return [h('p', { class: 'more' }, 'Choose a change to see the value before and after it.')];
+  }
+  if (place.tab === 'machines') {
+    return [h('p', { class: 'more' }, 'Choose a machine to see its state and its work.')];
   }
   const title =
     place.at === undefined ? 'Last changes' : `Changes until ${momentText(place.at, now)}`;

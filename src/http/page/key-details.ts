@@ -1,6 +1,7 @@
 /** The panel of a key: its value to read and edit. Writes never replace what nobody has seen. */
 import type { KeyAnswer, KeysView, KeyWrite, Text, WriteAnswer } from './data.ts';
 import { isSame } from './address.ts';
+import { confirmDeletion } from './dialogs.ts';
 import { editable, valueOf, type Form } from './editing.ts';
 import { facts, type Details } from './entry-details.ts';
 import type { Model } from './model.ts';
@@ -15,7 +16,7 @@ import {
   momentText,
   nameText,
 } from './text.ts';
-import { button, find, findAs, h, type Child } from './tree.ts';
+import { button, h, type Child } from './tree.ts';
 
 const LEAST_ROWS = 4;
 const MOST_ROWS = 20;
@@ -172,17 +173,7 @@ export class KeyDetails implements Details {
   }
 
   #confirm(): void {
-    const dialog = findAs(HTMLDialogElement, 'confirm');
-    find('confirm-text').textContent = `Delete ${nameText(this.#key)}?`;
-    dialog.returnValue = '';
-    dialog.addEventListener(
-      'close',
-      () => {
-        if (dialog.returnValue === 'yes') void this.#delete();
-      },
-      { once: true },
-    );
-    dialog.showModal();
+    confirmDeletion(`Delete ${nameText(this.#key)}?`, () => void this.#delete());
   }
 
   async #delete(): Promise<void> {

@@ -1,8 +1,9 @@
-/** What the four lists show: where their entries come from, and the text of their rows. */
+/** What the lists show: where their entries come from, and the text of their rows. */
 import type { Place, Tab } from './address.ts';
 import type {
   ChangesView,
   ChangeView,
+  ClusterView,
   FolderView,
   KeysView,
   KeyView,
@@ -66,6 +67,14 @@ export const LISTS: Readonly<Record<Tab, List>> = {
     isFeed: false,
     load: loadSessions,
     emptyText: ({ search }) => (search === '' ? 'No session is open.' : 'No such session is open.'),
+  },
+  machines: {
+    label: 'Machines',
+    columns: ['Machine', 'Timers', 'Effects', 'Dead letters'],
+    placeholder: '',
+    isFeed: false,
+    load: loadMachines,
+    emptyText: () => 'This cluster has no state machines.',
   },
   keys: {
     label: 'Keys',
@@ -241,4 +250,17 @@ function changeEntry(change: ChangeView, id: string, isNear: boolean): Entry {
       changedBy(change),
     ],
   };
+}
+
+async function loadMachines(): Promise<ListPage<Entry>> {
+  const { machines = [] } = await ask<ClusterView>('cluster');
+  const items = machines
+    .filter(({ version }) => version > 0)
+    .map(({ name, timers, effects = 0, deadLetters = 0, divergedAt }): Entry => {
+      const title = divergedAt === undefined ? name : `${name}: results differ`;
+      const cells = [title, ...[timers, effects, deadLetters].map(countText)];
+      const isWell = deadLetters === 0 && divergedAt === undefined;
+      return { id: name, tone: isWell ? '' : 'failing', cells: () => cells };
+    });
+  return { items, next: undefined, count: items.length };
 }

@@ -38,6 +38,7 @@ repeat(async () => {
   await model.followCluster();
   document.body.classList.toggle('own-machine', model.cluster?.hasOwnMachine === true);
   drawOverview(model);
+  drawMachinesTab();
   login.draw(model);
   time.draw();
 }, pause(EACH_SECOND_MS));
@@ -91,12 +92,20 @@ function drawTools(): void {
   }
   find('list').setAttribute('aria-labelledby', `tab-${tab}`);
   search.placeholder = LISTS[tab].placeholder;
-  search.hidden = tab === 'changes';
+  drawMachinesTab();
+  document.body.classList.toggle('at-machines', tab === 'machines');
+  search.hidden = tab === 'changes' || tab === 'machines';
   if (search.value !== model.place.search) search.value = model.place.search;
   find('waited').hidden = tab !== 'locks';
   find('waited').setAttribute('aria-pressed', String(isWaited));
   find('new').hidden = tab !== 'keys';
   draw(find('folders'), ...(tab === 'keys' ? foldersOf(prefix) : []));
+}
+
+/** Most clusters have no machines. */
+function drawMachinesTab(): void {
+  const hasMachines = (model.cluster?.machines?.length ?? 0) > 0;
+  find('tab-machines').hidden = !hasMachines && model.place.tab !== 'machines';
 }
 
 /** The way to the folder that is shown, as buttons. */
@@ -119,7 +128,8 @@ for (const tab of TABS) {
 find('tabs').addEventListener('keydown', ({ key }) => {
   const by = { ArrowRight: 1, ArrowLeft: -1 }[key];
   if (by === undefined) return;
-  const tab = TABS.at((TABS.indexOf(model.place.tab) + by) % TABS.length)!;
+  const shown = TABS.filter((one) => !find(`tab-${one}`).hidden);
+  const tab = shown.at((shown.indexOf(model.place.tab) + by) % shown.length)!;
   model.openTab(tab);
   find(`tab-${tab}`).focus();
 });

@@ -49,6 +49,23 @@ dialog dl {
   display: block;
   font-size: 12.5px;
 }
+.items {
+  margin: 8px 0;
+}
+.items .buttons {
+  float: right;
+}
+.items code {
+  font: 12.5px/1.5 var(--mono-font);
+}
+.at-machines .details > p {
+  margin-top: 8px;
+}
+@media (min-width: 1000px) {
+  .at-machines .workbench {
+    grid-template-columns: 440px minmax(0, 1fr);
+  }
+}
 .left {
   display: block;
   height: 4px;

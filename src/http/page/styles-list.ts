@@ -100,6 +100,7 @@ export const LIST_STYLES = `
 }
 .tabs {
   display: flex;
+  flex-wrap: wrap;
   gap: 4px;
 }
 .tabs button {
@@ -227,6 +228,12 @@ export const LIST_STYLES = `
 .changes .row {
   grid-template-columns: 72px minmax(0, 0.8fr) minmax(0, 1.3fr) minmax(0, 1.3fr) minmax(0, 1.3fr);
 }
+.machines > * > .columns,
+.machines .row {
+  grid-template-columns: minmax(0, 1fr) 56px 56px 76px;
+}
+.machines .row > :not(:first-child),
+.machines .columns > :not(:first-child),
 .locks .row > :last-child,
 .locks .columns > :last-child,
 .sessions .row > :nth-last-child(-n + 3),
@@ -239,6 +246,10 @@ export const LIST_STYLES = `
 .row.late > :last-child {
   color: var(--warn-text);
   font-weight: 550;
+}
+.row.failing > :first-child,
+.row.failing > :last-child {
+  color: var(--warn-text);
 }
 .row.queue > :last-child {
   color: var(--ink);

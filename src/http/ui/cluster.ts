@@ -60,11 +60,14 @@ export class ClusterWatch {
       const samples = metrics.find(({ name }) => name === metric)?.samples ?? [];
       return samples.find(({ labels }) => labels?.['machine'] === machine)?.value ?? 0;
     };
-    const views = machines.map(({ name, version, waitsFor }) => ({
+    const views = machines.map(({ name, version, waitsFor, effects, deadLetters, divergedAt }) => ({
       name,
       version,
       bytes: valueOf('holdfast_machine_bytes', name),
       timers: valueOf('holdfast_machine_timers', name),
+      ...(effects ? { effects } : {}),
+      ...(deadLetters ? { deadLetters } : {}),
+      ...(divergedAt ? { divergedAt } : {}),
       ...(waitsFor === '' ? {} : { waitsFor }),
     }));
     return { machines: views };

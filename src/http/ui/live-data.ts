@@ -1,5 +1,5 @@
 import type { Registry } from '../../client/index.ts';
-import type { HttpNode } from '../http-node.ts';
+import type { HttpNode, PageRegistry } from '../http-node.ts';
 import { Visitors, type Visitor } from '../logins/visitor.ts';
 import { HttpError } from '../reply.ts';
 import { ClusterWatch } from './cluster.ts';
@@ -28,7 +28,7 @@ export class LiveData {
    *
    * @throws HttpError on a node with a state machine of its own
    */
-  registryOf(visitor: Visitor): Registry {
+  registryOf(visitor: Visitor): PageRegistry {
     const registry = this.#node.registryOf?.(visitor);
     if (registry !== undefined) return registry;
     const text = 'this node has a state machine of its own: no keys, locks or sessions';

@@ -8,6 +8,7 @@ import { deleteKey, keyAnswer, putKey } from './key.ts';
 import { keysView } from './keys.ts';
 import type { LiveData } from './live-data.ts';
 import { locksView } from './locks.ts';
+import { machineView, settle } from './machines.ts';
 import { momentIn } from './moment.ts';
 import { numberIn } from './parameters.ts';
 import { sessionsView } from './sessions.ts';
@@ -52,6 +53,14 @@ export const UI_ROUTES: readonly (readonly [string, Route])[] = [
       const registry = data.registryOf(visitor);
       return keyAnswer(registry, await momentIn(query, registry), query, visitor);
     }),
+  ],
+  [
+    'GET /ui/machine',
+    view((data, { query, visitor }) => machineView(data.registryOf(visitor), query)),
+  ],
+  [
+    'PUT /ui/dead-letter',
+    change(async (data, call) => settle(data.registryOf(call.visitor), await call.body.json())),
   ],
   [
     'PUT /ui/key',

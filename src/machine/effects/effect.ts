@@ -35,8 +35,7 @@ export interface EffectFailure {
   readonly isLast: boolean;
 }
 
-/** The most failures or dead letters in one command. */
-export const MAX_BATCH = 100;
+export { MAX_BATCH } from '../../registry/index.ts';
 export const MAX_ERROR_CHARS = 500;
 
 export function effectId(index: number, number: number): string {

@@ -15,12 +15,20 @@ export function firstEffects(tables: EffectTables, limit: number): ListedEffect<
   for (const [id, effect] of tables.effects.entries()) {
     const { length } = pending;
     if (length >= limit || length >= MAX_LISTED_EFFECTS || bytes >= MAX_LISTED_BYTES) break;
-    const note = tables.effectNotes.get(id) as EffectNote | undefined;
-    pending.push({ ...pendingEffect(String(id), effect), ...note });
+    pending.push(listedEffect(tables, String(id), effect));
     checkJson(pending.at(-1));
     bytes += lastSize();
   }
   return pending;
+}
+
+export function listedEffect(
+  tables: EffectTables,
+  id: string,
+  effect: unknown,
+): ListedEffect<unknown> {
+  const note = tables.effectNotes.get(id) as EffectNote | undefined;
+  return { ...pendingEffect(id, effect), ...note };
 }
 
 /**

@@ -319,7 +319,10 @@ export class State<S extends object> {
   }
 }
 
-function mapIn(field: unknown): Pick<MapField, 'kind' | 'table'> | undefined {
+/** The storage of a property, if it is a map. */
+export function mapIn(
+  field: unknown,
+): { readonly kind: MapKind; readonly table: Table | SortedTable } | undefined {
   if (field instanceof StateMap) return { kind: 'map', table: tableOf(field) };
   if (field instanceof SortedMap) return { kind: 'sorted', table: sortedTableOf(field) };
   return undefined;

@@ -138,11 +138,22 @@ export class Table {
     return this.#each(keyAt);
   }
 
-  *#each<T>(read: (page: Page, at: number) => T): Generator<T, undefined> {
+  /** Like `entries`, for those behind a key. Returns undefined if the table lacks the key. */
+  entriesAfter(key: StateKey): Generator<[StateKey, unknown], undefined> | undefined {
+    const place = this.#placesOf(key).get(key);
+    if (place === undefined) return undefined;
+    return this.#each(entryAt, this.#order.indexOf(this.#pageAt(place)), (place & (PAGE - 1)) + 1);
+  }
+
+  *#each<T>(
+    read: (page: Page, at: number) => T,
+    firstPage = 0,
+    firstPlace = 0,
+  ): Generator<T, undefined> {
     let order = this.#order;
-    for (let i = 0; i < order.length; i++) {
+    for (let i = firstPage, from = firstPlace; i < order.length; i++, from = 0) {
       const page = order[i]!;
-      for (let at = 0; at < page.keys.length; at++) {
+      for (let at = from; at < page.keys.length; at++) {
         if (page.keys[at] !== undefined) yield read(page, at);
         if (order !== this.#order) break;
       }

@@ -12,6 +12,7 @@ import {
 import type { Act } from '../act.ts';
 import { type Guest, RefusedCall } from '../guest.ts';
 import { refuse, show } from '../refusal.ts';
+import { isInspection } from '../language/machine-kinds.ts';
 import { CALENDAR_LEVEL } from '../language/timer-record.ts';
 import { describeDivergence } from '../machine-digests.ts';
 import type { RegistryState } from '../state.ts';
@@ -278,7 +279,7 @@ export function askMachine(
 ): MachineReply | RegistryRefusal {
   const machine = inForce(state, name);
   if ('code' in machine) return machine;
-  const rejection = refuseDiverged(state, name);
+  const rejection = isInspection(body) ? undefined : refuseDiverged(state, name);
   if (rejection !== undefined) return rejection;
   try {
     const payload = machine.guest.query(body);

@@ -16,6 +16,7 @@ export * from './clock-steps.ts';
 export { leaseWith, NO_LEASE } from './lease-id.ts';
 export { checkNamedLimits, defaultLimits, limitsAt, resolveLimits } from './limits.ts';
 export type { RegistryLimits } from './limit-types.ts';
+export * from './machine-kinds.ts';
 export type * from './machine-types.ts';
 export * from './timer-record.ts';
 export { decodeMapOptions } from './map-definition.ts';

@@ -2,6 +2,8 @@
 import { unreachable } from '../../base/index.ts';
 import { FIRST_CLIENT_KEY } from '../language/reserved-keys.ts';
 import type { SessionId } from '../language/basics.ts';
+import { QueryKind } from '../language/machine-kinds.ts';
+import type { MachineQuery } from '../language/machine-types.ts';
 import type { RegistryQuery } from '../language/query-types.ts';
 import {
   ADMIN,
@@ -55,7 +57,7 @@ export function needsOfQuery(query: RegistryQuery, now: Circumstances): Requirem
     case 'owners':
       return SEE_SESSIONS;
     case 'machine':
-      return [named('machines', 'read', query.machine)];
+      return needsOfMachineQuery(query);
     case 'treeHash':
     case 'treeBucket':
     case 'treeKeys':
@@ -70,4 +72,12 @@ export function needsOfQuery(query: RegistryQuery, now: Circumstances): Requirem
     default:
       return unreachable(query);
   }
+}
+
+function needsOfMachineQuery({ machine, body: [kind] }: MachineQuery): Requirements {
+  // Encoding a command is the first step of proposing it.
+  if (kind === QueryKind.encode) return [named('machines', 'write', machine)];
+  const read = named('machines', 'read', machine);
+  // The machine's `query` may be written to hide parts of the state from its readers.
+  return kind === QueryKind.state ? [read, ...OPERATE] : [read];
 }

@@ -28,7 +28,7 @@ const GENERATORS: Generators = {
   rights: (s) => ({ all: s.flag() }),
   machine: (s) => {
     const { machine: name, body } = machine(s);
-    body[0] = s.pick([QueryKind.own, QueryKind.pending]);
+    body[0] = s.pick(Object.values(QueryKind));
     return { machine: name, body };
   },
   pastLocks: (s) => ({ ...range(s), revision: revision(s), limit: limit(s) }),

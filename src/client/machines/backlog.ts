@@ -1,9 +1,9 @@
 /** The calls that show and settle a machine's work: timers, pending effects and dead letters. */
-import { byteStringToUtf8, HoldfastError } from '../base/index.ts';
-import type { RawMachine, RawWork, ReadOptions, WriteOptions } from '../client/index.ts';
-import { MAX_BATCH } from './effects/effect.ts';
+import { byteStringToUtf8, HoldfastError } from '../../base/index.ts';
+import { CommandKind, MAX_BATCH } from '../../registry/language/index.ts';
+import type { ReadOptions, WriteOptions } from '../api/keys.ts';
+import type { RawMachine, RawWork } from '../api/machines.ts';
 import {
-  CommandKind,
   decodeAnswer,
   decodeApplied,
   decodeMessage,
@@ -64,31 +64,17 @@ export class Backlog<C, E> implements BacklogCalls<C, E> {
   }
 
   async *timers(options?: ReadOptions): AsyncIterable<MachineTimer<C>> {
-    for await (const { id, header, body, next } of this.#machine.work('timers', options)) {
-      const { schedule, rule, attempts = 0, error } = header;
-      yield {
-        id,
-        command: this.#commandIn(body),
-        next,
-        ...(schedule !== undefined && { schedule: byteStringToUtf8(schedule) }),
-        ...(rule && { cron: rule.cron, timeZone: rule.timeZone }),
-        attempts,
-        ...(error !== undefined && { error }),
-      };
+    for await (const work of this.#machine.work('timers', options)) {
+      yield timerOf(work, this.#commandIn(work.body));
     }
   }
 
   async *deadLetters(options?: ReadOptions): AsyncIterable<DeadLetter<C, E>> {
-    for await (const work of this.#machine.work('deadLetters', options)) yield this.#letterOf(work);
-  }
-
-  #letterOf({ id, header, body }: RawWork): DeadLetter<C, E> {
-    const { schedule, attempts = 0, failedAt = 0 } = header;
-    const common = { id, error: byteStringToUtf8(header.error ?? ''), attempts, failedAt };
-    if (header.isEffect) return { type: 'effect', ...common, effect: decodeAnswer(body) as E };
-    const command = this.#commandIn(body);
-    if (schedule === undefined) return { type: 'timer', ...common, command };
-    return { type: 'schedule', ...common, command, schedule: byteStringToUtf8(schedule) };
+    for await (const work of this.#machine.work('deadLetters', options)) {
+      yield work.header.isEffect
+        ? failedEffect(work)
+        : failedTimer(work, this.#commandIn(work.body));
+    }
   }
 
   #commandIn(body: Uint8Array): C {
@@ -121,4 +107,32 @@ export class Backlog<C, E> implements BacklogCalls<C, E> {
     }
     return found;
   }
+}
+
+export function timerOf<C>({ id, header, next }: RawWork, command: C): MachineTimer<C> {
+  const { schedule, rule, attempts = 0, error } = header;
+  return {
+    id,
+    command,
+    next,
+    ...(schedule !== undefined && { schedule: byteStringToUtf8(schedule) }),
+    ...(rule && { cron: rule.cron, timeZone: rule.timeZone }),
+    attempts,
+    ...(error !== undefined && { error }),
+  };
+}
+
+export function failedEffect<E>(work: RawWork): DeadLetter<never, E> {
+  return { type: 'effect', ...failureOf(work), effect: decodeAnswer(work.body) as E };
+}
+
+export function failedTimer<C>(work: RawWork, command: C): DeadLetter<C, never> {
+  const { schedule } = work.header;
+  if (schedule === undefined) return { type: 'timer', ...failureOf(work), command };
+  return { type: 'schedule', ...failureOf(work), command, schedule: byteStringToUtf8(schedule) };
+}
+
+function failureOf({ id, header }: RawWork): Omit<DeadLetter<never, never>, 'type'> {
+  const { error = '', attempts = 0, failedAt = 0 } = header;
+  return { id, error: byteStringToUtf8(error), attempts, failedAt };
 }

@@ -1,0 +1,193 @@
+/** The commands that call one state machine: query, propose, watch, retry, discard and accept. */
+import type { Command } from 'commander';
+import { messageOf, printable } from '../../base/index.ts';
+import type { MachineInspector } from '../../client/machines/inspector.ts';
+import { numberOption } from '../context.ts';
+import { refused, usageError } from '../exit.ts';
+import { examples } from '../help.ts';
+import { itemsOf, jsonText, withConsistency, withMachine } from '../machine-context.ts';
+import {
+  outputTaken,
+  printJson,
+  printLine,
+  printResult,
+  printText,
+  table,
+  type Format,
+} from '../output.ts';
+import { readStdin } from '../stdin.ts';
+import { interruptible } from '../under-lock.ts';
+
+/** Reads the JSON of an argument, or of stdin for `-`. */
+async function jsonArgument(what: string, argument: string): Promise<unknown> {
+  // The decoder drops a byte order mark.
+  const text = argument === '-' ? new TextDecoder().decode(await readStdin()) : argument;
+  try {
+    return JSON.parse(text, (_, value: unknown) => {
+      if (value === Infinity || value === -Infinity) throw new RangeError('a number is too large');
+      return value;
+    });
+  } catch (error) {
+    const example = `write it in quotes of the shell, such as '{"seat":"12A"}' or '"text"'`;
+    throw usageError(`the ${what} is no JSON (${messageOf(error)}): ${example}`);
+  }
+}
+
+/** Prints what a machine returned. The simple format has only `result`, for pipes. */
+function printReturned(
+  format: Format,
+  returned: { readonly result: unknown; readonly revision: number },
+  none: string,
+): void {
+  const { result, revision } = returned;
+  if (format === 'table') printText(table(['result', 'revision'], [[jsonText(result), revision]]));
+  else printResult(format, { ...returned, result: result ?? null }, jsonText(result) ?? none);
+}
+
+function addQuery(machine: Command): void {
+  withConsistency(machine.command('query <machine> [json]'))
+    .description("print what the machine's `query` returns; - reads the request from stdin")
+    .addHelpText(
+      'after',
+      examples('holdfast machine query seats', `holdfast machine query orders '{"id":7}'`),
+    )
+    .action(async (name: string, json: string | undefined, _flags: object, command: Command) => {
+      const request = json === undefined ? undefined : await jsonArgument('query', json);
+      await withMachine(command, name, async (inspector, format) => {
+        printReturned(format, await inspector.query(request), 'null');
+      });
+    });
+}
+
+function addPropose(machine: Command): void {
+  machine
+    .command('propose <machine> <json>')
+    .description('apply one command and print its result; - reads the command from stdin')
+    .addHelpText(
+      'after',
+      `
+A node checks the command with the machine's schema, and encodes it with its codec.
+${examples(`holdfast machine propose seats '{"seat":"12A","name":"Ann"}'`)}`,
+    )
+    .action(async (name: string, json: string, _flags: object, command: Command) => {
+      const given = await jsonArgument('command', json);
+      const propose = async (inspector: MachineInspector, format: Format): Promise<void> =>
+        printReturned(format, await inspector.propose(given), 'OK');
+      await withMachine(command, name, propose, { exactlyOnce: true });
+    });
+}
+
+interface WatchFlags {
+  readonly topic?: string;
+  readonly from?: string;
+  readonly count?: string;
+}
+
+function addWatch(machine: Command): void {
+  machine
+    .command('watch <machine>')
+    .description('print the events that a machine emits, until Ctrl-C')
+    .option('--topic <topic>', 'only the events under this topic')
+    .option('--from <revision>', 'start at this revision instead of the next one')
+    .option('--count <events>', 'stop after this many events')
+    .addHelpText('after', examples('holdfast machine watch orders --topic trades -w json'))
+    .action(async (name: string, flags: WatchFlags, command: Command) => {
+      const count = flags.count === undefined ? Infinity : numberOption('--count', flags.count);
+      const options = {
+        ...(flags.topic !== undefined && { topic: flags.topic }),
+        ...(flags.from !== undefined && { from: numberOption('--from', flags.from) }),
+      };
+      await withMachine(command, name, async ({ raw }, format) => {
+        const stopping = interruptible('the end');
+        try {
+          await using events = raw.watch({ ...options, signal: stopping.signal });
+          let seen = 0;
+          for await (const { revision, topic, event } of events) {
+            if (format === 'json') printJson({ revision, topic, event });
+            else printLine(`${revision}\t${printable(topic) || '-'}\t${jsonText(event)}`);
+            await outputTaken();
+            if (++seen >= count) break;
+          }
+        } finally {
+          stopping.end();
+        }
+      });
+    });
+}
+
+const SETTLEMENTS = {
+  retry: { done: 'retried', help: 'run dead letters again, with their ids and no attempts used' },
+  discard: { done: 'discarded', help: 'delete dead letters' },
+} as const;
+
+/** With `--all`, so many ids are collected before they are sent. */
+const BATCH = 500;
+
+/** The list moves on by id, so a letter that fails again meanwhile is not taken twice. */
+async function settleAll(
+  inspector: MachineInspector,
+  action: keyof typeof SETTLEMENTS,
+): Promise<number> {
+  let count = 0;
+  const ids: string[] = [];
+  for await (const { id } of itemsOf((page) => inspector.deadLetters(page))) {
+    if (ids.push(id) === BATCH) count += await inspector.backlog[action](ids.splice(0));
+  }
+  return count + (await inspector.backlog[action](ids));
+}
+
+function addSettlement(machine: Command, action: keyof typeof SETTLEMENTS): void {
+  const { done, help } = SETTLEMENTS[action];
+  machine
+    .command(`${action} <machine> [ids...]`)
+    .description(help)
+    .option('--all', 'every dead letter of the machine')
+    .addHelpText(
+      'after',
+      `
+Exit code: 1 if one of the ids is no dead letter; the others are ${done} all the same.
+${examples(`holdfast machine ${action} jobs 1207/1`, `holdfast machine ${action} jobs --all`)}`,
+    )
+    .action(async (name: string, given: string[], { all }: { all?: true }, command: Command) => {
+      const ids = [...new Set(given)];
+      const list = `\`holdfast machine dead-letters ${name}\``;
+      if ((all === true) === ids.length > 0)
+        throw usageError(`give either ids from ${list}, or --all`);
+      const settle = async (inspector: MachineInspector, format: Format): Promise<void> => {
+        const count = await (all ? settleAll(inspector, action) : inspector.backlog[action](ids));
+        printResult(format, { machine: name, [done]: count }, `${count} ${done}`);
+        if (count >= ids.length) return;
+        const missing = `no dead letter for ${ids.length - count} of ${ids.length} ids`;
+        throw refused('not-found', `${missing}: see ${list}`);
+      };
+      await withMachine(command, name, settle, { exactlyOnce: true });
+    });
+}
+
+function addAccept(machine: Command): void {
+  machine
+    .command('accept <machine>')
+    .description('have nodes whose results differ serve the machine again, as they have it')
+    .addHelpText(
+      'after',
+      `
+This repairs nothing: each node keeps the state that it has. Look at it first with
+\`holdfast machine show\`, and compare the nodes with \`holdfast verify\`.
+${examples('holdfast machine accept seats')}`,
+    )
+    .action(async (name: string, _flags: object, command: Command) => {
+      await withMachine(command, name, async ({ raw }, format) => {
+        await raw.accept();
+        printResult(format, { machine: name, accepted: true }, 'OK');
+      });
+    });
+}
+
+export function addMachineCalls(machine: Command): void {
+  addQuery(machine);
+  addPropose(machine);
+  addWatch(machine);
+  addSettlement(machine, 'retry');
+  addSettlement(machine, 'discard');
+  addAccept(machine);
+}

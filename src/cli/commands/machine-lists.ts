@@ -1,0 +1,140 @@
+/** The commands that list what a machine holds: its state, timers, effects, dead letters. */
+import type { Command } from 'commander';
+import type { DeadLetter, MachineTimer } from '../../client/machines/backlog.ts';
+import type {
+  EffectItem,
+  Page,
+  PageRequest,
+  StateItem,
+  StateProperty,
+} from '../../client/machines/inspection.ts';
+import type { MachineInspector } from '../../client/machines/inspector.ts';
+import { numberOption } from '../context.ts';
+import { examples } from '../help.ts';
+import { itemsOf, jsonText, withConsistency, withMachine } from '../machine-context.ts';
+import type { Row } from '../output.ts';
+import { printList, type ListLook } from '../print-list.ts';
+
+interface ListFlags {
+  readonly limit?: string;
+}
+
+/** A list whose lines have the fields of its table. */
+function lookOf<Item>(columns: readonly string[], row: (item: Item) => Row): ListLook<Item> {
+  const rows = (item: Item): readonly Row[] => [row(item)];
+  return { json: (item) => item, lines: rows, columns, rows };
+}
+
+/** A timer may be set to a time that no `Date` can hold. */
+function dateText(ms: number | undefined): string | undefined {
+  return ms === undefined ? undefined : (new Date(ms).toJSON() ?? String(ms));
+}
+
+const PROPERTIES = lookOf<StateProperty>(['property', 'type', 'content'], (property) => {
+  const { name, type, bytes, entries, value } = property;
+  if (entries !== undefined) return [name, type, `entries=${entries} bytes=${bytes}`];
+  return [name, type, jsonText(value) ?? `bytes=${bytes}`];
+});
+
+const ENTRIES: ListLook<StateItem> = {
+  ...lookOf(['key', 'value'], ({ key, value }) => [jsonText(key), jsonText(value)]),
+  lines: ({ key, value }) => [(key === undefined ? [value] : [key, value]).map(jsonText)],
+};
+
+const TIMERS = lookOf<MachineTimer<unknown>>(
+  ['id', 'next', 'rule', 'command', 'attempts', 'error'],
+  ({ id, next, cron, timeZone, command, attempts, error }) => {
+    const rule = cron === undefined ? undefined : `${cron} ${timeZone}`;
+    return [id, dateText(next), rule, jsonText(command), attempts, error];
+  },
+);
+
+const EFFECTS = lookOf<EffectItem>(
+  ['id', 'since', 'effect', 'attempts', 'error'],
+  ({ id, date, effect, attempts = 0, error }) => [
+    id,
+    dateText(date),
+    jsonText(effect),
+    attempts,
+    error,
+  ],
+);
+
+const DEAD_LETTERS = lookOf<DeadLetter<unknown, unknown>>(
+  ['id', 'type', 'failed at', 'content', 'attempts', 'error'],
+  (letter) => {
+    const { id, type, failedAt, attempts, error } = letter;
+    const content = letter.type === 'effect' ? letter.effect : letter.command;
+    return [id, type, dateText(failedAt), jsonText(content), attempts, error];
+  },
+);
+
+function listCommand(machine: Command, usage: string, description: string): Command {
+  const command = machine.command(usage).description(description);
+  return withConsistency(command.option('--limit <count>', 'print at most so many'));
+}
+
+function limitOf({ limit }: ListFlags): number {
+  return limit === undefined ? Infinity : numberOption('--limit', limit);
+}
+
+function addShow(machine: Command): void {
+  listCommand(
+    machine,
+    'show <machine> [property]',
+    "list the properties of a machine's state, or print one",
+  )
+    .addHelpText(
+      'after',
+      `
+A map is read in pages, so entries that change meanwhile may be missed or repeated. The command
+takes the permission to read the machine, and \`operate\`.
+${examples('holdfast machine show seats', 'holdfast machine show seats taken --limit 20')}`,
+    )
+    .action(
+      async (name: string, property: string | undefined, flags: ListFlags, command: Command) => {
+        const limit = limitOf(flags);
+        await withMachine(command, name, async (inspector, format) => {
+          if (property === undefined) {
+            await printList(format, (await inspector.properties()).slice(0, limit), PROPERTIES);
+          } else {
+            await printList(
+              format,
+              itemsOf((page) => inspector.entries(property, page), limit),
+              ENTRIES,
+            );
+          }
+        });
+      },
+    );
+}
+
+function addList<Item>(
+  machine: Command,
+  [list, description]: readonly [string, string],
+  read: (inspector: MachineInspector, page: PageRequest) => Promise<Page<Item>>,
+  look: ListLook<Item>,
+): void {
+  listCommand(machine, `${list} <machine>`, description)
+    .addHelpText('after', examples(`holdfast machine ${list} nightly -w table`))
+    .action(async (name: string, flags: ListFlags, command: Command) => {
+      const limit = limitOf(flags);
+      await withMachine(command, name, (inspector, format) =>
+        printList(
+          format,
+          itemsOf((page) => read(inspector, page), limit),
+          look,
+        ),
+      );
+    });
+}
+
+export function addMachineLists(machine: Command): void {
+  addShow(machine);
+  const timers = ['timers', 'list the timers and schedules that wait'] as const;
+  addList(machine, timers, (one, page) => one.timers(page), TIMERS);
+  const effects = ['effects', 'list the effects that are not done yet, oldest first'] as const;
+  addList(machine, effects, (one, page) => one.effects(page), EFFECTS);
+  const letters = ['dead-letters', 'list the timers and effects that failed for good'] as const;
+  addList(machine, letters, (one, page) => one.deadLetters(page), DEAD_LETTERS);
+}

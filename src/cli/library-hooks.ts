@@ -1,0 +1,16 @@
+/** Hooks for Node.js's module loader, which resolve `holdfast` to the command's own copy. */
+let library = '';
+
+/** Takes the URL of `library.js`. The loader's thread cannot resolve it by itself. */
+export function initialize(url: string): void {
+  library = url;
+}
+
+export function resolve<Context, Result>(
+  specifier: string,
+  context: Context,
+  next: (specifier: string, context: Context) => Result,
+): Result | { readonly url: string; readonly shortCircuit: true } {
+  const isLibrary = specifier === 'holdfast' || specifier === 'holdfast/client';
+  return isLibrary ? { url: library, shortCircuit: true } : next(specifier, context);
+}

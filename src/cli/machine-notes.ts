@@ -1,0 +1,41 @@
+/** What `status` and `machine list` say about a state machine that needs attention. */
+import type { StatusReport } from '../client/index.ts';
+
+type MachineReport = NonNullable<StatusReport['machines']>[number];
+type Waiting = Pick<MachineReport, 'oldestEffectMs'>;
+
+/** The alert HoldfastEffectOld has the same threshold. */
+const OLD_EFFECT_MS = 15 * 60_000;
+
+export function isOld({ oldestEffectMs = 0 }: Waiting): boolean {
+  return oldestEffectMs > OLD_EFFECT_MS;
+}
+
+/** How long the oldest effect has waited, such as `40s`, `17m` or `5h`. */
+export function waitText({ oldestEffectMs = 0 }: Waiting): string {
+  const seconds = Math.floor(oldestEffectMs / 1000);
+  if (seconds < 120) return `${seconds}s`;
+  return seconds < 7200 ? `${Math.floor(seconds / 60)}m` : `${Math.floor(seconds / 3600)}h`;
+}
+
+export function machineNote(machine: MachineReport): string {
+  const {
+    name,
+    newest,
+    waitsFor,
+    effects,
+    lacksHandler,
+    deadLetters = 0,
+    divergedAt = 0,
+  } = machine;
+  const notes = [
+    divergedAt === 0
+      ? ''
+      : `machine ${name}: not served, its results differ since log index ${divergedAt}`,
+    waitsFor === '' ? '' : `machine ${name} ${newest}: ${waitsFor}`,
+    lacksHandler ? `machine ${name}: no handler for the effects that wait (${effects})` : '',
+    isOld(machine) ? `machine ${name}: an effect has waited for ${waitText(machine)}` : '',
+    deadLetters === 0 ? '' : `machine ${name}: dead letters (${deadLetters})`,
+  ];
+  return notes.filter((note) => note !== '').join('; ');
+}

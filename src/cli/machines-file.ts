@@ -1,0 +1,96 @@
+/** Loads the file of `--machines`: a module with the definitions of state machines. */
+import { statSync } from 'node:fs';
+import Module from 'node:module';
+import { resolve as absolute } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { messageOf } from '../base/index.ts';
+import type { HoldfastNode, RegistryNodeOptions } from '../index.ts';
+import { usageError } from './exit.ts';
+
+type Machines = NonNullable<RegistryNodeOptions['machines']>;
+
+/** What the file exports. */
+export interface MachinesFile {
+  readonly machines: Machines;
+  /** Called once the node runs, to give it the handlers of effects. */
+  readonly start?: ((node: HoldfastNode) => unknown) | undefined;
+}
+
+const FORM = 'write `export const machines = { orders }`, with what defineStateMachine returned';
+/** How long timers and connections that the file has opened may delay the end of the process. */
+const LINGER_MS = 1_000;
+
+/** Whether the hooks of the module loader are registered, which precedes the first file. */
+let isShared = false;
+
+/** @throws ExitError that says what is wrong with the file */
+export async function loadMachines(file: string): Promise<MachinesFile> {
+  const wrong = (text: string): Error => usageError(`--machines ${file}: ${text}`);
+  if (statSync(file, { throwIfNoEntry: false })?.isFile() !== true) {
+    throw wrong('there is no such file');
+  }
+  await shareLibrary();
+  const url = pathToFileURL(absolute(file)).href;
+  const { machines, start } = (await import(url).catch((error: unknown) => {
+    throw wrong(`it cannot be loaded: ${describe(error, file)}`);
+  })) as Partial<MachinesFile>;
+  const isTable = typeof machines === 'object' && machines !== null && !Array.isArray(machines);
+  if (!isTable || Object.keys(machines).length === 0)
+    throw wrong(`it exports no machines: ${FORM}`);
+  if (start !== undefined && typeof start !== 'function') {
+    throw wrong('its export `start` must be a function, which gets the node');
+  }
+  const { defineStateMachine } = await import('../index.ts');
+  const own = defineStateMachine({ state: () => ({}), apply: () => undefined }).guest() as object;
+  for (const [key, definition] of Object.entries(machines)) {
+    if (typeof definition?.guest !== 'function')
+      throw wrong(`machines.${key} is no definition: ${FORM}`);
+    // The node would not recognize the errors of another copy, and replicas could differ.
+    if (!(definition.guest() instanceof own.constructor)) {
+      const remedy = "use `import` from 'holdfast', and leave that package out of a bundle";
+      throw wrong(`machines.${key} was defined by another copy of Holdfast: ${remedy}`);
+    }
+  }
+  return { machines, start };
+}
+
+/** Calls the file's `start`. A failure does not stop the node, which the cluster may need. */
+export async function startMachines({ start }: MachinesFile, node: HoldfastNode): Promise<void> {
+  try {
+    await start?.(node);
+  } catch (error) {
+    const remedy = 'The node goes on: restart it to call `start` again';
+    node.log('error', `\`start\` of --machines failed: ${messageOf(error)}. ${remedy}`);
+  }
+}
+
+/** Ends the process soon after its command, also if a file that was loaded holds it open. */
+export function exitDespiteMachines(): void {
+  if (isShared) setTimeout(() => process.exit(), LINGER_MS).unref();
+}
+
+/** This also serves a file that has no `node_modules` beside it, as in a container. */
+async function shareLibrary(): Promise<void> {
+  if (isShared) return;
+  isShared = true;
+  // In the bundle, `import.meta.url` would lead to the modules that it was made of.
+  const library = import.meta.resolve('./library.js');
+  // Node.js 20 has only `register`, which later releases deprecate.
+  const { registerHooks } = Module as { readonly registerHooks?: (hooks: object) => unknown };
+  if (registerHooks === undefined) {
+    Module.register(import.meta.resolve('./library-hooks.js'), { data: library });
+    return;
+  }
+  const { initialize, resolve } = await import('./library-hooks.ts');
+  initialize(library);
+  registerHooks({ resolve });
+}
+
+/** The error, and the place in the user's code or a way to find it. */
+function describe(error: unknown, file: string): string {
+  if (!(error instanceof Error)) return messageOf(error);
+  const text = `${error.name}: ${error.message}`;
+  if (error instanceof SyntaxError) return `${text}; \`node --check ${file}\` shows the line`;
+  const place = error.stack?.split(pathToFileURL(absolute(file)).href)[1]?.match(/^:(\d+)/);
+  return place ? `${text} (line ${place[1]})` : text;
+}

@@ -1,0 +1,58 @@
+/** The queries by which a client without the definition inspects a machine, and their responses. */
+import type { ErrorCode, ValueIssue } from '../../base/index.ts';
+
+/** A response has one of the two properties. */
+export interface Inspected<T> {
+  readonly result?: T;
+  readonly error?: {
+    readonly code: ErrorCode;
+    readonly message: string;
+    readonly issues?: readonly ValueIssue[] | undefined;
+  };
+}
+
+export interface PageRequest {
+  /** The `next` of the page before. */
+  readonly after?: string | undefined;
+  /** The most items. A page of large items has fewer. */
+  readonly limit: number;
+}
+
+/** Each page is from the latest state, so items that change meanwhile may be missed or repeated. */
+export interface Page<Item> {
+  readonly items: readonly Item[];
+  /** Absent on the last page. */
+  readonly next?: string;
+}
+
+/** A property in the overview of a state. */
+export interface StateProperty {
+  readonly name: string;
+  readonly type: 'value' | 'StateMap' | 'SortedMap';
+  /** About its size as JSON. */
+  readonly bytes: number;
+  /** The number of entries of a map. */
+  readonly entries?: number;
+  /** Absent for a map, and for a value that is long or undefined. */
+  readonly value?: unknown;
+}
+
+/** An entry of a map. A property that is no map has one item, without a key. */
+export interface StateItem {
+  readonly key?: string | number | readonly (string | number)[];
+  readonly value: unknown;
+}
+
+/** An effect that is not acknowledged. Below level 4 it has no date, attempts or error. */
+export interface EffectItem {
+  readonly id: string;
+  readonly effect: unknown;
+  readonly date?: number;
+  readonly attempts?: number;
+  readonly error?: string;
+}
+
+export interface EncodedCommand {
+  readonly base64: string;
+  readonly needs: number;
+}

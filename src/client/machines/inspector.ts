@@ -1,0 +1,157 @@
+/** The calls of a state machine for tools that lack its definition. The node helps them. */
+import { HoldfastError } from '../../base/index.ts';
+import { QueryKind } from '../../registry/language/index.ts';
+import type { ReadOptions } from '../api/keys.ts';
+import type { NamedMachine, RawMachine, RawWork } from '../api/machines.ts';
+import {
+  Backlog,
+  failedEffect,
+  failedTimer,
+  timerOf,
+  type DeadLetter,
+  type MachineTimer,
+} from './backlog.ts';
+import type {
+  EffectItem,
+  EncodedCommand,
+  Inspected,
+  Page,
+  PageRequest,
+  StateItem,
+  StateProperty,
+} from './inspection.ts';
+import {
+  decodeAnswer,
+  decodeApplied,
+  decodeMessage,
+  encodeMessage,
+  type Applied,
+} from './messages.ts';
+
+/** A page of timers or dead letters ends at this size. */
+const MAX_PAGE_BYTES = 1 << 20;
+
+/** Returns a definition for `client.machine`. `options` hold for all its reads. */
+export function inspectorOf(
+  name: string,
+  options: ReadOptions = {},
+): NamedMachine<MachineInspector> {
+  return { name, callsOver: (machine) => new MachineInspector(machine, options) };
+}
+
+export class MachineInspector {
+  readonly raw: RawMachine;
+  readonly backlog: Pick<Backlog<unknown, unknown>, 'retry' | 'discard'>;
+  readonly #options: ReadOptions;
+
+  constructor(machine: RawMachine, options: ReadOptions) {
+    this.raw = machine;
+    this.backlog = new Backlog(machine, undefined);
+    this.#options = options;
+  }
+
+  properties(): Promise<readonly StateProperty[]> {
+    return this.#inspect(QueryKind.state, undefined);
+  }
+
+  entries(property: string, page: PageRequest): Promise<Page<StateItem>> {
+    return this.#inspect(QueryKind.state, { ...page, property });
+  }
+
+  effects(page: PageRequest): Promise<Page<EffectItem>> {
+    return this.#inspect(QueryKind.effects, page);
+  }
+
+  timers(page: PageRequest): Promise<Page<MachineTimer<unknown>>> {
+    return this.#work('timers', page, async (work, command) => timerOf(work, await command()));
+  }
+
+  deadLetters(page: PageRequest): Promise<Page<DeadLetter<unknown, unknown>>> {
+    return this.#work<DeadLetter<unknown, unknown>>('deadLetters', page, async (work, command) =>
+      work.header.isEffect ? failedEffect(work) : failedTimer(work, await command()),
+    );
+  }
+
+  async query(request: unknown): Promise<{ readonly result: unknown; readonly revision: number }> {
+    const body = encodeMessage(QueryKind.own, request);
+    const { payload, revision } = await this.raw.query(body, this.#options);
+    return { result: decodeAnswer(payload), revision };
+  }
+
+  /** The node applies the machine's schema, `needs` and codec, as a client with them would. */
+  async propose(command: unknown): Promise<Applied<unknown> & { readonly revision: number }> {
+    const { base64, needs } = await this.#inspect<EncodedCommand>(QueryKind.encode, command);
+    const body = Buffer.from(base64, 'base64');
+    const { payload, revision } = await this.raw.propose({ body, needs });
+    return { ...decodeApplied(payload), revision };
+  }
+
+  async #work<Item>(
+    kind: 'timers' | 'deadLetters',
+    { after, limit }: PageRequest,
+    itemOf: (work: RawWork, command: () => Promise<unknown>) => Promise<Item>,
+  ): Promise<Page<Item>> {
+    // This also rejects a misspelt name, whose lists would be empty.
+    const hasCodec = await this.#hasCodec();
+    const items: Item[] = [];
+    let [bytes, next] = [0, ''];
+    for await (const work of this.raw.work(kind, { ...this.#options, after })) {
+      if (items.length >= limit || bytes >= MAX_PAGE_BYTES) return { items, next };
+      const { body } = work;
+      items.push(
+        await itemOf(work, async () => (hasCodec ? await this.#decode(body) : decodeMessage(body))),
+      );
+      bytes += body.length;
+      next = work.cursor;
+    }
+    return { items };
+  }
+
+  /** A command that the codec cannot read is a likely dead letter, so it is shown as bytes. */
+  async #decode(body: Uint8Array): Promise<unknown> {
+    try {
+      return await this.#ask(QueryKind.decode, Buffer.from(body).toString('base64'));
+    } catch (error) {
+      if (!isInvalid(error)) throw error;
+      return { base64: Buffer.from(body.subarray(1)).toString('base64') };
+    }
+  }
+
+  /** Every node that can be inspected responds to this query. */
+  async #hasCodec(): Promise<boolean> {
+    try {
+      return await this.#ask(QueryKind.decode, undefined);
+    } catch (cause) {
+      if (!isInvalid(cause)) throw cause;
+      const text = 'the node cannot show or encode for its machines: that needs release 0.4.0';
+      throw new HoldfastError('wrong-version', text, { cause });
+    }
+  }
+
+  async #inspect<T>(kind: number, request: unknown): Promise<T> {
+    try {
+      return await this.#ask(kind, request);
+    } catch (error) {
+      // An older node rejects a kind that it does not know with the code of a wrong request.
+      if (isInvalid(error)) {
+        await this.#hasCodec().catch((other: HoldfastError) => {
+          if (other.code === 'wrong-version') throw other;
+        });
+      }
+      throw error;
+    }
+  }
+
+  async #ask<T>(kind: number, request: unknown): Promise<T> {
+    const { payload } = await this.raw.query(encodeMessage(kind, request), this.#options);
+    const { result, error } = decodeAnswer(payload) as Inspected<T>;
+    if (error === undefined) return result as T;
+    const { code, message, issues } = error;
+    throw new HoldfastError(code, message, issues === undefined ? {} : { issues });
+  }
+}
+
+function isInvalid(error: unknown): boolean {
+  const code = error instanceof HoldfastError ? error.code : undefined;
+  return code === 'invalid-argument' || code === 'invalid-value';
+}

@@ -1,0 +1,37 @@
+/** The requests and responses of the routes about state machines. `data.ts` has the conventions. */
+
+export type MachinePart = 'state' | 'timers' | 'effects' | 'dead-letters';
+
+/** `GET /ui/machine?machine&part&property&after&limit`, from the node that responds. */
+export interface MachineItemsView {
+  readonly items: readonly MachineItem[];
+  readonly next?: string;
+}
+
+/** A property of the state, an entry of a map, a timer, an effect or a dead letter. */
+export interface MachineItem {
+  readonly id: string;
+  /** The beginning of the value, command or effect, as JSON. */
+  readonly text: string;
+  /** When a timer fires, an effect was made, or a dead letter failed. */
+  readonly at?: number | undefined;
+  /** The type of a property or dead letter, or the rule of a schedule. */
+  readonly note?: string | undefined;
+  readonly attempts?: number | undefined;
+  readonly error?: string | undefined;
+  /** The size of a property whose content takes another request. */
+  readonly bytes?: number | undefined;
+  readonly entries?: number | undefined;
+}
+
+/** The body of `PUT /ui/dead-letter`. */
+export interface Settlement {
+  readonly machine: string;
+  readonly id: string;
+  readonly action: 'retry' | 'discard';
+}
+
+export interface SettledView {
+  /** 0 if the dead letter was gone. */
+  readonly found: number;
+}

@@ -1,0 +1,163 @@
+/** The details of a machine: its state, timers, effects and dead letters, a page at a time. */
+import type { Text } from './data.ts';
+import { confirmDeletion } from './dialogs.ts';
+import type { Details } from './entry-details.ts';
+import type {
+  MachineItem,
+  MachineItemsView,
+  MachinePart,
+  SettledView,
+  Settlement,
+} from './machine-data.ts';
+import type { Model } from './model.ts';
+import { ask, DENIED_MS, NoAnswer, Refusal, send } from './server.ts';
+import { bytesText, lineText, momentText, nameText, plural } from './text.ts';
+import { button, h, type Child } from './tree.ts';
+
+const PAGE = 50;
+
+/** `when` stands before the date of an item. */
+const PARTS: readonly {
+  readonly part: MachinePart;
+  readonly label: string;
+  readonly when: string;
+}[] = [
+  { part: 'state', label: 'State', when: '' },
+  { part: 'timers', label: 'Timers', when: 'fires' },
+  { part: 'effects', label: 'Effects', when: 'since' },
+  { part: 'dead-letters', label: 'Dead letters', when: 'failed' },
+];
+
+interface Choice {
+  readonly part: MachinePart;
+  readonly property?: string;
+  /** The `after` of the second page and of each one up to the page that is shown. */
+  readonly cursors: readonly string[];
+}
+
+export class MachineDetails implements Details {
+  readonly #model: Model;
+  readonly #name: string;
+  #choice: Choice = { part: 'state', cursors: [] };
+  #view: MachineItemsView | undefined;
+  /** Why the list is not shown. */
+  #problem = '';
+  /** The outcome of the last retry or discard. */
+  #outcome = '';
+  /** The node logs each denied request, so the next one waits until then. */
+  #pausedUntil = 0;
+
+  constructor(model: Model, name: Text) {
+    this.#model = model;
+    this.#name = typeof name === 'string' ? name : nameText(name);
+  }
+
+  async load(): Promise<void> {
+    if (Date.now() < this.#pausedUntil) return;
+    const choice = this.#choice;
+    const { part, property, cursors } = choice;
+    const fields = { machine: this.#name, part, property, after: cursors.at(-1), limit: PAGE };
+    try {
+      const view = await ask<MachineItemsView>('machine', fields);
+      if (choice === this.#choice) [this.#view, this.#problem] = [view, ''];
+    } catch (error) {
+      if (error instanceof NoAnswer) return;
+      if (!(error instanceof Refusal)) throw error;
+      if (choice !== this.#choice) return;
+      [this.#view, this.#problem] = [undefined, error.message];
+      if (error.isDenied || error.isGuest) this.#pausedUntil = Date.now() + DENIED_MS;
+    }
+  }
+
+  content(): Child[] {
+    const { part, property } = this.#choice;
+    const parts = PARTS.map((one) =>
+      button(one.label, () => void this.#choose({ part: one.part, cursors: [] }), {
+        'aria-pressed': String(one.part === part),
+      }),
+    );
+    const items = this.#view?.items.map((item) => this.#item(item));
+    const notes = [
+      this.#model.place.at === undefined ? '' : 'Machines have no history: this is the present.',
+      property === undefined ? '' : `state.${lineText(property)}`,
+      this.#outcome,
+      items?.length === 0 ? 'There are none.' : '',
+    ];
+    return [
+      h('h2', { class: 'name' }, lineText(this.#name)),
+      h('p', { class: 'buttons' }, ...parts),
+      h('p', { class: 'problem', role: 'status' }, this.#problem),
+      h('p', { class: 'more', role: 'status' }, notes.filter((note) => note !== '').join(' ')),
+      h('ol', { class: 'places items' }, ...(items ?? [])),
+      h('p', { class: 'buttons' }, ...this.#pageButtons()),
+    ];
+  }
+
+  #item({ id, text, at, note, attempts = 0, error, bytes, entries }: MachineItem): Child {
+    const { part } = this.#choice;
+    const { when } = PARTS.find((one) => one.part === part)!;
+    const facts = [
+      note === undefined ? '' : lineText(note),
+      entries === undefined ? '' : plural(entries, 'entry', 'entries'),
+      bytes === undefined ? '' : bytesText(bytes),
+      at === undefined ? '' : `${when} ${momentText(at, this.#model.now)}`,
+      attempts === 0 ? '' : plural(attempts, 'failed attempt'),
+    ];
+    const open = (): void => void this.#choose({ part, property: id, cursors: [] });
+    const discard = (): void =>
+      confirmDeletion(
+        `Delete dead letter ${lineText(id)}?`,
+        () => void this.#settle(id, 'discard'),
+      );
+    const actions = [
+      button('Retry', () => void this.#settle(id, 'retry')),
+      button('Discard …', discard),
+    ];
+    return h(
+      'li',
+      {},
+      h('span', { class: 'buttons' }, ...(part === 'dead-letters' ? actions : [])),
+      bytes === undefined
+        ? h('b', {}, lineText(id))
+        : button(lineText(id), open, { class: 'link' }),
+      h('span', { class: 'more' }, facts.filter((fact) => fact !== '').join(', ')),
+      h('code', {}, lineText(text)),
+      h('p', { class: 'problem' }, lineText(error ?? '')),
+    );
+  }
+
+  #pageButtons(): Child[] {
+    const { cursors } = this.#choice;
+    const next = this.#view?.next;
+    if (cursors.length === 0 && next === undefined) return [];
+    const turn = (to: readonly string[]): void =>
+      void this.#choose({ ...this.#choice, cursors: to });
+    return [
+      button('Previous', () => turn(cursors.slice(0, -1)), { disabled: cursors.length === 0 }),
+      button('Next', () => turn([...cursors, next ?? '']), { disabled: next === undefined }),
+    ];
+  }
+
+  async #choose(choice: Choice): Promise<void> {
+    this.#choice = choice;
+    [this.#view, this.#problem, this.#outcome, this.#pausedUntil] = [undefined, '', '', 0];
+    this.#model.changed();
+    await this.load();
+    this.#model.changed();
+  }
+
+  async #settle(id: string, action: Settlement['action']): Promise<void> {
+    const body: Settlement = { machine: this.#name, id, action };
+    try {
+      const { found } = await send<SettledView>('PUT', 'dead-letter', {}, body);
+      const done = action === 'retry' ? 'runs again' : 'is discarded';
+      this.#outcome = `${lineText(id)} ${found === 0 ? 'is no dead letter any more' : done}.`;
+    } catch (error) {
+      if (error instanceof Refusal) this.#outcome = error.message;
+      else if (error instanceof NoAnswer) this.#outcome = 'The node did not respond.';
+      else throw error;
+    }
+    await this.load();
+    this.#model.changed();
+  }
+}

@@ -1,0 +1,65 @@
+/** The tab of state machines on the live page of a real node, in a real browser. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
+import { defineStateMachine, Holdfast, MemoryLogStore, ofType, StateMap } from '../../src/index.ts';
+import { browser, shows } from './browser.ts';
+
+/** Nothing in a key, a value or an error is markup. */
+const MARKUP = '<img src=x>';
+
+const mails = defineStateMachine({
+  name: 'mails',
+  effect: ofType<string>(),
+  state: () => ({ sender: 'ada', known: new StateMap<string, string>() }),
+  apply({ known }, _command: 'fill', { effect, schedule }) {
+    for (let i = 0; i < 60; i++) known.set(`${MARKUP} ${i}`, MARKUP);
+    for (const to of ['north', MARKUP]) effect(to);
+    schedule('digest', { cron: '0 2 1 1 *', timeZone: 'Europe/Berlin' }, 'fill');
+  },
+});
+
+test('[SM-226] the page shows what a machine holds, and settles its dead letters', async () => {
+  const options = { id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore(), http: true };
+  await using node = await Holdfast.start({
+    ...options,
+    machines: { mails },
+    log: () => undefined,
+  });
+  while (node.status().level?.level !== NEWEST_LEVEL) await new Promise(setImmediate);
+  const [failed, sent] = [new Set<string>(), [] as string[]];
+  const send = (to: string): void => {
+    if (failed.has(to)) return void sent.push(to);
+    failed.add(to);
+    throw new Error(`${to} does not respond`);
+  };
+  void node.machine(mails).effects(send, { attempts: 1 });
+  await node.machine(mails).propose('fill');
+  await using page = await browser.newPage({ viewport: { width: 1400, height: 900 } });
+  page.setDefaultTimeout(20_000);
+  const press = (name: string): Promise<void> => page.getByRole('button', { name }).click();
+  const items = page.locator('#details li');
+
+  await page.goto(`http://${node.address}/`);
+  await page.getByRole('tab', { name: 'Machines' }).click();
+  await page.locator('.row').filter({ hasText: 'mails' }).click();
+  await shows(page, '#details li', '"ada"');
+  await press('known');
+  await shows(page, '#details li', `${MARKUP} 49`);
+  assert.equal(await items.count(), 50);
+  await page.locator('#details').getByRole('button', { name: 'Next' }).click();
+  await shows(page, '#details li', `${MARKUP} 59`);
+  assert.equal(await items.count(), 10);
+  await press('Timers');
+  await shows(page, '#details li', '0 2 1 1 * Europe/Berlin, fires');
+
+  await press('Dead letters');
+  await shows(page, '#details li', `${MARKUP} does not respond`);
+  assert.equal(await page.locator('img').count(), 0);
+  await items.filter({ hasText: 'north' }).getByRole('button', { name: 'Retry' }).click();
+  await items.filter({ hasText: 'north' }).waitFor({ state: 'detached' });
+  await press('Discard …');
+  await press('Delete');
+  await shows(page, '#details', /is discarded\. There are none\./);
+  assert.deepEqual(sent, ['north']);
+});
