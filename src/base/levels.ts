@@ -56,6 +56,8 @@ export const LEVELS: readonly Level[] = [
       'errors of the registry have fields',
       'sessions that a client opened before it had a login pass to its user',
       'names of users may have a colon',
+      'tokens keep the date of their end, and end with the token that created them',
+      "users who are added through etcd's API log in by the common name of a certificate only",
     ],
   },
 ];

@@ -8,7 +8,7 @@ const NAMES = { '-': 'stdout', '/dev/stdout': 'stdout', '/dev/stderr': 'stderr' 
 const tried = Object.entries(NAMES).slice(0, process.env['HOLDFAST_LONG'] === '1' ? undefined : 1);
 
 for (const [name, stream] of tried) {
-  test(`[SRV-73] serve --audit ${name} writes its lines to ${stream}`, async (t) => {
+  test(`[WHO-851] serve --audit ${name} writes its lines to ${stream}`, async (t) => {
     const address = `127.0.0.1:${(await freePorts(1))[0]}`;
     const place = ['--id', 'a', '--listen', address, '--store', 'memory'];
     const node = startCli(['serve', ...place, '--audit', name]);

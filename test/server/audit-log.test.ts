@@ -164,7 +164,7 @@ test('[WHO-10] a write that may have been carried out says so', async () => {
   ]);
 });
 
-test('[SRV-73] a flood of failed logins leaves few lines, and hides no other address', () => {
+test('[WHO-850] a flood of failed logins leaves few lines, and hides no other address', () => {
   const lines: Record<string, unknown>[] = [];
   const append = (line: string): void => void lines.push(JSON.parse(line) as (typeof lines)[0]);
   const audit = new AuditLog({ metrics: [], append }, () => 0);

@@ -158,7 +158,7 @@ test('[SM-131] a follower of an idle cluster shows the time left by the calendar
   assert.equal(answer.rights.logins.get(id)!.endsAt - answer.time, HOUR);
 });
 
-test('[SM-131] a token that a token creates ends no later than that', () => {
+test('[SM-850] a token that a token creates ends no later than that', () => {
   const cluster = new Cluster(4);
   const parent = cluster.add({ endsAt: cluster.time + 2 * HOUR });
   cluster.outage(HOUR - 1);
@@ -168,7 +168,7 @@ test('[SM-131] a token that a token creates ends no later than that', () => {
   assert.deepEqual(left, [HOUR, HOUR, 5]);
 });
 
-test('[SM-131] tokens end with the token that created them, and outlast a password', () => {
+test('[SM-850] tokens end with the token that created them, and outlast a password', () => {
   const cluster = new Cluster(4);
   const user = cluster.addUser('service');
   const first = cluster.add({}, cluster.password);
@@ -185,7 +185,7 @@ test('[SM-131] tokens end with the token that created them, and outlast a passwo
   assert.deepEqual(cluster.logins, [password]);
 });
 
-test('[SM-131] at level 3 the end of a login removes no other, as in release 0.3', () => {
+test('[SM-850] at level 3 the end of a login removes no other, as in release 0.3', () => {
   const cluster = new Cluster(3);
   const parent = cluster.add({});
   const child = cluster.add({}, parent);

@@ -236,7 +236,7 @@ async function check({ ways, issue }: Row, cell: Cell): Promise<void> {
 describe('credentials', { concurrency: 4 }, () => {
   for (const [credential, row] of Object.entries(TABLE)) {
     for (const [cause, cell] of Object.entries(row.ends)) {
-      test(`[SRV-73] ${credential} ends with ${cause}`, () => check(row, cell));
+      test(`[SRV-850] ${credential} ends with ${cause}`, () => check(row, cell));
     }
   }
 });
@@ -250,12 +250,12 @@ async function losesB(own: Certified, end: (site: Site) => Promise<void> | void)
 }
 
 describe('members', { concurrency: true }, () => {
-  test('[NET-26] open connections between nodes end with their certificate', async () => {
+  test('[NET-850] open connections between nodes end with their certificate', async () => {
     const endsAt = Date.now() + LIFE_MS;
     await losesB(await certify('b', { by: ROOT, endsAt }), () => sleep(endsAt - Date.now()));
   });
 
-  test('[NET-26] open connections between nodes end with their authority', async () => {
+  test('[NET-850] open connections between nodes end with their authority', async () => {
     await losesB(await certify('b', { by: OTHER_ROOT }), removeOtherAuthority);
   });
 });

@@ -37,7 +37,7 @@ async function addByEtcd(site: Site, name: string): Promise<void> {
   await site.access.close();
 }
 
-test("[ETCD-30] a user of etcd's API logs in by the common name only", async () => {
+test("[ETCD-850] a user of etcd's API logs in by the common name only", async () => {
   await using site = await Site.start();
   await addByEtcd(site, 'root');
   assert.deepEqual(await accepting(site, await named('root', 'web')), ALL);
@@ -45,7 +45,7 @@ test("[ETCD-30] a user of etcd's API logs in by the common name only", async () 
   assert.deepEqual(await accepting(site, await named('web', 'CN=root')), []);
 });
 
-test('[ETCD-30] a user of level 3 logs in by a DNS name until it moves over', async () => {
+test('[ETCD-850] a user of level 3 logs in by a DNS name until it moves over', async () => {
   const lines: string[] = [];
   const log = (_: string, line: string): void => void lines.push(line);
   await using site = await Site.start(['a'], () => ({ holdLevel: true, log }));
@@ -64,7 +64,7 @@ test('[ETCD-30] a user of level 3 logs in by a DNS name until it moves over', as
   assert.deepEqual(await accepting(site, alternative), []);
 });
 
-test('[SM-131] at level 3 a token cannot create one that outlasts it', async () => {
+test('[SM-850] at level 3 a token cannot create one that outlasts it', async () => {
   await using site = await Site.start(['a'], () => ({ holdLevel: true }));
   const { token } = await site.access.createToken('ada', { expires: '1h' });
   await using client = await connect({ endpoints: [site.address], tls: { ca: site.ca }, token });
@@ -74,7 +74,7 @@ test('[SM-131] at level 3 a token cannot create one that outlasts it', async () 
   await access.createToken('ada', { expires: '59m' });
 });
 
-test('[SRV-73] each failed login is in the audit log, without its secret', LONG, async (t) => {
+test('[WHO-850] each failed login is in the audit log, without its secret', LONG, async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'holdfast-audit-'));
   t.after(() => rm(directory, { recursive: true }));
   const audit = join(directory, 'audit.jsonl');
