@@ -119,7 +119,9 @@ test('[ETCD-90] [ETCD-91] a range above 256 MiB is served from a few MiB', async
   await using node = await SmallNode.start(1024, [{ etcd: true }]);
   await using client = await connect({ endpoints: [node.address], requestTimeout: '60s' });
   const values = 270;
-  for (let i = 0; i < values; i++) await client.registry.put(`l/${i}`, new Uint8Array(MIB));
+  for (let i = 0; i < values; i++) {
+    await client.registry.put(`l/${i}`, new Uint8Array(MIB).fill(i % 100));
+  }
   await withoutStall(node, 'large values', async () => {
     const lengths = await Promise.all([
       grpcOf(node.address)('range', LARGE),

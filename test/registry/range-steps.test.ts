@@ -165,8 +165,13 @@ test('[REG-126] the last keys, the newest keys and their count take one step', (
 });
 
 test('[REG-125] long values are compared one in a step', () => {
-  const rig = filled(50, () => 'v'.repeat(100_000));
-  const { steps } = ask(rig, { sortBy: 'value' });
+  const rig = filled(50, (i) => `${'v'.repeat(100_001)}${99 - i}`);
+  const found = ask(rig, { sortBy: 'value', limit: 3 });
+  const { steps } = found;
+  assert.deepEqual(
+    recordsOf(found).map((record) => textOf(record)!.slice(-2)),
+    ['50', '51', '52'],
+  );
   assert.ok(steps > 50 * Math.log2(50), `${steps} steps`);
 });
 

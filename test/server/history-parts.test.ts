@@ -8,7 +8,7 @@ import { KeyVersion } from '../../src/registry/store/key-version.ts';
 import { eventFilter } from '../../src/server/watches/event-filter.ts';
 import { HistoryReader } from '../../src/server/watches/history-reader.ts';
 
-const CHANGES = 40_000;
+const CHANGES = 20_000;
 
 function change(key: string, modRevision: number): KeyVersion {
   return Object.assign(new KeyVersion(), { key, modRevision });
@@ -34,6 +34,6 @@ test('[ETCD-91] a large revision is read from history in parts, and sent as one'
     );
     from = slice.next;
   }
-  assert.deepEqual(scanned, [1, 16_384, 16_384, CHANGES - 2 * 16_384]);
+  assert.deepEqual(scanned, [1, 4096, 4096, 4096, 4096, CHANGES - 4 * 4096]);
   assert.deepEqual(sent, [['k'], keys.filter((key) => key.startsWith('k'))]);
 });

@@ -160,7 +160,7 @@ function partOf(
   start: ByteString,
   end: ByteString | undefined,
 ): EventsSince {
-  const part = changes.slice(skipped, skipped + MAX_SCANNED);
+  const part = changes.slice(skipped, skipped + MAX_CHANGES);
   const within = filterRevision(part, start, end);
   const revision = changes[0]!.modRevision;
   const found = { type: 'events', events: within ? [within] : [], scanned: part.length } as const;

@@ -97,11 +97,22 @@ function writeStored(writer: ByteWriter, stored: StoredValue): void {
 export function compareStored(a: StoredValue, b: StoredValue): number {
   if (typeof a === 'string' && typeof b === 'string') return a < b ? -1 : Number(a > b);
   const shared = Math.min(a.length, b.length);
-  for (let i = 0; i < shared; i++) {
+  const isLong = typeof a !== 'string' && typeof b !== 'string' && shared > MAX_STRING_VALUE;
+  for (let i = isLong ? equalWords(bytesOf(a), bytesOf(b)) : 0; i < shared; i++) {
     const difference = byteAt(a, i) - byteAt(b, i);
     if (difference !== 0) return difference;
   }
   return a.length - b.length;
+}
+
+/** The length of the common beginning, rounded down to words of four bytes. */
+function equalWords(a: Uint8Array, b: Uint8Array): number {
+  const one = new DataView(a.buffer, a.byteOffset, a.length);
+  const other = new DataView(b.buffer, b.byteOffset, b.length);
+  const last = Math.min(a.length, b.length) - 4;
+  let at = 0;
+  while (at <= last && one.getInt32(at, true) === other.getInt32(at, true)) at += 4;
+  return at;
 }
 
 function byteAt(stored: StoredValue, i: number): number {
