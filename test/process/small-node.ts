@@ -2,6 +2,7 @@
  * Nodes in a separate process, which is forked with a small heap. It ends with its parent. The
  * argument is a list of their options in JSON. Logs and reports are those of the first node.
  */
+import { existsSync, readFileSync } from 'node:fs';
 import { Holdfast, MemoryLogStore, type RegistryNodeOptions } from '../../src/index.ts';
 
 export type SmallOptions = Partial<Omit<RegistryNodeOptions, 'store' | 'log'>>;
@@ -17,6 +18,7 @@ export interface Report {
 }
 
 const SAMPLE_MS = 50;
+const THREAD_TIME = '/proc/thread-self/schedstat';
 
 const all = JSON.parse(process.argv[2]!) as readonly SmallOptions[];
 process.once('disconnect', () => process.exit());
@@ -49,16 +51,22 @@ function sample(): void {
 let stallMs = 0;
 let stallTimer: NodeJS.Timeout | undefined;
 
-/** Processor time includes other threads, and elapsed time other processes: the lesser counts. */
+/** The processor time of this thread on Linux. Elsewhere it includes the garbage collector's. */
+function processorMs(): number {
+  if (existsSync(THREAD_TIME)) return parseInt(readFileSync(THREAD_TIME, 'utf8'), 10) / 1e6;
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
+
 function timeStalls(): void {
-  let [usage, atMs] = [process.cpuUsage(), performance.now()];
+  let beforeMs = processorMs();
   stallMs = 0;
   clearInterval(stallTimer);
   stallTimer = setInterval(() => {
-    const { user, system } = process.cpuUsage(usage);
-    stallMs = Math.max(stallMs, Math.min((user + system) / 1000, performance.now() - atMs));
-    [usage, atMs] = [process.cpuUsage(), performance.now()];
-  }, 1);
+    const nowMs = processorMs();
+    stallMs = Math.max(stallMs, nowMs - beforeMs);
+    beforeMs = nowMs;
+  }, 2);
 }
 
 setInterval(sample, SAMPLE_MS);
