@@ -36,17 +36,18 @@ export class RightsProbe {
     );
   }
 
-  /** Logs in, and reads what the node can answer without a leader. */
-  async useToken({ id, token }: TokenLogin): Promise<void> {
+  /** Logs in and makes a local read. Resolves to whether that succeeded. */
+  async useToken({ id, token }: TokenLogin): Promise<boolean> {
     const what = { key: this.#node, value: { token: id } };
-    await this.#context.invoke('use-token', what, () =>
+    const answer = await this.#context.invoke('use-token', what, () =>
       this.#as({ token }).query('rights', OWN_RIGHTS, 'local'),
     );
+    return answer !== undefined;
   }
 
   /** Without such writes, a watch that should have ended would receive nothing. */
-  async put(caller: Caller, prefix: string = pick(this.#context, AREAS)): Promise<void> {
-    await this.#put(caller, anyKey(this.#context, prefix));
+  put(caller: Caller, prefix: string = pick(this.#context, AREAS)): Promise<boolean> {
+    return this.#put(caller, anyKey(this.#context, prefix));
   }
 
   /** Puts and deletes more keys than the quota allows, and counts them. */
@@ -68,7 +69,8 @@ export class RightsProbe {
     );
   }
 
-  async #put(caller: Caller, key: string): Promise<void> {
+  /** Resolves to whether the put succeeded. */
+  async #put(caller: Caller, key: string): Promise<boolean> {
     const put = {
       type: 'put',
       key,
@@ -77,12 +79,13 @@ export class RightsProbe {
       ephemeral: false,
       lock: false,
     } as const;
-    await this.#context.invoke(
+    const result = await this.#context.invoke(
       'put',
       { key, value: PRIVILEGED },
       () => this.#as(caller).propose('key', put),
       ({ revision }): Answer => ({ output: null, revision }),
     );
+    return result !== undefined;
   }
 
   /** Records the node's rollbacks before and after the call, since one may happen meanwhile. */

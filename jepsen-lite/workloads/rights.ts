@@ -15,19 +15,18 @@ import type { CreateWorkload, LoginContext, TokenLogin } from './workload.ts';
 
 /** The shares of the operator's steps that change rights, and that create a token. */
 const CHANGES = 0.4;
-const NEW_TOKENS = 0.1;
+const NEW_TOKENS = 0.25;
 /** How much of the time before access is closed goes into closing it. */
 const PREPARING = 0.8;
-/** The shares of a probe's steps that use a token, write, and fill the quota. */
-const PROBES = { token: 0.25, put: 0.5, quota: 0.2 };
+/** The share of a probe's writes after which it fills the quota. */
+const QUOTA_FILLS = 0.4;
 /** Faults may keep real processes from closing access. Enough to do so once all is healed. */
 const LAST_PREPARING_STEPS = 30;
 const MAX_PAUSE_MS = 40;
-const MAX_PROBE_PAUSE_MS = 80;
+const MAX_PROBE_PAUSE_MS = 160;
+const RETRY_PAUSE_MS = 20;
 const LOOK_AGAIN_MS = 25;
 const TOKEN_LIFETIME_MS = 300;
-/** Older tokens have ended at all nodes that have a leader. */
-const TOKENS_IN_USE = 8;
 /** Guests may write these keys whether access is closed or not, if the harness is a guest. */
 const OUTSIDE = 'rights-';
 
@@ -49,7 +48,8 @@ export const rightsWorkload: CreateWorkload = () => {
 class RightsRun {
   /** By user; undefined until access is closed. */
   #logins: ReadonlyMap<string, TokenLogin> | undefined = undefined;
-  #tokens: readonly TokenLogin[] = [];
+  /** The newest token with an end. */
+  #token: TokenLogin | undefined = undefined;
 
   async work(context: LoginContext, client: number): Promise<void> {
     const isReady = (): boolean => this.#logins !== undefined || context.stopped();
@@ -62,7 +62,10 @@ class RightsRun {
   }
 
   async operateAndProbe(context: LoginContext): Promise<void> {
-    const probing = context.connections.ids.map((node) => this.#probe(context, node));
+    const probing = context.connections.ids.flatMap((node) => [
+      this.#read(context, node),
+      this.#write(context, node),
+    ]);
     await Promise.all([this.#operate(context), ...probing]);
   }
 
@@ -81,23 +84,34 @@ class RightsRun {
 
   async #addToken(context: LoginContext, operator: RightsOperator): Promise<void> {
     if (!context.connections.hasTrueDates) return;
-    const token = await operator.createToken(TOKEN_LIFETIME_MS);
-    if (token !== undefined) this.#tokens = [...this.#tokens, token].slice(-TOKENS_IN_USE);
+    this.#token = (await operator.createToken(TOKEN_LIFETIME_MS)) ?? this.#token;
   }
 
-  async #probe(context: LoginContext, node: string): Promise<void> {
+  /** Reads need no leader, so they go on while writes wait for one. */
+  async #read(context: LoginContext, node: string): Promise<void> {
     const probe = new RightsProbe(context, node);
-    const happens = (share: number): boolean => context.random() < share;
+    let token: TokenLogin | undefined;
+    let rejected: TokenLogin | undefined;
     while (!context.stopped()) {
       await probe.askAsGuest();
-      if (this.#tokens.length > 0 && happens(PROBES.token)) {
-        await probe.useToken(pick(context, this.#tokens));
-      }
-      if (this.#logins !== undefined) {
-        if (happens(PROBES.put)) await this.#put(context, node);
-        if (happens(PROBES.quota)) await probe.fillQuota(this.#privileged(context));
+      // A node that is cut off knows no newer token, so each is used until the node rejects it.
+      if (this.#token !== rejected) token ??= this.#token;
+      if (token !== undefined && !(await probe.useToken(token))) {
+        [rejected, token] = [token, undefined];
       }
       await context.pause(context.random() * MAX_PROBE_PAUSE_MS);
+    }
+  }
+
+  /** A node that starts is empty for a moment only, so a write that fails is soon repeated. */
+  async #write(context: LoginContext, node: string): Promise<void> {
+    const probe = new RightsProbe(context, node);
+    while (!context.stopped()) {
+      const caller = this.#privileged(context);
+      const hasFailed = this.#logins !== undefined && !(await probe.put(caller));
+      const fills = this.#logins !== undefined && !hasFailed && context.random() < QUOTA_FILLS;
+      if (fills) await probe.fillQuota(this.#privileged(context));
+      await context.pause(context.random() * (hasFailed ? RETRY_PAUSE_MS : MAX_PROBE_PAUSE_MS));
     }
   }
 
@@ -106,7 +120,7 @@ class RightsRun {
     return connections.hasPrograms ? 'program' : (this.#logins?.get(ADMIN) ?? 'guest');
   }
 
-  #put(context: LoginContext, node: string): Promise<void> {
+  #put(context: LoginContext, node: string): Promise<boolean> {
     const caller = this.#privileged(context);
     return new RightsProbe(context, node).put(caller, caller === 'guest' ? OUTSIDE : undefined);
   }
@@ -136,6 +150,6 @@ class RightsRun {
     if (restored === undefined) return;
     const probe = new RightsProbe(context, restored);
     await probe.askAsGuest();
-    for (const token of this.#tokens.slice(-1)) await probe.useToken(token);
+    if (this.#token !== undefined) await probe.useToken(this.#token);
   }
 }
