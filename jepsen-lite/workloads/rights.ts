@@ -13,9 +13,8 @@ import { RightsUser } from './rights-user.ts';
 import type { Caller } from './single-nodes.ts';
 import type { CreateWorkload, LoginContext, TokenLogin } from './workload.ts';
 
-/** The shares of the operator's steps that change rights, and that create a token. */
+/** The share of the operator's steps that change rights. */
 const CHANGES = 0.4;
-const NEW_TOKENS = 0.25;
 /** How much of the time before access is closed goes into closing it. */
 const PREPARING = 0.8;
 /** The share of a probe's writes after which it fills the quota. */
@@ -66,7 +65,7 @@ class RightsRun {
       this.#read(context, node),
       this.#write(context, node),
     ]);
-    await Promise.all([this.#operate(context), ...probing]);
+    await Promise.all([this.#operate(context), this.#renewToken(context), ...probing]);
   }
 
   async #operate(context: LoginContext): Promise<void> {
@@ -76,9 +75,17 @@ class RightsRun {
       if (this.#logins === undefined) {
         if (context.random() < PREPARING) continue;
       } else if (context.random() < CHANGES) await operator.change();
-      else if (context.random() < NEW_TOKENS) await this.#addToken(context, operator);
       await this.#put(context, pick(context, context.connections.ids));
       await context.pause(context.random() * MAX_PAUSE_MS);
+    }
+  }
+
+  /** Whenever a node is cut off, it should know a token that has yet to end. */
+  async #renewToken(context: LoginContext): Promise<void> {
+    const operator = new RightsOperator(context);
+    while (!context.stopped()) {
+      if (this.#logins !== undefined) await this.#addToken(context, operator);
+      await context.pause(context.random() * TOKEN_LIFETIME_MS);
     }
   }
 

@@ -15,7 +15,6 @@ import {
   type RegistryAnswer,
   type RegistryCommand,
   type RegistryQuery,
-  type RegistryRefusal,
   type RegistryResult,
 } from '../../src/registry/index.ts';
 
@@ -107,6 +106,6 @@ function expected<Found extends RegistryResult | RegistryAnswer, Type extends st
 ): Extract<Found, { type: Type }> {
   if (found.type === type) return found as Extract<Found, { type: Type }>;
   if (found.type !== 'error') throw new Error(`expected ${type}, but got ${found.type}`);
-  const { code, message } = found as RegistryRefusal;
+  const { code, message } = found;
   throw new HoldfastError(code, message);
 }

@@ -209,11 +209,11 @@ test('[SM-125] the program of a node stays a node while that is reinstalled', as
   // The new node is empty for a moment only, so the program calls without a pause.
   const codes = new Set<string>();
   const note = (error: HoldfastError): unknown => codes.add(error.code);
-  let isOver = false;
+  const over = new AbortController();
   const calling = [0, 1, 2].map(async () => {
-    while (!isOver) await c.registry.increment('count').catch(note);
+    while (!over.signal.aborted) await c.registry.increment('count').catch(note);
   });
-  await reinstalled.finally(() => (isOver = true));
+  await reinstalled.finally(() => over.abort());
   await Promise.all(calling);
   await until('the node has another store', () => c.status().storeId !== storeId);
   const ofGuests = ['not-logged-in', 'denied', 'session-expired'];

@@ -19,7 +19,6 @@ import {
   type RegistryCommand,
   type RegistryQuery,
   type Revision,
-  type SessionId,
 } from '../../src/registry/index.ts';
 import { UnknownQueryError } from '../../src/registry/language/codec/query.ts';
 import { COMMANDS } from './doors.ts';
@@ -157,7 +156,7 @@ function run(steps: readonly Step[]): void {
     diverge(worlds, one);
     const { by, visible, own, queries, leases, watched } = one;
     for (const world of worlds) world.do(visible, { session: by });
-    same(own, (world) => world.do(own, { session: OWN as SessionId, login: world.login }));
+    same(own, (world) => world.do(own, { session: OWN, login: world.login }));
     for (const query of queries) same(query, (world) => world.answer(query));
     same(watched, (world) => world.watched(watched));
     same(leases, ({ machine, login, time }) => {

@@ -188,5 +188,5 @@ export function commandOn(names: readonly string[]): fc.Arbitrary<RegistryComman
       connect: fc.constant(undefined),
     }),
     fc.record({ type: fc.constant('tableErase'), ...inTable }),
-  ) as fc.Arbitrary<RegistryCommand>;
+  );
 }
