@@ -20,7 +20,7 @@ const PAGE: Readonly<Record<string, readonly string[] | 'totals'>> = {
   'GET /ui/cluster': 'totals',
   'GET /ui/pulse': 'totals',
   'GET /ui/timeline': [''],
-  'GET /ui/machine': ['name=pay'],
+  'GET /ui/machine': ['machine=pay'],
   'GET /ui/changes': ['', 'limit=1'],
   'GET /ui/locks': ['', 'search=pay', 'name=own/lock', 'name=pay/lock'],
   'GET /ui/sessions': ['', 'search=pay'],
