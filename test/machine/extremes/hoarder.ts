@@ -1,7 +1,7 @@
 /** A machine whose small commands make much of whatever a machine can make. */
 import { DefinedGuest } from '../../../src/machine/guest.ts';
 import { StateMap, type StateMachineOptions } from '../../../src/machine/index.ts';
-import { encodeCommand } from '../../../src/machine/messages.ts';
+import { encodeCommand, encodeMessage } from '../../../src/machine/messages.ts';
 import type { Guest, MachineCommand } from '../../../src/registry/index.ts';
 
 export const WAYS = [
@@ -13,6 +13,11 @@ export const WAYS = [
   'events',
   'timers',
   'later',
+  'topics',
+  'dates',
+  'schedules',
+  'throwers',
+  'throw',
   'result',
   'parse',
   'store',
@@ -44,10 +49,13 @@ function filled(size: number): string {
   return Buffer.alloc(size, 'x').toString('latin1');
 }
 
+const small = (name: string): Hoard => ({ way: 'text', name, size: 0 });
+
 const hoarder: Definition = {
   writes: ['k'],
   state: () => ({ all: new StateMap() }),
-  apply({ all }, { way, name, size, data }, { keys, effect, emit, after }) {
+  apply({ all }, { way, name, size, data }, context) {
+    const { keys, effect, emit, after, at, schedule, date } = context;
     const names = (): string[] => Array.from({ length: size / 400 }, (_, i) => `k/${name}/${i}`);
     if (way === 'text') all.set(name, filled(size));
     else if (way === 'objects')
@@ -61,6 +69,12 @@ const hoarder: Definition = {
     else if (way === 'events') emit(name, filled(size));
     else if (way === 'timers') for (const key of names()) after('1h', { way, name: key, size: 0 });
     else if (way === 'later') after(1, { way: 'text', name, size });
+    else if (way === 'topics')
+      for (let i = 0; i < size / 400; i++) emit(`${name}/${i % 2}`, filled(400));
+    else if (way === 'dates') for (const key of names()) at(date + 1e6, small(key));
+    else if (way === 'schedules') for (const key of names()) schedule(key, '@daily', small(key));
+    else if (way === 'throwers') after(1, { way: 'throw', name, size, data: filled(size) });
+    else if (way === 'throw') throw new Error(filled(size));
     else if (way === 'result') return filled(size);
     else if (way === 'parse') all.set('parsed', structuredClone(keys.get(name)?.json() ?? null));
     else if (way === 'store') all.set('stored', data ?? null);
@@ -76,4 +90,9 @@ export function machines(): ReadonlyMap<string, Guest> {
 
 export function hoard(command: Hoard): MachineCommand {
   return { type: 'machine', machine: 'm', needs: 1, body: encodeCommand(command, undefined) };
+}
+
+/** One of the commands of `CommandKind` that are not the user's. */
+export function upkeep(kind: number, value: unknown): MachineCommand {
+  return { type: 'machine', machine: 'm', needs: 1, body: encodeMessage(kind, value) };
 }

@@ -11,8 +11,11 @@ import {
   type RegistryResult,
   type Revision,
 } from '../../../src/registry/index.ts';
+import { MAX_BATCH, MAX_ERROR_CHARS } from '../../../src/machine/effects/effect.ts';
+import { CommandKind, decodeApplied } from '../../../src/machine/messages.ts';
+import { deadLettersOf } from '../support/calendar.ts';
 import { NONE, refused, resultOf, type Rig } from '../../registry/rig.ts';
-import { hoard, type Hoard } from './hoarder.ts';
+import { hoard, upkeep, type Hoard } from './hoarder.ts';
 import { fill, rigAt, SLACK } from './replicas.ts';
 import { nest } from './transactions.ts';
 
@@ -23,6 +26,7 @@ const LIMIT = 4 * MIB;
 /** Each burst asks for at least five times the limit. */
 const BURST = 250;
 const SIZE = 100_000;
+const LONG_ERROR = 'x'.repeat(MAX_ERROR_CHARS);
 const NOW = 0 as Revision;
 const NAMES = {
   type: 'range',
@@ -66,6 +70,19 @@ function kept(rig: Rig, command: RegistryCommand, sequence = 1): RegistryResult 
     : opened;
 }
 
+/** Makes an effect, and reports that its handler has failed. */
+function failedEffect(rig: Rig, size: number, isLast: boolean): RegistryResult {
+  const made = rig.do(hoard({ way: 'effect', name: '', size }));
+  if (made.type !== 'machine') return made;
+  const id = `${decodeApplied(made.payload).index}/0`;
+  return rig.do(upkeep(CommandKind.failures, [{ id, attempts: 1, error: LONG_ERROR, isLast }]));
+}
+
+function retryAll(rig: Rig): void {
+  const ids = deadLettersOf(rig).map(({ id }) => id);
+  rig.do(upkeep(CommandKind.retry, ids.slice(0, MAX_BATCH)));
+}
+
 const BURSTS: Record<string, (rig: Rig, i: number) => RegistryResult> = {
   'texts of a machine': ofMachine('text'),
   'objects of a machine': ofMachine('objects'),
@@ -77,6 +94,23 @@ const BURSTS: Record<string, (rig: Rig, i: number) => RegistryResult> = {
   'commands of timers': (rig, i) => {
     rig.time++;
     return ofMachine('later')(rig, i);
+  },
+  'events of alternating topics': ofMachine('topics'),
+  'timers with dates': ofMachine('dates'),
+  schedules: ofMachine('schedules'),
+  'dead letters of timers': (rig, i) => {
+    rig.time++;
+    return ofMachine('throwers')(rig, i);
+  },
+  'dead letters of effects': (rig) => failedEffect(rig, SIZE, true),
+  'errors of effects': (rig) => {
+    for (let i = 0; i < 20; i++) failedEffect(rig, 1, false);
+    return failedEffect(rig, 1, false);
+  },
+  'retried dead letters': (rig, i) => {
+    if (i % 10 === 0) retryAll(rig);
+    rig.time++;
+    return i % 2 === 0 ? ofMachine('throwers')(rig, i) : failedEffect(rig, SIZE, true);
   },
   'kept results of a machine': (rig) => kept(rig, hoard({ way: 'result', name: '', size: SIZE })),
   'keys of transactions': (rig, i) =>

@@ -31,6 +31,8 @@ export interface Known {
   readonly sessions: number[];
   /** The ids of users, roles and logins. */
   readonly ids: number[];
+  /** The ids of effects and dead letters. */
+  readonly work: string[];
   /** Every error message that the product has returned so far. */
   readonly messages: string[];
 }

@@ -5,6 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MIB, NEWEST_LEVEL } from '../../../src/base/index.ts';
+import { effectId } from '../../../src/machine/effects/effect.ts';
+import { decodeApplied } from '../../../src/machine/messages.ts';
 import {
   decodeAnswer,
   decodeCommand,
@@ -22,8 +24,10 @@ import {
 } from '../../../src/registry/index.ts';
 import { BARE_HEADER, isReservedForLeader } from '../../../src/registry/language/codec/command.ts';
 import { resultsIn } from '../../../src/registry/language/codec/joined.ts';
+import { timerId } from '../../../src/registry/language/reserved-keys.ts';
 import { NONE } from '../../registry/rig.ts';
 import { generate, header, TYPES } from './commands.ts';
+import { hoard } from './hoarder.ts';
 import { anyLeaseQuery, anyQuery } from './queries.ts';
 import { fill, ofNode, Replicas, rigAt, SLACK, timed } from './replicas.ts';
 import { COMMAND_BYTES, type Known, Source } from './source.ts';
@@ -36,7 +40,12 @@ const KEYS = 2_000;
 const MAX_STEP_MS = 100;
 const MEMORY = { heapBytes: 48 * MIB, totalBytes: 64 * MIB };
 /** Transactions and machines have the most ways to go wrong. */
-const MIX = [...TYPES, ...Array<'txn'>(16).fill('txn'), 'machine', 'machine', 'joined'] as const;
+const MIX = [
+  ...TYPES,
+  ...Array<'txn'>(16).fill('txn'),
+  ...Array<'machine'>(6).fill('machine'),
+  'joined',
+] as const;
 const ANY = 0 as Revision;
 
 function newKnown(): Known {
@@ -47,6 +56,7 @@ function newKnown(): Known {
     token: 1,
     sessions: [0],
     ids: [1],
+    work: ['1/0'],
     messages: ['none'],
   };
 }
@@ -117,6 +127,17 @@ class Trial {
     if (lock.type === 'lock') known.token = lock.token;
   }
 
+  /** Makes an effect, and a timer that becomes a dead letter. */
+  prepareWork(): void {
+    const { known, replicas } = this;
+    for (const way of ['throwers', 'effect'] as const) {
+      const made = decodeResult(replicas.apply(ofNode(hoard({ way, name: '', size: 9 }))).result);
+      if (made.type !== 'machine') continue;
+      const { index } = decodeApplied(made.payload);
+      known.work.push(way === 'effect' ? effectId(index, 0) : timerId(index, 0));
+    }
+  }
+
   get login(): number {
     return this.source.pick(this.source.below(3) === 0 ? this.#logins : this.#logins.slice(-1));
   }
@@ -178,6 +199,7 @@ function run(seed: number, level: number, isClosed: boolean): Trial {
     for (const type of MIX) {
       const where = `PROPERTY_SEED=${seed}, round ${round}, ${type}`;
       if (type !== 'txn') trial.prepare();
+      if (type === 'machine') trial.prepareWork();
       const stepMs = trial.command(type);
       const queryMs = trial.queries();
       if (level < NEWEST_LEVEL) continue;

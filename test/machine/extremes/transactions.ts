@@ -1,8 +1,9 @@
 /** Generators for transactions and for commands of machines. */
+import { MAX_BATCH } from '../../../src/machine/effects/effect.ts';
 import { CommandKind } from '../../../src/machine/messages.ts';
 import type { MachineCommand, TxnCommand, TxnCompare, TxnOp } from '../../../src/registry/index.ts';
 import { key, lease, putRequest, range, rangeQuery, revision, value } from './fields.ts';
-import { hoard, WAYS } from './hoarder.ts';
+import { hoard, upkeep, WAYS } from './hoarder.ts';
 import type { Source } from './source.ts';
 
 type Generators = {
@@ -89,12 +90,23 @@ function extremeJson(s: Source): string {
   return `[${`${item},`.repeat(s.size(10_000, item.length + 1))}0]`;
 }
 
+const workId = (s: Source): string => s.text(s.known.work.slice(-8), 255);
+
+function failure(s: Source) {
+  return { id: workId(s), attempts: s.whole(1), error: s.text(['e'], 500), isLast: s.flag() };
+}
+
 export function machine(s: Source): MachineCommand {
+  if (s.below(3) === 0) {
+    const kind = s.pick([CommandKind.failures, CommandKind.retry, CommandKind.discard]);
+    const item = (): unknown => (kind === CommandKind.failures ? failure(s) : workId(s));
+    return upkeep(kind, s.list(MAX_BATCH, 600, item));
+  }
   const way = s.pick(WAYS);
   const name = way === 'parse' ? s.pick(['k', 'l', 'n']) : `${s.below(1000)}`;
   const usual = hoard({ way, name, size: s.isWild() ? 200_000 : 800 });
   if (!s.isWild()) return usual;
-  const kind = s.pick([CommandKind.own, CommandKind.own, CommandKind.acknowledgement, 0]);
+  const kind = s.pick([CommandKind.own, CommandKind.own, ...Object.values(CommandKind), 0]);
   const json = s.flag() ? extremeJson(s) : s.text(['null', '[null]', '"a"', '{}'], 1000);
   const text = kind === CommandKind.own && s.flag() ? `{"way":"store","data":${json}}` : json;
   const body = Buffer.from(String.fromCharCode(kind) + text, 'latin1');
