@@ -1,7 +1,7 @@
 /** The state machines of users within a node, for calls that only its own process can serve. */
 import { HoldfastError } from '../base/index.ts';
 import type { NamedMachine, RawMachine } from '../client/index.ts';
-import { clearTimeout, setTimeout } from '../system/index.ts';
+import { clearTimeout, setTimeout, systemTimers, type TimerSource } from '../system/index.ts';
 import type { LeadershipOptions, Leaderships, NodeLeadership } from './leaderships.ts';
 
 /** One of the `machines` of a node: the same object for as long as the node exists. */
@@ -19,6 +19,7 @@ export interface LocalMachine {
   readonly beforeStop: (finish: () => Promise<void>) => () => void;
   /** Writes a warning about this machine into the node's log. */
   readonly warn: (text: string) => void;
+  readonly timers: TimerSource;
 }
 
 /** A state machine that nodes call by its name, as `defineStateMachine` returns it. */
@@ -95,6 +96,7 @@ export class LocalMachines {
         return this.#leaderships.read({ signal: ends });
       },
       warn: (text) => this.#warn(`machine ${name}: ${text}`),
+      timers: systemTimers,
       beforeStop: (finish) => {
         this.#finishing.add(finish);
         return () => this.#finishing.delete(finish);

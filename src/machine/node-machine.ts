@@ -49,7 +49,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
   async effects(handler: EffectHandler<E>, options: EffectOptions<E> = {}): Promise<void> {
     const settings = effectSettings(handler, options);
     this.#guest();
-    const { leaderships, beforeStop, warn, isServed } = this.#local;
+    const { leaderships, beforeStop, warn, isServed, timers } = this.#local;
     await handleOnce(this.#local, {
       handler,
       options,
@@ -58,6 +58,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
       beforeStop,
       warn,
       isServed,
+      timers,
       source: () => this.#guest().stored,
       acknowledge: (ids) => this.acknowledge(ids),
       reportFailures: (failures) => this.#reportFailures(failures),

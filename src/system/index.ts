@@ -15,3 +15,4 @@ export {
   setTimeout,
 } from './timers.ts';
 export { warnOnce } from './warnings.ts';
+export { systemTimers, type TimerSource } from './timer-source.ts';

@@ -1,7 +1,12 @@
 import { setMaxListeners } from 'node:events';
 import { HoldfastError } from '../../base/index.ts';
 import type { NodeLeadership } from '../../embed/index.ts';
-import { addAbortListener, removeAbortListener } from '../../system/index.ts';
+import {
+  addAbortListener,
+  removeAbortListener,
+  systemTimers,
+  type TimerSource,
+} from '../../system/index.ts';
 import { MAX_BATCH, type EffectFailure, type EffectNote, type PendingEffect } from './effect.ts';
 import type { EffectHandler, EffectOptions, EffectSettings } from './options.ts';
 import { Reports } from './reports.ts';
@@ -38,6 +43,7 @@ export interface HandlingParts<E> {
   readonly warn: (text: string) => void;
   /** While it returns false, no effect is handed out. Absent: always true. */
   readonly isServed?: () => boolean;
+  readonly timers?: TimerSource;
   /**
    * Has the node call `finish` before it stops, and wait a moment for it. Returns a function that
    * takes it back.
@@ -53,10 +59,20 @@ export interface HandlingParts<E> {
  * the options has aborted, and the last handler has ended.
  */
 export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
-  const { handler, options, settings, warn, reportFailures, isServed = () => true } = parts;
-  const done = new Reports(parts.acknowledge, ACKNOWLEDGED_TOGETHER);
-  const failed = reportFailures && new Reports(reportFailures, MAX_BATCH);
-  const shared = { handler, onError: options.onError, settings, done, failed, warn, isServed };
+  const { handler, options, settings, warn, reportFailures, timers = systemTimers } = parts;
+  const { isServed = () => true } = parts;
+  const done = new Reports(parts.acknowledge, ACKNOWLEDGED_TOGETHER, timers);
+  const failed = reportFailures && new Reports(reportFailures, MAX_BATCH, timers);
+  const shared = {
+    handler,
+    onError: options.onError,
+    settings,
+    done,
+    failed,
+    warn,
+    timers,
+    isServed,
+  };
   const close = (): Promise<unknown> => Promise.all([done.close(), failed?.close()]);
   const runners = new Set<EffectRunner<E>>();
   const stop = new AbortController();

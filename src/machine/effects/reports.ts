@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import { setImmediate, setTimeout } from '../../system/index.ts';
+import { systemTimers, type TimerSource } from '../../system/index.ts';
 
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 2_000;
@@ -12,14 +12,20 @@ const LONGEST_PAUSE_MS = 2_000;
 export class Reports<Report> {
   readonly #propose: (reports: readonly Report[]) => Promise<unknown>;
   readonly #batchSize: number;
+  readonly #timers: TimerSource;
   /** By the ids of their effects. */
   readonly #waiting = new Map<string, Report>();
   #sending: Promise<void> | undefined = undefined;
   #isClosed = false;
 
-  constructor(propose: (reports: readonly Report[]) => Promise<unknown>, batchSize: number) {
+  constructor(
+    propose: (reports: readonly Report[]) => Promise<unknown>,
+    batchSize: number,
+    timers: TimerSource = systemTimers,
+  ) {
     this.#propose = propose;
     this.#batchSize = batchSize;
+    this.#timers = timers;
   }
 
   /** Replaces an earlier report about the same effect. */
@@ -38,7 +44,7 @@ export class Reports<Report> {
     const waiting = this.#waiting;
     let pauseMs = FIRST_PAUSE_MS;
     while (waiting.size > 0) {
-      await new Promise<void>((resolve) => setImmediate(resolve));
+      await new Promise<void>((resolve) => this.#timers.defer(resolve));
       const batch = this.#nextBatch();
       try {
         await this.#propose(batch.map(([, report]) => report));
@@ -49,7 +55,7 @@ export class Reports<Report> {
         if (error instanceof HoldfastError && error.code === 'no-such-machine') waiting.clear();
         // The effects are still pending, and a later leader gives them out again.
         if (this.#isClosed) break;
-        await pause(pauseMs);
+        await this.#pause(pauseMs);
         pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
       }
     }
@@ -61,8 +67,8 @@ export class Reports<Report> {
     for (const entry of this.#waiting) if (batch.push(entry) === this.#batchSize) break;
     return batch;
   }
-}
 
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#timers.setTimer(ms, resolve));
+  }
 }

@@ -1,5 +1,5 @@
 import { HoldfastError, messageOf, oneLine } from '../../base/index.ts';
-import { callGuarded, clearTimeout, setImmediate, setTimeout } from '../../system/index.ts';
+import { callGuarded, type TimerSource } from '../../system/index.ts';
 import { MAX_ERROR_CHARS, type EffectFailure, type EffectNote } from './effect.ts';
 import type { PendingEffect } from './effect.ts';
 import { handlerCalled, handlerEnded } from './events.ts';
@@ -29,6 +29,7 @@ export interface RunnerParts<E> {
   readonly failed: Reports<EffectFailure> | undefined;
   readonly warn: (text: string) => void;
   readonly isServed: () => boolean;
+  readonly timers: TimerSource;
   /** Aborts when the leadership ends. */
   readonly signal: AbortSignal;
 }
@@ -56,7 +57,8 @@ export class EffectRunner<E> {
   #callsInTurn = 0;
   #isFinishing = false;
   #hasWarned = false;
-  readonly #pauses = new Set<NodeJS.Timeout>();
+  /** The functions that cancel the pauses. */
+  readonly #pauses = new Set<() => void>();
   /** Called once no handler runs any more. */
   readonly #idle: (() => void)[] = [];
 
@@ -75,7 +77,7 @@ export class EffectRunner<E> {
 
   /** Resolves when no handler runs any more; to be called once nothing more is handed out. */
   ended(): Promise<void> {
-    for (const pause of this.#pauses) clearTimeout(pause);
+    for (const cancel of this.#pauses) cancel();
     if (this.#running === 0) return Promise.resolve();
     return new Promise((resolve) => this.#idle.push(resolve));
   }
@@ -100,7 +102,7 @@ export class EffectRunner<E> {
         ? (this.#again.shift() ?? this.#nextNew())
         : (this.#nextNew() ?? this.#again.shift());
       if (job === undefined) return;
-      if (this.#callsInTurn++ === 0) setImmediate(() => this.#nextTurn());
+      if (this.#callsInTurn++ === 0) this.#parts.timers.defer(() => this.#nextTurn());
       this.#running += 1;
       void this.#run(job);
     }
@@ -142,18 +144,18 @@ export class EffectRunner<E> {
 
   /** Resolves when the handler has ended, or at its timeout. */
   async #call(job: Job<E>): Promise<void> {
-    const { settings, signal: lost, onError = warnOfThird } = this.#parts;
+    const { settings, timers, signal: lost, onError = warnOfThird } = this.#parts;
     const { pending } = job;
     const timeout = settings.timeoutMs === undefined ? undefined : new AbortController();
     const signal = timeout?.signal ?? lost;
     const abort = (): void => timeout?.abort(lost.reason);
     if (timeout !== undefined) lost.addEventListener('abort', abort);
     const call: EffectCall<E> = { ...pending, attempt: job.attempts + 1, signal };
-    let timer: NodeJS.Timeout | undefined;
+    let cancelDeadline: (() => void) | undefined;
     try {
       await new Promise<void>((resolve, reject) => {
         const late = (): void => this.#isLate(pending.id, timeout, reject);
-        timer = setTimeout(late, settings.timeoutMs ?? SLOW_MS).unref();
+        cancelDeadline = timers.setDeadline(settings.timeoutMs ?? SLOW_MS, late);
         this.#handle(call).then(resolve, reject);
       });
       handlerEnded(pending, true);
@@ -163,7 +165,7 @@ export class EffectRunner<E> {
       if (!lost.aborted) this.#failed(job, error);
       callGuarded('`onError` of `effects`', () => onError(error, call));
     } finally {
-      clearTimeout(timer);
+      cancelDeadline?.();
       lost.removeEventListener('abort', abort);
     }
   }
@@ -220,11 +222,11 @@ export class EffectRunner<E> {
 
   #later(ms: number, work: () => void): void {
     if (this.#isOver) return;
-    const pause = setTimeout(() => {
-      this.#pauses.delete(pause);
+    const cancel = this.#parts.timers.setTimer(ms, () => {
+      this.#pauses.delete(cancel);
       work();
-    }, ms);
-    this.#pauses.add(pause);
+    });
+    this.#pauses.add(cancel);
   }
 }
 
