@@ -5,6 +5,7 @@ import { electionMutants } from './election-mutants.ts';
 import { etcdMutants } from './etcd-mutants.ts';
 import { extremeMutants } from './extreme-mutants.ts';
 import { faultMutants } from './fault-mutants.ts';
+import { jobMutants } from './job-mutants.ts';
 import { levelMutants } from './level-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { registryMutants } from './registry-mutants.ts';
@@ -23,6 +24,7 @@ const numbered = [
   ...rightsMutants,
   ...etcdMutants,
   ...extremeMutants,
+  ...jobMutants,
 ].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 
 /** First the bugs in the tested code, then faults of the simulation that do nothing. */

@@ -3,6 +3,7 @@ import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/base/index.ts';
 import type { NodeSettings } from '../../src/node/index.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
 import type { RegistryLimits } from '../../src/registry/index.ts';
+import { MACHINES_LEVEL } from '../../src/registry/language/codec/machine.ts';
 import { drawExtras, type Extra } from '../faults/extras.ts';
 import { TRUSTED_CLOCKS_APART } from '../faults/draw-faults.ts';
 import { simulatedWorkloads as workloads } from '../workloads/index.ts';
@@ -104,6 +105,9 @@ const OUTCOMES = { names: ['outcomes'], share: 0.08, dice: 'workloads of outcome
 /** Never drawn, since its runs take long. Older releases do not survive it. */
 const EXTREMES = 'extremes';
 
+/** Never drawn either. Its mixed clusters begin with the first release that has machines. */
+const JOBS = 'machine-jobs';
+
 const APART_FROM_FIRST: readonly Extra[] = ['founding', 'settings', 'certificates'];
 
 const LARGE_CHUNK_BYTES = 262_144;
@@ -161,7 +165,8 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
     },
     network: { minLatencyMs: maxLatencyMs * dice.between(0.1, 0.9), maxLatencyMs },
     disks: Array.from({ length: nodes }, () => drawDisk(dice, slowness)),
-    pace: trustsClocks ? 1 : slowness * dice.magnitude(0.15, 8),
+    // Jobs have fixed delays, and would seldom meet each other at a slow pace.
+    pace: trustsClocks || workload === JOBS ? 1 : slowness * dice.magnitude(0.15, 8),
     clockRates: Array.from({ length: nodes }, () => 1 + clocksApart * dice.between(-1, 1)),
   };
   const isOwn = wishes.hasMachines === true;
@@ -170,7 +175,7 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
   // Nodes of the first release found clusters by other rules, and exchange neither their timing
   // settings nor the members that they know.
   const mayBeMixed = !APART_FROM_FIRST.some((extra) => extras.includes(extra));
-  const hasMachines = isOwn || MACHINES.names.includes(workload);
+  const hasMachines = isOwn || [...MACHINES.names, JOBS].includes(workload);
   const hasRights = RIGHTS.names.includes(workload);
   // Older releases have neither machines nor rights, so half of these clusters have none of them.
   const releases = new Dice(randomFor(seed, 'releases with machines'));
@@ -198,14 +203,15 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
 /** The releases of a mixed cluster, whose level should rise within the run. */
 function drawLevels(
   dice: Dice,
-  { nodes, settings }: Pick<Configuration, 'nodes' | 'settings'>,
+  { nodes, settings, workload }: Pick<Configuration, 'nodes' | 'settings' | 'workload'>,
 ): Partial<Configuration> {
+  const olderLevel = workload === JOBS ? MACHINES_LEVEL : FIRST_LEVEL;
   const isOlder = Array.from({ length: nodes }, () => dice.chance(0.5));
   isOlder[dice.below(nodes)] = true;
   const areAllOlder = dice.chance(ALL_OLDER);
   const levelDelayMs = Math.round((settings.electionTimeoutMs ?? 0) * dice.magnitude(0.3, 15));
   return {
-    newestLevels: isOlder.map((older) => (older || areAllOlder ? FIRST_LEVEL : NEWEST_LEVEL)),
+    newestLevels: isOlder.map((older) => (older || areAllOlder ? olderLevel : NEWEST_LEVEL)),
     settings: { ...settings, levelDelayMs },
   };
 }

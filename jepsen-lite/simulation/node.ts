@@ -1,6 +1,7 @@
 /** One life of a node in a simulated cluster: the real node, with a simulated environment. */
 import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { EtcdNode } from '../../src/etcd/index.ts';
+import { Leaderships } from '../../src/embed/leaderships.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import { createNode, defaultSettings } from '../../src/node/index.ts';
 import type { NodeSettings, RaftNode } from '../../src/node/index.ts';
@@ -11,6 +12,7 @@ import type { Application, OpenClientChannel, Service } from './application.ts';
 import type { CertificateFile } from './certificates.ts';
 import type { Life } from './life.ts';
 import type { NetworkObserver, SimulatedNetwork } from './network.ts';
+import { runProgram, type NodeProgram } from './node-program.ts';
 import { ObservedMachine, observedNotes } from './observed-machine.ts';
 import type { MachineObserver } from './observed-machine.ts';
 import { SimulatedTransport } from './transport.ts';
@@ -32,6 +34,7 @@ export interface NodeParts {
   readonly store: LogStore;
   readonly settings: Partial<NodeSettings>;
   readonly application: Application;
+  readonly program?: NodeProgram | undefined;
   /** Its memory for the state; without a limit if absent. */
   readonly stateBudget?: StateBudget | undefined;
   readonly machine: MachineObserver;
@@ -56,6 +59,7 @@ export class SimulatedNode {
   isStarted = false;
   readonly #transport: SimulatedTransport;
   readonly #service: Service | undefined;
+  readonly #leaderships: Leaderships;
 
   constructor(parts: NodeParts) {
     const { id, address, life, network, application, newestLevel } = parts;
@@ -63,6 +67,7 @@ export class SimulatedNode {
     this.address = address;
     this.life = life;
     this.application = application;
+    this.#leaderships = new Leaderships(id);
     this.#transport = new SimulatedTransport(network, life, id, address);
     this.#transport.certificate = parts.certificate;
     this.#transport.observer = parts.traffic;
@@ -70,6 +75,8 @@ export class SimulatedNode {
     const node = this.#createNode(parts);
     this.raft = parts.watching(node);
     this.#service = application.serve?.(this.raft, life, parts.beginAnew);
+    if (parts.program !== undefined)
+      runProgram(parts.program, this, this.#leaderships, parts.world);
     parts.world.wakeFully();
     void this.#start(node, parts.failed);
   }
@@ -106,6 +113,7 @@ export class SimulatedNode {
         parts.leaderChanged();
         this.#service?.leaderChanged();
       },
+      onLeadership: (term) => this.#leaderships.changed(term),
       onFatal: parts.failed,
     });
   }

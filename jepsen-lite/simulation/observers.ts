@@ -101,6 +101,13 @@ export class ClusterObservers {
     );
   }
 
+  /** All nodes have the same code, so none may find that a machine differs from the leader's. */
+  #checkDigests({ id, node }: Place, index: number): void {
+    if (node?.application.stateMachine.isSuspect !== true) return;
+    const text = `at entry ${index}, ${id} found that a machine differs from the leader's`;
+    this.#cluster.violations.report('state-equal', text, [id]);
+  }
+
   #transferViewOf(id: string): TransferView | undefined {
     const { node, clock } = this.#cluster.at(id);
     if (node === undefined) return undefined;
@@ -171,6 +178,7 @@ export class ClusterObservers {
           const isJoined = stateMachine.joinedIn?.(command) !== undefined;
           if (isJoined) this.#cluster.sometimes.met('writesJoined');
         }
+        this.#checkDigests(place, index);
         this.#cluster.log.applied(id, index, term, (isEnough) => this.#anyMembership(isEnough));
       },
       noted: (note, index) => {

@@ -9,6 +9,7 @@ import type { CreateWorkload, Workload, WorkloadContext } from '../workloads/wor
 import { ClientNetwork } from './client-network.ts';
 import { nodeName, SimulatedCluster, type ClusterParts } from './cluster.ts';
 import { drawConfiguration, type Configuration, type Wishes } from './configuration.ts';
+import { tryEditedCode } from './edited-code-trial.ts';
 import { faultsOf } from './fault-plan.ts';
 import { FaultInjector } from './injector.ts';
 import { Healing } from './healing.ts';
@@ -94,8 +95,8 @@ class SimulationRun {
       configuration,
       faults: options.faults ?? faultsOf(seed, configuration, this.#workload),
     };
-    const { application, machines } = this.#workload;
-    const parts = { application, machines, ...options.parts };
+    const { application, machines, program } = this.#workload;
+    const parts = { application, machines, program, ...options.parts };
     this.#cluster = new SimulatedCluster(seed, configuration, parts);
     this.#cluster.violations.endsAtMs = options.endsAtMs ?? Infinity;
     if (this.#workload.trustsClocks === true) {
@@ -152,6 +153,8 @@ class SimulationRun {
       await trySlowRead(this.#cluster);
       await new RestartTrial(this.#cluster, this.#clients).run();
       await this.#operator.restores.run();
+      const { editedCode } = this.#workload;
+      if (editedCode !== undefined) await tryEditedCode(this.#cluster, this.#clients, editedCode);
     });
     const results = violations.isOver ? [] : this.#check();
     const record = this.#record(results, performance.now() - begunAt);

@@ -10,6 +10,7 @@ import { etcdLockWorkload } from './etcd-lock.ts';
 import { lockWorkload, unfencedLockWorkload } from './lock.ts';
 import { machineBankWorkload } from './machine-bank.ts';
 import { machineCountersWorkload } from './machine-counters.ts';
+import { machineJobsWorkload } from './machine-jobs.ts';
 import { machineTimersWorkload } from './machine-timers.ts';
 import { mapsWorkload } from './maps.ts';
 import { outcomesWorkload } from './outcomes.ts';
@@ -55,4 +56,5 @@ export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   commands: commandsWorkload,
   extremes: extremesWorkload,
   outcomes: outcomesWorkload,
+  'machine-jobs': machineJobsWorkload,
 };

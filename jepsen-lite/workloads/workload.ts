@@ -7,6 +7,8 @@ import type { Machines } from '../../src/server/life/machine-options.ts';
 import type { Checker } from '../checkers/verdict.ts';
 import type { EtcdCalls } from '../etcd/calls.ts';
 import type { CreateApplication } from '../simulation/application.ts';
+import type { EditedCode } from '../simulation/edited-code-trial.ts';
+import type { NodeProgram } from '../simulation/node-program.ts';
 import type { NodeConnections } from './single-nodes.ts';
 
 /** The arguments of a call. */
@@ -104,6 +106,10 @@ export interface Workload {
   readonly application?: CreateApplication;
   /** State machines that the nodes have beside the registry. */
   readonly machines?: Machines;
+  /** Runs in the process of each node; in simulation only. */
+  readonly program?: NodeProgram;
+  /** At the end of a simulated run one node is restarted with this code. */
+  readonly editedCode?: EditedCode;
   /** Called once, before the clients start and before any fault. */
   setup?(context: WorkloadContext): Promise<void>;
   /** The calls of each client until `context.stopped()`; `client` counts from 0. */

@@ -1,0 +1,69 @@
+/**
+ * The values in a history of jobs. `add` has a `Job` and returns a `Stamp`. `cancel`, `unschedule`,
+ * `retry` and `discard` name a job by their key, and return as `value` whether they found it.
+ * `forge` sends an internal command. `events` has `Delivered`, and the last `audit` an `Audit`.
+ */
+
+export interface Job {
+  readonly type: 'after' | 'at' | 'schedule' | 'effect';
+  readonly name: string;
+  readonly delayMs: number;
+  /** A key that it writes. */
+  readonly key?: string;
+  readonly trouble?: 'fragile' | 'chained' | 'large' | 'flaky' | 'hangs';
+  /** Of a schedule, which runs every second. */
+  readonly missed?: 'all' | 'once';
+}
+
+/** Identifies a command that the machine has kept. */
+export interface Stamp {
+  /** The number of its first event. The machine numbers all events from 0. */
+  readonly number: number;
+  readonly date: number;
+}
+
+/** A timer, or a run of a schedule, that has fired. */
+export interface Run extends Stamp {
+  readonly name: string;
+  readonly due: number;
+  readonly lateMs: number;
+}
+
+export interface Waiting {
+  readonly name: string;
+  /** Whether it should have run by now. */
+  readonly isOverdue: boolean;
+}
+
+/** The calls of the handler for one effect. */
+export interface Handled {
+  readonly name: string;
+  readonly ids: readonly string[];
+  readonly successes: number;
+}
+
+export interface Audit {
+  readonly runs: readonly Run[];
+  readonly waiting: readonly Waiting[];
+  /** The names of the dead letters. */
+  readonly dead: readonly string[];
+  readonly handled: readonly Handled[];
+  /** The number of events that were emitted. */
+  readonly events: number;
+}
+
+/** The events of one revision. */
+export interface Delivered {
+  readonly events: readonly (readonly [number: number, topic: string])[];
+  /** Whether the watch had reported a compaction before them. */
+  readonly hasGap: boolean;
+}
+
+export function runName(schedule: string, due: number): string {
+  return `${schedule}@${due}`;
+}
+
+/** Two topics alternate, so that each command comes back to its first one. */
+export function topicOf(number: number): string {
+  return number % 2 === 0 ? 'even' : 'odd';
+}

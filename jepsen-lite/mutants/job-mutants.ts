@@ -1,0 +1,77 @@
+/** Bugs by which state machines lose work, or change without notice. */
+import type { Mutant } from './mutant.ts';
+
+const FIRING = 'src/registry/commands/timer-firing.js';
+
+const bugs: readonly Mutant[] = [
+  {
+    id: 'timer-full',
+    breaks: 'a timer whose command meets a full machine is dropped',
+    file: FIRING,
+    text: 'keepFailed(state, timer, result);',
+    replacement: "if (result.code !== 'state-full') keepFailed(state, timer, result);",
+  },
+  {
+    id: 'timer-locked',
+    breaks: 'a timer whose command meets a lock is dropped',
+    file: FIRING,
+    text: 'keepFailed(state, timer, result);',
+    replacement: "if (result.code !== 'locked') keepFailed(state, timer, result);",
+  },
+  {
+    id: 'retry-keeps',
+    breaks: 'a dead letter stays when it is retried or discarded',
+    file: 'src/registry/commands/dead-letters.js',
+    text: 'this.#records.remove(key);',
+    replacement: '',
+  },
+  {
+    id: 'schedule-twice',
+    breaks: 'a run of a schedule takes place again if the next one is planned in the same second',
+    file: FIRING,
+    text: '(due ?? state.date) : state.date;',
+    replacement: '(due ?? state.date) : state.date - 20;',
+  },
+  {
+    id: 'date-back',
+    breaks: "the date of machines follows the leader's clock backwards",
+    file: 'src/registry/state.js',
+    text: 'Math.max(this.leaderClock, this.guests.lastDate)',
+    replacement: 'this.leaderClock',
+  },
+  {
+    id: 'effect-vanishes',
+    breaks: 'an effect vanishes after its last attempt',
+    file: 'src/machine/effects/stored-effects.js',
+    text: 'if (isLast && call.addDeadLetter(',
+    replacement: 'if (isLast || isLast && call.addDeadLetter(',
+  },
+  {
+    id: 'digest-ignored',
+    breaks: "a replica never compares its digests with the leader's",
+    file: 'src/registry/machine-digests.js',
+    text: '=== digests[i])',
+    replacement: '=== digests[i] || true)',
+  },
+  {
+    id: 'internal-open',
+    breaks: 'clients may give internal commands',
+    file: 'src/machine/guest.js',
+    text: "!('due' in context.caller)",
+    replacement: 'false',
+  },
+  {
+    id: 'events-by-topic',
+    breaks: 'the events of one command arrive topic by topic',
+    file: 'src/registry/commands/guest-events.js',
+    text: 'this.#lists.size < 2 ||',
+    replacement: 'true ||',
+  },
+];
+
+export const jobMutants: readonly Mutant[] = bugs.map((bug) => ({
+  ...bug,
+  workload: 'machine-jobs',
+  nodes: 3,
+  extras: [],
+}));

@@ -1,0 +1,89 @@
+/**
+ * The last test of a run: a follower is restarted with a machine whose `apply` was edited without a
+ * new version. That node has to stop serving the machine. The registry and other nodes go on.
+ */
+import { HoldfastError } from '../../src/base/index.ts';
+import type { RegistryClient } from '../../src/client/registry-client.ts';
+import { CALENDAR_LEVEL } from '../../src/registry/index.ts';
+import type { Machines } from '../../src/server/life/machine-options.ts';
+import type { ClientNetwork } from './client-network.ts';
+import type { SimulatedCluster } from './cluster.ts';
+import { unobserved } from './unobserved.ts';
+
+export interface EditedCode {
+  readonly machines: Machines;
+  /** Sends a command that the edited code applies differently. */
+  propose(registry: RegistryClient): Promise<unknown>;
+  query(registry: RegistryClient): Promise<unknown>;
+}
+
+/** So many commands are sent at most. The node cannot compare those that it gets in a snapshot. */
+const COMMANDS = 40;
+/** Longer than the leader waits between two commands with digests. */
+const PAUSE_MS = 300;
+const PATIENCE_TIMEOUTS = 1_000;
+/** The line in the log of a run in which the trial took place, and was passed. */
+export const NOTICED = 'stopped serving its edited machine';
+const KEY = 'jepsen-lite/edited';
+
+export async function tryEditedCode(
+  cluster: SimulatedCluster,
+  clients: ClientNetwork,
+  code: EditedCode,
+): Promise<void> {
+  const { world, violations, configuration } = cluster;
+  const leader = cluster.leader();
+  const { voters = [] } = leader?.raft.status().membership ?? {};
+  const isUp = (id: string): boolean => cluster.places.get(id)?.node?.isStarted === true;
+  // With fewer voters the restart could make the edited node the leader.
+  if (leader === undefined || voters.length < 3 || !voters.every(isUp)) return;
+  if (violations.isOver || cluster.state.levelOf(leader.id) < CALENDAR_LEVEL) return;
+  const place = cluster.at(voters.find((id) => id !== leader.id)!);
+  cluster.end(place.id, false);
+  // Its state is meant to differ.
+  place.observers = { ...cluster.observersOf(place), machine: unobserved().machine };
+  cluster.start(place.id, code.machines);
+
+  let broken: string | undefined = 'the calls after its restart did not end';
+  let isDone = false;
+  const work = async (): Promise<void> => {
+    broken = await brokenPromise(code, clients.add([leader.id]), clients.add([place.id]).registry);
+    isDone = true;
+  };
+  world.wake();
+  void work();
+  const { electionTimeoutMs = 1_000 } = configuration.settings;
+  const deadline = world.now + PATIENCE_TIMEOUTS * electionTimeoutMs;
+  await world.runUntil(deadline, () => isDone || violations.isOver);
+  if (broken === undefined) world.logged(`${world.now.toFixed(1)} ${place.id} info ${NOTICED}`);
+  if (broken === undefined || violations.isOver) return;
+  violations.report('edited-code', `${place.id} runs an edited machine, and ${broken}`, [place.id]);
+}
+
+async function brokenPromise(
+  code: EditedCode,
+  { registry: atLeader, life }: ReturnType<ClientNetwork['add']>,
+  atEdited: RegistryClient,
+): Promise<string | undefined> {
+  for (let i = 0; i < COMMANDS; i++) {
+    if ((await codeOf(code.propose(atLeader))) === 'wrong-version') {
+      return 'the leader stopped serving the machine';
+    }
+    await new Promise<void>((resolve) => life.setTimer(PAUSE_MS, resolve));
+    if ((await codeOf(code.query(atEdited))) !== 'wrong-version') continue;
+    if ((await codeOf(atEdited.get(KEY))) === undefined) return undefined;
+    if (i === COMMANDS - 1) return 'it stopped serving the registry';
+  }
+  return `it still serves that machine after ${COMMANDS} commands`;
+}
+
+/** Resolves to the code of the error; undefined if the call succeeds. */
+async function codeOf(call: Promise<unknown>): Promise<string | undefined> {
+  try {
+    await call;
+    return undefined;
+  } catch (error) {
+    if (error instanceof HoldfastError) return error.code;
+    throw error;
+  }
+}

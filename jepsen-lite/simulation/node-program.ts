@@ -1,0 +1,70 @@
+/** The user's code in the process of a simulated node, such as a handler of effects. */
+import { embeddedRegistry } from '../../src/client/embedded.ts';
+import { registrySettings } from '../../src/client/values/settings.ts';
+import type { LocalDefinition, LocalMachine } from '../../src/embed/index.ts';
+import type { Leaderships } from '../../src/embed/leaderships.ts';
+import { RegistryStateMachine } from '../../src/registry/index.ts';
+import type { TimerSource } from '../../src/system/index.ts';
+import { CLUSTER_NAME, type Application, type OpenClientChannel } from './application.ts';
+import type { Life } from './life.ts';
+import type { World } from './world.ts';
+
+/** The part of an embedded node that a program may use. */
+export interface ProgramNode {
+  machine<Calls>(definition: LocalDefinition<Calls>): Calls;
+  pause(ms: number): Promise<void>;
+}
+
+/** Called at each start of each node. Its timers end with the process. */
+export type NodeProgram = (node: ProgramNode) => void;
+
+interface Host {
+  readonly id: string;
+  readonly life: Life;
+  readonly application: Application;
+  readonly openChannel: OpenClientChannel | undefined;
+}
+
+export function runProgram(
+  program: NodeProgram,
+  { id, life, application: { stateMachine }, openChannel }: Host,
+  leaderships: Leaderships,
+  world: World,
+): void {
+  if (openChannel === undefined || !(stateMachine instanceof RegistryStateMachine)) {
+    throw new TypeError('a program needs a node with the registry');
+  }
+  const timers = timersOf(life, world);
+  const { registry } = embeddedRegistry({
+    openChannel: (events) => openChannel(events),
+    nodeId: id,
+    clusterName: CLUSTER_NAME,
+    environment: { now: () => life.now(), random: () => life.random(), ...timers },
+    settings: registrySettings({}),
+    tls: undefined,
+  });
+  const local = (name: string): LocalMachine => ({
+    guest: () => stateMachine.machineOf(name),
+    leaderships: (options) => leaderships.read(options),
+    // Simulated nodes only crash.
+    beforeStop: () => () => {},
+    warn: (text) => life.log('warn', text),
+    isServed: () => stateMachine.serves(name),
+    timers,
+  });
+  program({
+    machine: ({ name = '', callsOn }) =>
+      registry.machine({ name, callsOver: (raw) => callsOn(raw, local(name)) }),
+    pause: (ms) => new Promise((resolve) => timers.setTimer(ms, resolve)),
+  });
+}
+
+/** Unlike the node itself, a program has promises that wait for timers. */
+function timersOf(life: Life, world: World): TimerSource {
+  const waking = (callback: () => void) => (): void => {
+    world.wake();
+    callback();
+  };
+  const setTimer: TimerSource['setTimer'] = (ms, callback) => life.setTimer(ms, waking(callback));
+  return { setTimer, setDeadline: setTimer, defer: (callback) => life.defer(waking(callback)) };
+}
