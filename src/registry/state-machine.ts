@@ -190,6 +190,11 @@ export class RegistryStateMachine {
     return !this.#state.guests.digests.diverged.has(machine);
   }
 
+  /** See `StateMachine.permissionsRevision`. */
+  get permissionsRevision(): number {
+    return this.#state.rights.at;
+  }
+
   /** See `StateMachine.isSuspect`. */
   get isSuspect(): boolean {
     return this.#state.guests.digests.diverged.size > 0;

@@ -1,6 +1,6 @@
 /** Permissions hold while a node restarts, starts empty, or is reinstalled. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import {
   connect,
   Holdfast,
@@ -18,14 +18,16 @@ const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /**
  * Fills a cluster, saves a snapshot at node `a`, changes permissions, and stops all nodes. Then
- * starts `a` alone, which cannot apply the log behind its snapshot.
+ * starts `a` alone, which cannot apply the log behind its snapshot. After a `crash` it has no newer
+ * snapshot than that.
  */
 async function restartedAlone(
   before: (node: HoldfastNode) => Promise<void>,
   behindSnapshot: (node: HoldfastNode) => Promise<void>,
+  end: 'crash' | 'stop' = 'crash',
 ): Promise<HoldfastNode> {
   const store = new MemoryLogStore();
-  await using cluster = await startCluster((id) => (id === 'a' ? { store } : {}));
+  await using cluster = await startCluster((id) => (id === 'a' ? { store, log: () => {} } : {}));
   const node = cluster.nodes[0]!;
   await node.registry.put('pay/key', 'secret');
   await node.registry.access.addUser('ops', { roles: ['root'] });
@@ -35,7 +37,10 @@ async function restartedAlone(
   await node.saveSnapshot();
   await behindSnapshot(node);
   await node.registry.revision();
+  const saving = mock.method(store, 'saveSnapshot');
+  if (end === 'crash') saving.mock.mockImplementation(() => Promise.reject(new Error('no power')));
   await cluster[Symbol.asyncDispose]();
+  saving.mock.restore();
   const [a, b, c] = cluster.endpoints as [string, string, string];
   const gateways = { etcd: true, http: true };
   return await Holdfast.start({
@@ -125,6 +130,17 @@ test('[SM-153] a restarted node serves users if its log changes no rights', { sk
     await registry.put('pay/other', '');
   });
   assert.deepEqual(await waysIn(node.address, PATIENT_MS, token), ALL_WAYS);
+  assert.deepEqual(await waysIn(node.address, IN_VAIN_MS), []);
+});
+
+test('[SM-153] a node that was stopped in order serves its users without a leader', async () => {
+  let token = '';
+  const createAndClose = async (node: HoldfastNode): Promise<void> => {
+    ({ token } = await node.registry.access.createToken('ops'));
+    await close(node);
+  };
+  await using node = await restartedAlone(nothing, createAndClose, 'stop');
+  assert.deepEqual(await waysIn(node.address, 3_000, token), ALL_WAYS);
   assert.deepEqual(await waysIn(node.address, IN_VAIN_MS), []);
 });
 

@@ -164,6 +164,23 @@ test('[NODE-88] a node that stops saves its state if the log takes long to apply
   assert.equal(await saveForRestart(large), undefined);
 });
 
+test('[SM-153] members save a change of permissions once, and one after the other', async () => {
+  const names = ['a', 'b', 'c'];
+  const cluster = new Cluster(names);
+  const leader = await cluster.startAll();
+  const savedAfter = async (ms: number): Promise<string[]> => {
+    await cluster.write(leader, 'w');
+    const before = names.map((name) => cluster.status(name).snapshotIndex);
+    await cluster.world.run(ms);
+    return names.filter((name, i) => cluster.status(name).snapshotIndex > before[i]!);
+  };
+  for (const name of names) Object.assign(cluster.at(name).machine, { permissionsRevision: 1 });
+  assert.deepEqual(await savedAfter(25_000), []);
+  assert.deepEqual(await savedAfter(10_000), ['a']);
+  assert.deepEqual(await savedAfter(25_000), ['b', 'c']);
+  assert.deepEqual(await savedAfter(70_000), []);
+});
+
 test('[NODE-88] however small a state is, its size and that of the log do not matter', async () => {
   const cluster = new Cluster(['a']);
   const node = await cluster.startAll();

@@ -189,6 +189,11 @@ export interface StateMachine {
    * node then puts off its snapshots for ten intervals, to keep that log. Absent: false.
    */
   readonly isSuspect?: boolean;
+  /**
+   * Grows with each change of permissions. The node saves a snapshot soon after one, so that it can
+   * authorize clients after a restart without a leader. Absent: 0.
+   */
+  readonly permissionsRevision?: number;
   /** Answers a read from the present state. The caller gets what it throws. */
   query(request: Uint8Array): Uint8Array;
   /**

@@ -11,6 +11,7 @@ import type { SnapshotCut } from './snapshot-cut.ts';
 import { isLarge, SnapshotPoints } from './snapshot-points.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 import type { ReplayTime } from './replay-time.ts';
+import { UnsavedPermissions } from './unsaved-permissions.ts';
 
 /**
  * A node that is asked to stop saves for at most this long, since supervisors kill it after some
@@ -72,6 +73,7 @@ export class SnapshotSaver {
   readonly #isAllowedAt: SaverHooks['isAllowedAt'];
   readonly #replayTime: ReplayTime;
   readonly #points: SnapshotPoints;
+  readonly #permissions: UnsavedPermissions;
   #saving = false;
   /** Points that were passed within a batch, or while the log in the store was applied. */
   #duePoints = 0;
@@ -108,10 +110,21 @@ export class SnapshotSaver {
     this.#isAllowedAt = isAllowedAt;
     this.#replayTime = replayTime;
     const { snapshotEveryEntries, snapshotEveryBytes } = runtime.settings;
-    this.#points = new SnapshotPoints(snapshotEveryEntries, snapshotEveryBytes, (index) => {
-      const ids = Object.keys(raft.membershipAt(index).members);
-      return ids.filter((id) => id < runtime.id).length / Math.max(ids.length, 1);
-    });
+    this.#points = new SnapshotPoints(snapshotEveryEntries, snapshotEveryBytes, (index) =>
+      this.#turnAt(index),
+    );
+    this.#permissions = new UnsavedPermissions(stateMachine);
+  }
+
+  /** This node's place among the members, from 0 to 1. */
+  #turnAt(index: LogIndex): number {
+    const ids = Object.keys(this.#raft.membershipAt(index).members);
+    return ids.filter((id) => id < this.#runtime.id).length / Math.max(ids.length, 1);
+  }
+
+  /** The only member of a cluster needs no other node to apply its log after a restart. */
+  get #lacksPermissions(): boolean {
+    return this.#permissions.exist && Object.keys(this.#raft.membership.members).length > 1;
   }
 
   /** Why the last snapshot was not saved; undefined when it was. */
@@ -181,7 +194,10 @@ export class SnapshotSaver {
     }
   }
 
-  /** Saves a large state if a point was passed before, or if the next one stays away. */
+  /**
+   * Saves a large state if a point was passed before, or if the next one stays away. Saves any
+   * state some time after its permissions have changed.
+   */
   tick(): void {
     this.serveRequests();
     const position = this.#saving || this.#isReplaying() ? undefined : this.#applied();
@@ -189,7 +205,10 @@ export class SnapshotSaver {
     const nowMs = this.#runtime.environment.now();
     // An idle node does not ask the state machine for this over and over.
     this.#bytes ??= this.#stateBytes();
-    const isEarly = this.#points.isDueEarly(position.index, this.#bytes, nowMs);
+    const isEarly =
+      this.#points.isDueEarly(position.index, this.#bytes, nowMs) ||
+      (this.#lacksPermissions &&
+        this.#permissions.isDue(nowMs, this.#bytes, this.#turnAt(position.index)));
     if (this.#duePoints === 0 && !isEarly) return;
     this.#duePoints = 0;
     this.#save(position);
@@ -205,8 +224,9 @@ export class SnapshotSaver {
 
   /**
    * To be called before the node stops. Saves the state if applying the log that came after the
-   * last snapshot would take long, so that the node starts quickly. Returns undefined if there is
-   * nothing to wait for. If saving fails or takes too long, the next start applies the log.
+   * last snapshot would take long, so that the node starts quickly, or if that log changes
+   * permissions. Returns undefined if there is nothing to wait for. If saving fails or takes too
+   * long, the next start applies the log.
    */
   saveForRestart(): Promise<void> | undefined {
     const bytes = this.#bytes ?? 0;
@@ -235,7 +255,8 @@ export class SnapshotSaver {
   #isSavedInTime(bytes: number): boolean {
     const lastMs = this.#last?.tookMs ?? 0;
     const isQuick = bytes <= MAX_BYTES_AT_STOP && lastMs <= STOP_PATIENCE_MS;
-    return isQuick && this.#replayTime.ms > Math.max(REPLAY_MS, REPLAY_PER_SAVE * lastMs);
+    const isLong = this.#replayTime.ms > Math.max(REPLAY_MS, REPLAY_PER_SAVE * lastMs);
+    return isQuick && (isLong || this.#lacksPermissions);
   }
 
   restored(): void {
@@ -245,6 +266,7 @@ export class SnapshotSaver {
     this.#bytes = undefined;
     this.#dropped.saved = this.#drops;
     this.#dropped.asked = this.#drops;
+    this.#permissions.saved(this.#permissions.revision);
   }
 
   /**
@@ -279,6 +301,7 @@ export class SnapshotSaver {
   #save({ index, term, time }: Pick<SnapshotMeta, 'index' | 'term' | 'time'>): void {
     const meta: SnapshotMeta = { index, term, time, membership: this.#raft.membershipAt(index) };
     const drops = this.#drops;
+    const { revision } = this.#permissions;
     let cut: SnapshotCut;
     this.#points.taken(this.#stateBytes());
     this.#takeRequests();
@@ -306,6 +329,7 @@ export class SnapshotSaver {
       saved,
       () => {
         this.#dropped.saved = drops;
+        this.#permissions.saved(revision);
         this.#saved(meta);
       },
       (error) => this.#failed(meta, error),

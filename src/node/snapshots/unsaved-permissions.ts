@@ -1,0 +1,50 @@
+/** Decides when a change of permissions is worth a snapshot of its own. */
+import { MIB } from '../../base/index.ts';
+import type { StateMachine } from '../runtime/state-machine.ts';
+
+/** One snapshot serves all changes within this time. */
+const MIN_DELAY_MS = 30_000;
+/** A large state waits longer, so that saving takes a small part of the time. */
+const DELAY_MS_PER_MIB = 1_000;
+
+/**
+ * A node that restarts with such a change behind its snapshot locks out all clients until it has a
+ * leader, operators included. Regular snapshots may be months apart in a quiet cluster.
+ */
+export class UnsavedPermissions {
+  readonly #stateMachine: Pick<StateMachine, 'permissionsRevision'>;
+  #savedRevision = 0;
+  /** When `isDue` first saw the change. */
+  #sinceMs: number | undefined = undefined;
+
+  constructor(stateMachine: Pick<StateMachine, 'permissionsRevision'>) {
+    this.#stateMachine = stateMachine;
+  }
+
+  get revision(): number {
+    return this.#stateMachine.permissionsRevision ?? 0;
+  }
+
+  get exist(): boolean {
+    return this.revision > this.#savedRevision;
+  }
+
+  /** The store has a snapshot with this revision of the permissions. */
+  saved(revision: number): void {
+    this.#savedRevision = Math.max(this.#savedRevision, revision);
+    this.#sinceMs = undefined;
+  }
+
+  /**
+   * Returns true once for each delay, so a snapshot that fails is tried again after another one.
+   *
+   * @param turn from 0 to 1, and different for each member, so that they do not save together
+   */
+  isDue(nowMs: number, stateBytes: number, turn: number): boolean {
+    this.#sinceMs ??= nowMs;
+    const delayMs = Math.max(MIN_DELAY_MS, (stateBytes / MIB) * DELAY_MS_PER_MIB);
+    if (nowMs - this.#sinceMs < delayMs * (1 + turn)) return false;
+    this.#sinceMs = undefined;
+    return true;
+  }
+}
