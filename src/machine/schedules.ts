@@ -66,7 +66,9 @@ export function nextRun(cron: string, timeZone: string, after: number): number {
   const last = lastRuns.get(rule);
   if (last !== undefined && last.after <= after && after < last.due) return last.due;
   checkTimeZone(timeZone);
-  const due = new Cron(cron, { timezone: timeZone }).nextRun(new Date(after))?.getTime();
+  // By default Croner would skip or repeat a run of `0 2,14 * * *` when the clocks change.
+  const pattern = new Cron(cron, { timezone: timeZone, fixedTimeRule: 'no-wildcard' });
+  const due = pattern.nextRun(new Date(after))?.getTime();
   if (due === undefined) throw new Error(`'${cron}' names no date in the future`);
   if (lastRuns.size >= MAX_CACHED_RULES) lastRuns.clear();
   lastRuns.set(rule, { after, due });

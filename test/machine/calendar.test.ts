@@ -95,6 +95,25 @@ test('[SM-202] a schedule runs once a night when daylight saving begins and ends
   });
 });
 
+/** The times of the runs in the night before `day`, in UTC. */
+function night(cron: string, day: string): string {
+  const rig = scheduled(`${day}T00:00:00+01:30`, { ...BERLIN, cron });
+  runUntil(rig, `${day}T02:10:00Z`);
+  return duesOf(rig)
+    .map((due) => due.slice(6))
+    .join();
+}
+
+test('[SM-202] daylight saving neither skips nor repeats a time of day in a list or range', () => {
+  const [spring, autumn] = ['2027-03-28', '2027-10-31'];
+  assert.equal(night('0 2,14 * * *', spring), '01:00');
+  assert.equal(night('0 2,14 * * *', autumn), '00:00');
+  assert.equal(night('0,30 2 * * *', spring), '01:00');
+  assert.equal(night('0,30 2 * * *', autumn), '00:00,00:30');
+  assert.equal(night('0 1-3 * * *', autumn), '23:00,00:00,02:00');
+  assert.equal(night('0 * * * *', autumn), '23:00,00:00,01:00,02:00');
+});
+
 test('[SM-202] runs that an outage missed happen once, all, or not at all', () => {
   const expected = {
     once: ['01-11T01:00', '01-14T01:00'],
