@@ -114,6 +114,22 @@ test('[SM-206] [SM-207] a hung handler times out, and its dead letter is retried
   assert.deepEqual(done, [`Ann ${index}/1 1`, `hangs ${index}/0 1`]);
 });
 
+test('[SM-207] a timeout or pause of a month does not end at once', async () => {
+  await using node = await startNode();
+  const signals: AbortSignal[] = [];
+  const handler = async (_: string, { signal }: { signal: AbortSignal }): Promise<never> => {
+    signals.push(signal);
+    await sleep(20);
+    throw new Error('no route');
+  };
+  const machine = node.machine(jobs);
+  void machine.effects(handler, { ...QUIET, timeout: '30d', retryDelay: '30d' });
+  await machine.propose({ type: 'send', to: ['Ann'] });
+  await until('the failure', async () => (await machine.pendingEffects())[0]?.error === 'no route');
+  await sleep(20);
+  assert.deepEqual([signals.length, signals[0]!.aborted], [1, false]);
+});
+
 const retryDelay = (failed: number): number => (failed === 2 ? 60_000 : 1);
 
 test('[SM-206] the next leader goes on counting the attempts of an effect', async () => {

@@ -64,6 +64,8 @@ const NAMES = optionNames<EffectOptions<unknown>>({
 const DEFAULT_CONCURRENCY = 16;
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 30_000;
+/** About 24 days. Node.js fires a longer timer at once. */
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** @throws HoldfastError `invalid-argument` */
 export function effectSettings<E>(
@@ -80,7 +82,7 @@ export function effectSettings<E>(
   }
   checkCount('concurrency', concurrency);
   if (attempts !== Infinity) checkCount('attempts', attempts);
-  const timeoutMs = timeout === undefined ? undefined : parseDuration(timeout, 'timeout');
+  const timeoutMs = timeout === undefined ? undefined : timerMs(timeout, 'timeout');
   return { concurrency, timeoutMs, attempts, retryDelayMs: delaysOf(retryDelay) };
 }
 
@@ -96,7 +98,11 @@ function delaysOf(retryDelay: EffectOptions<never>['retryDelay']): (attempts: nu
 }
 
 function delayMs(delay: Duration): number {
-  return delay === 0 ? 0 : parseDuration(delay, 'retryDelay');
+  return delay === 0 ? 0 : timerMs(delay, 'retryDelay');
+}
+
+function timerMs(duration: Duration, name: string): number {
+  return Math.min(parseDuration(duration, name), LONGEST_TIMER_MS);
 }
 
 function doubling(attempts: number): number {
