@@ -106,6 +106,22 @@ test('[SM-206] an effect keeps its attempts in snapshots, and its id as a dead l
   assert.deepEqual([countsOf(rig), rig.machine.machineSizes[0]!.bytes], [[0, 0, 0], 0]);
 });
 
+test('[SM-206] a low maxTxnOps does not block batches of failures, retries and discards', () => {
+  const rig = calendarRig(START);
+  rig.do({ type: 'changeLimits', limits: { maxTxnOps: 2 } });
+  const failures = Array.from({ length: 5 }, () => {
+    run(rig, { effect: 'mail', after: [[1, { fails: true }]] });
+    return { id: `${rig.index}/0`, attempts: 1, error: 'no route', isLast: true };
+  });
+  send(rig, CommandKind.failures, failures);
+  runUntil(rig, minute(1));
+  const ids = deadLettersOf(rig).map(({ id }) => id);
+  assert.equal(send(rig, CommandKind.retry, ids), 10);
+  runUntil(rig, minute(2));
+  assert.equal(send(rig, CommandKind.discard, ids), 5);
+  assert.deepEqual(countsOf(rig), [0, 5, 0]);
+});
+
 test('[SM-206] nodes check reports of failures and lists of dead letters', () => {
   const rig = calendarRig(START);
   const failure = { id: '1/0', attempts: 1, error: '', isLast: true };

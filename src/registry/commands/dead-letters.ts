@@ -1,6 +1,7 @@
 /** Keeps the timers and effects that failed for good, until someone retries or discards them. */
 import type { Act } from '../act.ts';
 import type { ByteString } from '../language/basics.ts';
+import { MAX_BATCH } from '../language/machine-kinds.ts';
 import { deadLetterKey } from '../language/reserved-keys.ts';
 import {
   decodeTimer,
@@ -10,7 +11,7 @@ import {
 } from '../language/timer-record.ts';
 import { GuestRecords } from './guest-records.ts';
 
-/** The changes of dead letters in one command. */
+/** The changes of dead letters in one command. A batch of `MAX_BATCH` fits any `maxTxnOps`. */
 export class DeadLetters {
   readonly #act: Act;
   readonly #records: GuestRecords;
@@ -32,7 +33,7 @@ export class DeadLetters {
   add(machine: ByteString, id: ByteString, { header, body }: TimerRecord): boolean {
     const { limits, date } = this.#act.state;
     if (this.#records.countOf(machine) >= limits.maxMachineTimers) return false;
-    this.#records.checkChangeCount();
+    this.#records.checkChangeCount(MAX_BATCH);
     const value = encodeTimer({ header: { ...header, failedAt: date }, body });
     this.#records.put(deadLetterKey(machine, id), { value, expiresAt: undefined });
     this.#added.push([machine, id, header]);
@@ -44,7 +45,7 @@ export class DeadLetters {
     const key = deadLetterKey(machine, id);
     const record = this.#records.find(key);
     const letter = record && decodeTimer(record.value);
-    this.#records.remove(key);
+    this.#records.remove(key, MAX_BATCH);
     return letter;
   }
 

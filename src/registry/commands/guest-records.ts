@@ -42,10 +42,14 @@ export class GuestRecords {
     return this.#act.state.store.find(key)?.live;
   }
 
-  /** Throws `RefusedCall` for one change too many: a watch sends those of a revision at once. */
-  checkChangeCount(): void {
+  /**
+   * Throws `RefusedCall` for one change too many: a watch sends those of a revision at once.
+   *
+   * @param allowed so many changes are accepted however low `maxTxnOps` is
+   */
+  checkChangeCount(allowed = 0): void {
     const { maxTxnOps } = this.#act.state.limits;
-    if (this.#put.size + this.#removed.size < maxTxnOps) return;
+    if (this.#put.size + this.#removed.size < Math.max(maxTxnOps, allowed)) return;
     const text = `a command sets and cancels at most ${maxTxnOps} timers (maxTxnOps)`;
     throw new RefusedCall(refuse('too-large', text, limitFields('maxTxnOps', maxTxnOps)));
   }
@@ -56,10 +60,10 @@ export class GuestRecords {
     this.#put.set(key, record);
   }
 
-  /** Returns whether there was such a record. */
-  remove(key: ByteString): boolean {
+  /** Returns whether there was such a record. For `allowed` see `checkChangeCount`. */
+  remove(key: ByteString, allowed = 0): boolean {
     if (this.find(key) === undefined) return false;
-    if (!this.#put.has(key)) this.checkChangeCount();
+    if (!this.#put.has(key)) this.checkChangeCount(allowed);
     this.#account(key, undefined);
     this.#put.delete(key);
     if (this.#stored(key) !== undefined) this.#removed.add(key);

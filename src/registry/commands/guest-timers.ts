@@ -6,6 +6,7 @@ import { checkTtl, checkValue, refuse } from '../refusal.ts';
 import { bytesOfRecord, fitsInMemory, mayGrow, refuseGrowth } from './guest-growth.ts';
 import { datedTimerKey, timerId, timerKey } from '../language/reserved-keys.ts';
 import type { ByteString } from '../language/basics.ts';
+import { MAX_BATCH } from '../language/machine-kinds.ts';
 import {
   CALENDAR_LEVEL,
   decodeTimer,
@@ -81,7 +82,7 @@ export class GuestTimers {
     if (this.#records.find(key) !== undefined) return;
     const { attempts: _attempts, error: _error, failedAt: _failedAt, ...fresh } = header;
     const expiresAt = header.rule === undefined ? this.#soon : undefined;
-    this.#set(machine, key, { value: encodeTimer({ header: fresh, body }), expiresAt });
+    this.#set(machine, key, { value: encodeTimer({ header: fresh, body }), expiresAt }, MAX_BATCH);
   }
 
   /** Returns false if the timer has fired or was cancelled before. */
@@ -104,7 +105,7 @@ export class GuestTimers {
     refuseFor(checkValue(body, limits));
   }
 
-  #set(machine: ByteString, key: ByteString, record: NewRecord): void {
+  #set(machine: ByteString, key: ByteString, record: NewRecord, allowedChanges = 0): void {
     const { limits } = this.#act.state;
     const records = this.#records;
     if (!mayGrow(this.#act)) throw new RefusedCall(refuseGrowth('the number of its timers'));
@@ -114,7 +115,7 @@ export class GuestTimers {
         refuse('overloaded', text, limitFields('maxMachineTimers', limits.maxMachineTimers)),
       );
     }
-    records.checkChangeCount();
+    records.checkChangeCount(allowedChanges);
     const addedBytes = records.addedBytes + bytesOfRecord(key, record.value.length);
     // The timers of one command could take more than all memory before the command ends.
     if (addedBytes > limits.maxValueBytes && !fitsInMemory(this.#act, addedBytes)) {
