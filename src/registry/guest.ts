@@ -182,6 +182,8 @@ export interface GuestObserver {
   deadLetter(machine: ByteString, id: ByteString, header: TimerHeader): void;
   /** The machine stays at its version, since `migrate` failed. */
   migrationFailed(machine: ByteString, version: number, why: string): void;
+  /** On the leader: the date of machines is `ms` ahead of its clock, and stands still. */
+  dateIsAhead(ms: number): void;
   /** See `MachineDigests`. */
   diverged(machine: ByteString, index: number): void;
   accepted(machine: ByteString): void;

@@ -8,6 +8,9 @@ import {
   StateMap,
   type HoldfastNode,
 } from '../../src/index.ts';
+import { INITIAL_LIMITS } from '../../src/registry/language/initial-limits.ts';
+import { MachineTasks } from '../../src/registry/leader/machine-tasks.ts';
+import { RegistryState } from '../../src/registry/state.ts';
 import { MachineActivity } from '../../src/server/monitoring/machine-activity.ts';
 import { SETTINGS, until } from './support/cluster.ts';
 
@@ -114,5 +117,20 @@ test('[SM-100] the leader logs such errors once a second, and counts the others'
   assert.match(
     lines[1]!,
     /^machine m threw: ReferenceError: x is .* \(2 more since the last line\)$/,
+  );
+});
+
+test('[SM-200] the leader warns while the date of machines is far ahead of its clock', () => {
+  const lines: string[] = [];
+  const environment = { now: () => 0, log: (_level: string, line: string) => lines.push(line) };
+  const state = new RegistryState(INITIAL_LIMITS);
+  state.guests.observer = new MachineActivity(environment, [], () => true);
+  state.dates.note({ from: 0, origin: 2e12 });
+  state.guests.lastDate = 2e12 + 1_230_000;
+  const tasks = new MachineTasks(() => state);
+  for (const time of [0, 1000, 600_000, 1_200_000]) tasks.due(time);
+  assert.deepEqual(
+    lines.map((line) => /is (\d+) s ahead.*Check the clocks/.exec(line)?.[1]),
+    ['1230', '630'],
   );
 });

@@ -15,6 +15,8 @@ const MAX_ERROR_CHARS = 500;
 const DIGESTS_EVERY_MS = 250;
 const DIGESTS_PER_COMMAND = 10_000;
 const MIGRATE_AGAIN_MS = 60_000;
+/** The leader warns of a date that is so far ahead of its clock, and repeats that. */
+const DATE_WARNING = { aheadMs: 60_000, againMs: 600_000 };
 
 type Versions = ReadonlyMap<ByteString, number>;
 
@@ -24,13 +26,24 @@ export class MachineTasks {
   #digestsAt = -Infinity;
   /** The cluster time at which a migration that failed is tried again. */
   #migrationAt = -Infinity;
+  #dateWarningAt = -Infinity;
 
   constructor(state: () => RegistryState) {
     this.#state = state;
   }
 
   due(time: number): Uint8Array | undefined {
+    this.#checkDate(time);
     return this.#digestsDue(time) ?? this.#plans();
+  }
+
+  /** The date never goes back, so a clock that was ahead once holds up all schedules. */
+  #checkDate(time: number): void {
+    const { guests, dates } = this.#state();
+    const aheadMs = guests.lastDate - (time + dates.origin);
+    if (aheadMs < DATE_WARNING.aheadMs || time < this.#dateWarningAt) return;
+    this.#dateWarningAt = time + DATE_WARNING.againMs;
+    guests.observer?.dateIsAhead(aheadMs);
   }
 
   /** The command that converts a machine to a version that all members have, if that works. */

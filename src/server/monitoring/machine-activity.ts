@@ -83,6 +83,13 @@ export class MachineActivity implements GuestObserver {
     this.#warn(`machine ${machine} cannot migrate to version ${version}`, () => why);
   }
 
+  dateIsAhead(ms: number): void {
+    const what = `the date of machines is ${Math.round(ms / 1000)} s ahead of this node's clock`;
+    const effect = 'schedules and timers with a date wait until the clock has caught up';
+    const remedy = "Check the clocks: this one is behind, or an earlier leader's was ahead";
+    this.#environment.log('warn', `${what}, so ${effect}. ${remedy}`);
+  }
+
   diverged(machine: string, index: number): void {
     this.#environment.log('error', describeDivergence(machine, index));
   }
