@@ -49,6 +49,8 @@ test('[CLI-772] a value that may be base64 of another store is rejected', async 
     `${consul}\n{"key":"leader",${value}}`,
     `${consul}\n{"key":"leader","flags":"lock",${value}}`,
     `{"key":"leader","flags":0,"session":"s",${value}}\n${consul}`,
+    `{"key":"${base64('leader')}","modRevision":"2",${value}}\n{"key":"rate","value":"100"}`,
+    `key,version,value\n${base64('leader')},1,${base64('web-1')}\nrate,1,100\n`,
     `key,flags,value\nleader,0,${base64('web-1')}\nrate,0,100\n`,
   ];
   for (const input of inputs) {
@@ -58,6 +60,7 @@ test('[CLI-772] a value that may be base64 of another store is rejected', async 
   }
   await reads(`${consul}\n{"key":"on","value":"true"}`, { rate: '100', on: 'true' });
   await reads('{"key":"a","value":"MTAw"}', { a: 'MTAw' });
+  await reads('{"key":"a","version":1,"value":"MTAw"}', { a: 'MTAw' });
 });
 
 test('[CLI-8] a fault in JSON that spans lines is named by its line', async () => {
@@ -82,6 +85,7 @@ test('[CLI-773] a file of settings is rejected, and never cut at a comma', async
     'HOSTS=a\t# the first\n',
     '[db]\nhosts = a,b\n',
     'hosts: a,b\nports: 1,2\n',
+    ...['app/hosts=a,b', 'hosts[0]=a,b', 'größe=1,5', 'declare -x HOSTS="a,b"', 'app/hosts: a,b'],
   ];
   for (const text of files) {
     await assert.rejects(read(text), /line \d: import does not read settings such as NAME=value/);
@@ -91,6 +95,8 @@ test('[CLI-773] a file of settings is rejected, and never cut at a comma', async
   assert.match(faults.join('\n'), /^2: import does not read settings.*\n3: this may be a comment/);
   await reads('key,value\ncn=admin,1\n', { 'cn=admin': '1' });
   await reads('cn=admin\t1\n', { 'cn=admin': '1' });
+  await reads('"cn=admin"\t1\n', { 'cn=admin': '1' });
+  await reads('filter,a=1\n', { filter: 'a=1' });
 });
 
 test('[CLI-773] without a header, a row that may be a title is rejected', async () => {

@@ -11,6 +11,8 @@ const OF_CONSUL_API = ['Flags', 'LockIndex', 'CreateIndex', 'ModifyIndex'];
 /** etcd has these beside `key` and `value`. */
 const OF_ETCD = ['create_revision', 'mod_revision'];
 const FOREIGN = new Set([...OF_CONSUL_API, ...OF_ETCD].map((name) => name.toLowerCase()));
+/** etcd's libraries write these, but so do other programs. Only etcd has its keys in base64. */
+const ALSO_OF_ETCD = /^(?:createRevision|modRevision|version|lease)$/i;
 
 const REMEDY = 'if its value is text, add "valueEncoding":""';
 
@@ -61,8 +63,9 @@ function encodedRecord(key: unknown, keyEncoding: string | undefined, value: unk
 }
 
 /** Whether these fields or columns, in any case, suggest that Consul or etcd wrote the record. */
-export function hasForeignField(names: readonly string[]): boolean {
-  return names.some((name) => FOREIGN.has(name.toLowerCase()));
+export function suggestsForeign(names: readonly string[], key: unknown): boolean {
+  if (names.some((name) => FOREIGN.has(name.toLowerCase()))) return true;
+  return names.some((name) => ALSO_OF_ETCD.test(name)) && isEncodedText(key);
 }
 
 /**

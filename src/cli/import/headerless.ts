@@ -1,10 +1,10 @@
 /** Finds the lines that are probably no records, in an input without a header line. */
 import { bad, type Numbered } from './record.ts';
 
-/** A line of a .env, .properties, INI or TOML file, or of a shell script. */
-const ASSIGNMENT = /^\s*(?:(?:export|set)\s+|\$env:)?[\w.-]+\s*=/i;
+/** A line of a .env, .properties, INI or TOML file, or of a script: `=` precedes any separator. */
+const ASSIGNMENT = /^(?!\s*(?:#|\/\/))[^\t,;=]+=/;
 /** A line of YAML. */
-const MAPPING = /^\s*(?:- )?[\w.-]+:\s/;
+const MAPPING = /^\s*(?:- )?[\p{L}\d_./-]+:\s/u;
 /** What people call the two columns, beside `key` and `value`. */
 const KEY_HEADING =
   /^(?:keys?|name|setting|variable|parameter|property|path|schlüssel|clé|clave)$/i;
@@ -86,8 +86,8 @@ export async function* withoutPreamble(
 }
 
 /** Why the first cell of a table without a header may be no key; undefined if it is one. */
-export function doubtAboutKey(key: string): string | undefined {
-  if (isSetting(key)) return NO_SETTINGS;
+export function doubtAboutKey(key: string, delimiter: string): string | undefined {
+  if (delimiter !== '\t' && isSetting(key)) return NO_SETTINGS;
   if (!key.startsWith('#')) return undefined;
   return `this may be a comment or a record: remove it, or begin the table with ${HEADER}`;
 }

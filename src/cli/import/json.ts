@@ -2,9 +2,9 @@
 import {
   etcdRecords,
   foreignRecord,
-  hasForeignField,
   isEncodedText,
   MAY_BE_ENCODED,
+  suggestsForeign,
   type JsonObject,
 } from './foreign.ts';
 import { bad, recordOf, type Parsed } from './record.ts';
@@ -46,7 +46,7 @@ export class JsonRecords {
     this.#hasForeign ||= foreign !== undefined;
     if (foreign !== undefined) return foreign;
     const { key, value, keyEncoding, valueEncoding, ttlMs } = object;
-    const mayBeForeign = this.#hasForeign || hasForeignField(Object.keys(object));
+    const mayBeForeign = this.#hasForeign || suggestsForeign(Object.keys(object), key);
     if (mayBeForeign && valueEncoding === undefined && isEncodedText(value)) {
       return bad(MAY_BE_ENCODED);
     }

@@ -1,6 +1,6 @@
 /** Tables as spreadsheets save them: cells between separators, in quotes where they need it. */
 import { parse, type CsvError } from 'csv-parse';
-import { hasForeignField, isEncodedText, MAY_BE_ENCODED } from './foreign.ts';
+import { suggestsForeign, isEncodedText, MAY_BE_ENCODED } from './foreign.ts';
 import { doubtAboutKey, whyNoRecord, type Preamble } from './headerless.ts';
 import {
   bad,
@@ -86,7 +86,7 @@ async function feed(
   }
 }
 
-function parseRow(cells: readonly Buffer[], { columns, header }: TableFormat): Parsed {
+function parseRow(cells: readonly Buffer[], { columns, header, delimiter }: TableFormat): Parsed {
   const width = header?.length ?? 2;
   if (cells.every((cell) => cell.toString('latin1').trim() === '')) return { type: 'blank' };
   const beyond = cells.findLastIndex((cell) => cell.length > 0) + 1;
@@ -100,9 +100,9 @@ function parseRow(cells: readonly Buffer[], { columns, header }: TableFormat): P
   }
   const key = cell('key') ?? '';
   if (key === '') return bad('the key is empty');
-  const doubt = header === undefined ? doubtAboutKey(key) : undefined;
+  const doubt = header === undefined ? doubtAboutKey(key, delimiter) : undefined;
   if (doubt !== undefined) return bad(doubt);
-  const mayBeForeign = columns.valueEncoding === undefined && hasForeignField(header ?? []);
+  const mayBeForeign = columns.valueEncoding === undefined && suggestsForeign(header ?? [], key);
   if (mayBeForeign && isEncodedText(cell('value'))) return bad(MAY_BE_ENCODED);
   if (cell('value') === undefined && key.startsWith('```')) return bad(whyNoRecord(key));
   if (cell('value') === undefined) return bad('no value after the key');
