@@ -85,7 +85,11 @@ test('[CLI-773] a file of settings is rejected, and never cut at a comma', async
     'HOSTS=a\t# the first\n',
     '[db]\nhosts = a,b\n',
     'hosts: a,b\nports: 1,2\n',
-    ...['app/hosts=a,b', 'hosts[0]=a,b', 'größe=1,5', 'declare -x HOSTS="a,b"', 'app/hosts: a,b'],
+    'app/hosts=a,b\n',
+    'hosts[0]=a,b\n',
+    'größe=1,5\n',
+    'declare -x HOSTS="a,b"\n',
+    'app/hosts: a,b\n',
   ];
   for (const text of files) {
     await assert.rejects(read(text), /line \d: import does not read settings such as NAME=value/);
