@@ -130,6 +130,30 @@ test('[SM-207] a timeout or pause of a month does not end at once', async () => 
   assert.deepEqual([signals.length, signals[0]!.aborted], [1, false]);
 });
 
+test('[SM-206] failed effects that fill the memory are logged and can be discarded', async () => {
+  const lines: string[] = [];
+  await using node = await Holdfast.start({
+    id: 'a',
+    listen: '127.0.0.1:0',
+    store: new MemoryLogStore(),
+    settings: { ...SETTINGS, maxStateBytes: 2_000_000 },
+    machines: { jobs },
+    log: (_, line) => lines.push(line),
+  });
+  const machine = node.machine(jobs);
+  const send = (): Promise<unknown> => machine.propose({ type: 'send', to: Array(100).fill('x') });
+  await assert.rejects(
+    async () => {
+      for (let i = 0; i < 1000; i++) await send();
+    },
+    { code: 'state-full' },
+  );
+  void machine.effects(() => Promise.reject(new Error('no route')), { ...QUIET, attempts: 1 });
+  await until('the warning', () => lines.some((line) => /stay pending.*state is full/.test(line)));
+  const ids = (await all(machine.deadLetters())).map(({ id }) => id);
+  assert.ok((await machine.discard(ids)) >= 100);
+});
+
 const retryDelay = (failed: number): number => (failed === 2 ? 60_000 : 1);
 
 test('[SM-206] the next leader goes on counting the attempts of an effect', async () => {

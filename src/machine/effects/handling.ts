@@ -14,6 +14,13 @@ import { EffectRunner } from './runner.ts';
 
 const ACKNOWLEDGED_TOGETHER = 1000;
 const DROPPED = 'the state machine was dropped, and its effects with it';
+/** What helps if a report of failures is rejected, by the code of the rejection. */
+const REMEDIES: Partial<Record<HoldfastError['code'], string>> = {
+  'state-full': 'The state is full: retry or discard dead letters, or give the nodes more memory',
+  'invalid-command': 'Dead letters need level 4; `holdfast level` shows the level',
+};
+
+type ReportFailures = (failures: readonly EffectFailure[]) => Promise<unknown>;
 
 /** The state machine of the node whose effects are handled. */
 export interface EffectSource<E> {
@@ -39,7 +46,7 @@ export interface HandlingParts<E> {
   readonly source: () => EffectSource<E>;
   readonly acknowledge: (ids: readonly string[]) => Promise<unknown>;
   /** Absent without the registry, which keeps dead letters. */
-  readonly reportFailures?: (failures: readonly EffectFailure[]) => Promise<unknown>;
+  readonly reportFailures?: ReportFailures;
   readonly warn: (text: string) => void;
   /** While it returns false, no effect is handed out. Absent: always true. */
   readonly isServed?: () => boolean;
@@ -62,7 +69,8 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   const { handler, options, settings, warn, reportFailures, timers = systemTimers } = parts;
   const { isServed = () => true } = parts;
   const done = new Reports(parts.acknowledge, ACKNOWLEDGED_TOGETHER, timers);
-  const failed = reportFailures && new Reports(reportFailures, MAX_BATCH, timers);
+  const failed =
+    reportFailures && new Reports(warningIfRejected(reportFailures, warn), MAX_BATCH, timers);
   const shared = {
     handler,
     onError: options.onError,
@@ -113,4 +121,22 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   removeAbortListener(options.signal, abort);
   await Promise.all(Array.from(runners, (runner) => runner.ended()));
   await close();
+}
+
+/** Effects without attempts left are stuck for as long as their report is rejected. */
+function warningIfRejected(report: ReportFailures, warn: (text: string) => void): ReportFailures {
+  let hasWarned = false;
+  return async (failures) => {
+    try {
+      await report(failures);
+      hasWarned = false;
+    } catch (error) {
+      const remedy = error instanceof HoldfastError ? REMEDIES[error.code] : undefined;
+      if (remedy !== undefined && !hasWarned && failures.some(({ isLast }) => isLast)) {
+        hasWarned = true;
+        warn(`effects without attempts left stay pending, and are no dead letters yet. ${remedy}`);
+      }
+      throw error;
+    }
+  };
 }

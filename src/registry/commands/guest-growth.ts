@@ -13,10 +13,12 @@ export function mayGrow({ state, timerBytes }: Act): boolean {
 
 /**
  * Whether the state keeps to the memory limit with the open changes of its machines, and with
- * records of `addedBytes`. Timers may use all of the limit, so that they can make room.
+ * records of `addedBytes`. Timers may use all of the limit, so that they can make room. So may the
+ * failures of effects: until these are dead letters, nobody can retry or discard them.
  */
-export function fitsInMemory({ state, timerBytes }: Act, addedBytes: number): boolean {
-  return addedBytes <= state.budget.freeBytes(timerBytes === undefined ? MACHINES_SHARE : 1);
+export function fitsInMemory(act: Act, addedBytes: number, isFailure = false): boolean {
+  const share = isFailure || act.timerBytes !== undefined ? 1 : MACHINES_SHARE;
+  return addedBytes <= act.state.budget.freeBytes(share);
 }
 
 /** The memory of a record, about; 0 for none. */

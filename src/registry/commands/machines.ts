@@ -12,7 +12,7 @@ import {
 import type { Act } from '../act.ts';
 import { type Guest, RefusedCall } from '../guest.ts';
 import { refuse, show } from '../refusal.ts';
-import { isInspection } from '../language/machine-kinds.ts';
+import { CommandKind, isInspection } from '../language/machine-kinds.ts';
 import { CALENDAR_LEVEL } from '../language/timer-record.ts';
 import { describeDivergence } from '../machine-digests.ts';
 import type { RegistryState } from '../state.ts';
@@ -142,7 +142,7 @@ export class OpenMachines {
       const growth = { from: bytes, to: guest.bytes };
       return (
         sizeFault(this.#act, command.machine, growth, payload) ??
-        this.#checkMemory(command.machine) ??
+        this.#checkMemory(command) ??
         payload
       );
     } catch (error) {
@@ -153,7 +153,7 @@ export class OpenMachines {
   }
 
   /** Returns a rejection if the command lets the state grow beyond its limit, in any way. */
-  #checkMemory(machine: ByteString): RegistryRefusal | undefined {
+  #checkMemory({ machine, body }: MachineCommand): RegistryRefusal | undefined {
     const { state, timerBytes = 0 } = this.#act;
     const added =
       (this.#keys?.addedBytes ?? 0) +
@@ -161,7 +161,8 @@ export class OpenMachines {
       (this.#deadLetters?.addedBytes ?? 0) +
       (this.#events?.addedBytes ?? 0);
     const growth = state.guests.heapBytes - this.#heapBefore + added - timerBytes;
-    if (growth <= 0 || fitsInMemory(this.#act, added)) return undefined;
+    const isFailure = body[0] === CommandKind.failures;
+    if (growth <= 0 || fitsInMemory(this.#act, added, isFailure)) return undefined;
     return refuseGrowth(`machine ${show(machine)}`);
   }
 
