@@ -22,7 +22,7 @@ const bugs: readonly Mutant[] = [
     id: 'retry-keeps',
     breaks: 'a dead letter stays when it is retried or discarded',
     file: 'src/registry/commands/dead-letters.js',
-    text: 'this.#records.remove(key);',
+    text: 'this.#records.remove(key, MAX_BATCH);',
     replacement: '',
   },
   {
