@@ -14,7 +14,7 @@ export interface Secret {
   readonly undecoded: string;
 }
 
-/** The permission of everybody to read a file. */
+/** The bit of a file's mode that makes it world-readable. */
 const EVERYBODY = 0o004;
 
 /** The only line of a file, or of standard input for `-`. `what` names it, such as `password`. */

@@ -5,7 +5,7 @@ import { membersIn, withoutLogin, type KnownNode } from './cluster-status.ts';
 import { refused } from './exit.ts';
 
 export interface StatusRow extends EndpointStatus {
-  /** Other nodes name a node that does not respond. Undefined if none does. */
+  /** For a node that does not respond, the id that other nodes list for its endpoint, if any. */
   readonly id: string | undefined;
 }
 

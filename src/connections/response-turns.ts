@@ -1,10 +1,11 @@
 import { MIB } from '../base/index.ts';
 import type { ConnectionBudget } from './connection-budget.ts';
 
-/** What a response that is sent in pieces has under way: the largest value in base64, and more. */
+/** The backlog that a large response reserves: enough for the largest value in base64. */
 const PIECE_BYTES = 2 * MIB;
-/** Large responses reserve at most this share of each budget, and those of one connection that. */
+/** The share of each budget that all large responses may reserve. */
 const SHARE = 1 / 2;
+/** The share that the large responses of one connection may reserve. */
 const CONNECTION_SHARE = 1 / 8;
 
 /** A response that is read, encoded and sent in pieces. */
@@ -17,7 +18,7 @@ export interface LargeResponse {
   abort(): void;
 }
 
-/** What the responses have reserved whose turn it is. */
+/** The reservations of the responses that have begun. */
 interface Reserved {
   count: number;
   heapBytes: number;

@@ -10,7 +10,7 @@
 import type { ByteString } from './language/basics.ts';
 import type { EntryDigests } from './language/machine-types.ts';
 
-/** Without a leader that appends digests, a replica forgets the older half of so many. */
+/** With this many digests that no leader has appended, a replica drops the older half. */
 const MAX_UNCHECKED = 100_000;
 
 interface Unchecked {

@@ -1,6 +1,6 @@
 /** Warnings about probable mistakes of the user's program. */
 
-/** The codes are a fixed set. */
+/** The codes that were emitted. They are constants, so this set stays small. */
 const emitted = new Set<string>();
 
 /** Emits a `HoldfastWarning`, unless this process has emitted one with the same code. */

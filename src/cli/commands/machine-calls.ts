@@ -116,11 +116,11 @@ function addWatch(machine: Command): void {
 }
 
 const SETTLEMENTS = {
-  retry: { done: 'retried', help: 'run dead letters again, with their ids and no attempts used' },
+  retry: { done: 'retried', help: 'run dead letters again, with the same ids and attempts reset' },
   discard: { done: 'discarded', help: 'delete dead letters' },
 } as const;
 
-/** With `--all`, so many ids are collected before they are sent. */
+/** With `--all`, the number of ids that are collected before they are sent. */
 const BATCH = 500;
 
 /** The list moves on by id, so a letter that fails again meanwhile is not taken twice. */

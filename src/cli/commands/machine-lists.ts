@@ -19,7 +19,7 @@ interface ListFlags {
   readonly limit?: string;
 }
 
-/** A list whose lines have the fields of its table. */
+/** The layout of a list whose simple format has the same fields as its table. */
 function lookOf<Item>(columns: readonly string[], row: (item: Item) => Row): ListLook<Item> {
   const rows = (item: Item): readonly Row[] => [row(item)];
   return { json: (item) => item, lines: rows, columns, rows };

@@ -35,7 +35,7 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** What is no JSON becomes a piece as well, and an array that is not closed an empty one. */
+/** Invalid JSON becomes a piece, too. An array that is not closed adds an empty piece. */
 function piecesOf(text: string): Piece[] {
   const pieces: Piece[] = [];
   let line = 1;

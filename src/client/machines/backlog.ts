@@ -15,9 +15,9 @@ import {
 export interface MachineTimer<C> {
   readonly id: string;
   readonly command: C;
-  /** When it fires next; undefined for the moment in which the leader computes that. */
+  /** When it fires next; undefined while the leader has not computed that date yet. */
   readonly next: number | undefined;
-  /** The name of the schedule that it is, or is a run of. */
+  /** The name of the schedule, if this is a schedule or one of its runs. */
   readonly schedule?: string;
   readonly cron?: string;
   readonly timeZone?: string;
@@ -46,8 +46,8 @@ export interface BacklogCalls<C, E> {
   /** Lists what has failed for good, in the same way. */
   deadLetters(options?: ReadOptions): AsyncIterable<DeadLetter<C, E>>;
   /**
-   * Runs dead letters again, with their ids and no attempts used. Returns how many of the ids it
-   * found.
+   * Runs dead letters again. Each keeps its id, and its count of attempts starts at 0. Returns how
+   * many of the ids it found.
    */
   retry(ids: string | readonly string[], options?: WriteOptions): Promise<number>;
   /** Deletes dead letters. Returns how many of the ids it found. */

@@ -1,4 +1,4 @@
-/** The calls of a state machine for tools that lack its definition. The node helps them. */
+/** Calls a state machine for tools that lack its definition. The node encodes their commands. */
 import { HoldfastError } from '../../base/index.ts';
 import { QueryKind } from '../../registry/language/index.ts';
 import type { ReadOptions } from '../api/keys.ts';
@@ -117,7 +117,7 @@ export class MachineInspector {
     }
   }
 
-  /** Every node that can be inspected responds to this query. */
+  /** Also checks the node's release: one before 0.4.0 rejects this query. */
   async #hasCodec(): Promise<boolean> {
     try {
       return await this.#ask(QueryKind.decode, undefined);

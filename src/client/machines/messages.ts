@@ -11,7 +11,7 @@ export function encodeMessage(kind: number, value: unknown): Uint8Array {
   return Buffer.from(String.fromCharCode(kind) + (JSON.stringify(value) ?? ''));
 }
 
-/** The text behind the kind. */
+/** Parses the JSON that follows the kind byte. */
 export function decodeMessage(bytes: Uint8Array): unknown {
   const text = utf8(bytes, 1);
   return text === '' ? undefined : JSON.parse(text);

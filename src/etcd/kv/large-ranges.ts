@@ -10,7 +10,7 @@ import { countQuery, leavesOut, rangeQuery } from './range-queries.ts';
 import { keyValuesOnDemand } from './records.ts';
 import { checkKept, ofRevision } from './revisions.ts';
 
-/** A reference in a list that grows, and in the two lists of a merge sort. */
+/** The heap for each record: a reference in the result, and in the two lists of a merge sort. */
 const RECORD_HEAP_BYTES = 24;
 /** A sort with a limit keeps up to so many times the records that it returns. */
 const SORTED_PER_RETURNED = 4;

@@ -4,7 +4,7 @@ import type { Revision } from '../../registry/language/index.ts';
 import { etcdError } from '../api/index.ts';
 import type { Client } from '../node/index.ts';
 
-/** Nothing else in these queries can be invalid. */
+/** Converts `invalid-argument` to etcd's error for a future revision, its only cause here. */
 export function ofRevision(error: unknown): unknown {
   const isFuture = error instanceof HoldfastError && error.code === 'invalid-argument';
   return isFuture ? etcdError('futureRevision') : error;

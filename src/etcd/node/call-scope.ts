@@ -32,7 +32,7 @@ export class CallScope {
     this.#connection.count(what, bytes);
   }
 
-  /** Closes the reader in the end. If it is lost before, the next step rejects. */
+  /** Closes the reader with the scope. If it loses its revision before, the next step rejects. */
   use(reader: RangeReader): void {
     this.#reader = reader;
     this.#keep(() => reader.close());
@@ -84,7 +84,7 @@ function ended(): HoldfastError {
   return new HoldfastError('connection-lost', 'the call has ended');
 }
 
-/** Does work whose result needs nothing of its scope any more. */
+/** Runs `work` in a new scope and closes that, so the result must not depend on the scope. */
 export async function inScope<T>(
   connection: ClientConnection,
   work: (scope: CallScope) => Promise<T>,

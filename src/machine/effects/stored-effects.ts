@@ -1,4 +1,4 @@
-/** The effects in a machine's state: the commands that add, end and retry them, and who follows. */
+/** Adds, removes and retries the effects in a machine's state, and notifies their listener. */
 import { byteStringToUtf8, utf8ToByteString } from '../../base/index.ts';
 import type { GuestCall, TimerRecord } from '../../registry/index.ts';
 import { decodeAnswer } from '../messages.ts';
@@ -20,7 +20,7 @@ type Listener<E> = (made: readonly PendingEffect<E>[]) => void;
 
 export class StoredEffects<E> implements EffectSource<E> {
   readonly #tables: EffectTables;
-  /** The effects of the commands that are open. */
+  /** The effects of commands that are being applied, and can still be rolled back. */
   #made: PendingEffect<E>[] = [];
   #listener: Listener<E> | undefined = undefined;
   #onDropped: (() => void) | undefined = undefined;
@@ -101,7 +101,7 @@ export class StoredEffects<E> implements EffectSource<E> {
     this.#made.push(pendingEffect(text, this.#store(text, decodeAnswer(body), date)));
   }
 
-  /** The open commands are kept. */
+  /** Passes the new effects to the listener, since their commands can no longer be rolled back. */
   commit(): void {
     if (this.#made.length === 0) return;
     const made = this.#made;
@@ -117,7 +117,7 @@ export class StoredEffects<E> implements EffectSource<E> {
     this.#onDropped?.();
   }
 
-  /** The listener gets the effects of open commands once these are kept. */
+  /** Returns the pending effects. The listener gets later ones at each `commit`. */
   follow(listener: Listener<E>, onDropped?: () => void): Iterator<PendingEffect<E>> {
     this.#listener = listener;
     this.#onDropped = onDropped;

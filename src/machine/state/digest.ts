@@ -3,7 +3,7 @@
  * the order of changes does not count. The log keeps digests: other rules need a new level.
  */
 
-/** Of a longer text, about so many characters at even distances count. */
+/** The hash of a longer text samples about this many evenly spaced characters. */
 const SAMPLED_CHARS = 64;
 const PRIME = 0x01000193;
 

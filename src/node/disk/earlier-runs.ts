@@ -9,7 +9,7 @@ import type { Applier } from './applier.ts';
 const BATCH_BYTES = MIB;
 
 /**
- * A node starts from its snapshot, and applies its log only once a leader says what is committed.
+ * A node starts from its snapshot, and applies its log only once a leader sends the commit index.
  * Until then its state may be older than one that it has shown before.
  */
 export class EarlierRuns {

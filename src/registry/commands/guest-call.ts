@@ -22,7 +22,7 @@ interface OpenChanges {
   nextIndex(): number;
 }
 
-/** What a machine may ask for while it carries out one command. */
+/** The registry's services to a user's state machine while it applies one command. */
 export class OpenCall implements GuestCall {
   readonly #act: Act;
   readonly #open: OpenChanges;

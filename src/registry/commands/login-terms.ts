@@ -23,7 +23,7 @@ export function withTerms({ state, login: creator = GUEST }: Act, login: Login):
   };
 }
 
-/** 0 stands for no end. */
+/** Returns the earlier of two ends, where 0 stands for no end. */
 function earlier(a = 0, b = 0): number {
   return a === 0 || b === 0 ? a + b : Math.min(a, b);
 }

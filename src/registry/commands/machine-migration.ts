@@ -18,7 +18,7 @@ export function tryMigration(state: RegistryState, machine: ByteString, to: numb
   return isDone;
 }
 
-/** Limits do not hold, since no caller could do anything about them. */
+/** Size limits do not apply to a migration, since it has no caller that could react to them. */
 export function migrateMachine(
   act: Act,
   { machine, version }: CommandOf<'migrateMachine'>,

@@ -51,8 +51,8 @@ export function findNamed<Named extends { readonly name: ByteString }>(
 }
 
 /**
- * Whether `name` means the caller, who then needs no permission to read other users. An admin who
- * uses another form may mean another user.
+ * Whether `name` means the caller, who then needs no permission to read other users. For an admin
+ * only the exact spelling counts, since the other Unicode form may name another user.
  *
  * @param own the caller's own part of the records
  */

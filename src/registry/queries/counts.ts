@@ -12,9 +12,9 @@ import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { KeyRange, RangeQuery } from '../language/types.ts';
 import type { ByteString } from '../language/basics.ts';
 
-/** The index counts keys that are due until they are deleted. With more of them it is not used. */
+/** The index counts expired keys until they are deleted. With more of them, a count scans. */
 const MAX_DUE_KEYS = 4096;
-/** So many listings can be under way before they push each other's counts out. */
+/** The size of the cache of counts, which bounds the concurrent listings that it serves. */
 const MAX_KNOWN_COUNTS = 256;
 
 /** A count at a fixed revision, which never changes. */

@@ -3,9 +3,9 @@ import { compareStored, type KeyVersion } from '../store/key-version.ts';
 import { ITEMS_PER_STEP, sortInSteps, type Steps } from '../steps.ts';
 import type { RangeSelection } from '../language/types.ts';
 
-/** `FirstInOrder` sorts what it has kept as soon as that is so many times what is wanted. */
+/** `FirstInOrder` sorts and trims its versions once it has this many for each one it returns. */
 const SORTED_PER_WANTED = 4;
-/** Comparing so many bytes of two values takes as long as handling one item of a sort. */
+/** Comparing this many bytes of two values takes as long as handling one item of a sort. */
 const BYTES_PER_ITEM = 64;
 
 export function matches(record: KeyVersion, select: RangeSelection | undefined): boolean {
@@ -45,8 +45,8 @@ function weightOfValue({ valueLength }: KeyVersion): number {
 }
 
 /**
- * Finds the first versions in an order. Of very many it keeps only those that may be among them.
- * Versions that are equal in this order keep the one in which they were added.
+ * Finds the first `count` versions in a sort order, with memory in proportion to `count`. The sort
+ * is stable: equal versions stay in the order in which they were added.
  */
 export class FirstInOrder {
   readonly #order: Order;

@@ -1,4 +1,4 @@
-/** Answers a query for a range, in steps between which commands may be applied. */
+/** Runs a query for a range, in steps between which commands may be applied. */
 import { checkBounds, MAX_PAGE_BYTES } from './bounds.ts';
 import { countAtRevision } from './counts.ts';
 import { dueTimeOf, meantRevision } from './moments.ts';

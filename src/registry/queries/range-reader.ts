@@ -11,7 +11,7 @@ import type { KeyRecord, Revision } from '../language/basics.ts';
 /**
  * Reads ranges of any size at fixed revisions, while commands are applied between its steps. Its
  * records are the store's own versions, so a result takes one reference for each key, however
- * large the values are. They are valid until the reader is closed or lost. It authorizes nobody.
+ * large the values are. They are valid until the reader is closed or lost. It checks no permission.
  */
 export class RangeReader {
   /** The latest revision when it was opened. Queries for revision 0 read this one. */
@@ -46,7 +46,7 @@ export class RangeReader {
     state.compaction.pin(this.#pin);
   }
 
-  /** A revision cannot be read any more, or it was closed. No step or record may be used then. */
+  /** The reader is closed, or one of its revisions is gone. Its steps and records are invalid. */
   get isLost(): boolean {
     return this.#isReleased || !this.#isCurrent();
   }

@@ -1,7 +1,7 @@
 /** Standard output and standard error as the destination of audit lines. */
 import type { Writable } from 'node:stream';
 
-/** Where audit lines are written. Fits `FileHandle`. */
+/** Where audit lines are written. A `FileHandle` has these methods. */
 export interface AuditSink {
   write(bytes: Buffer, from: number): Promise<{ readonly bytesWritten: number }>;
   close(): Promise<void>;

@@ -1,4 +1,4 @@
-/** What clients, the log and the audit log are told about a login that failed. */
+/** Describes a failed login for the client, the log and the audit log. */
 import { HoldfastError, oneLine } from '../../base/index.ts';
 
 export interface LoginAttempt {
@@ -7,7 +7,7 @@ export interface LoginAttempt {
   readonly name: string;
 }
 
-/** Who has tried to log in. Fits `ConnectedClient`. */
+/** The client that tried to log in. A `ConnectedClient` has these properties. */
 export interface LoginClient {
   readonly address: string | undefined;
   readonly certificateNames: readonly string[];
@@ -24,7 +24,7 @@ export function shownName({ way, name }: LoginAttempt): string {
   return oneLine(name.replace(/(:|h[fp]1\.\d+\.).*/s, '$1...'));
 }
 
-/** Says the same of a user who does not exist and of a wrong password. */
+/** The error is the same for an unknown user and a wrong password, so it reveals no names. */
 export function refusalOf(attempt: LoginAttempt): HoldfastError {
   const shown = shownName(attempt);
   const text =

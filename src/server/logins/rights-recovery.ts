@@ -3,7 +3,7 @@
  *
  * The state of a node that has just started is its snapshot, or empty. Requests that the node
  * authorizes by itself wait until it has applied every change of permissions that an earlier run
- * may have applied. That takes a leader. A node whose log has no such change behind the snapshot
+ * may have applied. That takes a leader. A node whose log has no such change after the snapshot
  * needs none, so it still serves local reads and operators during an outage.
  */
 import { HoldfastError } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 import type { Environment } from '../../node/index.ts';
 import type { RegistryStateMachine, Steps } from '../../registry/index.ts';
 
-/** Long queries get about so much of each turn of the event loop. */
+/** Long queries get about this much of each turn of the event loop. */
 const TURN_MS = 5;
 
 export interface LongQuery {

@@ -20,7 +20,7 @@ import {
 import type { ConnectedClient } from './connected-client.ts';
 import type { ConversationContext } from './conversation-context.ts';
 
-/** Further sessions are claimed once these have been. */
+/** The most sessions in one command. The rest follow in later commands. */
 const MAX_TOGETHER = 512;
 
 type Reason = 'opened' | 'renewed';
@@ -45,7 +45,7 @@ export class SessionClaims {
     this.#hasCertificate = certificateNames.length > 0;
   }
 
-  /** A command of the client has this result. */
+  /** Called with the result of each command of the client, which may have opened a session. */
   proposed(result: Uint8Array): void {
     const session = openedIn(result);
     if (session === undefined || !this.#mayHaveUser) return;
@@ -53,7 +53,7 @@ export class SessionClaims {
     if (!isNamed) this.#add([session], 'opened');
   }
 
-  /** The client sends this query to the leader. */
+  /** Called with each query of the client to the leader, which may renew sessions. */
   asks(query: Uint8Array): void {
     const { rights, sessions } = this.#context.registry;
     const mayUseAll = rights.isOpen || this.#client.login === NODE;

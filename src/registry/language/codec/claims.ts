@@ -3,7 +3,7 @@ import type { RegistryCommand } from '../types.ts';
 import type { CommandForm } from './command-form.ts';
 import { readNumbers, writeNumbers } from './format.ts';
 
-/** The level from which on a session of guests can pass to a user. */
+/** The first level at which an anonymous client's session can pass to a user. */
 export const CLAIMS_LEVEL = 4;
 
 export const claimSessionsForm: CommandForm<Extract<RegistryCommand, { type: 'claimSessions' }>> = {
