@@ -219,6 +219,26 @@ test('[SM-211] the log names a property of a snapshot that the code lacks', asyn
   assert.equal(logged(/machine seats has data in taken/).length, 1);
 });
 
+test('[SM-204] a leader that replays its log does not log a dead letter again', async (t) => {
+  const { start, logged } = restarts(t);
+  const failing = defineStateMachine({
+    name: 'failing',
+    state: () => ({}),
+    apply(_state, isTimer: boolean, { after }) {
+      if (isTimer) throw new Error('as it was told');
+      after(0, true);
+    },
+  });
+  {
+    await using node = await start({ failing });
+    await node.machine(failing).propose(false);
+    await until('the dead letter', () => logged(/has a dead letter/).length > 0);
+  }
+  await using node = await start({ failing });
+  await node.registry.put('key', 'value');
+  assert.equal(logged(/has a dead letter/).length, 1);
+});
+
 test('[SM-212] a lone node takes a new machine at once, and drops one for good', async (t) => {
   const { start } = restarts(t);
   {

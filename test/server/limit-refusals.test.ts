@@ -20,6 +20,9 @@ test('[METRIC-12] refusals are counted by limits, not by names that users chose'
   const counts = refusals.metric.samples.map(({ labels, value }) => [labels?.['limit'], value]);
   assert.deepEqual(counts, [
     ['maxSessions', 0],
+    ['quotaKeys', 0],
+    ['quotaBytes', 0],
+    ['sessionsOfUser', 0],
     ['maxTableRecords', 1],
     ['maxPendingCommands', 1],
     ['maxClients', 1],

@@ -124,6 +124,11 @@ export class RegistryLeaderSide {
     return { isAgreed: true, level, machines: guests.versions.known };
   }
 
+  /** Whether this node leads, and has applied the entries of earlier leaders. */
+  get isLeading(): boolean {
+    return this.#leading;
+  }
+
   elected(time: number): void {
     this.deposed();
     this.#leading = true;
