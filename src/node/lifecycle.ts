@@ -371,7 +371,7 @@ export class Lifecycle {
         this.#outdatedBy = code;
         this.#die(new HoldfastError(code, reason));
       },
-      notice: (line) => this.#options.environment.log('warn', line),
+      notice: (line) => this.#options.environment.log('warn', line, true),
     };
   }
 

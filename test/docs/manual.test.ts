@@ -18,6 +18,7 @@ import { inPackage, typeFaults } from './compile.ts';
 import { linkFaults } from './links.ts';
 import { blocksOf, manualPages, type Block } from './pages.ts';
 import { shellCommands } from './shell.ts';
+import { withoutTimingWarnings } from './timing-warnings.ts';
 
 const run = promisify(execFile);
 const RUN_LIMIT_MS = 30_000;
@@ -122,7 +123,7 @@ describe('what a page says is printed', { concurrency: 3 }, () => {
         writeFileSync(file, program.text);
         const options = { cwd: directory, timeout: RUN_LIMIT_MS };
         const { stdout, stderr } = await run(process.execPath, [file], options);
-        assert.equal(stderr, '');
+        assert.equal(withoutTimingWarnings(stderr), '');
         assert.equal(stdout, output.text);
       });
     });

@@ -268,8 +268,6 @@ test('[NODE-93] a start that takes long says why on standard error', async (t) =
   const quiet = Holdfast.start({ ...common, store: new MemoryLogStore() });
   await assert.rejects(quiet, { code: 'aborted' });
   t.mock.restoreAll();
-  const [warning, why, ...more] = said.filter((text) => !text.includes('turns them off'));
-  assert.deepEqual(more, []);
-  assert.match(warning!, /^holdfast: warn: node a: peer 'b' at /);
-  assert.match(why!, /^holdfast: a has not started yet: waiting for b; peer 'b' at .*`log`/);
+  assert.equal(said.length, 1, said.join(''));
+  assert.match(said[0]!, /^holdfast: a has not started yet: waiting for b; peer 'b' at .*`log`/);
 });

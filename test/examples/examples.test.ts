@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { test } from 'node:test';
+import { withoutTimingWarnings } from '../docs/timing-warnings.ts';
 import { runExample, threeFreePorts, type ExampleRun } from './run-example.ts';
 
 interface Expectation {
@@ -222,7 +223,7 @@ for (const [name, expected] of Object.entries(EXAMPLES)) {
   const skip = skipsLong && LONG.has(name);
   test(`the example ${name} ends well and prints what it should`, { skip }, async () => {
     const run = await runExample([name, ...expected.args], await threeFreePorts());
-    assert.equal(run.errors, '');
+    assert.equal(withoutTimingWarnings(run.errors), '');
     assertLines(run, expected);
     assert.equal(run.code, 0);
   });

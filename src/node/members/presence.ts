@@ -83,7 +83,7 @@ export class Presence {
     const stay = voters.filter((voter) => voter !== id && this.#peers.connected(voter));
     if (voters.length === 1 || !voters.includes(id) || stay.length >= needed) return;
     const left = `${id} leaves ${stay.length} of ${voters.length} voters behind`;
-    environment.log('warn', `${left}: nothing can be written until ${needed} run again`);
+    environment.log('warn', `${left}: nothing can be written until ${needed} run again`, true);
   }
 
   #answering(): (id: NodeId) => boolean {

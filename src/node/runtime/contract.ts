@@ -49,7 +49,11 @@ export interface Environment {
    * work of writing them.
    */
   readonly logsDebug?: boolean;
-  log(level: LogLevel, line: string): void;
+  /**
+   * `isRoutine` marks a warning that a healthy cluster also has, as when its nodes start and stop.
+   * A program without a log is spared those: another warning follows if the trouble lasts.
+   */
+  log(level: LogLevel, line: string, isRoutine?: boolean): void;
 }
 
 /**

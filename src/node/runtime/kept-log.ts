@@ -57,13 +57,15 @@ export class KeptLog {
     this.#level = level;
   }
 
-  readonly write = (level: LogLevel, line: string): void => {
+  /** See `Environment.log`. */
+  readonly write = (level: LogLevel, line: string, isRoutine = false): void => {
     if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(this.#level)) return;
     // Names of nodes and reasons come from outside: they must not begin a new line of the log.
     const text = oneLine(line);
     this.#keep({ at: dateNow(), level, text });
     // The disk of the log may be full. A node in the middle of its work goes on without it.
-    callGuarded('`log`', () => (this.#options.log ?? this.#print)(level, text));
+    const { log = isRoutine ? undefined : this.#print } = this.#options;
+    callGuarded('`log`', () => log?.(level, text));
   };
 
   readonly #print = (level: LogLevel, line: string): void => {

@@ -19,6 +19,6 @@ export function timedEnvironment(environment: Environment, clock: CallClock): En
     get logsDebug(): boolean {
       return environment.logsDebug === true;
     },
-    log: (level, line) => environment.log(level, line),
+    log: (...line) => environment.log(...line),
   };
 }

@@ -37,7 +37,7 @@ export class LineBudget {
     this.#cancelTimer = undefined;
     const leftOut = this.#lines - MAX_LINES;
     if (leftOut > 0) {
-      this.#environment.log('warn', `${leftOut} more ${this.#kind} in the same second`);
+      this.#environment.log('warn', `${leftOut} more ${this.#kind} in the same second`, true);
     }
     this.#lines = 0;
   }

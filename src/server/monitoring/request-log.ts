@@ -73,7 +73,7 @@ export class RequestLog {
     const stages = describeStages(open, this.#clock);
     const failure = failureIn(response, open.request);
     const failed = failure === undefined ? '' : `; it failed: ${failure.code}`;
-    this.#environment.log('warn', `slow request: ${what} took ${stages}${failed}`);
+    this.#environment.log('warn', `slow request: ${what} took ${stages}${failed}`, true);
   }
 }
 
