@@ -81,14 +81,9 @@ export function assembleLife(life: LifeOptions): ServerLife {
   const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = life;
   const { id, clusterName, address, settings, limits } = resolved;
   const machines = guestsOf(resolved.machines);
-  const isLeader = (): boolean => node.status().role === 'leader';
-  const isLeading = (): boolean => registry.leaderSide.isLeading;
-  const activity = new MachineActivity(environment, [...machines.keys()], isLeading);
-  const registry: RegistryStateMachine = new RegistryStateMachine({
-    limits,
-    machines,
-    observer: activity,
-  });
+  const isLeader = (): boolean => registry.leaderSide.isLeading;
+  const activity = new MachineActivity(environment, [...machines.keys()], isLeader);
+  const registry = new RegistryStateMachine({ limits, machines, observer: activity });
   const secured = tlsOf(options.tls);
   const wallClock = datesOf(registry, environment);
   const connections = trackerOf(life);
