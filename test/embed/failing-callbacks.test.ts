@@ -4,7 +4,7 @@ import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { existsSync, mkdtempSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after, test } from 'node:test';
+import { after, before, test } from 'node:test';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { messageOf } from '../../src/base/index.ts';
@@ -37,7 +37,13 @@ const FAILURES: readonly (() => unknown)[] = [
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-callbacks-'));
 const warnings: string[] = [];
-process.removeAllListeners('warning').on('warning', ({ message }) => warnings.push(message));
+// In a hook, since other files may share this process.
+before(
+  () =>
+    void process
+      .removeAllListeners('warning')
+      .on('warning', ({ message }) => warnings.push(message)),
+);
 
 /** The callback of the row under way, by the name of its place in `mails` and the node. */
 const planted = new Map<string, Failing>();

@@ -1,7 +1,7 @@
 /** A running client follows a cluster that was restored from its own, and no other. */
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
-import { test } from 'node:test';
+import { before, test } from 'node:test';
 import { connect, Holdfast, MemoryLogStore, restoreBackup } from '../../src/index.ts';
 import type { HoldfastNode } from '../../src/index.ts';
 import { freeAddresses, SETTINGS, until } from './support/cluster.ts';
@@ -10,7 +10,13 @@ import { failure } from './support/failure.ts';
 type Peers = Readonly<Record<string, string>>;
 
 const warnings: string[] = [];
-process.removeAllListeners('warning').on('warning', ({ message }) => warnings.push(message));
+// In a hook, since other files may share this process.
+before(
+  () =>
+    void process
+      .removeAllListeners('warning')
+      .on('warning', ({ message }) => warnings.push(message)),
+);
 
 function start(peers: Peers, store = new MemoryLogStore(), id = 'a'): Promise<HoldfastNode> {
   return Holdfast.start({ id, peers, store, settings: SETTINGS });

@@ -159,7 +159,9 @@ test('configuration.md has the defaults of registry options', () => {
 test('configuration.md has every environment variable that the product reads or sets', () => {
   const described = rows(chapter(configuration, '## Environment variables')).map(([name]) => name);
   const used = sources.flatMap(({ text }) => [
-    ...[...text.matchAll(/process\.env(?:\.|\[')(\w+)/g)].map(([, name = '']) => name),
+    ...[...text.matchAll(/(?:process\.env(?:\.|\[')|pathInVariable\(')(\w+)/g)].map(
+      ([, name = '']) => name,
+    ),
     ...[...text.matchAll(/^\s+(HOLDFAST_LOCK_\w+):/gm)].map(([, name = '']) => name),
   ]);
   assert.deepEqual(described.toSorted(), [...new Set(used)].toSorted());
