@@ -13,8 +13,33 @@ import { certify, type Certified } from './certificates.ts';
 import { ADA, OTHER_ROOT, OWN, ROOT, Site } from './site.ts';
 import { WAYS_IN, type Credential, type WayName } from './ways-in.ts';
 
-/** Long enough to connect at every way in, also on a busy machine. */
-const LIFE_MS = 5_000;
+/**
+ * How long credentials with a date last. It doubles when a busy machine needs longer to connect.
+ */
+let lifetimeMs = 5_000;
+const LONGEST_LIFETIME_MS = 40_000;
+
+/** The credential expired before the test had seen it work. */
+class ExpiredEarly extends Error {}
+
+async function withTimeToConnect(attempt: () => Promise<void>): Promise<void> {
+  const triedMs = lifetimeMs;
+  try {
+    await attempt();
+  } catch (error) {
+    if (!(error instanceof ExpiredEarly) || triedMs >= LONGEST_LIFETIME_MS) throw error;
+    lifetimeMs = Math.max(lifetimeMs, 2 * triedMs);
+    await withTimeToConnect(attempt);
+  }
+}
+
+/** Rethrows an error of the setup. Dates of certificates have whole seconds. */
+function failSetup(endsAt = Infinity): (cause: unknown) => never {
+  return (cause) => {
+    throw Date.now() < endsAt - 2_000 ? cause : new ExpiredEarly('too slow', { cause });
+  };
+}
+
 const ALL: readonly WayName[] = ['native', 'gRPC', 'JSON', 'page'];
 
 /** A credential, and the date at which it has ended if it is one that expires. */
@@ -55,9 +80,10 @@ function byPassword(issue: (site: Site) => Promise<Issued>): Row['issue'] {
 }
 
 async function shortToken(site: Site): Promise<Issued> {
-  const { token } = await site.access.createToken('ada', { expires: LIFE_MS });
+  const expires = lifetimeMs;
+  const { token } = await site.access.createToken('ada', { expires });
   // Leaders note their date within 100 ms.
-  return { token, endsAt: Date.now() + LIFE_MS + 150 };
+  return { token, endsAt: Date.now() + expires + 150 };
 }
 
 /** Seals a token again with an earlier end, by the secret in the node's store. */
@@ -70,7 +96,7 @@ async function shortened(site: Site, token: string): Promise<Issued> {
   await site.startNode();
   await site.node.registry.revision();
   const { secret } = registry.rights.records;
-  const endsAt = Date.now() + LIFE_MS;
+  const endsAt = Date.now() + lifetimeMs;
   return { token: sealPass(secret, { ...openPass(secret, token)!, endsAt }), endsAt };
 }
 
@@ -178,10 +204,10 @@ const TABLE: Readonly<Record<string, Row>> = {
     ways: ALL,
     issue: (site) => certificate(site, OTHER_ROOT),
     ends: {
-      'its date': { issue: (site) => certificate(site, ROOT, LIFE_MS), end: expiry },
+      'its date': { issue: (site) => certificate(site, ROOT, lifetimeMs), end: expiry },
       'the date of its authority': {
         async issue(site) {
-          const endsAt = Date.now() + LIFE_MS;
+          const endsAt = Date.now() + lifetimeMs;
           const middle = await certify('middle', { by: ROOT, isAuthority: true, endsAt });
           return { ...(await certificate(site, middle)), endsAt: endsAt + 1_000 };
         },
@@ -195,7 +221,7 @@ const TABLE: Readonly<Record<string, Row>> = {
     ways: ['native', 'page'],
     issue: () => certified('a', OTHER_ROOT),
     ends: {
-      'its date': { issue: () => certified('a', ROOT, LIFE_MS), end: expiry },
+      'its date': { issue: () => certified('a', ROOT, lifetimeMs), end: expiry },
       'the removal of its authority': { end: removeOtherAuthority },
       'the removal of the member': {
         start: () => Site.start(['a', 'b']),
@@ -220,7 +246,7 @@ async function check({ ways, issue }: Row, cell: Cell): Promise<void> {
       assert.equal(await way.read(), true, `${name}: valid in a resumed session`);
       watches.set(name, await way.watch?.());
       if (cell.restarts) await way.disconnect();
-    });
+    }).catch(failSetup(issued.endsAt));
     await cell.end(site, issued);
     await each(async ({ name, way }) => {
       await until(`${name}: the end of the watch`, watches.get(name) ?? (() => true));
@@ -236,24 +262,33 @@ async function check({ ways, issue }: Row, cell: Cell): Promise<void> {
 describe('credentials', { concurrency: 4 }, () => {
   for (const [credential, row] of Object.entries(TABLE)) {
     for (const [cause, cell] of Object.entries(row.ends)) {
-      test(`[SRV-850] ${credential} ends with ${cause}`, () => check(row, cell));
+      test(`[SRV-850] ${credential} ends with ${cause}`, () =>
+        withTimeToConnect(() => check(row, cell)));
     }
   }
 });
 
 /** Without the node `b`, the node `a` has no majority. */
-async function losesB(own: Certified, end: (site: Site) => Promise<void> | void): Promise<void> {
+async function losesB(
+  own: Certified,
+  end: (site: Site) => Promise<void> | void,
+  endsAt?: number,
+): Promise<void> {
   const tls = { cert: own.cert, key: own.key, ca: ROOT.cert + OTHER_ROOT.cert };
-  await using site = await Site.start(['a', 'b'], (id) => (id === 'b' ? { tls } : {}));
+  const optionsOf = (id: string) => (id === 'b' ? { tls } : {});
+  const signal = endsAt === undefined ? undefined : AbortSignal.timeout(lifetimeMs);
+  await using site = await Site.start(['a', 'b'], optionsOf, signal).catch(failSetup(endsAt));
   await end(site);
   await until('no leader', () => [...site.nodes.values()].every((one) => !one.status().leader));
 }
 
 describe('members', { concurrency: true }, () => {
-  test('[NET-850] open connections between nodes end with their certificate', async () => {
-    const endsAt = Date.now() + LIFE_MS;
-    await losesB(await certify('b', { by: ROOT, endsAt }), () => sleep(endsAt - Date.now()));
-  });
+  test('[NET-850] open connections between nodes end with their certificate', () =>
+    withTimeToConnect(async () => {
+      const endsAt = Date.now() + lifetimeMs;
+      const own = await certify('b', { by: ROOT, endsAt });
+      await losesB(own, () => sleep(endsAt - Date.now()), endsAt);
+    }));
 
   test('[NET-850] open connections between nodes end with their authority', async () => {
     await losesB(await certify('b', { by: OTHER_ROOT }), removeOtherAuthority);

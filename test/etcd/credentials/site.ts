@@ -56,18 +56,31 @@ export class Site implements Target, AsyncDisposable {
   static async start(
     ids: readonly string[] = ['a'],
     optionsOf: OptionsOf = () => ({}),
+    signal: AbortSignal = AbortSignal.timeout(60_000),
   ): Promise<Site> {
     const addresses = await freeAddresses(ids.length);
     const site = new Site(Object.fromEntries(ids.map((id, i) => [id, addresses[i]!])), optionsOf);
-    const isHeld = optionsOf('a').holdLevel === true;
-    if (isHeld) await site.#foundAtLevel3();
-    await Promise.all(ids.map((id) => site.startNode(id)));
-    await site.node.registry.revision();
-    await until('the level', () => site.node.status().level?.level === (isHeld ? 3 : NEWEST_LEVEL));
-    await site.access.addUser('admin', { roles: ['root'], certificate: 'admin' });
-    await site.access.addUser('ada', { roles: ['root'] });
-    await site.access.close();
+    try {
+      await site.#setUp(ids, signal);
+    } catch (error) {
+      // Nodes that are left running would keep the process from ending.
+      await site[Symbol.asyncDispose]();
+      throw error;
+    }
     return site;
+  }
+
+  async #setUp(ids: readonly string[], signal: AbortSignal): Promise<void> {
+    const isHeld = this.#optionsOf('a').holdLevel === true;
+    if (isHeld) await this.#foundAtLevel3();
+    const starts = ids.map((id) => this.startNode(id, OWN[id], signal));
+    await Promise.allSettled(starts);
+    await Promise.all(starts);
+    await this.node.registry.revision({ timeout: '60s', signal });
+    await until('the level', () => this.node.status().level?.level === (isHeld ? 3 : NEWEST_LEVEL));
+    await this.access.addUser('admin', { roles: ['root'], certificate: 'admin' });
+    await this.access.addUser('ada', { roles: ['root'] });
+    await this.access.close();
   }
 
   async #foundAtLevel3(): Promise<void> {
@@ -102,7 +115,11 @@ export class Site implements Target, AsyncDisposable {
     return this.node.registry.access;
   }
 
-  async startNode(id = 'a', { cert, key }: Certified = OWN[id]!): Promise<void> {
+  async startNode(
+    id = 'a',
+    { cert, key }: Certified = OWN[id]!,
+    signal?: AbortSignal,
+  ): Promise<void> {
     const ca = ROOT.cert + OTHER_ROOT.cert;
     const node = await Holdfast.start({
       id,
@@ -114,6 +131,7 @@ export class Site implements Target, AsyncDisposable {
       etcd: true,
       tls: { ca, cert, key, clientCertificates: 'optional' },
       log: () => undefined,
+      ...(signal && { signal }),
       ...this.#optionsOf(id),
     });
     this.nodes.set(id, node);
