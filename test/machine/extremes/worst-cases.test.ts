@@ -66,7 +66,8 @@ const CASES: Record<string, readonly [RegistryCommand | Uint8Array, string]> = {
   ],
   'all keys, sorted by value': [nest([sorted('value')], 1), 'txn'],
   'all keys, sorted by revision': [nest([sorted('modRevision')], 1), 'txn'],
-  'the last key, again and again': [full(() => sorted('key', 1)), 'too-large'],
+  'the last key, again and again': [full(() => sorted('key', 1)), 'txn'],
+  'the highest value, again and again': [full(() => sorted('value', 1)), 'too-large'],
   'compares of all keys': [
     { ...nest([], 1), compares: Array.from({ length: maxTxnOps }, () => compare) },
     'too-large',
