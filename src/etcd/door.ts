@@ -1,7 +1,7 @@
 /** Answers etcd's clients: gRPC on connections that speak HTTP/2, and JSON in other requests. */
 import type { Socket } from 'node:net';
 import { MIB } from '../base/index.ts';
-import { alarms } from '../system/index.ts';
+import { alarms, MAX_TIMER_MS } from '../system/index.ts';
 import { etcdError, protobufFormat, statusOf, type MessageFormat } from './api/index.ts';
 import { AUTH } from './auth/auth.ts';
 import { CLUSTER } from './cluster/cluster.ts';
@@ -66,7 +66,6 @@ const METHODS: ReadonlyMap<string, UnaryMethod | StreamMethod> = new Map(
 const MAX_MESSAGE_BYTES = 2 * MIB;
 /** How long a node that stops waits for the answers to calls under way. */
 const LAST_ANSWERS_MS = 1_000;
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
 /** After this code clients open the stream again, with a new token. */
 const TOKEN_ENDED: Status = {
   code: StatusCode.unavailable,
@@ -176,7 +175,7 @@ function begin({ node, leaders, streams }: Served, callers: Callers, any: AnyCal
   const forget = needsLeader ? leaders.add(() => call.end(etcdError('noLeader'))) : undefined;
   const msLeft = callers.msLeft(call.metadata);
   // A call whose token has ended already is rejected by its method.
-  const hasEnd = msLeft > 0 && msLeft <= LONGEST_TIMER_MS;
+  const hasEnd = msLeft > 0 && msLeft <= MAX_TIMER_MS;
   const cancelTimer = hasEnd ? alarms.set(msLeft, () => call.end(TOKEN_ENDED)) : undefined;
   return {
     ...handler,

@@ -9,8 +9,8 @@ import {
 import type { ApplyContext } from '../node/index.ts';
 import {
   CALENDAR_LEVEL,
+  OWN_PROGRAM,
   RefusedCall,
-  type Caller,
   type Guest,
   type GuestCall,
   type GuestReader,
@@ -41,8 +41,6 @@ import { resetSources } from './state/strings.ts';
 
 /** Holds where the context names none. */
 const FIRST_VERSION = 1;
-/** In place of the registry, only the programs of nodes can propose. */
-const OWN_PROGRAM: Caller = Object.freeze({ type: 'node' });
 
 /** A state machine made of the functions of a definition. */
 export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Guest {
@@ -221,6 +219,7 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     const { index, term, time, version = FIRST_VERSION } = call;
     const { emit, after, at, schedule, unschedule, cancel } = this.#timers;
     const [effect, keys, random] = [this.#effect, this.#keys, this.#random];
+    // In place of the registry, only the programs of nodes can propose.
     const [date, caller] = 'caller' in call ? [call.date, call.caller] : [Number.NaN, OWN_PROGRAM];
     // prettier-ignore
     return {

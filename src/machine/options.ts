@@ -30,7 +30,7 @@ export interface CommandContext<E, C = never, V = never> extends ApplyContext {
    * registry gets `NaN`.
    */
   readonly date: number;
-  /** Who gave the command: a client with its user, a timer or a schedule. */
+  /** The origin of the command: a client with its user, a timer or a schedule. */
   readonly caller: Caller;
   /** In place of `Math.random()` and `randomUUID()`: `random()` and `random.uuid()`. */
   readonly random: Random;

@@ -19,7 +19,7 @@ import type { MvccStore } from './store/mvcc-store.ts';
 /** A change that a machine makes to a key. */
 export type KeyChange = Extract<TxnOp, { readonly type: 'put' | 'delete' }>;
 
-/** Who gave a command. `due` is the date for which it was set, in ms since 1970. */
+/** The origin of a command. `due` is the date for which it was set, in ms since 1970. */
 export type Caller =
   /** `user` is undefined for a client that has not logged in. */
   | { readonly type: 'client'; readonly user: string | undefined }
@@ -27,6 +27,9 @@ export type Caller =
   | { readonly type: 'node' }
   | { readonly type: 'timer'; readonly id: string; readonly due: number }
   | { readonly type: 'schedule'; readonly name: string; readonly due: number };
+
+/** The caller of a command that the program of a node has proposed. */
+export const OWN_PROGRAM: Caller = Object.freeze({ type: 'node' });
 
 /** What a machine knows of the command that it carries out: the same on every replica. */
 export interface GuestCall {
@@ -82,6 +85,11 @@ export class RefusedCall extends HoldfastError {
     super(refusal.code, refusal.message, { fields: refusal.fields });
     this.refusal = refusal;
   }
+}
+
+/** Throws `RefusedCall` if there is a rejection. */
+export function refuseFor(refusal: RegistryRefusal | undefined): void {
+  if (refusal !== undefined) throw new RefusedCall(refusal);
 }
 
 /** A state machine of the user. */

@@ -3,7 +3,7 @@
  */
 export * from './language/index.ts';
 export type { Caller, Guest, GuestCall, GuestObserver, GuestReader, GuestSize } from './guest.ts';
-export { RefusedCall } from './guest.ts';
+export { OWN_PROGRAM, RefusedCall } from './guest.ts';
 export { describeDivergence } from './machine-digests.ts';
 export { SnapshotImage } from './snapshot/seed.ts';
 export type { OpenSessions } from './needs/circumstances.ts';
@@ -11,7 +11,7 @@ export { judge } from './needs/judge.ts';
 export { ADMIN, BACKUP, NOTHING, OPERATE, own, seeLock, type Requirements } from './needs/need.ts';
 export { READ_ALL, readKey, readRange } from './needs/raw-keys.ts';
 export { joinedIn } from './language/codec/command.ts';
-export { LOGIN_TERMS_LEVEL, RIGHTS_LEVEL } from './language/codec/rights.ts';
+export { LOGIN_TERMS_LEVEL } from './language/codec/rights.ts';
 export type { LargeRevision, RegistryContext, RegistryCounts } from './replica.ts';
 export { RegistryStateMachine } from './state-machine.ts';
 export type { Steps } from './steps.ts';

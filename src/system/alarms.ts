@@ -2,7 +2,7 @@ import { machineClock, type MachineClock } from './machine-clock.ts';
 import { clearInterval, clearTimeout, setInterval, setTimeout } from './timers.ts';
 
 /** The longest delay that Node's timers support. Longer delays take several timers. */
-const MAX_TIMER_MS = 2 ** 31 - 1;
+export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 /** While alarms are set, the clock is read at least this often, to notice a sleep. */
 const LOOK_MS = 100;
 /** A longer time between two looks means that the machine or the process stood still. */

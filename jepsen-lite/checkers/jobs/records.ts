@@ -11,7 +11,7 @@ export interface Job {
   /** A key that it writes. */
   readonly key?: string;
   readonly trouble?: 'fragile' | 'chained' | 'large' | 'flaky' | 'hangs';
-  /** Of a schedule, which runs every second. */
+  /** The rule for missed runs. Only schedules have it, and they run every second. */
   readonly missed?: 'all' | 'once';
 }
 

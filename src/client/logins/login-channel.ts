@@ -9,6 +9,7 @@ import {
   type Request,
   type Response,
 } from '../../protocol/index.ts';
+import { RIGHTS_LEVEL } from '../../registry/language/index.ts';
 import {
   isNodesProof,
   prove,
@@ -30,8 +31,6 @@ const UNANSWERED: ReadonlySet<Request['type']> = new Set([
   'watchCredit',
   'watchProgress',
 ]);
-/** The first level with users. */
-const RIGHTS_LEVEL = 3;
 
 /** Logs in on each connection before anything else is sent there. */
 export function withLogin(open: OpenEndpoint, credentials: Credentials | ActsFor): OpenEndpoint {

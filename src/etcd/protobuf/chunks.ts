@@ -7,7 +7,7 @@ import { segmentsOf } from './segments.ts';
 import { countedBytes } from './sizes.ts';
 
 export interface Chunks {
-  /** Of all chunks together; undefined if the format does not need to know it first. */
+  /** The length of all chunks together; undefined if the format does not need it in advance. */
   readonly length: number | undefined;
   readonly chunks: Iterator<Uint8Array, void>;
 }

@@ -2,7 +2,7 @@
 import { HoldfastError, optionNames, refuseUnknownOptions } from '../../base/index.ts';
 import type { Duration } from '../../client/index.ts';
 import { parseDuration } from '../../client/values/arguments.ts';
-import { callGuarded } from '../../system/index.ts';
+import { callGuarded, MAX_TIMER_MS } from '../../system/index.ts';
 import type { PendingEffect } from './effect.ts';
 
 /** What a handler knows beside the effect. */
@@ -64,8 +64,6 @@ const NAMES = optionNames<EffectOptions<unknown>>({
 const DEFAULT_CONCURRENCY = 16;
 const FIRST_PAUSE_MS = 100;
 const LONGEST_PAUSE_MS = 30_000;
-/** About 24 days. Node.js fires a longer timer at once. */
-const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /** @throws HoldfastError `invalid-argument` */
 export function effectSettings<E>(
@@ -102,7 +100,7 @@ function delayMs(delay: Duration): number {
 }
 
 function timerMs(duration: Duration, name: string): number {
-  return Math.min(parseDuration(duration, name), LONGEST_TIMER_MS);
+  return Math.min(parseDuration(duration, name), MAX_TIMER_MS);
 }
 
 function doubling(attempts: number): number {

@@ -1,6 +1,6 @@
 import { byteStringToUtf8 } from '../../base/index.ts';
 import type { Act } from '../act.ts';
-import type { Caller, GuestCall, KeyChange } from '../guest.ts';
+import { OWN_PROGRAM, type Caller, type GuestCall, type KeyChange } from '../guest.ts';
 import type { ByteString, SessionId } from '../language/basics.ts';
 import type { ScheduleRule, TimerRecord } from '../language/timer-record.ts';
 import type { FencingToken, KeyView } from '../language/types.ts';
@@ -11,7 +11,6 @@ import type { GuestKeys } from './guest-keys.ts';
 import type { GuestTimers } from './guest-timers.ts';
 
 const ANONYMOUS: Caller = Object.freeze({ type: 'client', user: undefined });
-const OWN_PROGRAM: Caller = Object.freeze({ type: 'node' });
 
 /** Gathers what the machines of one command change in the registry. */
 interface OpenChanges {

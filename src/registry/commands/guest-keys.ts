@@ -1,7 +1,7 @@
 /** The keys that machines read and change in one command. */
 import { limitFields } from '../../base/index.ts';
 import { type Act, refuseIfLocked } from '../act.ts';
-import { type KeyChange, RefusedCall } from '../guest.ts';
+import { type KeyChange, RefusedCall, refuseFor } from '../guest.ts';
 import { checkKnownKey, refuse, show } from '../refusal.ts';
 import { NO_SESSION, type ByteString, type KeyRecord, type Revision } from '../language/basics.ts';
 import type { FencingToken, KeyView, RegistryRefusal } from '../language/types.ts';
@@ -173,8 +173,4 @@ export function lengthOf(change: KeyChange): number | undefined {
 function sizeOf(change: KeyChange | undefined): number {
   if (change === undefined) return 0;
   return change.key.length + (lengthOf(change) ?? 0);
-}
-
-function refuseFor(refusal: RegistryRefusal | undefined): void {
-  if (refusal !== undefined) throw new RefusedCall(refusal);
 }

@@ -1,7 +1,7 @@
 /** The timers and schedules that machines set and cancel in one command. */
 import { bytesToByteString, limitFields } from '../../base/index.ts';
 import type { Act } from '../act.ts';
-import { RefusedCall } from '../guest.ts';
+import { RefusedCall, refuseFor } from '../guest.ts';
 import { checkTtl, checkValue, refuse } from '../refusal.ts';
 import { bytesOfRecord, fitsInMemory, mayGrow, refuseGrowth } from './guest-growth.ts';
 import { datedTimerKey, timerId, timerKey } from '../language/reserved-keys.ts';
@@ -15,7 +15,6 @@ import {
   type ScheduleRule,
   type TimerRecord,
 } from '../language/timer-record.ts';
-import type { RegistryRefusal } from '../language/types.ts';
 import { GuestRecords, type NewRecord } from './guest-records.ts';
 
 /**
@@ -128,8 +127,4 @@ export class GuestTimers {
   keep(): void {
     this.#records.keep();
   }
-}
-
-function refuseFor(refusal: RegistryRefusal | undefined): void {
-  if (refusal !== undefined) throw new RefusedCall(refusal);
 }

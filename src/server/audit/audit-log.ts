@@ -1,4 +1,4 @@
-/** Who did what: one line of JSON for each write of a client, and for each failed login. */
+/** The audit log has one line of JSON for each write of a client, and for each failed login. */
 import type { HoldfastError } from '../../base/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Request, Response } from '../../protocol/index.ts';

@@ -36,6 +36,7 @@ export { encodedWithoutFields, resultsWithoutFields } from './error-fields.ts';
 export { decodeQuery, encodeQuery, isQuickQuery, isTreeQuery } from './query.ts';
 export { indexTxnResult, type IndexedBranch, type IndexedOpResult } from './indexed-txn.ts';
 export { JOINING_LEVEL, resultsIn, splitResults } from './joined.ts';
+export { RIGHTS_LEVEL } from './rights.ts';
 export { withLogin, withoutLogin } from './login.ts';
 export { decodeNotice } from './notice.ts';
 export { EDGE_TYPES } from './table.ts';
