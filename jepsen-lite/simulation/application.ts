@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto';
 import { invariant } from '../../src/base/index.ts';
 import type { EtcdNode } from '../../src/etcd/index.ts';
 import type { LogNoteKeeper, RaftNode, StateMachine } from '../../src/node/index.ts';
-import type { Channel, ChannelEvents } from '../../src/protocol/index.ts';
+import { ETCD_VERSION, type Channel, type ChannelEvents } from '../../src/protocol/index.ts';
 import {
   decodeAnswer,
   encodeQuery,
@@ -155,6 +155,10 @@ export function registryApplication(
         openChannel: service.openChannel,
         etcd: {
           usesTls: false,
+          version: ETCD_VERSION,
+          condition: () => 'current',
+          isQuarantined: false,
+          stateBytes: () => 0,
           openReader: (revisions) => registry.openReader(revisions),
           watchWindowBytes: service.limits.watchWindowBytes,
           level: () => registry.level,

@@ -3,6 +3,8 @@ import type { Socket } from 'node:net';
 import { HoldfastError } from '../base/index.ts';
 import { connectionOf } from '../connections/index.ts';
 import { EtcdDoor, type EtcdNode } from '../etcd/index.ts';
+import type { NodeStatus } from '../node/index.ts';
+import { reportedEtcdVersion } from '../protocol/index.ts';
 import { clientOn, VisitorBacklog, type RunningServer } from '../server/index.ts';
 import { speaksHttp2 } from '../wire/index.ts';
 
@@ -31,10 +33,26 @@ export function byVersion(
   };
 }
 
+function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {
+  const { role, removed, leader, catchingUp } = status;
+  if (role === 'joining' || role === 'stopped' || removed === true) return 'outside';
+  if (catchingUp !== undefined) return 'behind';
+  return leader === undefined ? 'leaderless' : 'current';
+}
+
 /** The node as its door for etcd sees it. Uses the present service; see `startRegistryNode`. */
-export function etcdView(server: RunningServer, usesTls: boolean): EtcdNode {
+export function etcdView(server: RunningServer, usesTls: boolean, version?: string): EtcdNode {
   return {
     usesTls,
+    version: reportedEtcdVersion(version),
+    condition: () => conditionOf(server.node.status()),
+    get isQuarantined() {
+      return server.service.quarantined !== undefined;
+    },
+    stateBytes: () => {
+      const { heapBytes, valueBytes } = server.registry.memory;
+      return Math.ceil(heapBytes + valueBytes);
+    },
     openReader: (revisions) => server.registry.openReader(revisions),
     watchWindowBytes: server.service.limits.watchWindowBytes,
     level: () => server.registry.level,

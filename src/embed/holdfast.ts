@@ -36,6 +36,11 @@ export interface RegistryNodeOptions
    * Off by default.
    */
   readonly etcd?: boolean;
+  /**
+   * The version of etcd that `/version` and `Status` report, for clients that demand a certain one.
+   * It changes no behaviour. `3.5.24` by default.
+   */
+  readonly etcdVersion?: string;
   readonly stateMachine?: undefined;
 }
 
@@ -100,6 +105,7 @@ const REGISTRY_NAMES = optionNames<RegistryNodeOptions>({
   machines: true,
   audit: true,
   etcd: true,
+  etcdVersion: true,
   stateMachine: true,
 });
 const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({

@@ -13,10 +13,12 @@ import {
   type OwnPort,
 } from '../http/index.ts';
 import type { KeptLog, RaftNode } from '../node/index.ts';
+import { reportedEtcdVersion } from '../protocol/index.ts';
 import { trackConnections, type ServerTls, type ServiceLimits } from '../server/index.ts';
 
 export interface FrontOptions {
   readonly http?: boolean | Partial<HttpOptions>;
+  readonly etcdVersion?: string;
   readonly listen: string;
   readonly advertise?: string;
   readonly tls?: ServerTls;
@@ -47,11 +49,12 @@ export async function openFront(
 ): Promise<HttpFront> {
   const { listen, advertise = listen } = options;
   const place = httpPlace(options.http, listen);
+  const etcdVersion = reportedEtcdVersion(options.etcdVersion);
   const names = [listen, advertise].flatMap((address) => hostOf(address) ?? []);
   const connections = trackConnections(log, options.serviceLimits);
   const doors: HttpDoor[] = [];
   const openDoor = (more: Partial<DoorOptions>): ((socket: Socket) => void) => {
-    const door = new HttpDoor({ names, log, ...more });
+    const door = new HttpDoor({ names, log, etcdVersion, ...more });
     doors.push(door);
     return (socket) => door.serve(socket);
   };

@@ -116,7 +116,7 @@ export async function startRegistryNode(
   const node = new RegistryNode(server, parts, { leaderships, tls, log, connections }, etcd);
   started = { node, server };
   const pages = new PageRegistries(server, common);
-  etcd?.started(etcdView(server, tls !== undefined));
+  etcd?.started(etcdView(server, tls !== undefined, options.etcdVersion));
   front.started({ ...registryView(server, parts, pages), metrics: () => node.metrics() });
   return node;
 }

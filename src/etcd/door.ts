@@ -11,6 +11,7 @@ import { ELECTION } from './elections/election.ts';
 import {
   Http2Door,
   StatusCode,
+  type Availability,
   type Call,
   type CallHandler,
   type Peer,
@@ -29,6 +30,7 @@ import {
   LeaseNames,
   NEEDED_LEVEL,
   NodeCalls,
+  Readiness,
   type EtcdNode,
   type SharedByClients,
 } from './node/index.ts';
@@ -72,19 +74,25 @@ const TOKEN_ENDED: Status = {
   message: 'etcdserver: the auth token of this stream has expired',
 };
 
-/** Where etcd's clients come in, of a node that may still be starting. */
+/** Where etcd's clients come in. It outlives its node, which may be absent at any time. */
 export class EtcdDoor {
-  readonly #http2 = new Http2Door(
-    (socket) => this.#welcome(socket, protobufFormat),
-    MAX_MESSAGE_BYTES,
-  );
+  readonly #http2 = new Http2Door({
+    welcome: (socket) => this.#welcome(socket, protobufFormat),
+    maxMessageBytes: MAX_MESSAGE_BYTES,
+    availability: () => this.#availability(),
+    isClosed: () => this.#served?.readiness.isClosed ?? true,
+    endStreams: () => {
+      for (const call of this.#served?.streams ?? []) call.end(etcdError('stopped'));
+    },
+  });
   /** Answers requests of HTTP/1.1, whose connections belong to another server. */
   readonly json: JsonGateway = new JsonGateway((socket) => this.#welcome(socket, jsonCodec));
   #served: Served | undefined = undefined;
   #isStopping = false;
 
-  /** The node takes part in its cluster now. */
+  /** The node takes part in its cluster now. After `close`, another node may follow. */
   started(node: EtcdNode): void {
+    this.#isStopping = false;
     const own = new NodeCalls(node.openChannel, node.status().id);
     const leases = new LeaseNames(node);
     this.#served = {
@@ -97,6 +105,7 @@ export class EtcdDoor {
       ),
       leaders: new LeaderWatch(node),
       founding: new Founding(node),
+      readiness: new Readiness(node),
       streams: new Set(),
     };
   }
@@ -107,12 +116,11 @@ export class EtcdDoor {
   }
 
   /**
-   * The node will stop. Its clients should go to other nodes, and new ones are refused. Resolves
+   * The node will stop. Its clients should go elsewhere, and new ones get no greeting. Resolves
    * when all calls have their answers, or have waited for long.
    */
   async stopping(): Promise<void> {
     this.#isStopping = true;
-    for (const call of this.#served?.streams ?? []) call.end(etcdError('stopped'));
     let cancelTimer: (() => void) | undefined;
     const late = new Promise<void>((resolve) => {
       cancelTimer = alarms.set(LAST_ANSWERS_MS, resolve);
@@ -121,24 +129,36 @@ export class EtcdDoor {
     cancelTimer?.();
   }
 
+  /** The node is gone. Clients are sent away, and wait for their greeting until `started`. */
   close(): void {
+    void this.#http2.close();
     this.#served?.own.close();
     this.#served?.leaders.close();
     this.#served?.founding.close();
     this.#served?.authors.close();
-    void this.#http2.close();
+    this.#served = undefined;
+  }
+
+  #availability(): Availability {
+    if (this.#served === undefined) return 'closed';
+    return this.#isStopping ? 'pending' : this.#served.readiness.check();
   }
 
   #welcome(socket: Socket, format: MessageFormat): Peer {
     const served = this.#served;
-    if (served === undefined || this.#isStopping) return refusing(etcdError('stopped'));
+    if (served === undefined) return refusing(etcdError('stopped'));
     const visit = served.node.admit(socket);
     if (typeof visit === 'string') {
       return refusing({ code: StatusCode.resourceExhausted, message: `etcdserver: ${visit}` });
     }
     const callers = new Callers(visit, socket, served);
+    const isGone = (): boolean => this.#served !== served;
     return {
+      get isRefused() {
+        return isGone();
+      },
       begin: (call) => {
+        if (isGone()) return refuse(call, etcdError('stopped'));
         const start = (): CallHandler => begin(served, callers, { call, format });
         const founded = served.founding.wait();
         return founded === undefined ? start() : later(call, founded, start);
@@ -153,6 +173,7 @@ interface Served extends SharedByClients {
   readonly own: NodeCalls;
   readonly leaders: LeaderWatch;
   readonly founding: Founding;
+  readonly readiness: Readiness;
   /** Calls that go on until somebody ends them. */
   readonly streams: Set<Call>;
 }

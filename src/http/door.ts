@@ -17,6 +17,8 @@ export interface DoorOptions {
   readonly names: readonly string[];
   /** Everything by default. */
   readonly shown?: Shown;
+  /** What `/version` reports. */
+  readonly etcdVersion?: string;
   readonly guest?: GuestApi | undefined;
   readonly log: (level: 'info' | 'warn' | 'error', line: string) => void;
 }
@@ -127,6 +129,7 @@ export class HttpDoor {
       return await route.answer({
         node: this.#node,
         preparing,
+        etcdVersion: this.#options.etcdVersion,
         live,
         visitor,
         query,

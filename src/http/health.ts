@@ -4,6 +4,8 @@ import { json, text, type Reply } from './reply.ts';
 import type { Call } from './route.ts';
 
 const SEEKS_CLUSTER = 'it waits for its founding peers, or to be added to a cluster';
+/** The conditions that depend on other members. */
+const OF_THE_CLUSTER: readonly string[] = ['leader', 'log'];
 
 /** The node that is asked; undefined before it takes part in its cluster. */
 type Asked = Pick<Call, 'node' | 'preparing'>;
@@ -28,9 +30,14 @@ export function readyz({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply 
   return text(isReady ? 200 : 503, [...lines, isReady ? 'ready' : 'not ready'].join('\n'));
 }
 
-/** The answer of etcd's `/health`, for probes that exist already. */
-export function health(asked: Asked): Reply {
-  const reason = checksOf(asked).find((check) => check.fault !== undefined)?.fault;
+/**
+ * The response of etcd's `/health`, for probes that exist already. With `serializable=true` it is
+ * about this member alone, so that a lost majority makes no liveness probe fail.
+ */
+export function health({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply {
+  const excluded = query.get('serializable') === 'true' ? OF_THE_CLUSTER : [];
+  const checks = checksOf(asked).filter(({ name }) => !excluded.includes(name));
+  const reason = checks.find((check) => check.fault !== undefined)?.fault;
   if (reason === undefined) return json({ health: 'true', reason: '' });
   return json({ health: 'false', reason }, 503);
 }

@@ -12,6 +12,7 @@ export interface Call {
   readonly node: HttpNode | undefined;
   /** What a node does that has found its cluster and does not take part yet. */
   readonly preparing: string | undefined;
+  readonly etcdVersion: string | undefined;
   readonly live: LiveData | undefined;
   /** Undefined for probes, for metrics, and while `live` is. */
   readonly visitor: Visitor | undefined;

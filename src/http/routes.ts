@@ -13,7 +13,7 @@ const FOR_PROGRAMS: Routes = new Map<string, Route>([
   ['GET /livez', { right: 'probe', answer: livez }],
   ['GET /readyz', { right: 'probe', answer: readyz }],
   ['GET /health', { right: 'probe', answer: health }],
-  ['GET /version', { right: 'probe', answer: ({ node }) => version(node) }],
+  ['GET /version', { right: 'probe', answer: version }],
   ['GET /metrics', { right: 'metrics', answer: metrics }],
 ]);
 

@@ -1,14 +1,12 @@
 import { RELEASE } from '../base/index.ts';
 import { ETCD_VERSION } from '../protocol/index.ts';
-import type { HttpNode } from './http-node.ts';
 import { json, type Reply } from './reply.ts';
+import type { Call } from './route.ts';
 
-const ETCD_CLUSTER_VERSION = '3.5.0';
-
-export function version(node: HttpNode | undefined): Reply {
+export function version({ node, etcdVersion = ETCD_VERSION }: Call): Reply {
   return json({
-    etcdserver: ETCD_VERSION,
-    etcdcluster: ETCD_CLUSTER_VERSION,
+    etcdserver: etcdVersion,
+    etcdcluster: etcdVersion.replace(/\d+$/, '0'),
     holdfast: RELEASE,
     ...(node === undefined ? {} : { level: node.level() }),
   });

@@ -189,6 +189,11 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     this.outlet.write(FrameType.ping, 0, 0, ALIVE_PING);
   }
 
+  /** Sends the server's settings. Until then, or until the first request, nothing is sent. */
+  greet(): void {
+    this.outlet.open();
+  }
+
   /** Reads nothing until `release`. */
   hold(): void {
     this.#isHeld = true;
@@ -204,6 +209,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   /** Ends the connection once all streams have ended, and tells the client to use another one. */
   close(): void {
     if (this.#state !== 'open') return;
+    if (!this.outlet.isOpen) return this.#end();
     this.#state = 'leaving';
     // New streams may be on their way, so the last one is named when the client knows.
     this.#goAway(MAX_WINDOW, ErrorCode.none);
@@ -217,6 +223,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     if (this.#state === 'over') return;
     const { host } = this.tracked;
     this.tracked.reject(`closed a connection from ${host} (grpc): ${message}`);
+    this.greet();
     this.#goAway(this.#lastStream, code, message);
     this.#end();
   }
@@ -233,6 +240,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     if (id % 2 === 0) throw new ConnectionError('protocol', `a client cannot open stream ${id}`);
     if (this.#state === 'last') return;
     this.#lastStream = id;
+    this.greet();
     const refusal = typeof request === 'string' ? request : this.#crowded();
     if (typeof request === 'string' || refusal !== undefined) {
       if (!isLast) this.#noteCut(id);

@@ -9,7 +9,7 @@ const COPY_BELOW_BYTES = 2048;
 /** More data has to wait, so that pings and other streams get ahead of it. */
 const FULL_BYTES = 128 * 1024;
 
-/** Gathers the frames of one turn, which leave together. */
+/** Gathers the frames of one turn, which leave together. None leaves before `open`. */
 export class Outlet {
   readonly #socket: Socket;
   readonly #drained: () => void;
@@ -24,6 +24,7 @@ export class Outlet {
   #isScheduled = false;
   #isBlocked = false;
   #isOver = false;
+  #isOpen = false;
   readonly #flushNow = (): void => this.flush();
 
   /** @param drained called when the outlet is no longer full */
@@ -34,6 +35,16 @@ export class Outlet {
       this.#isBlocked = false;
       drained();
     });
+  }
+
+  get isOpen(): boolean {
+    return this.#isOpen;
+  }
+
+  open(): void {
+    if (this.#isOpen || this.#isOver) return;
+    this.#isOpen = true;
+    this.#schedule();
   }
 
   /** Data has to wait. */
@@ -82,6 +93,10 @@ export class Outlet {
       this.#closeRun();
       this.#pieces.push(part);
     }
+    this.#schedule();
+  }
+
+  #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     nextTick(this.#flushNow);
@@ -126,6 +141,7 @@ export class Outlet {
   /** Writes at once what this turn has gathered. */
   flush(): void {
     this.#isScheduled = false;
+    if (!this.#isOpen) return;
     this.#closeRun();
     const pieces = this.#pieces;
     if (pieces.length === 0) return;

@@ -1,5 +1,21 @@
+import { HoldfastError } from '../base/index.ts';
+
 /**
  * The version of etcd whose programming interface clients may expect. They read it from `/version`
- * or `Status` before they choose how to speak.
+ * or `Status` before they choose how to speak. Kubernetes relies on requested progress notices from
+ * 3.5.13 on, and `kubeadm` demands 3.5.24.
  */
-export const ETCD_VERSION = '3.5.13';
+export const ETCD_VERSION = '3.5.24';
+
+export const ETCD_VERSION_FORM: RegExp = /^3\.(?:0|[1-9]\d{0,2})\.(?:0|[1-9]\d{0,2})$/;
+
+/**
+ * Returns the version that a node with this option reports.
+ *
+ * @throws HoldfastError `invalid-argument`
+ */
+export function reportedEtcdVersion(option: unknown = ETCD_VERSION): string {
+  if (typeof option === 'string' && ETCD_VERSION_FORM.test(option)) return option;
+  const rule = `etcdVersion: a version of etcd 3 with three numbers is needed, as ${ETCD_VERSION}`;
+  throw new HoldfastError('invalid-argument', rule);
+}

@@ -20,7 +20,7 @@ export {
   type LoginStep,
   type SecretType,
 } from './login-codec.ts';
-export { ETCD_VERSION } from './etcd-version.ts';
+export { ETCD_VERSION, ETCD_VERSION_FORM, reportedEtcdVersion } from './etcd-version.ts';
 export {
   decodeRequest,
   encodeRequest,

@@ -168,6 +168,8 @@ test('[HTTP-7] a probe can leave out a condition', async () => {
   await second!.stop();
   await until('the leader is missed', async () => (await get(listen, '/readyz'))[0] === 503);
   assert.deepEqual(await get(listen, '/readyz?exclude=leader'), [200, 'ok\n']);
+  assert.equal((await get(listen, '/health?serializable=false'))[0], 503);
+  assert.equal((await get(listen, '/health?exclude=NOSPACE&serializable=true'))[0], 200);
 });
 
 test('[HTTP-3] HTTP can have a port of its own, and is off unless asked for', async () => {

@@ -1,10 +1,10 @@
-/** Connections of etcd's clients that are not as usual: with TLS, or too early. */
+/** Connections of etcd's clients that are not as usual: with TLS. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { connect, type TLSSocket } from 'node:tls';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
-import { freeAddresses, SETTINGS } from '../embed/support/cluster.ts';
+import { SETTINGS } from '../embed/support/cluster.ts';
 import { EtcdClient } from './support/client.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
@@ -38,25 +38,4 @@ test('[HTTP2-9] with TLS a client gets HTTP/2, or HTTP/1.1 if it knows both', as
   const etcd = new EtcdClient(node.address, () => socket);
   assert.equal((await etcd.call('MemberList', {})).members[0]?.name, 'a');
   etcd.close();
-});
-
-test('[HTTP2-9] while a node starts, clients are told to go to another', async () => {
-  const [first = '', second = ''] = await freeAddresses(2);
-  const starting = new AbortController();
-  const store = new MemoryLogStore();
-  const peers = { a: first, b: second };
-  const common = { id: 'a', listen: first, peers, store, settings: SETTINGS, etcd: true };
-  const started = Holdfast.start({ ...common, signal: starting.signal });
-  started.catch(() => undefined);
-  for (;;) {
-    const etcd = new EtcdClient(first);
-    const error: unknown = await etcd.call('Status', {}).catch((reason: unknown) => reason);
-    etcd.close();
-    // Before that, nobody listens.
-    if (!(error instanceof Error && 'code' in error && error.code === 14)) continue;
-    assert.equal(error.message, 'etcdserver: server stopped');
-    break;
-  }
-  starting.abort();
-  await assert.rejects(started, { code: 'aborted' });
 });

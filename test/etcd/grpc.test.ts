@@ -19,7 +19,13 @@ async function serve(begin: (call: Call) => Partial<CallHandler>): Promise<Clien
     begin: (call: Call) => ({ ...rest, ...begin(call) }),
     closed: () => undefined,
   };
-  const door = new Http2Door(() => peer, MAX_MESSAGE_BYTES);
+  const door = new Http2Door({
+    welcome: () => peer,
+    maxMessageBytes: MAX_MESSAGE_BYTES,
+    availability: () => 'open',
+    isClosed: () => false,
+    endStreams: () => undefined,
+  });
   const tracker = new ConnectionTracker(() => undefined);
   const server = createServer((socket) => door.serve(tracker.accept(socket).socket));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

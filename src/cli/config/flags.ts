@@ -37,6 +37,7 @@ export type FlagName =
   | 'http'
   | 'http-page'
   | 'etcd'
+  | 'etcd-version'
   | 'audit'
   | 'log-format'
   | 'log-level'
@@ -121,6 +122,10 @@ const FLAGS: Readonly<Record<FlagName, Flag>> = {
   etcd: {
     flag: '--etcd <switch>',
     help: 'off: clients of etcd cannot use this node (default: on)',
+  },
+  'etcd-version': {
+    flag: '--etcd-version <version>',
+    help: 'the version of etcd that this node reports, for clients that demand another one',
   },
   audit: {
     flag: '--audit <file>',

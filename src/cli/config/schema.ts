@@ -13,7 +13,12 @@ import {
   type ServiceLimits,
 } from '../../index.ts';
 import { LOG_LEVELS } from '../../base/index.ts';
-import { addressSchema, nodeIdSchema } from '../../protocol/index.ts';
+import {
+  addressSchema,
+  ETCD_VERSION,
+  ETCD_VERSION_FORM,
+  nodeIdSchema,
+} from '../../protocol/index.ts';
 import { doubtAboutNumber } from '../node-settings.ts';
 import { STORE_KINDS, type StoreKind } from '../store-choice.ts';
 import type { FlagName } from './flags.ts';
@@ -79,6 +84,11 @@ const ofFlags = {
     .default('on'),
   'http-page': yesOrNo.default(true),
   etcd: yesOrNo.default(true),
+  'etcd-version': text
+    .refine((version) => ETCD_VERSION_FORM.test(version), {
+      error: ({ input }) => `it must be a version such as ${ETCD_VERSION}, not '${String(input)}'`,
+    })
+    .default(ETCD_VERSION),
   audit: text.optional(),
   'log-format': oneOf(['text', 'json']).default('text'),
   'log-level': oneOf(LOG_LEVELS).default('info'),
@@ -110,6 +120,7 @@ export interface ConfigValues extends NumberValues {
   readonly http: string;
   readonly 'http-page': boolean;
   readonly etcd: boolean;
+  readonly 'etcd-version': string;
   readonly audit?: string | undefined;
   readonly 'log-format': 'text' | 'json';
   readonly 'log-level': LogLevel;

@@ -35,6 +35,7 @@ export function startOptions(values: ConfigValues): OptionsOfConfig {
     ...(values.audit === undefined ? {} : { audit: values.audit }),
     http: httpOf(values),
     etcd: values.etcd,
+    etcdVersion: values['etcd-version'],
   };
 }
 

@@ -1,5 +1,5 @@
 /** etcd's service Maintenance. */
-import { ETCD_VERSION, type StatusReport } from '../../protocol/index.ts';
+import type { StatusReport } from '../../protocol/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import { idOf, type Client } from '../node/index.ts';
@@ -23,15 +23,15 @@ export const MAINTENANCE: Service = {
 
 function status({ node, headers }: Client): Promise<Draft<'StatusResponse'>> {
   const report = node.status();
-  const { usedBytes = 0, limitBytes = 0 } = report.state ?? {};
+  const dbSize = node.stateBytes();
   const isLearner = report.members.some(({ id, role }) => id === report.id && role === 'learner');
   const noLeader = report.leader === '' ? ['etcdserver: no leader'] : [];
   return Promise.resolve({
     header: headers.at(),
-    version: ETCD_VERSION,
-    dbSize: usedBytes,
-    dbSizeInUse: usedBytes,
-    dbSizeQuota: limitBytes,
+    version: node.version,
+    dbSize,
+    dbSizeInUse: dbSize,
+    dbSizeQuota: quotaFor(dbSize, report),
     leader: report.leader === '' ? 0n : idOf(report.leader),
     raftIndex: report.commitIndex,
     raftTerm: report.term,
@@ -39,6 +39,15 @@ function status({ node, headers }: Client): Promise<Draft<'StatusResponse'>> {
     errors: [...noLeader, ...(isFull(report) ? [`memberID:${idOf(report.id)} alarm:NOSPACE`] : [])],
     isLearner,
   });
+}
+
+/**
+ * The state has one limit for its heap and one for all of it. The quota is the size at which data
+ * like the present ones reach the nearer limit, so size by quota says how full the state is.
+ */
+function quotaFor(dbSize: number, { state }: StatusReport): number {
+  if (state === undefined) return 0;
+  return Math.round(state.limitBytes * (state.usedBytes === 0 ? 1 : dbSize / state.usedBytes));
 }
 
 /** A node raises the alarm for as long as it is true. To clear it changes nothing. */

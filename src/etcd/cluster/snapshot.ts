@@ -1,6 +1,6 @@
 /** Sends backups to clients of etcd. `holdfast snapshot restore` reads them, etcd does not. */
 import { HoldfastError } from '../../base/index.ts';
-import { encodeBackup, ETCD_VERSION, sealBackup, type BackupOrigin } from '../../protocol/index.ts';
+import { encodeBackup, sealBackup, type BackupOrigin } from '../../protocol/index.ts';
 import { dateNow } from '../../system/index.ts';
 import type { Draft } from '../api/index.ts';
 import type { BackupNews, Client, NodeCalls } from '../node/index.ts';
@@ -22,12 +22,12 @@ export async function snapshot(
     const pieces = sealBackup(encodeBackup({ ...origin, savedAt: dateNow() }, backup.chunks()));
     const header = headers.at(origin.revision);
     // An estimate, since the backup is made while it is sent.
-    let remaining = node.status().state?.usedBytes ?? 0;
+    let remaining = node.stateBytes();
     for await (const piece of pieces) {
       for (let at = 0; at < piece.length; at += BLOB_BYTES) {
         const blob = piece.subarray(at, at + BLOB_BYTES);
         remaining = Math.max(1, remaining - blob.length);
-        await send({ header, remaining_bytes: remaining, blob, version: ETCD_VERSION });
+        await send({ header, remaining_bytes: remaining, blob, version: node.version });
         if (gone.aborted) return;
       }
     }

@@ -12,7 +12,6 @@ const WINDOW_BYTES = 65_535;
 
 /** What all calls of a connection share. */
 export interface CallOwner {
-  readonly peer: Peer;
   readonly tracked: TrackedConnection;
   readonly maxMessageBytes: number;
   readonly largeMessages: LargeMessages;
@@ -41,7 +40,7 @@ export class StreamCall implements Call, StreamHandler {
   /** Ends the turn of a large message. */
   #endTurn: (() => void) | undefined = undefined;
 
-  constructor(stream: Stream, owner: CallOwner) {
+  constructor(stream: Stream, owner: CallOwner, peer: Peer) {
     const { path, headers } = stream.request;
     this.path = path;
     this.metadata = headers;
@@ -49,7 +48,7 @@ export class StreamCall implements Call, StreamHandler {
     this.#stream = stream;
     this.#owner = owner;
     this.#reader = new MessageReader(owner.maxMessageBytes);
-    this.#handler = owner.peer.begin(this);
+    this.#handler = peer.begin(this);
   }
 
   get awaitsData(): boolean {

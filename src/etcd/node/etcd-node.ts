@@ -20,6 +20,13 @@ export interface EtcdNode {
   /** The latest revision that this node has applied. */
   revision(): number;
   status(): StatusReport;
+  /** `outside`: the node is no member, or has stopped. `behind`: it has a log to apply. */
+  condition(): 'outside' | 'behind' | 'leaderless' | 'current';
+  readonly isQuarantined: boolean;
+  /** The version of etcd that the node reports. */
+  readonly version: string;
+  /** The size of the state: keys, values and history. */
+  stateBytes(): number;
   /** The lease id that a client chose for a session, which may have ended within history. */
   chosenLease(session: SessionId): LeaseId | undefined;
   /** Whether the addresses of the members are for TLS. */

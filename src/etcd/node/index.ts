@@ -21,4 +21,5 @@ export {
   type WatchNews,
   type WatchReceiver,
 } from './node-calls.ts';
+export { Readiness } from './readiness.ts';
 export { Headers, idOf } from './node-identity.ts';

@@ -58,7 +58,8 @@ export class StateRoom {
     const { memory } = this.#machine;
     const limit = this.#limit;
     if (memory === undefined || limit === undefined) return undefined;
-    const { heapBytes } = memory;
+    // Some estimates count fractions of a byte.
+    const heapBytes = Math.ceil(memory.heapBytes);
     const totalBytes = heapBytes + memory.valueBytes;
     return heapBytes / limit.heapBytes >= totalBytes / limit.totalBytes
       ? { usedBytes: heapBytes, limitBytes: limit.heapBytes, smallest: limit.heapOf }

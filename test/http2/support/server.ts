@@ -59,7 +59,10 @@ export async function serve(
   const server = createServer((socket) => {
     sockets.push(socket);
     tracker.accept(socket);
-    connections.serve(socket, () => handler);
+    connections.serve(socket, (connection) => {
+      connection.greet();
+      return handler;
+    });
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   after(() => server.close());

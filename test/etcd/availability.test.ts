@@ -1,0 +1,92 @@
+/** Clients of gRPC send calls to every node that has greeted them, and repeat no failed write. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect, type ClientHttp2Session } from 'node:http2';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
+import { freeAddresses, SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
+import { RawClient, Type } from '../http2/support/raw-client.ts';
+import { EtcdClient } from './support/client.ts';
+import { bytes } from './support/node.ts';
+
+const NOT_PROCESSED = /NGHTTP2_REFUSED_STREAM/;
+/** Longer than a node takes to look at its connections again. */
+const QUIET_MS = 150;
+
+async function putAt(address: string): Promise<void> {
+  const etcd = new EtcdClient(address);
+  try {
+    await etcd.call('Put', { key: bytes('k') }, { hasleader: 'true' });
+  } finally {
+    etcd.close();
+  }
+}
+
+async function connectOnceListening(address: string): Promise<ClientHttp2Session> {
+  for (;;) {
+    const session = connect(`http://${address}`).on('error', () => undefined);
+    if (await once(session, 'connect').then(Boolean, () => false)) return session;
+  }
+}
+
+/** Returns a connection that has got no greeting for a while. */
+async function ungreeted(address: string): Promise<RawClient> {
+  const client = new RawClient(Number(address.split(':')[1]));
+  await sleep(QUIET_MS);
+  assert.deepEqual(client.frames, []);
+  return client;
+}
+
+test('[ETCD-100] a node that starts greets its clients once it can serve them', async () => {
+  const [a = '', b = ''] = await freeAddresses(2);
+  const start = (id: 'a' | 'b'): Promise<HoldfastNode> => {
+    const common = { peers: { a, b }, settings: SETTINGS, etcd: true };
+    return Holdfast.start({ ...common, id, store: new MemoryLogStore() });
+  };
+  const starting = start('a');
+  (await connectOnceListening(a)).destroy();
+  const waiting = await ungreeted(a);
+  // This client does not wait for the greeting.
+  await assert.rejects(putAt(a), NOT_PROCESSED);
+  const nodes = Promise.all([starting, start('b')]);
+  try {
+    await waiting.next(Type.settings);
+    await putAt(a);
+  } finally {
+    waiting.close();
+    await Promise.all((await nodes).map((node) => node.stop()));
+  }
+});
+
+test('[ETCD-100] a node in quarantine, or a removed one, sends its clients away', async () => {
+  await using cluster = await startCluster(() => ({ etcd: true }));
+  const leader = await cluster.leader();
+  const node = cluster.nodes.find((one) => one !== leader)!;
+  const { address, id } = node;
+  await leader.registry.put('began', '');
+  const watching = async (): Promise<{ etcd: EtcdClient; ended: Promise<void> }> => {
+    const etcd = new EtcdClient(address);
+    const watch = etcd.open('Watch');
+    watch.send({ create_request: { key: bytes('w') } });
+    await watch.next();
+    return { etcd, ended: watch.ended };
+  };
+
+  const first = await watching();
+  await leader.quarantine(id);
+  await assert.rejects(putAt(address), NOT_PROCESSED);
+  await assert.rejects(first.ended, { code: 14 });
+  await until('the connection ends', () => first.etcd.isClosed);
+  const waiting = await ungreeted(address);
+  await leader.endQuarantine(id);
+  await waiting.next(Type.settings);
+  waiting.close();
+  await putAt(address);
+
+  const second = await watching();
+  await leader.removeMember(id);
+  await assert.rejects(second.ended, { code: 14 });
+  await until('the connection ends', () => second.etcd.isClosed);
+  await assert.rejects(putAt(address), /REFUSED/);
+});
