@@ -164,7 +164,7 @@ export function registryApplication(
           level: () => registry.level,
           revision: () => registry.revision,
           status: () => service.statusReport(),
-          chosenLease: (session) => registry.chosenLease(session),
+          shownLease: (session) => registry.shownLease(session),
           logins: service.webLogins,
           openChannel: service.openChannel,
           admit: () => 'there are no sockets',

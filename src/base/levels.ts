@@ -58,6 +58,7 @@ export const LEVELS: readonly Level[] = [
       'names of users may have a colon',
       'tokens keep the date of their end, and end with the token that created them',
       "users who are added through etcd's API log in by the common name of a certificate only",
+      'the ids of leases are apart from those of sessions, and stay with their keys in history',
     ],
   },
 ];

@@ -58,7 +58,7 @@ export function etcdView(server: RunningServer, usesTls: boolean, version?: stri
     level: () => server.registry.level,
     revision: () => server.registry.revision,
     status: () => server.service.statusReport(),
-    chosenLease: (session) => server.registry.chosenLease(session),
+    shownLease: (session) => server.registry.shownLease(session),
     get logins() {
       return server.service.webLogins;
     },

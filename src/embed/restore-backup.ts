@@ -9,7 +9,7 @@ import {
 } from '../base/index.ts';
 import { loadBackup, type LoadedBackup } from '../client/backup/backup-file.ts';
 import type { BackupSource } from '../client/index.ts';
-import { plantSeed, type NodeId, type Seed } from '../node/index.ts';
+import { leadOf, plantSeed, type NodeId, type Seed } from '../node/index.ts';
 import { addressSchema, describeIssues, nodeIdSchema, plainRules } from '../protocol/index.ts';
 import type { ServerOptions } from '../server/index.ts';
 
@@ -44,7 +44,9 @@ export interface RestoredBackup {
   /** The lowest revision at which the new cluster can begin: see `bumpRevision`. */
   readonly revision: number;
   readonly keys: number;
-  /** Sessions in the backup, which have ended with the restore. */
+  /** The leases of etcd's clients, which go on with their keys. */
+  readonly leases: number;
+  /** The other sessions in the backup, which have ended with the restore. */
   readonly endedSessions: number;
 }
 
@@ -90,9 +92,10 @@ const schema = z
  *
  * The cluster begins with all keys of the backup, at a much higher revision. Cluster time continues
  * from the backup, so a key with a TTL has as long to live as it had then. Sessions are not
- * restored, and neither is what they owned: locks, places in queues, ephemeral keys. There is no
- * earlier history: watches from old revisions end with `compacted`. Running clients of the old
- * cluster follow the new one if it has the same name and their endpoints.
+ * restored, and neither is what they owned: locks, places in queues, ephemeral keys. The leases of
+ * etcd's clients are, with their keys and their whole TTL. There is no earlier history: watches
+ * from old revisions end with `compacted`. Running clients of the old cluster follow the new one if
+ * it has the same name and their endpoints.
  *
  * @throws HoldfastError `corrupt-data` when the backup is damaged, before the store is changed;
  * `configuration-mismatch` when the store holds data; `invalid-argument`; and the errors of the
@@ -123,6 +126,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoredBa
     peers: new Map(Object.entries(peers).map(([peer, at]) => [peer as NodeId, at])),
     index: index as Seed['index'],
     time: state.summary.time,
+    lead: leadOf(Math.max(index, state.summary.revision), report.savedAt),
   };
   await plantSeed(store, seed, inTurns(state.chunks()), { newStoreId: randomUUID() });
   return {
@@ -130,7 +134,8 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoredBa
     clusterName: seed.clusterName,
     revision: state.summary.revision,
     keys: state.summary.keys,
-    endedSessions: report.sessions,
+    leases: state.summary.sessions,
+    endedSessions: report.sessions - state.summary.sessions,
   };
 }
 

@@ -316,10 +316,9 @@ export class RegistryStateMachine {
     return this.#state.store.sessions.get(session);
   }
 
-  /** The lease id that the client chose for a session, which may have ended within history. */
-  chosenLease(session: SessionId): Session['lease'] {
-    const { store, ended } = this.#state;
-    return (store.sessions.get(session) ?? ended.get(session))?.lease;
+  /** The lease id of a session, which may have ended within history. */
+  shownLease(session: SessionId): NonNullable<Session['lease']> {
+    return this.#state.shownLease(session);
   }
 
   /**

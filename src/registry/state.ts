@@ -10,7 +10,8 @@ import type { KeyEntry } from './store/key-version.ts';
 import { MvccStore, RECORD_OVERHEAD_BYTES } from './store/mvcc-store.ts';
 import { NotedDates } from './store/noted-dates.ts';
 import { Rights } from './store/rights.ts';
-import type { Revision } from './language/basics.ts';
+import type { LeaseId, Revision, SessionId } from './language/basics.ts';
+import { derivedLease } from './language/lease-id.ts';
 import type { ClockStep } from './language/clock-steps.ts';
 import type { RegistryLimits } from './language/limit-types.ts';
 import type { CommandHeader } from './language/types.ts';
@@ -117,6 +118,7 @@ export class RegistryState {
   /** Changes the rules only; `raiseLevel` converts the stored state. */
   setLevel(level: number): void {
     this.#level = level;
+    this.store.sessions.level = level;
     this.compaction.keepsNewest = level > FIRST_LEVEL;
   }
 
@@ -146,6 +148,13 @@ export class RegistryState {
   hasResultFor({ session, sequence }: CommandHeader): boolean {
     const window = sequence === 0 ? undefined : this.store.sessions.get(session)?.window;
     return window?.judge(sequence, this.limits).type === 'answered';
+  }
+
+  /** The lease id that a key of this session shows, also in history. */
+  shownLease(id: SessionId): LeaseId {
+    const { sessions } = this.store;
+    const known = sessions.get(id) ?? this.ended.get(id);
+    return known?.lease ?? sessions.endedLeases.get(id) ?? derivedLease(id, this.#level);
   }
 
   /** Gives the changes since the last commit a new revision. Without changes the revision stays. */

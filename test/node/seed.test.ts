@@ -2,8 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
-import { plantSeed, type Seed } from '../../src/node/founding/seed.ts';
+import {
+  findSeed,
+  foundingIndex,
+  leadOf,
+  plantSeed,
+  type Seed,
+} from '../../src/node/founding/seed.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
+import type { Environment } from '../../src/node/runtime/contract.ts';
 import { Cluster, id } from './support/cluster.ts';
 import { bytes } from './support/machine.ts';
 
@@ -248,4 +255,29 @@ test('[BACKUP-9] wiped and new nodes receive the state that the cluster began wi
   await adding;
   await cluster.converged();
   assert.equal(joining.machine.counts.get('old'), 3);
+});
+
+/** The first index of a cluster that is bootstrapped at `date` from a backup of `savedAt`. */
+function firstIndex(index: number, savedAt: number, date: number): number {
+  const seed = { index, lead: leadOf(index, savedAt) } as Seed;
+  return foundingIndex(seed, { date: () => date } as Environment);
+}
+
+test('[BACKUP-761] restores begin apart by their dates, with at most 14 digits', () => {
+  const savedAt = Date.UTC(2056, 0, 1);
+  const recent = firstIndex(INDEX, savedAt, savedAt) + 1e9;
+  for (const index of [INDEX, recent]) {
+    const [first, second] = [1_000, 2_000].map((ms) => firstIndex(index, savedAt, savedAt + ms));
+    assert.ok(first! >= index && second! < 1e14);
+    assert.equal(second! - first!, 100_000);
+  }
+  assert.equal(firstIndex(recent, savedAt, 0), recent, 'a clock that is behind lowers nothing');
+  assert.equal(firstIndex(FOUNDED_AT, savedAt, savedAt), savedAt * 1_000, 'long numbers go on');
+});
+
+test('[BACKUP-761] the lead of a seed is stored with it', async () => {
+  const cluster = new Cluster(NAMES);
+  await plant(cluster, NAMES, { lead: 7 * INDEX });
+  const recovered = await cluster.disk('a').inner.open({ newStoreId: 'unused' });
+  assert.equal(findSeed(recovered)?.lead, 7 * INDEX);
 });

@@ -102,6 +102,7 @@ const compare: fc.Arbitrary<TxnCompare> = fc
 const lease: fc.Arbitrary<LeaseId> = fc
   .oneof(
     { weight: 3, arbitrary: fc.integer({ min: 0, max: 30 }).map((id) => id.toString(16)) },
+    { weight: 3, arbitrary: fc.nat(30).map((id) => (2n ** 61n + BigInt(id)).toString(16)) },
     fc.constantFrom('ffffffffffffffff', '7fffffffffffffff', '8000000000000001'),
   )
   .map((digits) => digits.padStart(16, '0') as LeaseId);

@@ -12,6 +12,7 @@ import {
   type TxnCompare,
   type TxnOp,
 } from '../../src/registry/index.ts';
+import { SnapshotImage } from '../../src/registry/snapshot/seed.ts';
 import { Session } from '../../src/registry/store/session-table.ts';
 import { Hasher } from '../../src/registry/tree/tree-hash.ts';
 import { bytes, NONE, refused, resultOf, Rig, textOf } from './rig.ts';
@@ -19,8 +20,13 @@ import { bytes, NONE, refused, resultOf, Rig, textOf } from './rig.ts';
 const CHOSEN = 'f00dfeedf00dfeed' as LeaseId;
 const NO_LEASE = '0000000000000000' as LeaseId;
 
+function digitsOf(number: number): LeaseId {
+  return number.toString(16).padStart(16, '0') as LeaseId;
+}
+
+/** The lease id of a session that chose none. */
 function leaseOf(session: number): LeaseId {
-  return session.toString(16).padStart(16, '0') as LeaseId;
+  return (2n ** 61n + BigInt(session)).toString(16) as LeaseId;
 }
 
 function raised(limits = {}): Rig {
@@ -183,7 +189,7 @@ test('[SM-163] a chosen id goes before the own id of a later session, and no two
     resultOf(run(rig, [], [ifLease(key, 'equal', operand)]), 'txn').succeeded;
   run(rig, [put('k', { text: '', lease })]);
   assert.equal(rig.get('k')?.session, chosen);
-  run(rig, [put('s', { text: '', lease, isSession: true })]);
+  run(rig, [put('s', { text: '', lease: digitsOf(own), isSession: true })]);
   assert.equal(rig.get('s')?.session, own, 'its own id names it still');
   assert.deepEqual([holds('k', lease), holds('own', lease)], [true, false]);
   assert.equal(holds('own', NO_LEASE), true);
@@ -260,4 +266,57 @@ test('[SM-165] the hash of a session includes its chosen lease id', () => {
     return `${hasher.low} ${hasher.high}`;
   });
   assert.equal(new Set(hashes).size, 3);
+});
+
+test('[SM-760] a small lease id never names a session that did not choose it', () => {
+  const rig = raised();
+  const own = rig.open();
+  const small = digitsOf(own);
+  refused(run(rig, [put('k', { text: '', lease: small })]), 'session-expired');
+  const chosen = sessionOf(rig, small);
+  run(rig, [put('k', { text: '', lease: small })]);
+  assert.equal(rig.get('k')?.session, chosen);
+  assert.equal(rig.machine.shownLease(own), leaseOf(own));
+});
+
+test('[SM-163] at level 3 the lease id of a session is its own id', () => {
+  const rig = new Rig();
+  rig.machine.levelRaised(3, { index: rig.index, term: 1, time: rig.time });
+  const own = rig.open();
+  run(rig, [put('k', { text: '', lease: digitsOf(own) })]);
+  assert.equal(rig.get('k')?.session, own);
+  refused(open(rig, digitsOf(own)), 'lease-taken');
+});
+
+test('[SM-761] every replica knows the id of an ended lease while history has its keys', () => {
+  const rig = raised();
+  const [kept, unused] = [sessionOf(rig, CHOSEN), sessionOf(rig, digitsOf(1))];
+  run(rig, [put('k', { text: '', lease: CHOSEN })]);
+  rig.put('k', 'without a lease');
+  // This replica learns from history that the lease had a key.
+  const early = rig.restored(rig.snapshot());
+  for (const one of [rig, early]) for (const session of [kept, unused]) one.close(session);
+  assert.deepEqual(early.snapshot(), rig.snapshot());
+  const late = rig.restored(rig.snapshot());
+  assert.equal(late.machine.shownLease(kept), CHOSEN);
+  assert.equal(late.machine.shownLease(unused), leaseOf(unused), 'it never had a key');
+  for (const one of [rig, late]) one.do({ type: 'compact', revision: one.machine.revision });
+  assert.deepEqual(late.snapshot(), rig.snapshot());
+  late.machine.freeMemory();
+  assert.equal(late.machine.shownLease(kept), leaseOf(kept), 'its memory is free again');
+});
+
+test('[BACKUP-760] a seed keeps leases with their keys, and no other session', () => {
+  const rig = raised();
+  const [lease, other] = [sessionOf(rig, CHOSEN), rig.open()];
+  run(rig, [put('leased', { text: '', lease: CHOSEN })]);
+  rig.put('ephemeral', '', { ephemeral: true, by: other });
+  const image = new SnapshotImage();
+  image.push(rig.snapshot());
+  image.finish();
+  const copy = rig.restored(Buffer.concat([...image.seed(rig.index, 1000).chunks()]));
+  assert.deepEqual([copy.keys(), copy.stats().sessions], [['\0L', 'leased'], 1]);
+  refused(open(copy, CHOSEN), 'lease-taken');
+  copy.close(lease);
+  assert.equal(copy.get('leased'), undefined);
 });

@@ -1,6 +1,8 @@
 /** Looking at sessions: the time they have left, their keys, and very long lives. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
+import { derivedLease } from '../../src/registry/language/lease-id.ts';
 import {
   decodeCommand,
   decodeLeaseAnswer,
@@ -48,14 +50,14 @@ test('[SM-166] a leader tells TTL and time left of leases, and renews them if as
   const rig = new Leader();
   const own = rig.open(5000);
   const session = rig.choose(CHOSEN, 3000);
-  const leases = [leaseWith(own), CHOSEN, leaseWith(999), NO_LEASE];
+  const leases = [derivedLease(own, NEWEST_LEVEL), CHOSEN, leaseWith(999), NO_LEASE];
   const gone = [0, 0];
   assert.deepEqual(rig.look(2000.5, leases), [[5000, 3999], [3000, 1999], gone, gone]);
   assert.deepEqual(rig.look(3000, [CHOSEN], { renew: true }), [[3000, 3000]]);
   assert.deepEqual(rig.look(3500, [CHOSEN]), [[3000, 2500]], 'it was renewed');
   // Ids of sessions count whatever lease ids these have.
   const sessions = [leaseWith(session), leaseWith(own)];
-  assert.deepEqual(rig.look(3500, sessions), [gone, [5000, 2500]]);
+  assert.deepEqual(rig.look(3500, [leaseWith(session), leases[0]!]), [gone, [5000, 2500]]);
   assert.deepEqual(rig.look(3500, sessions, { areSessions: true })[0], [3000, 2500]);
   assert.deepEqual(rig.due(6000), { type: 'expireSessions', sessions: [session, own] });
   assert.deepEqual(rig.look(6000, leases, { renew: true }), [gone, gone, gone, gone]);
@@ -136,7 +138,7 @@ test('[SM-168] a session with a chosen lease id may live for years, and ends in 
 test('[SM-169] thousands of keys that transactions put for a session end with it', () => {
   const rig = new Leader();
   const [first, second] = [rig.open(), rig.choose(CHOSEN, 5000)];
-  const lease = leaseWith(first);
+  const lease = derivedLease(first, NEWEST_LEVEL);
   for (let i = 0; i < 3000; i += 500) {
     const success = Array.from({ length: 500 }, (_, at) => {
       const fields = { key: `k${i + at}`, value: bytes('v'), ttlMs: 0, isSession: false };

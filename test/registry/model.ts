@@ -68,6 +68,10 @@ function digitsOf(session: number): LeaseId {
   return session.toString(16).padStart(16, '0') as LeaseId;
 }
 
+function derivedOf(session: number): LeaseId {
+  return (2n ** 61n + BigInt(session)).toString(16) as LeaseId;
+}
+
 /** Whether only the newest level has the command, or a part of it. */
 function needsLeases(command: RegistryCommand): boolean {
   if (command.type !== 'txn') return command.type === 'openLease';
@@ -208,12 +212,12 @@ export class Model implements TxnHost {
   sessionWith(lease: LeaseId, isSession = false): SessionId | undefined {
     const all = [...this.sessions.values()];
     if (isSession) return all.find(({ id }) => digitsOf(id) === lease)?.id;
-    const own = all.find((one) => one.lease === undefined && digitsOf(one.id) === lease);
+    const own = all.find((one) => one.lease === undefined && derivedOf(one.id) === lease);
     return (all.find((one) => one.lease === lease) ?? own)?.id;
   }
 
   leaseOf(id: SessionId): LeaseId {
-    const own = digitsOf(id);
+    const own = derivedOf(id);
     const has = this.sessionWith(own) === id;
     return this.sessions.get(id)?.lease ?? (has ? own : digitsOf(0));
   }

@@ -12,7 +12,11 @@ import {
   type SessionId,
   type TxnOp,
 } from '../../src/registry/index.ts';
-import { leaseWith } from '../../src/registry/language/lease-id.ts';
+import {
+  derivedLease,
+  LEASE_SPACE_LEVEL,
+  leaseWith,
+} from '../../src/registry/language/lease-id.ts';
 import { placeKey } from '../../src/registry/language/place-keys.ts';
 import {
   mapEntryPrefix,
@@ -102,7 +106,7 @@ export const QUERY_GENERATORS: Generators = {
   sessions: fc.record({ after: afterSession, limit: fc.nat(1) }),
   session: fc.record({
     session: fc.constantFrom(0 as SessionId, ...SESSIONS),
-    lease: session.map(leaseWith),
+    lease: session.map((id) => derivedLease(id, LEASE_SPACE_LEVEL)),
     after: fc.constant(''),
     limit: small,
   }),
@@ -136,7 +140,12 @@ export const leaseQuery: fc.Arbitrary<LeaseQuery> = fc.oneof(
     type: fc.constant('leases'),
     renew: fc.boolean(),
     areSessions: fc.boolean(),
-    leases: fc.array(session.map(leaseWith)),
+    leases: fc.array(
+      fc.oneof(
+        session.map(leaseWith),
+        session.map((id) => derivedLease(id, LEASE_SPACE_LEVEL)),
+      ),
+    ),
   }),
 );
 

@@ -10,7 +10,11 @@ import {
   type SessionId,
 } from '../../src/registry/index.ts';
 import { withLeaseLogin } from '../../src/registry/language/codec/lease.ts';
-import { leaseWith } from '../../src/registry/language/lease-id.ts';
+import {
+  derivedLease,
+  LEASE_SPACE_LEVEL,
+  leaseWith,
+} from '../../src/registry/language/lease-id.ts';
 import { idOf, RightsRig } from './rights-rig.ts';
 import { NONE, refused, resultOf } from './rig.ts';
 
@@ -65,10 +69,11 @@ test('[SM-150] a removed user renews nothing, so the sessions end', () => {
 
 test('[SM-150] who may see sessions sees how long they have left, but does not renew them', () => {
   const rig = new LeadingRig();
-  const leases = [leaseWith(rig.openedBy(rig.userWith('ann', [])))];
+  const session = rig.openedBy(rig.userWith('ann', []));
   const stranger = rig.userWith('bob', []);
   const viewer = rig.userWith('viewer', [], ['sessions']);
   const look = (login: number, renew: boolean, areSessions = true): number => {
+    const leases = [areSessions ? leaseWith(session) : derivedLease(session, LEASE_SPACE_LEVEL)];
     const answer = rig.answerTo(login, { type: 'leases', renew, areSessions, leases });
     return answer.type === 'leases' ? answer.leases[0]!.ttlMs : -1;
   };

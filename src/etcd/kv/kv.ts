@@ -4,7 +4,7 @@ import { indexTxnResult, type Revision } from '../../registry/language/index.ts'
 import { etcdError, type Draft, type Message } from '../api/index.ts';
 import type { CallScope, Client } from '../node/index.ts';
 import { answering, unary, type Service } from '../services/index.ts';
-import { hasChanged, translateTxn, type Reading } from './operations.ts';
+import { hasChanged, mayHaveLeaseAfter, translateTxn, type Reading } from './operations.ts';
 import { rangeStream } from './range-stream.ts';
 import { range } from './read-range.ts';
 import { onlyRanges, readTogether } from './read-txn.ts';
@@ -83,6 +83,11 @@ export async function transact(
   if (!isShort) scope.count('backlogBytes', encoded.length);
   const steps = indexTxnResult(encoded);
   const result = isShort ? finish(steps) : await scope.run(steps);
+  // The result comes from the leader. This node knows the id of a lease once it has applied it.
+  const applied = client.node.revision();
+  if (applied < result.revision && mayHaveLeaseAfter(applied, result)) {
+    await client.calls.query('limits', { type: 'limits' }, 'linearizable', timeoutMs);
+  }
   let revision = result.revision - (hasChanged(result) ? 1 : 0);
   const reading: Reading = {
     leases: client.leases,

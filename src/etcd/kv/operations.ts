@@ -4,6 +4,7 @@ import {
   NO_LEASE,
   type IndexedBranch,
   type IndexedOpResult,
+  type KeyRecord,
   type KeyView,
   type TxnCommand,
   type TxnOp,
@@ -13,7 +14,7 @@ import type { LeaseNames } from '../node/index.ts';
 import { compareOf } from './compares.ts';
 import { demandKey, keyRange } from './key-ranges.ts';
 import { countQuery, leavesOut, rangeQuery } from './range-queries.ts';
-import { keyValue, keyValues } from './records.ts';
+import { FEW_RECORDS, keyValue, keyValues } from './records.ts';
 
 /** Compares or operations of one branch, those of nested transactions included. */
 const MAX_OPS = 128;
@@ -165,5 +166,19 @@ export function hasChanged({ results }: IndexedBranch): boolean {
   return results.some((result) => {
     if (result.type === 'txn') return hasChanged(result);
     return result.type === 'put' || (result.type === 'deleteRange' && result.deleted > 0);
+  });
+}
+
+/** Whether a result may have a key that got its lease after `revision`. */
+export function mayHaveLeaseAfter(revision: number, { results }: IndexedBranch): boolean {
+  const isLater = (record: KeyRecord | undefined): boolean =>
+    record !== undefined && record.session !== 0 && record.modRevision > revision;
+  return results.some((result) => {
+    if (result.type === 'txn') return mayHaveLeaseAfter(revision, result);
+    if (result.type === 'get') return isLater(result.view.record);
+    if (result.type !== 'range') return false;
+    const { records } = result;
+    const { length } = records;
+    return length > FEW_RECORDS || Array.from({ length }, (_, i) => records.at(i)).some(isLater);
   });
 }

@@ -41,7 +41,7 @@ export function keyValuesOnDemand(
     of: (session: SessionId): bigint => {
       if (session === 0) return 0n;
       const id = chosen.get(session) ?? leases.of(session);
-      if (id !== BigInt(session)) chosen.set(session, id);
+      chosen.set(session, id);
       return id;
     },
   };

@@ -38,7 +38,6 @@ export async function grant(
   const query = { type: 'limits' } as const;
   const { limits } = await calls.query('limits', query, 'local', timeoutMs);
   const wantedMs = Math.max(MIN_TTL_S, TTL) * SECOND_MS;
-  // The id of the session may be one that a client chose before for another lease.
   const id = ID === 0n ? positiveId(randomBytes(8)) : ID;
   const longestMs = Math.max(limits.maxSessionTtlMs, limits.maxTtlMs);
   const client = { name: software, host: address, pid: 0 };

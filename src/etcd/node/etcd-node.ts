@@ -27,8 +27,8 @@ export interface EtcdNode {
   readonly version: string;
   /** The size of the state: keys, values and history. */
   stateBytes(): number;
-  /** The lease id that a client chose for a session, which may have ended within history. */
-  chosenLease(session: SessionId): LeaseId | undefined;
+  /** The lease id of a session, which may have ended within history. */
+  shownLease(session: SessionId): LeaseId;
   /** Whether the addresses of the members are for TLS. */
   readonly usesTls: boolean;
   /** Opens a reader for ranges at these revisions. Undefined during a long command. */

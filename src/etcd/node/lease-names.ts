@@ -7,16 +7,14 @@ import type { EtcdNode } from './etcd-node.ts';
  * A client that may read a key may know its lease.
  */
 export class LeaseNames {
-  readonly #node: Pick<EtcdNode, 'chosenLease'>;
+  readonly #node: Pick<EtcdNode, 'shownLease'>;
 
-  constructor(node: Pick<EtcdNode, 'chosenLease'>) {
+  constructor(node: Pick<EtcdNode, 'shownLease'>) {
     this.#node = node;
   }
 
   /** 0 for no session. */
   of(session: SessionId): bigint {
-    if (session === 0) return 0n;
-    const chosen = this.#node.chosenLease(session);
-    return chosen === undefined ? BigInt(session) : leaseNumber(chosen);
+    return session === 0 ? 0n : leaseNumber(this.#node.shownLease(session));
   }
 }

@@ -14,8 +14,14 @@ import type { LogIndex, Member, Membership, NodeId, SnapshotMeta } from '../../r
 const SEED_MARK = 'seed of ';
 const UNFINISHED_MARK = 'unfinished seed';
 
-/** The digest, and the ancestors behind it. Releases before 0.4.0 wrote none, and read none. */
-const ORIGIN = /^[0-9a-f]{64}(?:\.[0-9a-f]+)*$/;
+/** The digest, the ancestors and the lead. Releases before 0.4.0 know only the digest. */
+const ORIGIN = /^([0-9a-f]{64}(?:\.[0-9a-f]+)*)(?:\+(\d+))?$/;
+
+/** The index clock counts from this date, and has at most 14 digits until the year 2057. */
+const INDEX_EPOCH_MS = Date.UTC(2026, 0, 1);
+const INDEXES_PER_MS = 100;
+/** Lua's JSON library rounds numbers from here on. */
+const FIRST_LONG_NUMBER = 1e14;
 
 /** The seed in a node's store. */
 export interface Seed {
@@ -29,6 +35,8 @@ export interface Seed {
   readonly index: LogIndex;
   /** Cluster time continues from here, in ms. */
   readonly time: number;
+  /** How far the new cluster begins ahead of the index clock; see `foundingIndex`. */
+  readonly lead?: number | undefined;
 }
 
 function seedMembership(mark: string, { id, peers }: Seed, storeId: string): Membership {
@@ -56,7 +64,9 @@ export async function plantSeed(
       const text = 'a seed is for a store without data; this one has some: give an empty one';
       throw new HoldfastError('configuration-mismatch', text);
     }
-    const mark = `${SEED_MARK}${[seed.digest, ...seed.ancestors].join('.')} ${seed.clusterName}`;
+    const lead = seed.lead === undefined ? '' : `+${seed.lead}`;
+    const origin = [seed.digest, ...seed.ancestors].join('.') + lead;
+    const mark = `${SEED_MARK}${origin} ${seed.clusterName}`;
     const unfinished = seedMembership(UNFINISHED_MARK, seed, storeId);
     await store.saveSnapshot(foundingSnapshot(unfinished), noChunks());
     const { index, time } = seed;
@@ -105,13 +115,15 @@ export function findSeed(recovered: RecoveredLog): Seed | undefined {
   const [origin = '', ...name] = clusterId.slice(SEED_MARK.length).split(' ');
   const ids = Object.keys(members) as NodeId[];
   const id = ids.find((one) => members[one]!.storeId === storeId);
-  if (!ORIGIN.test(origin) || id === undefined) {
+  const [, lineage, lead] = ORIGIN.exec(origin) ?? [];
+  if (lineage === undefined || id === undefined) {
     throw new HoldfastError('corrupt-data', `the store's seed cannot be read: ${clusterId}`);
   }
   const peers = new Map(ids.map((one) => [one, members[one]!.address]));
   const { index, time } = snapshot;
-  const [digest = '', ...ancestors] = origin.split('.');
-  return { digest, ancestors, clusterName: name.join(' '), id, peers, index, time };
+  const [digest = '', ...ancestors] = lineage.split('.');
+  const seed = { digest, ancestors, clusterName: name.join(' '), id, peers, index, time };
+  return lead === undefined ? seed : { ...seed, lead: Number(lead) };
 }
 
 /**
@@ -156,9 +168,27 @@ export function withoutSeed(recovered: RecoveredLog): RecoveredLog {
 /**
  * Where the log of a new cluster begins: at 0, or for a restored one, beyond the indexes of all
  * earlier clusters from the same backup. Session ids are log indexes, and revisions begin at this
- * index. So it has to grow faster than any cluster makes changes: by 1,000,000 a second.
+ * index. So it has to grow faster than a cluster makes changes on average.
+ *
+ * A seed with a `lead` follows the index clock, which counts 100,000 a second and keeps revisions
+ * short. Any other seed begins at the microseconds since 1970, as all did before release 0.4.0.
  */
 export function foundingIndex(seed: Seed | undefined, environment: Environment): LogIndex {
   if (seed === undefined) return 0 as LogIndex;
-  return Math.max(seed.index, Math.floor((environment.date?.() ?? 0) * 1_000)) as LogIndex;
+  const date = environment.date?.() ?? 0;
+  const byDate = seed.lead === undefined ? Math.floor(date * 1_000) : indexClock(date) + seed.lead;
+  return Math.max(seed.index, byDate) as LogIndex;
+}
+
+/**
+ * The `lead` of a seed whose numbers reach `highest`, from a backup of that date. With it the first
+ * index grows from that date on, so two restores of a recent backup begin apart. Numbers that are
+ * long already get none: an earlier restore may have begun at the microseconds.
+ */
+export function leadOf(highest: number, savedAt: number): number | undefined {
+  return highest < FIRST_LONG_NUMBER ? Math.max(0, highest - indexClock(savedAt)) : undefined;
+}
+
+function indexClock(date: number): number {
+  return Math.max(0, Math.floor((date - INDEX_EPOCH_MS) * INDEXES_PER_MS));
 }

@@ -1,12 +1,17 @@
 /**
- * Lease ids: a second name for sessions, of 64 bits. A client may choose it; otherwise it is the
- * session's own id. They are text, because numbers of JavaScript have 53 bits.
+ * Lease ids: a second name for sessions, of 64 bits. A client may choose it; otherwise it is
+ * derived from the session's id. They are text, because numbers of JavaScript have 53 bits.
  */
 import type { ByteReader, ByteWriter } from '../../base/index.ts';
 import type { LeaseId, SessionId } from './basics.ts';
 
 /** The level from which on the log may name sessions by lease ids. */
 export const LEASES_LEVEL = 3;
+/**
+ * The level from which on derived lease ids are far from the small numbers that clients choose, and
+ * the ids of ended leases are replicated.
+ */
+export const LEASE_SPACE_LEVEL = 4;
 /** Stands for no session. */
 export const NO_LEASE: LeaseId = '0'.repeat(16) as LeaseId;
 
@@ -17,15 +22,29 @@ const HALF = 8;
 /** The first id above all ids of sessions. */
 const BEYOND_SESSIONS = leaseWith(2 ** 53);
 const FIRST_NEGATIVE = '8';
+/** The first digit of derived lease ids: they begin at 2^61. */
+const DERIVED = '2';
 
-/** The lease id of a session whose client chose none. */
+/** A session's id in the form of a lease id. */
 export function leaseWith(session: number): LeaseId {
   return session.toString(16).padStart(2 * HALF, '0') as LeaseId;
 }
 
-/** The only session that can have this lease id without a choice; 0 if none can. */
+/** The inverse of `leaseWith`; 0 for a number that is no session's id. */
 export function sessionIn(lease: LeaseId): SessionId {
   return (lease < BEYOND_SESSIONS ? Number.parseInt(lease, 16) : 0) as SessionId;
+}
+
+/** The lease id of a session whose client chose none. */
+export function derivedLease(session: SessionId, level: number): LeaseId {
+  const own = leaseWith(session);
+  return level < LEASE_SPACE_LEVEL ? own : ((DERIVED + own.slice(1)) as LeaseId);
+}
+
+/** The only session that can have this lease id without a choice; 0 if none can. */
+export function sessionDeriving(lease: LeaseId, level: number): SessionId {
+  if (level < LEASE_SPACE_LEVEL) return sessionIn(lease);
+  return sessionIn(lease.startsWith(DERIVED) ? (`0${lease.slice(1)}` as LeaseId) : NO_LEASE);
 }
 
 /** Below 0, 0 or above 0, as the ids differ as signed numbers. */

@@ -1,8 +1,9 @@
 /**
  * Seeds: the state with which a new cluster begins when it is made from the snapshot of another.
  *
- * A seed has no sessions, because no client of the new cluster could keep them alive. They end as
- * if they had expired, with all that they owned.
+ * A seed keeps the leases of etcd's clients with their keys: these clients know no cluster ids, and
+ * go on renewing. No client could keep another session alive, so those end as if they had expired,
+ * with all that they owned.
  *
  * A seed also has a higher revision than its snapshot. The old cluster may have gone on after the
  * snapshot, and given out revisions and fencing tokens that the snapshot does not contain. If the
@@ -17,6 +18,7 @@ import { isReserved } from '../language/reserved-keys.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
 import { PAUSE, SnapshotCut, writeSnapshot } from './snapshot-writer.ts';
 import { RegistryState } from '../state.ts';
+import { Session } from '../store/session-table.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { ReadSnapshot, RegistrySeed, SnapshotSummary } from '../language/snapshot-types.ts';
 import { NO_SESSION, type Revision } from '../language/basics.ts';
@@ -65,7 +67,7 @@ export function* beginningAt(index: number, reader: SnapshotReader): Generator<U
 /** Makes the seed's state out of `state`, which is used up. */
 function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<RegistryState> {
   const { store } = state;
-  const sessions = Array.from(store.sessions.values(), ({ id }) => id);
+  const sessions = [...store.sessions.values()].flatMap(({ id, lease }) => (lease ? [] : id));
   // Keys and timers that are due wait for the new cluster, which has the machines' code.
   store.index = index;
   const act = { state, session: NO_SESSION, node: '', index };
@@ -77,6 +79,22 @@ function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<Re
   }
   const raised = raisedState(state, revision as Revision);
   let loaded = 0;
+  for (const kept of store.sessions.values()) {
+    const { id, ttlMs, label, metadata, openedAt, trapExits, lease, opener } = kept;
+    const copy = new Session({
+      id,
+      ttlMs,
+      label,
+      metadata,
+      openedAt,
+      trapExits,
+      lease,
+      owner: opener,
+    });
+    copy.owner = kept.owner;
+    raised.store.sessions.add(copy);
+    if (++loaded % ITEMS_PER_STEP === 0) yield;
+  }
   for (const { latest } of yield* liveWithin(store, { start: '', end: undefined })) {
     raised.store.load(latest);
     if (++loaded % ITEMS_PER_STEP === 0) yield;

@@ -4,9 +4,9 @@
  *   u32 mark · u32 payload length · u32 CRC-32 of the payload · payload
  *
  * A payload is a sequence of whole items: a tag and fields. In order: one `meta`; the sessions,
- * each followed by its answers; the keys as of the compact revision, in key order; the revisions
- * after it, each followed by its changes; the states of users' machines, in the order of their
- * names; one `end`. The rest of the state is derived from these.
+ * each followed by its answers; the ended leases; the keys as of the compact revision, in key
+ * order; the revisions after it, each followed by its changes; the states of users' machines, in
+ * the order of their names; one `end`. The rest of the state is derived from these.
  * Nothing depends on how the state came about, so equal states have equal bytes.
  */
 export const SnapshotVersion = {
@@ -57,4 +57,6 @@ export const ItemTag = {
   end: 8,
   /** The name of a machine, and a piece of its state. */
   machine: 9,
+  /** From version 8 on: a session, its lease id, and the revision that took its last key. */
+  endedLease: 10,
 } as const;

@@ -38,6 +38,11 @@ class DamagedBlockError extends MalformedBytesError {}
 
 /** The longest block. A greater length means that the snapshot is damaged. */
 const MAX_BLOCK_BYTES = 2 ** 30;
+/** Items come in the order of their tags, except for these, which were added later. */
+const PLACES = new Map<number, number>([
+  [ItemTag.endedLease, ItemTag.key - 0.5],
+  [ItemTag.machine, ItemTag.end - 0.5],
+]);
 
 /**
  * Builds a state from the chunks of a snapshot, which may be cut anywhere. When anything is
@@ -142,6 +147,13 @@ export class SnapshotReader {
       case ItemTag.answer:
         this.#readAnswer(reader, state);
         return;
+      case ItemTag.endedLease:
+        state.store.sessions.endedLeases.add({
+          session: reader.varint() as SessionId,
+          lease: readLease(reader),
+          releasedAt: reader.varint(),
+        });
+        return;
       case ItemTag.key:
         this.#readKey(reader, state);
         return;
@@ -173,7 +185,7 @@ export class SnapshotReader {
     const isChange = tag === ItemTag.put || tag === ItemTag.delete;
     if (isChange !== this.#changesLeft > 0) this.#damaged(`item ${tag} is out of place`);
     if (isChange || tag === ItemTag.answer) return;
-    const place = tag === ItemTag.machine ? ItemTag.end - 0.5 : tag;
+    const place = PLACES.get(tag) ?? tag;
     if (place < this.#lastPlace) this.#damaged(`item ${tag} is out of order`);
     this.#lastPlace = place;
   }

@@ -12,6 +12,7 @@ import {
   writeRights,
 } from '../language/codec/rights.ts';
 import type { DedupWindow } from '../store/dedup-window.ts';
+import type { EndedLease } from '../store/ended-leases.ts';
 import { changeAt, changeCount } from '../store/history.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import type { PackedKey } from '../store/packed-keys.ts';
@@ -54,8 +55,8 @@ interface SessionCut {
 
 /**
  * The state at one moment, without a copy of it. Keys and history have versions and are only
- * pinned. The window of a session is copied when it next changes. Only the list of sessions is
- * copied now.
+ * pinned. The window of a session is copied when it next changes. Only the lists of sessions and
+ * of ended leases are copied now.
  */
 export class SnapshotCut {
   readonly revision: Revision;
@@ -68,6 +69,7 @@ export class SnapshotCut {
   readonly dates: readonly DatedSpan[];
   readonly placesMovedAt: number;
   readonly sessions: readonly SessionCut[];
+  readonly endedLeases: readonly EndedLease[];
   /** None below the level from which on machines can have a state. */
   readonly machines: GuestParts;
   readonly machineMarks: MachineMarks;
@@ -92,6 +94,7 @@ export class SnapshotCut {
       session.window.shared = true;
       return { session, window: session.window, owner: session.owner };
     });
+    this.endedLeases = state.store.sessions.endedLeases.visibleFrom(this.compactRevision);
     this.machines = state.level < MACHINES_LEVEL ? [] : state.guests.cut();
     this.lastMachineIndex = state.guests.lastIndex;
     this.machineMarks = marksOf(state.guests);
@@ -151,6 +154,11 @@ function* writeItems(cut: SnapshotCut, items: ByteWriter): Generator<undefined> 
       items.u8(ItemTag.answer).varint(sequence).bytes(encodeResult(result));
       if (items.length >= FULL_BYTES) yield;
     }
+  }
+  for (const { session, lease, releasedAt } of cut.endedLeases) {
+    writeLease(items.u8(ItemTag.endedLease).varint(session), lease);
+    items.varint(releasedAt);
+    if (items.length >= FULL_BYTES) yield;
   }
   yield* writeKeys(cut, items);
   yield* writeHistory(cut, items);

@@ -169,6 +169,7 @@ export class Compaction {
       }
       if (stop === count) this.#cleaning = undefined;
     }
+    this.#store.sessions.endedLeases.trim(this.#taken);
     // All that can be cleaned up is.
     if (budget > 0) this.#owed = 0;
   }

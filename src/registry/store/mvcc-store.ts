@@ -374,7 +374,7 @@ export class MvccStore {
   }
 
   #changeOwner(entry: KeyEntry, from: SessionId, to: SessionId): void {
-    if (from !== 0) this.sessions.get(from)?.disown(entry);
+    if (from !== 0) this.sessions.get(from)?.disown(entry, this.nextRevision);
     if (to !== 0) this.sessions.get(to)?.own(entry);
   }
 }

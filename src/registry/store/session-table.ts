@@ -1,11 +1,18 @@
 import { DedupWindow } from './dedup-window.ts';
+import { EndedLeases } from './ended-leases.ts';
 import type { KeyEntry } from './key-version.ts';
 import { GUEST } from '../language/built-in-rights.ts';
 import { isEdgeOrNotice } from '../language/reserved-keys.ts';
 import type { StateMemory } from './state-memory.ts';
 import type { ByteString, LeaseId, Revision, SessionId } from '../language/basics.ts';
-import { leaseWith, NO_LEASE, sessionIn } from '../language/lease-id.ts';
-import { invariant, type ByteWriter } from '../../base/index.ts';
+import {
+  derivedLease,
+  LEASE_SPACE_LEVEL,
+  NO_LEASE,
+  sessionDeriving,
+  sessionIn,
+} from '../language/lease-id.ts';
+import { FIRST_LEVEL, invariant, type ByteWriter } from '../../base/index.ts';
 
 /** What a session was opened with. It never changes. */
 export interface SessionFields {
@@ -51,6 +58,8 @@ export class Session implements SessionFields {
   readonly keys: KeyEntry[] = [];
   /** How many of these keys are edges or notices. */
   edges = 0;
+  /** The last revision in which it lost a key. Replicas agree on it above the compact revision. */
+  releasedAt = 0;
 
   constructor(fields: SessionFields) {
     this.id = fields.id;
@@ -69,7 +78,8 @@ export class Session implements SessionFields {
     if (isEdgeOrNotice(entry.key)) this.edges++;
   }
 
-  disown(entry: KeyEntry): void {
+  disown(entry: KeyEntry, revision: number): void {
+    this.releasedAt = revision;
     const slot = entry.ownedSlot;
     invariant(this.keys[slot] === entry, 'the session owns the key');
     const last = this.keys.pop()!;
@@ -113,6 +123,9 @@ export class SessionTable {
   readonly #memory: StateMemory;
   /** Notified of every session that is opened or ends. */
   listener: SessionListener | undefined;
+  /** The cluster's level. */
+  level: number = FIRST_LEVEL;
+  readonly endedLeases: EndedLeases = new EndedLeases();
 
   constructor(memory: StateMemory) {
     this.#memory = memory;
@@ -146,11 +159,11 @@ export class SessionTable {
     else this.#owned.set(user, count);
   }
 
-  /** The session with this lease id. A chosen id goes before the own id of another session. */
+  /** The session with this lease id. A chosen id goes before the derived id of another session. */
   withLease(lease: LeaseId): Session | undefined {
     const chosen = this.#byLease.get(lease);
     if (chosen !== undefined) return chosen;
-    const own = this.#sessions.get(sessionIn(lease));
+    const own = this.#sessions.get(sessionDeriving(lease, this.level));
     return own?.lease === undefined ? own : undefined;
   }
 
@@ -166,7 +179,7 @@ export class SessionTable {
   leaseOf(id: SessionId): LeaseId {
     const session = this.#sessions.get(id);
     if (session?.lease !== undefined) return session.lease;
-    const own = leaseWith(id);
+    const own = derivedLease(id, this.level);
     return session === undefined || this.#byLease.has(own) ? NO_LEASE : own;
   }
 
@@ -185,11 +198,18 @@ export class SessionTable {
       this.#owns(session.owner, -1);
       this.#memory.session(session.ownBytes, -1);
       this.#memory.answers(-session.window.heapBytes);
-      if (session.lease !== undefined) this.#byLease.delete(session.lease);
+      this.#endLease(session);
     }
     this.#sessions.delete(id);
     if (this.#ids.length > 2 * this.#sessions.size) this.#ids = [...this.#sessions.keys()];
     this.listener?.ended(id);
+  }
+
+  #endLease({ id, lease, releasedAt }: Session): void {
+    if (lease === undefined) return;
+    this.#byLease.delete(lease);
+    if (this.level < LEASE_SPACE_LEVEL || releasedAt === 0) return;
+    this.endedLeases.add({ session: id, lease, releasedAt });
   }
 
   values(): IterableIterator<Session> {

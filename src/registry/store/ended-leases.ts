@@ -1,0 +1,47 @@
+import type { LeaseId, SessionId } from '../language/basics.ts';
+
+export interface EndedLease {
+  readonly session: SessionId;
+  readonly lease: LeaseId;
+  /** The revision in which the lease lost its last key. */
+  readonly releasedAt: number;
+}
+
+/** Removed leases that may stay at the front of the list before the list is moved up. */
+const SLACK = 1024;
+
+/**
+ * The ids of ended leases whose keys are still in history. A record names only its session, so this
+ * table gives it its lease id. Entries above the compact revision are replicated state.
+ */
+export class EndedLeases {
+  readonly #ids = new Map<SessionId, LeaseId>();
+  /** In the order in which the leases ended. */
+  readonly #list: EndedLease[] = [];
+  #head = 0;
+
+  add(ended: EndedLease): void {
+    this.#ids.set(ended.session, ended.lease);
+    this.#list.push(ended);
+  }
+
+  get(session: SessionId): LeaseId | undefined {
+    return this.#ids.get(session);
+  }
+
+  /** The leases that a reader can see at `revision` or later. */
+  visibleFrom(revision: number): EndedLease[] {
+    return this.#list.filter(({ releasedAt }) => releasedAt > revision);
+  }
+
+  /** Removes leases whose keys are gone, once history is cleaned up to `revision`. */
+  trim(revision: number): void {
+    const list = this.#list;
+    while (this.#head < list.length && list[this.#head]!.releasedAt <= revision) {
+      this.#ids.delete(list[this.#head++]!.session);
+    }
+    if (this.#head < SLACK || this.#head * 2 < list.length) return;
+    list.splice(0, this.#head);
+    this.#head = 0;
+  }
+}
