@@ -28,3 +28,9 @@ export interface InProcessResult extends LoadResult {
   /** CPU time of the process for one operation, in us, including garbage collection. */
   readonly micros: number;
 }
+
+/** The output of `digest-cost.ts`. */
+export interface DigestCost extends Pick<InProcessResult, 'micros'> {
+  /** How much longer a command takes with digests than without. */
+  readonly digestPercent: number;
+}

@@ -1,6 +1,7 @@
 /** Measures three nodes in one process on one core, with the memory store and no sockets. */
 import { fileURLToPath } from 'node:url';
 import type {
+  DigestCost,
   InProcessKind,
   InProcessResult,
   InProcessSpec,
@@ -12,6 +13,7 @@ import { runProgram } from '../run-program.ts';
 import { contest, stateless, type Bench, type Column, type Family } from './family.ts';
 
 const PROGRAM = fileURLToPath(new URL('../in-process/program.js', import.meta.url));
+const DIGEST_PROGRAM = fileURLToPath(new URL('../in-process/digest-cost.js', import.meta.url));
 const CLIENTS = [1, 64, 256, 1024, 4096];
 const QUICK_CLIENTS = [1, 1024];
 const KINDS: readonly InProcessKind[] = ['counter', 'registry', 'embedded'];
@@ -86,13 +88,22 @@ const LEAST: Readonly<Record<string, MachineKind>> = {
   'client command': 'client put',
 };
 
+/** Pairs of slices scatter by more than the cost of digests, so their median needs many. */
+const DIGEST_TIMES = { warmUpMs: 10_000, measureMs: 20_000 };
+
+async function measureDigest({ options }: Bench, clients: number): Promise<Figures> {
+  const { warmUpMs, measureMs } = options.quick ? options : DIGEST_TIMES;
+  const spec: InProcessSpec = { kind: 'client command', clients, warmUpMs, measureMs };
+  return { ...(await runProgram<DigestCost>(DIGEST_PROGRAM, spec, { onOneCore: true })) };
+}
+
 export const stateMachines: Family = {
   name: 'state-machines',
   about: 'maps of own state machines and puts of 100 B, three nodes and clients in one process',
-  columns: COLUMNS,
+  columns: [...COLUMNS, { figure: 'digestPercent', title: 'digest %', digits: 1 }],
   headline: 'perSecond',
   limitOf: (contestant) => LEAST[contestant],
-  run: (bench) => {
+  run: async (bench) => {
     const points = [false, true].flatMap((isDurable) =>
       [64, 1024].map((clients): MachinePoint => {
         const store = isDurable ? 'sqlite' : 'memory';
@@ -104,6 +115,10 @@ export const stateMachines: Family = {
         measure(bench, { kind, isDurable }, clients),
       ),
     );
-    return contest(bench, 'state-machines', points, entrants);
+    const digest = stateless<MachinePoint>('digest', ({ clients }) =>
+      measureDigest(bench, clients),
+    );
+    await contest(bench, 'state-machines', points.slice(0, 1), [digest]);
+    await contest(bench, 'state-machines', points, entrants);
   },
 };

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DefinedGuest } from '../../src/machine/guest.ts';
 import { SortedMap, StateMap, type CommandContext } from '../../src/machine/index.ts';
+import { hashOfText } from '../../src/machine/state/digest.ts';
 import { resultOf, Rig } from '../registry/rig.ts';
 
 const firstState = () => ({
@@ -89,4 +90,17 @@ test('[SM-210] the order of changes, reads and the length of a value do not matt
     map.set('a', 1);
   });
   assert.equal(one, other);
+});
+
+test('[SM-210] one character of a short text counts, and four in a row of 256', () => {
+  for (const [length, changed] of [
+    [64, 'y'],
+    [65, 'yyyy'],
+    [256, 'yyyy'],
+  ] as const) {
+    for (let at = 0; at + changed.length <= length; at++) {
+      const text = ('x'.repeat(at) + changed).padEnd(length, 'x');
+      assert.notEqual(hashOfText(text), hashOfText('x'.repeat(length)));
+    }
+  }
 });

@@ -3,8 +3,10 @@
  * the order of changes does not count. The log keeps digests: other rules need a new level.
  */
 
-/** The hash of a longer text samples about this many evenly spaced characters. */
+/** The hash of a longer text samples at most this many evenly spaced characters. */
 const SAMPLED_CHARS = 64;
+/** Samples are at least so far apart. They still meet each id or timestamp in 256 characters. */
+const MIN_STEP = 4;
 const PRIME = 0x01000193;
 
 const float = new DataView(new ArrayBuffer(8));
@@ -48,8 +50,12 @@ export function hashOfNumber(number: number): number {
   return mix(float.getInt32(0), float.getInt32(4));
 }
 
+function stepFor(length: number): number {
+  return length <= SAMPLED_CHARS ? 1 : Math.max(MIN_STEP, Math.ceil(length / SAMPLED_CHARS));
+}
+
 export function hashOfText(text: string): number {
-  const step = Math.ceil(text.length / SAMPLED_CHARS);
+  const step = stepFor(text.length);
   let hash = text.length;
   for (let at = text.length - 1; at >= 0; at -= step) {
     hash = Math.imul(hash ^ text.charCodeAt(at), PRIME);
@@ -58,7 +64,7 @@ export function hashOfText(text: string): number {
 }
 
 export function hashOfBytes(bytes: Uint8Array): number {
-  const step = Math.ceil(bytes.length / SAMPLED_CHARS);
+  const step = stepFor(bytes.length);
   let hash = bytes.length;
   for (let at = bytes.length - 1; at >= 0; at -= step) hash = Math.imul(hash ^ bytes[at]!, PRIME);
   return hash;
