@@ -19,6 +19,13 @@ const bugs: readonly Mutant[] = [
     replacement: "if (result.code !== 'locked') keepFailed(state, timer, result);",
   },
   {
+    id: 'letters-full',
+    breaks: 'a timer that throws is dropped when dead letters are at their limit',
+    file: 'src/registry/commands/dead-letters.js',
+    text: '>= limits.maxMachineTimers)',
+    replacement: '>= limits.maxMachineTimers) return !header.isEffect; if (false)',
+  },
+  {
     id: 'retry-keeps',
     breaks: 'a dead letter stays when it is retried or discarded',
     file: 'src/registry/commands/dead-letters.js',

@@ -44,7 +44,7 @@ export const machineJobsWorkload: CreateWorkload = () => {
       const following = client === 0 ? follow(context) : undefined;
       while (!context.stopped()) {
         // One client sets obstacles, while the others go on.
-        if (client === 1 && context.random() < 0.4) await obstruct(context);
+        if (client === 1 && context.random() < 0.4) await clients.obstruct(context);
         else await clients.step(context);
         await context.pause(context.random() * MAX_PAUSE_MS);
       }
@@ -85,6 +85,12 @@ class JobClients {
     else if (chance < 0.8) await this.#changeSchedules(context);
     else if (chance < 0.97) await settleDeadLetter(context);
     else await this.#forge(context);
+  }
+
+  obstruct(context: WorkloadContext): Promise<void> {
+    return obstruct(context, (delayMs) =>
+      add(context, { ...this.#newJob(context, 'after'), delayMs, trouble: 'fragile' }),
+    );
   }
 
   /** Ends all schedules, and sets the last timers. */

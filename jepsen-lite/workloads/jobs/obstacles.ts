@@ -1,5 +1,5 @@
 /** What stands in the way of jobs for a while: full limits, a quota, a lock, a broken machine. */
-import { defaultLimits } from '../../../src/registry/index.ts';
+import { defaultLimits, type RegistryLimits } from '../../../src/registry/index.ts';
 import { below, pick } from '../chance.ts';
 import { closeSession, openSession } from '../session-use.ts';
 import type { WorkloadContext } from '../workload.ts';
@@ -12,12 +12,9 @@ const { maxMachineBytes, maxMachineTimers } = defaultLimits;
 type Obstacle = (context: WorkloadContext, last: () => Promise<void>) => Promise<void>;
 
 const fullLimit: Obstacle = async (context, last) => {
-  const lowered = pick(context, [
-    { maxMachineBytes: 1 },
-    { maxMachineTimers: 1 + below(context, 3) },
-  ]);
-  await context.invoke('set-limits', { value: lowered }, () =>
-    context.registry.limits.set(lowered),
+  await setLimits(
+    context,
+    pick(context, [{ maxMachineBytes: 1 }, { maxMachineTimers: 1 + below(context, 3) }]),
   );
   await last();
   await raiseLimits(context);
@@ -43,13 +40,27 @@ const foreignLock: Obstacle = async (context, last) => {
 const brokenMachine: Obstacle = async (context, last) => {
   await setBroken(context, true);
   await last();
-  // A lowered `maxMachineTimers` leaves no space for further dead letters.
-  if (context.random() < 0.5) await fullLimit(context, last);
   await setBroken(context, false);
 };
 
-export function obstruct(context: WorkloadContext): Promise<void> {
-  const obstacle = pick(context, [fullLimit, fullQuota, foreignLock, brokenMachine]);
+/** Several timers throw, while the machine has space for one dead letter. */
+function fullDeadLetters(addFragile: (delayMs: number) => Promise<unknown>): Obstacle {
+  return async (context) => {
+    await setBroken(context, true);
+    for (let i = 0; i < 3; i++) await addFragile(MAX_LASTING_MS / 2);
+    await setLimits(context, { maxMachineTimers: 1 });
+    await context.pause(MAX_LASTING_MS / 2);
+    await removeObstacles(context);
+  };
+}
+
+/** `addFragile` sets a timer that throws while the machine is broken. */
+export function obstruct(
+  context: WorkloadContext,
+  addFragile: (delayMs: number) => Promise<unknown>,
+): Promise<void> {
+  const obstacles = [fullLimit, fullQuota, foreignLock, brokenMachine, fullDeadLetters(addFragile)];
+  const obstacle = pick(context, obstacles);
   return obstacle(context, () => context.pause(context.random() * MAX_LASTING_MS));
 }
 
@@ -59,8 +70,11 @@ export async function removeObstacles(context: WorkloadContext): Promise<void> {
   await setBroken(context, false);
 }
 
-async function raiseLimits(context: WorkloadContext): Promise<void> {
-  const value = { maxMachineBytes, maxMachineTimers };
+function raiseLimits(context: WorkloadContext): Promise<void> {
+  return setLimits(context, { maxMachineBytes, maxMachineTimers });
+}
+
+async function setLimits(context: WorkloadContext, value: Partial<RegistryLimits>): Promise<void> {
   await context.invoke('set-limits', { value }, () => context.registry.limits.set(value));
 }
 
