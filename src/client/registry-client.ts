@@ -31,6 +31,7 @@ import type { MemberCalls } from './link/member-calls.ts';
 import { AcquiredLock } from './locks/acquired-lock.ts';
 import { Locks, runHolding } from './locks/locks.ts';
 import { dropMachine } from './machines/drop-machine.ts';
+import { resetDate } from './machines/reset-date.ts';
 import { machineCalls } from './machines/raw-machine.ts';
 import { Maps } from './maps/maps.ts';
 import { type RegistrySettings, ttlOf } from './values/settings.ts';
@@ -368,6 +369,10 @@ export class RegistryClient implements Registry {
 
   async dropMachine(name: string, options?: CallOptions): Promise<void> {
     await dropMachine(this.#calls, this.#members, name, options);
+  }
+
+  resetMachineDate(options?: CallOptions): Promise<void> {
+    return resetDate(this.#calls, options);
   }
 
   readonly map: Registry['map'] = <Out, In>(name: string, options?: AnyMapOptions) =>

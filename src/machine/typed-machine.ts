@@ -74,7 +74,8 @@ export interface TypedMachine<I, R, Q, A, V = never, E = unknown> extends Backlo
   watch(options?: MachineWatchOptions): MachineWatch<V>;
   /**
    * For operators: nodes that stopped serving the machine, because it did something else there than
-   * when an entry was first applied, serve it again with the state that they have.
+   * when an entry was first applied, serve it again with the state that they have. A program that
+   * no longer gets through its start can call this first, for one start.
    */
   accept(options?: CallOptions): Promise<void>;
 }

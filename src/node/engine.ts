@@ -27,6 +27,7 @@ import { OwnMembership } from './members/own-membership.ts';
 import { PeerSender } from './members/peer-sender.ts';
 import type { Peers } from './members/peers.ts';
 import { Presence } from './members/presence.ts';
+import { Relief } from './members/relief.ts';
 import { Proposals } from './calls/proposals.ts';
 import { Reads } from './calls/reads.ts';
 import type { Runtime } from './runtime/runtime.ts';
@@ -91,6 +92,7 @@ export class Engine {
   readonly transfers: Transfers;
   readonly upkeep: MemberUpkeep;
   readonly presence: Presence;
+  readonly relief: Relief;
   readonly ownMembership: OwnMembership;
   readonly level: ClusterLevel;
   readonly machines: MachineVersions;
@@ -152,6 +154,7 @@ export class Engine {
     this.ownMembership = new OwnMembership(raft, options.id, context.storeId);
     this.upkeep = this.#part(new MemberUpkeep(runtime, raft, peers, self, stamp));
     this.presence = this.#part(new Presence(runtime, raft, peers, options.address));
+    this.relief = this.#part(this.#createRelief());
     this.leaderSide = this.#part(this.#createLeaderSide(stamp));
     this.calls = this.#part(this.#createCalls(unavailable));
     this.saver = this.#part(this.#createSaver());
@@ -229,6 +232,16 @@ export class Engine {
       commands: this.raft.lastIndex - this.applier.index + this.proposals.joined,
       bytes: this.raft.unappliedBytes + this.applier.queuedBytes,
     }));
+  }
+
+  #createRelief(): Relief {
+    const { runtime, raft, options } = this.context;
+    return new Relief(runtime, raft, {
+      isSuspect: () => options.stateMachine.isSuspect === true,
+      appliedIndex: () => this.applier.index,
+      mayCampaign: () => this.permit.isGranted,
+      send: (message) => this.sender.send(message),
+    });
   }
 
   #createSaver(): SnapshotSaver {

@@ -169,6 +169,8 @@ export class Turn {
       calls.forwardSender.received(message);
     } else if (message.type === 'stateHash' || message.type === 'stateDetail') {
       comparisons.received(message);
+    } else if (message.type === 'relief') {
+      this.#engine.relief.received(message);
     } else if (!peers.counts(message, peer)) {
       this.#ignored(message, 'comes from another store than the one on record');
     } else {

@@ -240,6 +240,7 @@ function execute(act: Act, command: RegistryCommand): Progress {
     case 'checkMachines':
     case 'migrateMachine':
     case 'acceptMachine':
+    case 'resetMachineDate':
       return changeMachine(act, command);
     case 'openTable':
     case 'dropTable':

@@ -86,9 +86,12 @@ function forget({ indexes, digests }: Unchecked, count: number): void {
 /** Says what happened to a machine, why, and how to go on. */
 export function describeDivergence(machine: ByteString, index: number): string {
   return (
-    `machine ${machine} did something else at log index ${index} than when the entry was first ` +
-    'applied, so this node does not serve it. Likely causes: `apply` was changed without a new ' +
-    '`version`, or it uses a clock, randomness or other outside data. Restart with the earlier ' +
-    `code, or keep the present state: \`holdfast machine accept ${machine}\``
+    `machine ${machine} did something else at log index ${index} than on the node that led then, ` +
+    'so this node does not serve it. Likely causes: `apply` was changed without a new `version`, ' +
+    'here or on that leader, or it uses a clock, randomness or other outside data. If it was ' +
+    'changed here, restart with the earlier code. If it was changed on that leader, stop that ' +
+    'node and accept the state of the others. To accept the present state, run ' +
+    `\`holdfast machine accept ${machine}\`, or start the program once with ` +
+    '`await node.machine(definition).accept()` before its other calls'
   );
 }

@@ -155,7 +155,20 @@ export interface StateDetail {
   readonly payload: Uint8Array;
 }
 
-export type PeerMessage = Message | ForwardRequest | ForwardResponse | StateHash | StateDetail;
+/**
+ * A leader whose state is suspect asks for a voter that has applied `index` and is not suspect, or
+ * such a voter offers to lead. No state is suspect below level 4, so older releases never get it.
+ */
+export interface ReliefMessage {
+  readonly type: 'relief';
+  readonly from: NodeId;
+  readonly to: NodeId;
+  readonly index: LogIndex;
+  readonly isOffer: boolean;
+}
+
+export type PeerMessage =
+  Message | ForwardRequest | ForwardResponse | StateHash | StateDetail | ReliefMessage;
 
 export interface TransportHandlers {
   /** This node's identity, as `listener` is to see it. Read again for every connection. */

@@ -314,6 +314,16 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
       return { type: 'stateDetail', from, to, mark, index, problem, payload };
     },
   },
+  relief: {
+    kind: 17,
+    write(writer, { index, isOffer }) {
+      writer.varint(index).boolean(isOffer);
+    },
+    read(reader, { from, to }) {
+      const index = readIndex(reader);
+      return { type: 'relief', from, to, index, isOffer: reader.boolean() };
+    },
+  },
 };
 
 type ForwardError = Extract<ForwardResponse['result'], { type: 'error' }>;

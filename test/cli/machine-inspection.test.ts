@@ -260,6 +260,7 @@ test('[SM-224] a diverged machine is named, shows its state, and can be accepted
   assert.equal(await printed('show', 'own', 'by', ...local), `"${node.id}"\n`);
   assert.equal(await printed('dead-letters', 'own', ...local), '');
   assert.equal(await printed('accept', 'own'), 'OK\n');
+  assert.equal(await printed('reset-date'), 'OK\n');
   await until('it is served', async () => (await run('query', 'own', ...local)).code === 0);
 });
 

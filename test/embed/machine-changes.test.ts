@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   connect,
   defineStateMachine,
@@ -161,6 +162,67 @@ test('[SM-210] followers notice randomness in apply, but not that of the context
     marks.toSorted((a, b) => a - b),
     [0, 1, 1],
   );
+});
+
+test('[SM-210] a program that proposes at its start gets on by accepting first', async (t) => {
+  const { start } = restarts(t);
+  const [seats, edited] = [seatsUpTo(5), seatsUpTo(2)];
+  {
+    await using node = await start({ seats });
+    for (let seat = 0; seat < 5; seat++) await node.machine(seats).propose(seat);
+  }
+  {
+    await using node = await start({ seats: edited });
+    await assert.rejects(node.machine(edited).propose(9), { message: /\.accept\(\)` before/ });
+  }
+  for (const accepts of [true, false]) {
+    await using node = await start({ seats: edited });
+    if (accepts) await node.machine(edited).accept();
+    await node.machine(edited).propose(9);
+  }
+});
+
+const isMarked = (node: HoldfastNode): boolean =>
+  formatMetrics(node.metrics()).includes('diverged{machine="seats"} 1');
+
+/** A cluster in which only node `a` has an edited `apply`, and `first` led when that showed. */
+async function withEditedNode(first: 'a' | 'b') {
+  const settings = { ...SETTINGS, electionTimeoutMs: 400 };
+  const cluster = await startCluster((id) => ({
+    machines: { seats: seatsUpTo(id === 'a' ? 0 : 5) },
+    settings,
+    log: () => undefined,
+  }));
+  const [a, b, c] = cluster.nodes as [HoldfastNode, HoldfastNode, HoldfastNode];
+  await a.transfer(first);
+  await c.machine(seatsUpTo(5)).propose(1);
+  await until('the marks', () => (first === 'a' ? [b, c] : [a]).every(isMarked));
+  return { ...cluster, a, b, c };
+}
+
+test('[SM-214] a leader that has diverged hands over to the voter that has not', async () => {
+  await using cluster = await withEditedNode('b');
+  const { a, c } = cluster;
+  await c.transfer('a');
+  await until('the handover', () => a.status().role !== 'leader');
+  await using client = await connect({ endpoints: cluster.endpoints });
+  await client.machine(seatsUpTo(5)).propose(2);
+  assert.equal(await client.machine(seatsUpTo(5)).query(), 2);
+});
+
+test('[SM-214] without such a voter it leads on, and accepting keeps the majority', async () => {
+  await using cluster = await withEditedNode('a');
+  const { a, b, c } = cluster;
+  await a.stop();
+  await b.registry.put('key', 'value');
+  const leader = await cluster.leader();
+  const { term } = leader.status();
+  await sleep(500);
+  assert.deepEqual([leader.status().role, leader.status().term], ['leader', term]);
+  const seats = (leader === b ? c : b).machine(seatsUpTo(5));
+  await seats.accept();
+  await seats.propose(2);
+  assert.equal(await seats.query(), 2);
 });
 
 const renamed = (migrate: boolean | 'throws') =>

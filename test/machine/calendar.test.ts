@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ScheduleOptions } from '../../src/machine/index.ts';
-import { refused, type Rig } from '../registry/rig.ts';
+import { refused, resultOf, type Rig } from '../registry/rig.ts';
 import {
   calendarRig,
   callsOf,
@@ -39,6 +39,60 @@ test('[SM-200] the date is the clock of the leader, and never goes back', () => 
       ['2027-01-10T12', '2027-01-10T12', '2027-01-11T00'],
     );
   }
+});
+
+const resetDate = (rig: Rig, date: string) =>
+  rig.do({ type: 'resetMachineDate', clientDate: Date.parse(date) });
+
+test('[SM-213] a reset ends the wait of the date and of schedules, and keeps other dates', () => {
+  const rig = scheduled('2027-01-10T12:00:00Z', BERLIN);
+  setClock(rig, '2030-06-01T12:00:00Z');
+  rig.tick();
+  settle(rig);
+  run(rig, { at: [Date.parse('2030-07-01T00:00:00Z'), NOTE] });
+  setClock(rig, '2027-01-11T12:00:00Z');
+  runUntil(rig, '2027-01-12T12:00:00Z');
+  assert.deepEqual(duesOf(rig), ['01-11T01:00']);
+  resultOf(resetDate(rig, '2027-01-12T12:00:30Z'), 'done');
+  const copy = rig.restored(rig.snapshot());
+  copy.machine.leaderSide.elected(copy.time);
+  for (const replica of [rig, copy]) {
+    runUntil(replica, '2027-01-14T12:00:00Z');
+    assert.deepEqual(
+      callsOf(replica).map(({ date }) => date!.slice(0, 13)),
+      ['2030-06-01T12', '2027-01-13T01', '2027-01-14T01'],
+    );
+  }
+});
+
+test('[SM-213] a reset has a postponed timer tried at once, and a run at its date', () => {
+  const growing = { ...NOTE, after: [[1e9, NOTE]] } satisfies Script;
+  const rig = scheduled('2027-01-10T12:00:00Z', BERLIN, growing);
+  run(rig, { at: [Date.parse('2027-01-10T13:00:00Z'), growing] });
+  rig.do({ type: 'changeLimits', limits: { maxMachineTimers: 1 } });
+  setClock(rig, '2030-06-01T12:00:00Z');
+  rig.tick();
+  setClock(rig, '2027-01-10T14:00:00Z');
+  rig.do({ type: 'changeLimits', limits: { maxMachineTimers: 100 } });
+  runUntil(rig, '2027-01-10T15:00:00Z');
+  assert.deepEqual(duesOf(rig), []);
+  resultOf(resetDate(rig, '2027-01-10T15:00:00Z'), 'done');
+  settle(rig);
+  runUntil(rig, '2027-01-10T16:00:00Z');
+  assert.deepEqual(duesOf(rig), ['01-10T13:00']);
+  runUntil(rig, '2027-01-11T12:00:00Z');
+  assert.deepEqual(duesOf(rig), ['01-10T13:00', '01-11T01:00']);
+});
+
+test("[SM-213] a reset is rejected unless the client's clock confirms the leader's", () => {
+  const rig = calendarRig('2027-01-10T12:00:00Z');
+  run(rig, NOTE);
+  setClock(rig, '2020-01-01T00:00:00Z');
+  for (const date of ['2027-01-10T12:00:00Z', '2019-12-31T23:58:00Z']) {
+    assert.equal(resultOf(resetDate(rig, date), 'error').code, 'invalid-argument');
+  }
+  run(rig, NOTE);
+  assert.equal(callsOf(rig).at(-1)!.date!.slice(0, 4), '2027');
 });
 
 test('[SM-201] a timer with a date fires then, also if cluster time stood still', () => {

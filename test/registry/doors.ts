@@ -205,6 +205,7 @@ export const COMMANDS: Table<RegistryCommand> = {
   changeLimits: [[{ type: 'changeLimits', limits: {} }, 'admin']],
   dropMachine: [[{ type: 'dropMachine', machine: 'orders' }, 'admin']],
   acceptMachine: [[{ type: 'acceptMachine', machine: 'orders' }, 'admin']],
+  resetMachineDate: [[{ type: 'resetMachineDate', clientDate: 0 }, 'admin']],
   putQuota: [
     [{ type: 'putQuota', at: revision, quota: { prefix: 'a', maxKeys: 1, maxBytes: 0 } }, 'admin'],
   ],

@@ -175,6 +175,26 @@ ${examples('holdfast machine drop orders', 'holdfast machine drop orders --yes')
     });
 }
 
+function addResetDate(machine: Command): void {
+  machine
+    .command('reset-date')
+    .description("take the date of all machines back to the leader's clock")
+    .addHelpText(
+      'after',
+      `
+After a leader whose clock was far ahead, the date stands still and schedules wait. This ends the
+wait. Runs of schedules that took place early come again at their dates, and postponed timers are
+tried at once. The clocks of the leader and of this computer have to agree within a minute.
+${examples('holdfast machine reset-date')}`,
+    )
+    .action(async (_flags: object, command: Command) => {
+      await withClient(command, async ({ client, options: { format } }) => {
+        await client.registry.resetMachineDate();
+        printResult(format, { reset: true }, 'OK');
+      });
+    });
+}
+
 export function addMachineCommands(program: Command): void {
   const machine = program
     .command('machine')
@@ -182,5 +202,6 @@ export function addMachineCommands(program: Command): void {
   addList(machine);
   addMachineLists(machine);
   addMachineCalls(machine);
+  addResetDate(machine);
   addDrop(machine);
 }

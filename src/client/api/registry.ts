@@ -232,6 +232,13 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * the machine, or at the timeout. Rejects with `no-such-machine` if it is not in force.
    */
   dropMachine(name: string, options?: CallOptions): Promise<void>;
+  /**
+   * For operators, after a leader whose clock was far ahead: takes the `date` of all state machines
+   * back to the leader's clock. Schedules go on from there, so runs that took place early come
+   * again at their dates. Postponed timers are tried at once. Rejects with `invalid-argument`
+   * unless the clocks of the leader and of this process agree within a minute.
+   */
+  resetMachineDate(options?: CallOptions): Promise<void>;
 
   /**
    * Opens a table, creating it if it does not exist. A table never overwrites an entry, and edges

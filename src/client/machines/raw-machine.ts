@@ -82,6 +82,8 @@ class NetworkMachine implements RawMachine {
   async accept(options?: CallOptions): Promise<void> {
     const command = { type: 'acceptMachine', machine: this.#name } as const;
     await this.#calls.propose(command, undefined, this.#calls.deadline(options, 'call'), false);
+    // A follower may get the result before it has applied the command, and reject the next call.
+    await this.#calls.revision(options ?? {});
   }
 }
 

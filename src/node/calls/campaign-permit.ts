@@ -12,6 +12,10 @@ export class CampaignPermit {
     this.#raft = raft;
   }
 
+  get isGranted(): boolean {
+    return this.#against.size === 0;
+  }
+
   /** A leader gives its leadership up at once. */
   forbid(party: Party): void {
     this.#against.add(party);

@@ -74,6 +74,7 @@ export class KnownPositions {
       case 'forwardResponse':
       case 'stateHash':
       case 'stateDetail':
+      case 'relief':
         return;
       default:
         unreachable(message);

@@ -186,7 +186,8 @@ export interface StateMachine {
   readonly skippedEntries?: readonly string[];
   /**
    * True while the state may be wrong, and a replay of the log by other code may correct it. The
-   * node then puts off its snapshots for ten intervals, to keep that log. Absent: false.
+   * node then puts off its snapshots for ten intervals, to keep that log. As the leader it hands
+   * over to a voter whose state is not suspect. Absent: false.
    */
   readonly isSuspect?: boolean;
   /**

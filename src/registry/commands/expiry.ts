@@ -41,6 +41,7 @@ const NAMELESS: ReadonlySet<RegistryCommand['type']> = new Set([
   'checkMachines',
   'migrateMachine',
   'acceptMachine',
+  'resetMachineDate',
   'compact',
   'machine',
   'putRole',

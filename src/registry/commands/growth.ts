@@ -79,6 +79,7 @@ export function growthOf(state: RegistryState, command: RegistryCommand): number
     case 'checkMachines':
     case 'migrateMachine':
     case 'acceptMachine':
+    case 'resetMachineDate':
     // Each of its commands is checked by itself.
     case 'joined':
     // Rights have limits of their own.

@@ -4,6 +4,7 @@ import type { Act, CommandOf } from '../act.ts';
 import type { MachineUpkeepCommand } from '../language/machine-types.ts';
 import type { Progress } from '../steps.ts';
 import { acceptMachine, checkMachines } from './machine-checks.ts';
+import { resetMachineDate } from './machine-date.ts';
 import { dropMachine } from './machine-drop.ts';
 import { migrateMachine } from './machine-migration.ts';
 import { setMachines } from './machine-versions.ts';
@@ -29,6 +30,8 @@ export function changeMachine(
       return migrateMachine(act, command);
     case 'acceptMachine':
       return acceptMachine(act, command);
+    case 'resetMachineDate':
+      return resetMachineDate(act, command);
     default:
       return unreachable(command);
   }

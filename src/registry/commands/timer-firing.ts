@@ -61,7 +61,7 @@ function actOfLeader(state: RegistryState): Act {
   return { state, session: NO_SESSION, node: '', index: state.store.index };
 }
 
-function readTimer(state: RegistryState, { key, latest }: KeyEntry): DueTimer {
+export function readTimer(state: RegistryState, { key, latest }: KeyEntry): DueTimer {
   const place = { machine: nameIn(key), id: behindName(key) };
   if (isDatedTimer(key)) return { ...place, ...decodeTimer(latest.value) };
   const due = state.leaderClock - (state.store.time - latest.expiresAt!);
@@ -126,7 +126,11 @@ function addDeadLetter(state: RegistryState, timer: DueTimer, error: ByteString)
   return true;
 }
 
-function putDated({ store }: RegistryState, timer: DueTimer, expiresAt: number | undefined): void {
+export function putDated(
+  { store }: RegistryState,
+  timer: DueTimer,
+  expiresAt: number | undefined,
+): void {
   const key = datedTimerKey(timer.machine, timer.id);
   const stored = store.values.store(encodeTimer(timer));
   store.put({ key, stored, session: NO_SESSION, expiresAt, node: '' });

@@ -57,7 +57,9 @@ export type MachineUpkeepCommand =
   | { readonly type: 'checkMachines'; readonly machines: readonly EntryDigests[] }
   | { readonly type: 'migrateMachine'; readonly machine: ByteString; readonly version: number }
   /** An operator has nodes serve a machine again that differed from the leader's digests. */
-  | { readonly type: 'acceptMachine'; readonly machine: ByteString };
+  | { readonly type: 'acceptMachine'; readonly machine: ByteString }
+  /** An operator takes the date of machines back to the leader's clock. */
+  | { readonly type: 'resetMachineDate'; readonly clientDate: number };
 
 /** The machines that the log may use. */
 export interface MachinesInForce {

@@ -62,6 +62,7 @@ export function needsOf(command: RegistryCommand, now: Circumstances): Requireme
     case 'changeLimits':
     case 'dropMachine':
     case 'acceptMachine':
+    case 'resetMachineDate':
     case 'putRole':
     case 'dropRole':
     case 'putUser':

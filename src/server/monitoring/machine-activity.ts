@@ -87,7 +87,8 @@ export class MachineActivity implements GuestObserver {
     const what = `the date of machines is ${Math.round(ms / 1000)} s ahead of this node's clock`;
     const effect = 'schedules and timers with a date wait until the clock has caught up';
     const remedy = "Check the clocks: this one is behind, or an earlier leader's was ahead";
-    this.#environment.log('warn', `${what}, so ${effect}. ${remedy}`);
+    const reset = 'In the second case `holdfast machine reset-date` ends the wait';
+    this.#environment.log('warn', `${what}, so ${effect}. ${remedy}. ${reset}`);
   }
 
   diverged(machine: string, index: number): void {

@@ -79,6 +79,8 @@ function commandAction(
     return `set limits ${limits.join(' ')}`;
   }
   if (command?.type === 'dropMachine') return `drop machine ${shownBytes(command.machine)}`;
+  if (command?.type === 'acceptMachine') return `accept machine ${shownBytes(command.machine)}`;
+  if (command?.type === 'resetMachineDate') return 'reset the date of machines';
   const changesRights = command !== undefined && 'at' in command;
   return changesRights ? rightsAction(command, before.rights) : undefined;
 }

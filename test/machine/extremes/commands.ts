@@ -121,6 +121,7 @@ const GENERATORS: Generators = {
   dropMachine: (s) => ({ machine: s.text(['other'], 255) }),
   migrateMachine: (s) => ({ machine: s.text(['m'], 255), version: s.pick([0, 1]) }),
   acceptMachine: (s) => ({ machine: s.text(['m'], 255) }),
+  resetMachineDate: (s) => ({ clientDate: s.pick([0, Number.MAX_SAFE_INTEGER]) }),
   planSchedules: (s) => ({
     plans: s.list(16_384, 8, () => ({
       key: s.text(['\0cm\0@s'], 255),

@@ -56,6 +56,15 @@ export const machineUpkeepForms: CommandForms<MachineUpkeepCommand> = {
     },
     read: (reader) => ({ type: 'acceptMachine', machine: reader.byteString() }),
   },
+  resetMachineDate: {
+    number: 55,
+    level: CALENDAR_LEVEL,
+    isLogged: true,
+    write(writer, { clientDate }) {
+      writer.varint(clientDate);
+    },
+    read: (reader) => ({ type: 'resetMachineDate', clientDate: reader.varint() }),
+  },
 };
 
 function readPlan(reader: ByteReader): SchedulePlan {

@@ -1,0 +1,9 @@
+import { dateNow } from '../../system/index.ts';
+import type { CallOptions } from '../api/common.ts';
+import type { RegistryCalls } from '../calls/registry-calls.ts';
+
+/** See `Registry.resetMachineDate`. */
+export async function resetDate(calls: RegistryCalls, options?: CallOptions): Promise<void> {
+  const command = { type: 'resetMachineDate', clientDate: dateNow() } as const;
+  await calls.propose(command, undefined, calls.deadline(options, 'call'), false);
+}

@@ -1,0 +1,72 @@
+/** A leader whose state is suspect hands over to a voter whose state is not. */
+import type { LogIndex, Raft } from '../../raft/index.ts';
+import type { ReliefMessage } from '../../transport/index.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+
+/** A handover that fails holds up commands for one election timeout. The next waits for so many. */
+const RETRY_TIMEOUTS = 30;
+
+export interface ReliefHooks {
+  /** See `StateMachine.isSuspect`. */
+  readonly isSuspect: () => boolean;
+  readonly appliedIndex: () => LogIndex;
+  readonly mayCampaign: () => boolean;
+  readonly send: (message: ReliefMessage) => void;
+}
+
+/**
+ * The leader asks all voters once in each election timeout, and leads on until one offers to take
+ * over. A suspect node never offers, so leadership does not return to it this way, and it stays
+ * where it is if all voters are suspect.
+ */
+export class Relief {
+  readonly #runtime: Runtime;
+  readonly #raft: Raft;
+  readonly #hooks: ReliefHooks;
+  /** What this leader had applied when it first asked. Undefined while it needs no relief. */
+  #index: LogIndex | undefined;
+  #askAt = -Infinity;
+
+  constructor(runtime: Runtime, raft: Raft, hooks: ReliefHooks) {
+    this.#runtime = runtime;
+    this.#raft = raft;
+    this.#hooks = hooks;
+  }
+
+  tick(): void {
+    if (this.#raft.role !== 'leader' || !this.#hooks.isSuspect()) {
+      this.#index = undefined;
+      this.#askAt = -Infinity;
+      return;
+    }
+    const { id: from, environment } = this.#runtime;
+    if (environment.now() < this.#askAt) return;
+    this.#pause(1);
+    const index = (this.#index ??= this.#hooks.appliedIndex());
+    for (const to of this.#raft.membership.voters) {
+      if (to !== from) this.#hooks.send({ type: 'relief', from, to, index, isOffer: false });
+    }
+  }
+
+  received({ from, to, index, isOffer }: ReliefMessage): void {
+    if (!isOffer) {
+      if (!this.#mayRelieve(index)) return;
+      this.#hooks.send({ type: 'relief', from: to, to: from, index, isOffer: true });
+    } else if (index === this.#index && this.#raft.transfer(from).type === 'started') {
+      this.#pause(RETRY_TIMEOUTS);
+      const why = 'its state machines match the log, and one of this node does not';
+      this.#runtime.environment.log('warn', `leadership is handed to ${from}: ${why}`);
+    }
+  }
+
+  /** A node that has applied less than the leader may yet become suspect at the same entry. */
+  #mayRelieve(index: LogIndex): boolean {
+    const { isSuspect, appliedIndex, mayCampaign } = this.#hooks;
+    return appliedIndex() >= index && !this.#raft.isBehind && !isSuspect() && mayCampaign();
+  }
+
+  #pause(timeouts: number): void {
+    const { environment, settings } = this.#runtime;
+    this.#askAt = environment.now() + timeouts * settings.electionTimeoutMs;
+  }
+}

@@ -1,0 +1,57 @@
+/** Takes the date of machines back to the leader's clock, after a clock that was far ahead. */
+import type { Act, CommandOf } from '../act.ts';
+import { datedTimerKey } from '../language/reserved-keys.ts';
+import { refuse } from '../refusal.ts';
+import type { RegistryState } from '../state.ts';
+import { after, ITEMS_PER_STEP, type Progress, type Steps } from '../steps.ts';
+import type { KeyEntry } from '../store/key-version.ts';
+import { liveWithPrefix } from './live-keys.ts';
+import { putDated, readTimer } from './timer-firing.ts';
+
+/** The clocks of the leader and the operator may differ by this much. */
+const TOLERANCE_MS = 60_000;
+
+/**
+ * The operator's clock has to confirm the leader's. A leader whose clock is far behind would
+ * otherwise have schedules repeat all their runs since then.
+ */
+export function resetMachineDate(
+  { state }: Act,
+  { clientDate }: CommandOf<'resetMachineDate'>,
+): Progress {
+  const aheadMs = state.leaderClock - clientDate;
+  if (Math.abs(aheadMs) > TOLERANCE_MS) {
+    const by = `${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
+    const rule = `they have to agree within ${TOLERANCE_MS / 1000} s. Correct the clocks first`;
+    return refuse('invalid-argument', `the leader's clock is ${by} this client's: ${rule}`);
+  }
+  state.guests.lastDate = Math.min(state.guests.lastDate, state.leaderClock);
+  return after(resetTimers(state), () => ({ type: 'done', revision: state.commit() }));
+}
+
+function* resetTimers(state: RegistryState): Steps<void> {
+  for (const machine of Array.from(state.guests.inForce.versions.keys()).toSorted()) {
+    const entries = yield* liveWithPrefix(state.store, datedTimerKey(machine, ''));
+    for (const [i, entry] of entries.entries()) {
+      resetTimer(state, entry);
+      if (i % ITEMS_PER_STEP === ITEMS_PER_STEP - 1) state.commit();
+      yield;
+    }
+  }
+}
+
+/** A timer that waits for the date that the machine gave it stays as it is. */
+function resetTimer(state: RegistryState, entry: KeyEntry): void {
+  const now = state.leaderClock;
+  const timer = readTimer(state, entry);
+  const { attempts, due, error: _error, ...header } = timer.header;
+  const { rule, after: plannedAfter = now } = header;
+  const isPostponedEarly = attempts !== undefined && due !== undefined && due > now;
+  const { expiresAt = now } = entry.latest;
+  if (rule !== undefined && (plannedAfter > now || isPostponedEarly)) {
+    const unplanned = { ...header, after: Math.min(plannedAfter, now) };
+    putDated(state, { ...timer, header: unplanned }, undefined);
+  } else if (expiresAt > now && expiresAt !== due) {
+    putDated(state, timer, now + 1);
+  }
+}
