@@ -20,6 +20,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   'src/connections': ['src/base', 'src/system', 'src/metrics', 'src/wire'],
   'src/log-store': ['src/base', 'src/system', 'src/raft'],
   'src/transport': [
+    'src/http2',
     'src/base',
     'src/connections',
     'src/system',
@@ -50,6 +51,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/client': ['src/base', 'src/system', 'src/protocol', 'src/registry/language', 'src/wire'],
   'src/http': [
+    'src/http2',
     'src/base',
     'src/system',
     'src/connections',

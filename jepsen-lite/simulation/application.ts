@@ -158,6 +158,7 @@ export function registryApplication(
           version: ETCD_VERSION,
           condition: () => 'current',
           isQuarantined: false,
+          limits: () => ({ ...registry.limits, ...service.limits }),
           stateBytes: () => 0,
           openReader: (revisions) => registry.openReader(revisions),
           watchWindowBytes: service.limits.watchWindowBytes,

@@ -7,3 +7,10 @@ export { SMALL_MESSAGE_BYTES, type PacedWork } from './paced-work.ts';
 export { Port, type PortTls } from './port.ts';
 export { connectionOf, type TrackedConnection } from './tracked-connection.ts';
 export { ConnectionTracker } from './tracker.ts';
+export type {
+  BodyPart,
+  HttpBody,
+  HttpExchange,
+  HttpRequest,
+  HttpResponse,
+} from './http-exchange.ts';

@@ -1,12 +1,10 @@
-/** Lets etcd's clients in at the node's own port, beside HTTP/1.1. */
-import type { Socket } from 'node:net';
+/** Lets etcd's clients in at the node's own port. */
 import { HoldfastError } from '../base/index.ts';
 import { connectionOf } from '../connections/index.ts';
 import { EtcdDoor, type EtcdNode } from '../etcd/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 import { reportedEtcdVersion } from '../protocol/index.ts';
 import { clientOn, VisitorBacklog, type RunningServer } from '../server/index.ts';
-import { speaksHttp2 } from '../wire/index.ts';
 
 /**
  * Undefined unless the option is on.
@@ -20,19 +18,6 @@ export function etcdDoor(option: boolean | undefined): EtcdDoor | undefined {
   return option === true ? new EtcdDoor() : undefined;
 }
 
-/** Separates the versions of HTTP on the node's port. Either may be undefined: not wanted. */
-export function byVersion(
-  onHttp: ((socket: Socket) => void) | undefined,
-  door: EtcdDoor | undefined,
-): ((socket: Socket) => void) | undefined {
-  if (door === undefined) return onHttp;
-  return (socket) => {
-    if (speaksHttp2(socket)) door.serve(socket);
-    else if (onHttp !== undefined) onHttp(socket);
-    else connectionOf(socket).cut('protocol', 'this port does not serve HTTP/1.1');
-  };
-}
-
 function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {
   const { role, removed, leader, catchingUp } = status;
   if (role === 'joining' || role === 'stopped' || removed === true) return 'outside';
@@ -42,6 +27,8 @@ function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {
 
 /** The node as its door for etcd sees it. Uses the present service; see `startRegistryNode`. */
 export function etcdView(server: RunningServer, usesTls: boolean, version?: string): EtcdNode {
+  // A proxy may send gRPC and JSON over one connection.
+  const backlogs = new WeakMap<object, VisitorBacklog>();
   return {
     usesTls,
     version: reportedEtcdVersion(version),
@@ -49,6 +36,10 @@ export function etcdView(server: RunningServer, usesTls: boolean, version?: stri
     get isQuarantined() {
       return server.service.quarantined !== undefined;
     },
+    limits: () => ({
+      maxTxnOps: server.registry.limits.maxTxnOps,
+      maxCommandBytes: server.service.limits.maxCommandBytes,
+    }),
     stateBytes: () => {
       const { heapBytes, valueBytes } = server.registry.memory;
       return Math.ceil(heapBytes + valueBytes);
@@ -69,7 +60,8 @@ export function etcdView(server: RunningServer, usesTls: boolean, version?: stri
       if (refusal !== undefined) return refusal;
       // The socket forgets its address when it is closed.
       const client = clientOn(socket);
-      const backlog = new VisitorBacklog(connection, server.service.limits);
+      const backlog = backlogs.get(socket) ?? new VisitorBacklog(connection, server.service.limits);
+      backlogs.set(socket, backlog);
       return {
         connection,
         get isGuest() {

@@ -23,7 +23,7 @@ import {
 } from './embedded-node.ts';
 import { examinationOf } from './examination.ts';
 import type { EtcdDoor } from '../etcd/index.ts';
-import { byVersion, etcdDoor, etcdView } from './etcd-front.ts';
+import { etcdDoor, etcdView } from './etcd-front.ts';
 import { openFront, type FrontOptions } from './http-front.ts';
 import { KeptLog, type RaftNode } from '../node/index.ts';
 import { recordDigests } from './last-digests.ts';
@@ -72,7 +72,7 @@ export async function startRegistryNode(
   const settings = registrySettings(options.registry ?? {});
   const leaderships = new Leaderships(options.id);
   const etcd = etcdDoor(options.etcd);
-  const front = await openFront(options, log, etcd?.json);
+  const front = await openFront(options, log, etcd);
   /** Both are there once the node takes part in its cluster. */
   let started: { readonly node: RegistryNode; readonly server: RunningServer } | undefined;
   const { connections } = front;
@@ -97,7 +97,7 @@ export async function startRegistryNode(
       },
     }),
     onLeadership: (term: number | undefined) => leaderships.changed(term),
-    onHttp: byVersion(front.onHttp, etcd),
+    onHttp: front.onHttp,
     onStarting: (node: RaftNode) => front.starting(node),
   };
   const server = await startServer(options, hooks).catch((error: unknown) => {

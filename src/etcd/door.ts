@@ -1,6 +1,8 @@
 /** Answers etcd's clients: gRPC on connections that speak HTTP/2, and JSON in other requests. */
 import type { Socket } from 'node:net';
 import { MIB } from '../base/index.ts';
+import type { HttpExchange } from '../connections/index.ts';
+import type { RequestsOf } from '../http2/index.ts';
 import { alarms, MAX_TIMER_MS } from '../system/index.ts';
 import { etcdError, protobufFormat, statusOf, type MessageFormat } from './api/index.ts';
 import { AUTH } from './auth/auth.ts';
@@ -17,7 +19,7 @@ import {
   type Peer,
   type Status,
 } from './grpc/index.ts';
-import { jsonCodec, JsonGateway } from './json/index.ts';
+import { isJsonPath, jsonCodec, JsonGateway } from './json/index.ts';
 import { KV } from './kv/kv.ts';
 import { LEASE } from './leases/leases.ts';
 import { LOCK } from './locks/lock.ts';
@@ -64,8 +66,10 @@ const METHODS: ReadonlyMap<string, UnaryMethod | StreamMethod> = new Map(
   ),
 );
 
-/** More than any request may have, so that the registry says which limit was exceeded. */
-const MAX_MESSAGE_BYTES = 2 * MIB;
+/** A message may be so much longer than a command, so that the node says which limit it exceeds. */
+const MESSAGE_MARGIN_BYTES = MIB / 2;
+/** Base64 adds a third, and the names of fields take the rest. */
+const JSON_BYTES_PER_BYTE = 1.5;
 /** How long a node that stops waits for the answers to calls under way. */
 const LAST_ANSWERS_MS = 1_000;
 /** After this code clients open the stream again, with a new token. */
@@ -78,21 +82,22 @@ const TOKEN_ENDED: Status = {
 export class EtcdDoor {
   readonly #http2 = new Http2Door({
     welcome: (socket) => this.#welcome(socket, protobufFormat),
-    maxMessageBytes: MAX_MESSAGE_BYTES,
+    maxMessageBytes: () => this.#maxMessageBytes,
     availability: () => this.#availability(),
     isClosed: () => this.#served?.readiness.isClosed ?? true,
     endStreams: () => {
       for (const call of this.#served?.streams ?? []) call.end(etcdError('stopped'));
     },
   });
-  /** Answers requests of HTTP/1.1, whose connections belong to another server. */
-  readonly json: JsonGateway = new JsonGateway((socket) => this.#welcome(socket, jsonCodec));
+  readonly #json = new JsonGateway((socket) => this.#welcome(socket, jsonCodec));
   #served: Served | undefined = undefined;
   #isStopping = false;
+  #maxMessageBytes = 2 * MIB;
 
   /** The node takes part in its cluster now. After `close`, another node may follow. */
   started(node: EtcdNode): void {
     this.#isStopping = false;
+    this.#maxMessageBytes = node.limits().maxCommandBytes + MESSAGE_MARGIN_BYTES;
     const own = new NodeCalls(node.openChannel, node.status().id);
     const leases = new LeaseNames(node);
     this.#served = {
@@ -111,8 +116,22 @@ export class EtcdDoor {
   }
 
   /** Takes over an open connection, whose next bytes are those of HTTP/2. */
-  serve(socket: Socket): void {
-    this.#http2.serve(socket);
+  serveHttp2(socket: Socket, others: RequestsOf): void {
+    this.#http2.serve(socket, others);
+  }
+
+  /** Whether a path is one of the API in JSON. */
+  owns(path: string): boolean {
+    return isJsonPath(path);
+  }
+
+  get maxBodyBytes(): number {
+    return Math.ceil(JSON_BYTES_PER_BYTE * this.#maxMessageBytes);
+  }
+
+  /** Serves a request in JSON. */
+  answer(path: string, exchange: HttpExchange): Promise<void> {
+    return this.#json.answer(path, exchange);
   }
 
   /**

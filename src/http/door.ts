@@ -1,12 +1,18 @@
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
 import { HoldfastError, messageOf } from '../base/index.ts';
+import { connectionOf, type HttpRequest } from '../connections/index.ts';
+import { Connections, type RequestsOf } from '../http2/index.ts';
+import { speaksHttp2 } from '../wire/index.ts';
+import { http2Requests } from './http2-requests.ts';
 import type { HttpNode } from './http-node.ts';
 import type { GuestApi } from './guest-api.ts';
-import { HttpError, SAFE_HEADERS, send, text, type Reply } from './reply.ts';
+import { HttpError, send, text, type Reply } from './reply.ts';
 import { HttpConnection, KEEP_ALIVE_MS } from './http-connection.ts';
 import { readPaced } from './paced-reading.ts';
-import type { RequestBody } from './request-body.ts';
+import { MAX_BODY_BYTES } from './request-body.ts';
+import { MAX_OPEN_REQUESTS, type Exchange, type RequestHandler } from './request-handler.ts';
 import { loginError, type Visitor } from './logins/visitor.ts';
 import { demandRight, strangerError, type Right } from './rights.ts';
 import { routeOf, type Shown } from './routes.ts';
@@ -23,21 +29,18 @@ export interface DoorOptions {
   readonly log: (level: 'info' | 'warn' | 'error', line: string) => void;
 }
 
-interface Exchange {
-  readonly request: IncomingMessage;
-  readonly response: ServerResponse;
-  readonly body: RequestBody;
-  readonly connection: HttpConnection;
-}
+const HTTP2_LIMITS = { maxStreams: MAX_OPEN_REQUESTS, maxHeaderBytes: 16 * 1024 } as const;
 
 /**
  * Answers HTTP requests about one node, from the moment the process listens. Connections come from
  * the node's own port (`serve`), or from another one (`listen`).
  */
-export class HttpDoor {
+export class HttpDoor implements RequestHandler {
   readonly #options: DoorOptions;
   readonly #server: Server;
   readonly #connections = new Map<Socket, HttpConnection>();
+  /** A guest API keeps the connections of HTTP/2 itself. */
+  readonly #http2 = new Connections(HTTP2_LIMITS);
   #isClosed = false;
   /** Undefined until the node takes part in its cluster. */
   #node: HttpNode | undefined = undefined;
@@ -49,10 +52,7 @@ export class HttpDoor {
     // This server never listens itself, and keeps no deadline: the connection tracker does.
     // `keepAliveTimeout` only sets the header `Keep-Alive`.
     this.#server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
-      const connection = this.#connections.get(request.socket);
-      connection?.begin(request, response, (body) => {
-        void this.#answer({ request, response, body, connection });
-      });
+      this.#connections.get(request.socket)?.begin(request, response, this);
     });
     this.#server.on('timeout', () => undefined);
     this.#server.on('clientError', (error, socket) => {
@@ -80,6 +80,10 @@ export class HttpDoor {
       socket.destroy();
       return;
     }
+    if (speaksHttp2(socket) || (socket instanceof TLSSocket && socket.alpnProtocol === 'h2')) {
+      this.#serveHttp2(socket);
+      return;
+    }
     const connection = new HttpConnection(socket);
     this.#connections.set(socket, connection);
     socket.once('close', () => this.#connections.delete(socket));
@@ -91,32 +95,45 @@ export class HttpDoor {
   close(): void {
     this.#isClosed = true;
     this.#live?.close();
+    void this.#http2.close();
     for (const socket of this.#connections.keys()) socket.destroySoon();
   }
 
-  async #answer(exchange: Exchange): Promise<void> {
-    const { response, connection } = exchange;
-    response.on('error', () => undefined);
+  maxBodyBytes({ url = '' }: HttpRequest): number {
+    const { guest } = this.#options;
+    return guest?.owns(url) === true ? guest.maxBodyBytes : MAX_BODY_BYTES;
+  }
+
+  async handle(exchange: Exchange): Promise<void> {
     const reply = await this.#reply(exchange);
-    if (reply === undefined) return;
-    send(response, reply);
-    connection.tracked.account();
+    if (reply !== undefined) send(exchange.response, reply);
+  }
+
+  #serveHttp2(socket: Socket): void {
+    const requestsOf: RequestsOf = (connection) => http2Requests(connection, this);
+    const { guest } = this.#options;
+    if (guest !== undefined) return guest.serveHttp2(socket, requestsOf);
+    this.#http2.serve(socket, (connection) => {
+      connection.protocol = 'http';
+      connection.greet();
+      return { stream: requestsOf(connection), closed: () => undefined };
+    });
   }
 
   /** Undefined if the guest API answers. */
-  async #reply({ request, response, body, connection }: Exchange): Promise<Reply | undefined> {
+  async #reply(exchange: Exchange): Promise<Reply | undefined> {
+    const { request, body } = exchange;
     let visitor: Visitor | undefined;
     try {
       const { path, query } = targetOf(request);
       const { guest, names, shown = 'page' } = this.#options;
       if (guest?.owns(path) === true) {
         demandRight(request, 'guest', names);
-        connection.protocol = 'json';
+        const connection = this.#connections.get(request.socket);
+        if (connection !== undefined) connection.protocol = 'json';
         // The guest API sends the rejection, if there is one, in its own form.
-        connection.tracked.admit();
-        const bytes = await body.bytes();
-        for (const [name, value] of Object.entries(SAFE_HEADERS)) response.setHeader(name, value);
-        guest.answer(path, bytes, request, response);
+        connectionOf(request.socket).admit();
+        await guest.answer(path, exchange);
         return undefined;
       }
       const route = routeOf(request.method ?? '', path, shown);
@@ -150,7 +167,7 @@ export class HttpDoor {
 const NEED_LOGIN: ReadonlySet<Right> = new Set(['cluster', 'view', 'change']);
 
 /** A proxy may send the whole address, and `OPTIONS *` asks about the server. */
-function targetOf({ url = '/', method }: IncomingMessage): {
+function targetOf({ url = '/', method }: HttpRequest): {
   readonly path: string;
   readonly query: URLSearchParams;
 } {

@@ -1,9 +1,17 @@
-/** Another API on the connections of this server, with clients and answers of its own. */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+/** Another API on the connections of this server, with clients and responses of its own. */
+import type { Socket } from 'node:net';
+import type { HttpExchange } from '../connections/index.ts';
+import type { RequestsOf } from '../http2/index.ts';
 
 export interface GuestApi {
-  /** Whether this API answers requests for a path, whatever their method is. */
+  /** Whether this API serves requests for a path, whatever their method is. */
   owns(path: string): boolean;
-  /** May answer in pieces, and for as long as it likes. Its connections count as clients. */
-  answer(path: string, body: Buffer, request: IncomingMessage, response: ServerResponse): void;
+  readonly maxBodyBytes: number;
+  /**
+   * May respond in pieces, and for as long as it likes. Its connections count as clients. Resolves
+   * when the body was handled. If it rejects, it has not begun a response.
+   */
+  answer(path: string, exchange: HttpExchange): Promise<void>;
+  /** Takes over a connection of HTTP/2, and passes all that is no gRPC on to `others`. */
+  serveHttp2(socket: Socket, others: RequestsOf): void;
 }

@@ -8,17 +8,14 @@ import {
   type TrackedConnection,
 } from '../connections/index.ts';
 import { queueMicrotask } from '../system/index.ts';
-import { MAX_BODY_BYTES, RequestBody } from './request-body.ts';
+import { Http1Response } from './http1-response.ts';
+import { RequestBody } from './request-body.ts';
+import { MAX_OPEN_REQUESTS, REQUEST_HEAP_BYTES, type RequestHandler } from './request-handler.ts';
 
 /** Longer than most scrapers and balancers wait, so that they close first. */
 export const KEEP_ALIVE_MS = 65_000;
-/** Requests that a client may send before it has the response to the first. */
-const MAX_PIPELINED = 1000;
-/** The heap that a request with its response takes, and a header beside its text. */
-const REQUEST_HEAP_BYTES = 4096;
+/** The heap that a header takes beside its text. */
 const HEADER_HEAP_BYTES = 48;
-/** Bytes beyond these extend no deadline, so a body that was rejected cannot go on for ever. */
-const MAX_PROGRESS_BYTES = 2 * MAX_BODY_BYTES;
 /** The parser of Node.js rejects longer headers. */
 const MAX_HEADER_BYTES = 16 * 1024;
 
@@ -43,7 +40,8 @@ export class HttpConnection implements ProtocolHandler {
   /** The responses that have not ended, oldest first. */
   readonly #open = new Set<ServerResponse>();
   /** The latest request, until all of its body has arrived. */
-  #arriving: IncomingMessage | undefined = undefined;
+  #arriving: { readonly request: IncomingMessage; readonly body: RequestBody } | undefined =
+    undefined;
   #requests = 0;
   /** `#parsedBytes` when a request last began or was complete. */
   #markBytes = 0;
@@ -69,38 +67,39 @@ export class HttpConnection implements ProtocolHandler {
     const step = this.#requests;
     if (this.tracked.work.waitingBytes > 0) return { phase: 'busy', step };
     const newBytes = this.#parsedBytes - this.#markBytes;
-    if (this.#arriving?.complete === false && this.#open.size <= 1) {
-      return { phase: 'body', step, progressBytes: Math.min(newBytes, MAX_PROGRESS_BYTES) };
+    const { request, body } = this.#arriving ?? {};
+    if (request?.complete === false && body?.isBetweenMessages === false && this.#open.size <= 1) {
+      // Further bytes extend no deadline, so a body that was rejected cannot go on for ever.
+      return { phase: 'body', step, progressBytes: Math.min(newBytes, 2 * body.maxBytes) };
     }
     if (this.#open.size > 0) return { phase: 'busy', step };
     return { phase: step === 0 || newBytes > 0 ? 'headers' : 'idle', step };
   }
 
   /**
-   * The headers of a request have arrived. `handle` is called once all earlier responses have
+   * The headers of a request have arrived. It is handled once all earlier responses have
    * left, so a client that does not read makes the node build no further ones.
    */
-  begin(
-    request: IncomingMessage,
-    response: ServerResponse,
-    handle: (body: RequestBody) => void,
-  ): void {
-    if (this.#open.size >= MAX_PIPELINED) {
-      this.tracked.cut('protocol', `more than ${MAX_PIPELINED} requests wait for a response`);
+  begin(request: IncomingMessage, response: ServerResponse, handler: RequestHandler): void {
+    if (this.#open.size >= MAX_OPEN_REQUESTS) {
+      this.tracked.cut('protocol', `more than ${MAX_OPEN_REQUESTS} requests wait for a response`);
     }
     if (this.#socket.destroyed) return;
-    const body = new RequestBody(request, this.tracked);
+    const body = new RequestBody(this.tracked, handler.maxBodyBytes(request));
     const heapBytes = request.rawHeaders.reduce(
       (sum, text) => sum + text.length + HEADER_HEAP_BYTES,
       REQUEST_HEAP_BYTES,
     );
     this.heapBytes += heapBytes;
     this.#requests += 1;
-    this.#arriving = request;
+    this.#arriving = { request, body };
     this.#markBytes = this.#parsedBytes;
     this.#open.add(response);
+    // A loop over the request would close the connection when it ends early, and lose the response.
+    request.on('data', (chunk: Buffer) => body.add(chunk)).on('error', () => body.discard());
     request.on('end', () => {
-      if (this.#arriving !== request) return;
+      body.end();
+      if (this.#arriving?.request !== request) return;
       this.#arriving = undefined;
       this.#markBytes = this.#parsedBytes;
     });
@@ -109,10 +108,12 @@ export class HttpConnection implements ProtocolHandler {
       this.heapBytes -= heapBytes;
       body.discard();
     });
-    const startPaced = (): void => void this.tracked.work.run(0, () => handle(body));
+    const exchange = { request, body, response: new Http1Response(response, this.tracked) };
+    const handle = (): void => void handler.handle(exchange);
+    const startPaced = (): void => void this.tracked.work.run(0, handle);
     // The event comes before the response is ready to be written.
     if (response.socket === null) response.once('socket', () => queueMicrotask(startPaced));
-    else handle(body);
+    else handle();
     this.tracked.account();
   }
 

@@ -31,6 +31,7 @@ export async function openPort(
     tls,
     // Without an authority of its own, Node.js trusts the certificates of all public ones.
     requestCert: tls?.ca !== undefined,
+    protocols: ['h2', 'http/1.1'],
     accepted: ({ socket }) => serve(socket),
   });
   await port.listen();

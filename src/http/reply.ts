@@ -1,5 +1,5 @@
 /** Answers to HTTP requests, and how they are written. */
-import type { ServerResponse } from 'node:http';
+import type { HttpResponse } from '../connections/index.ts';
 
 export interface Reply {
   readonly status: number;
@@ -39,13 +39,12 @@ export const SAFE_HEADERS: Readonly<Record<string, string>> = {
   'content-security-policy': "default-src 'none'; frame-ancestors 'none'",
 };
 
-export function send(response: ServerResponse, reply: Reply): void {
+export function send(response: HttpResponse, reply: Reply): void {
   const body = Buffer.from(reply.body);
   const type = reply.type.includes(';') ? reply.type : `${reply.type}; charset=utf-8`;
-  response.writeHead(reply.status, {
-    ...SAFE_HEADERS,
+  response.begin(reply.status, {
     'content-type': type,
-    'content-length': body.length,
+    'content-length': String(body.length),
     ...reply.headers,
   });
   response.end(body);

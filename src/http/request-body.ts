@@ -1,48 +1,63 @@
-import type { IncomingMessage } from 'node:http';
 import { messageOf } from '../base/index.ts';
-import type { TrackedConnection } from '../connections/index.ts';
+import type { BodyPart, HttpBody, TrackedConnection } from '../connections/index.ts';
 import { parseBoundedJson } from '../protocol/index.ts';
 import { HttpError } from './reply.ts';
 
-/** Longest body of a request: a value of the greatest usual length in hexadecimal. */
+/** Longest body of a request of the page: a value of the greatest usual length in hexadecimal. */
 export const MAX_BODY_BYTES: number = 4 * 1024 * 1024;
 /** Each chunk costs a call of JavaScript. Beyond this number, chunks must not be tiny. */
 const FREE_CHUNKS = 8192;
 const MIN_CHUNK_BYTES = 128;
 /** The bodies of the page have a few fields. */
 const PAGE_JSON = { maxDepth: 8, maxValues: 256 } as const;
-const EMPTY = Buffer.alloc(0);
+const EMPTY: Buffer = Buffer.alloc(0);
 
 /** Collects the body of a request from the moment its headers have arrived. */
-export class RequestBody {
+export class RequestBody implements HttpBody {
+  readonly maxBytes: number;
   readonly #connection: TrackedConnection;
-  readonly #whole: Promise<Buffer | HttpError>;
   /** One buffer that grows, since many small ones would take far more memory than their bytes. */
-  #buffer: Buffer | undefined = EMPTY;
+  #buffer: Buffer = EMPTY;
   #length = 0;
+  /** What has arrived since the last message of a stream, dropped chunks included. */
   #chunks = 0;
+  #chunkBytes = 0;
+  /** So much of the buffer was returned by `next`. */
+  #returnedBytes = 0;
+  #isStream = false;
+  #state: 'open' | 'complete' | 'too-long' | 'dropped' = 'open';
+  #wake: (() => void) | undefined = undefined;
 
-  constructor(request: IncomingMessage, connection: TrackedConnection) {
+  constructor(connection: TrackedConnection, maxBytes: number) {
     this.#connection = connection;
-    this.#whole = new Promise((resolve) => {
-      // A loop over the request would close the connection when it ends early, and lose the answer.
-      request.on('data', (chunk: Buffer) => {
-        if (this.#add(chunk)) return;
-        resolve(new HttpError(413, `a body has at most ${MAX_BODY_BYTES} bytes`));
-      });
-      request.on('end', () => resolve((this.#buffer ?? EMPTY).subarray(0, this.#length)));
-      request.on('error', () => resolve(new HttpError(400, 'the body is not complete')));
-    });
+    this.maxBytes = maxBytes;
   }
 
-  /** Rejects with `HttpError` when the body is too long or incomplete. */
+  /** The client owes nothing, although the body may go on. */
+  get isBetweenMessages(): boolean {
+    return this.#isStream && this.#state === 'open' && this.#length === 0;
+  }
+
+  /** Rejects with `HttpError`, as the next two methods do. */
   async bytes(): Promise<Buffer> {
-    const body = await this.#whole;
-    if (body instanceof HttpError) throw body;
-    return body;
+    while (this.#state === 'open') await this.#change();
+    return this.#part().bytes;
   }
 
-  /** Rejects with `HttpError` when the body is too long, incomplete, or no JSON of the page. */
+  async next(usedBytes: number): Promise<BodyPart> {
+    if (usedBytes > 0 && this.#length > 0) {
+      this.#isStream = true;
+      this.#chunks = 0;
+      this.#chunkBytes = 0;
+      this.#replace(Buffer.from(this.#buffer.subarray(usedBytes, this.#length)));
+      this.#length -= usedBytes;
+      this.#returnedBytes -= usedBytes;
+    }
+    while (this.#state === 'open' && this.#length === this.#returnedBytes) await this.#change();
+    this.#returnedBytes = this.#length;
+    return this.#part();
+  }
+
   async json(): Promise<unknown> {
     const body = await this.bytes();
     try {
@@ -52,30 +67,56 @@ export class RequestBody {
     }
   }
 
-  /** Frees the memory. What still arrives is dropped. */
-  discard(): void {
-    this.#connection.tally.backlogBytes -= this.#buffer?.length ?? 0;
-    this.#buffer = undefined;
-  }
-
-  /** Returns false if the body is too long. */
-  #add(chunk: Buffer): boolean {
+  /** @param chunk must not change any more */
+  add(chunk: Buffer): void {
+    this.#chunkBytes += chunk.length;
+    if (++this.#chunks > FREE_CHUNKS + this.#chunkBytes / MIN_CHUNK_BYTES) {
+      const reason = `a body of ${this.#chunkBytes} bytes in ${this.#chunks} chunks`;
+      this.#connection.cut('protocol', reason);
+    }
+    if (this.#state !== 'open') return;
     const at = this.#length;
     this.#length += chunk.length;
-    if (++this.#chunks > FREE_CHUNKS + this.#length / MIN_CHUNK_BYTES) {
-      this.#connection.cut('protocol', `a body of ${this.#length} bytes in ${this.#chunks} chunks`);
+    if (this.#length > this.maxBytes) return this.discard('too-long');
+    if (this.#length <= this.#buffer.length) {
+      chunk.copy(this.#buffer, at);
+    } else {
+      const capacity = Math.min(2 * this.#length, this.maxBytes);
+      const before = this.#buffer.subarray(0, at);
+      this.#replace(at === 0 ? chunk : Buffer.concat([before, chunk], capacity));
+      this.#connection.account();
     }
-    if (this.#length > MAX_BODY_BYTES) this.discard();
-    const buffer = this.#buffer;
-    if (buffer === undefined) return this.#length <= MAX_BODY_BYTES;
-    if (this.#length <= buffer.length) {
-      chunk.copy(buffer, at);
-      return true;
-    }
-    const capacity = Math.min(2 * this.#length, MAX_BODY_BYTES);
-    this.#buffer = at === 0 ? chunk : Buffer.concat([buffer.subarray(0, at), chunk], capacity);
-    this.#connection.tally.backlogBytes += this.#buffer.length - buffer.length;
-    this.#connection.account();
-    return true;
+    this.#wake?.();
+  }
+
+  end(): void {
+    if (this.#state === 'open') this.#state = 'complete';
+    this.#wake?.();
+  }
+
+  /** Frees the memory. What still arrives is dropped. */
+  discard(why: 'too-long' | 'dropped' = 'dropped'): void {
+    if (this.#state !== 'too-long') this.#state = why;
+    this.#replace(EMPTY);
+    this.#length = 0;
+    this.#wake?.();
+  }
+
+  #replace(buffer: Buffer): void {
+    this.#connection.tally.backlogBytes += buffer.length - this.#buffer.length;
+    this.#buffer = buffer;
+  }
+
+  #change(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+    });
+  }
+
+  #part(): BodyPart {
+    const state = this.#state;
+    if (state === 'too-long') throw new HttpError(413, `a body has at most ${this.maxBytes} bytes`);
+    if (state === 'dropped') throw new HttpError(400, 'the body is not complete');
+    return { bytes: this.#buffer.subarray(0, this.#length), isLast: state === 'complete' };
   }
 }

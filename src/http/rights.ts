@@ -1,7 +1,7 @@
 /** The one place that decides which request may do what. */
-import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import type { HttpRequest } from '../connections/index.ts';
 import { certificateFault, isLoopback } from '../wire/index.ts';
 import { HttpError } from './reply.ts';
 
@@ -31,11 +31,7 @@ export type Trust = 'trusted' | 'stranger';
  *
  * @param names host names of this node, without ports
  */
-export function demandRight(
-  request: IncomingMessage,
-  right: Right,
-  names: readonly string[],
-): Trust {
+export function demandRight(request: HttpRequest, right: Right, names: readonly string[]): Trust {
   if (right === 'probe' || right === 'metrics') return 'trusted';
   if (right === 'guest' && !isOfPage(request)) return 'trusted';
   refuseForeignPage(request);
@@ -55,15 +51,15 @@ export function strangerError(): HttpError {
 }
 
 /** Browsers send at least the first of these with each POST that a page makes. */
-function isOfPage({ headers }: IncomingMessage): boolean {
+function isOfPage({ headers }: HttpRequest): boolean {
   return headers.origin !== undefined || headers['sec-fetch-site'] !== undefined;
 }
 
-function hasCertificate({ socket }: IncomingMessage): boolean {
+function hasCertificate({ socket }: HttpRequest): boolean {
   return socket instanceof TLSSocket && certificateFault(socket) === undefined;
 }
 
-function isFromHere({ socket, headers, httpVersion }: IncomingMessage): boolean {
+function isFromHere({ socket, headers, httpVersion }: HttpRequest): boolean {
   if (!isLoopback(socket.remoteAddress ?? '')) return false;
   // nginx adds no header by itself, but speaks HTTP/1.0. Browsers and curl do not.
   if (httpVersion === '1.0') return false;
@@ -76,7 +72,7 @@ function isFromHere({ socket, headers, httpVersion }: IncomingMessage): boolean 
  * pass on the name or address by which they were called. With a certificate this is not needed,
  * since browsers compare the node's own with the name.
  */
-function refuseForeignHost({ headers }: IncomingMessage, names: readonly string[]): void {
+function refuseForeignHost({ headers }: HttpRequest, names: readonly string[]): void {
   const host = hostIn(`http://${headers.host ?? ''}`) ?? '';
   const isLocal = host === 'localhost' || host.endsWith('.localhost') || UNSPECIFIED.has(host);
   if (isLocal || (isIP(host) !== 0 && isLoopback(host))) return;
@@ -89,7 +85,7 @@ function refuseForeignHost({ headers }: IncomingMessage, names: readonly string[
 const UNSPECIFIED: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
 
 /** A page of another site could send requests with the certificate of the browser's user. */
-function refuseForeignPage({ headers }: IncomingMessage): void {
+function refuseForeignPage({ headers }: HttpRequest): void {
   const { origin, host = '' } = headers;
   const site = headers['sec-fetch-site'];
   const isOwnPage = origin === undefined || placeIn(origin) === host.toLowerCase();

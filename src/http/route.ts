@@ -1,4 +1,4 @@
-import type { IncomingMessage } from 'node:http';
+import type { HttpRequest } from '../connections/index.ts';
 import type { HttpNode } from './http-node.ts';
 import type { Reply } from './reply.ts';
 import type { RequestBody } from './request-body.ts';
@@ -17,7 +17,7 @@ export interface Call {
   /** Undefined for probes, for metrics, and while `live` is. */
   readonly visitor: Visitor | undefined;
   readonly query: URLSearchParams;
-  readonly request: IncomingMessage;
+  readonly request: HttpRequest;
   readonly body: RequestBody;
 }
 

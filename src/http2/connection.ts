@@ -32,6 +32,9 @@ export interface ConnectionHandler {
   closed(): void;
 }
 
+/** Returns what takes the requests of a connection. */
+export type RequestsOf = (connection: Connection) => ConnectionHandler['stream'];
+
 export interface ConnectionLimits {
   /** Open at once. */
   readonly maxStreams: number;
@@ -62,7 +65,7 @@ const ALIVE_PING = new Uint8Array(8);
 
 /** The server's side of one connection. */
 export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
-  readonly protocol = 'grpc';
+  protocol: 'grpc' | 'http' = 'grpc';
   readonly idleMs: number = IDLE_MS;
   readonly tracked: TrackedConnection;
   readonly outlet: Outlet;
@@ -222,7 +225,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   #fail({ code, message }: ConnectionError): void {
     if (this.#state === 'over') return;
     const { host } = this.tracked;
-    this.tracked.reject(`closed a connection from ${host} (grpc): ${message}`);
+    this.tracked.reject(`closed a connection from ${host} (${this.protocol}): ${message}`);
     this.greet();
     this.#goAway(this.#lastStream, code, message);
     this.#end();

@@ -1,6 +1,7 @@
 /** HTTP/2 for servers (RFC 9113). Knows nothing of what the requests are about. */
-export type { Connection, ConnectionHandler } from './connection.ts';
+export type { Connection, ConnectionHandler, RequestsOf } from './connection.ts';
 export { Connections } from './connections.ts';
 export { encodeHeaders } from './hpack/index.ts';
 export type { Request } from './request.ts';
-export type { Stream, StreamHandler } from './stream.ts';
+export { rejectRequests } from './rejection.ts';
+export { IGNORED, type Stream, type StreamHandler } from './stream.ts';

@@ -23,7 +23,7 @@ export interface Sender {
   credit: number;
   /** Empty unless something could not leave at once. */
   readonly waiting: Waiting[];
-  /** The headers that end the stream, once they are known. */
+  /** The headers that end the stream, once they are known. They may be empty. */
   last: Uint8Array | undefined;
   /** Called once the last frame was written. */
   hasSentAll(): void;
@@ -153,8 +153,8 @@ export class Outflow {
   }
 
   #end(stream: Sender, headers: Uint8Array): void {
-    const flags = Flag.endHeaders | Flag.endStream;
-    this.#outlet.write(FrameType.headers, flags, stream.id, headers);
+    if (headers.length > 0) this.#outlet.writeHeaders(Flag.endStream, stream.id, headers);
+    else this.#outlet.write(FrameType.data, Flag.endStream, stream.id, headers);
     stream.hasSentAll();
   }
 }

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { nextTick } from '../system/index.ts';
-import { FRAME_HEADER_BYTES } from './protocol.ts';
+import { Flag, FRAME_HEADER_BYTES, FrameType } from './protocol.ts';
 
 const MIN_MEMORY_BYTES = 512;
 const MAX_MEMORY_BYTES = 32 * 1024;
@@ -8,6 +8,8 @@ const MAX_MEMORY_BYTES = 32 * 1024;
 const COPY_BELOW_BYTES = 2048;
 /** More data has to wait, so that pings and other streams get ahead of it. */
 const FULL_BYTES = 128 * 1024;
+/** HPACK's update of the size of the table to 0. */
+const NO_TABLE = Uint8Array.of(0x20);
 
 /** Gathers the frames of one turn, which leave together. None leaves before `open`. */
 export class Outlet {
@@ -25,6 +27,7 @@ export class Outlet {
   #isBlocked = false;
   #isOver = false;
   #isOpen = false;
+  #hasSentHeaders = false;
   readonly #flushNow = (): void => this.flush();
 
   /** @param drained called when the outlet is no longer full */
@@ -60,6 +63,16 @@ export class Outlet {
   /** @param payload must not change any more, if it is long */
   write(type: number, flags: number, stream: number, payload: Uint8Array): void {
     this.writePart(type, flags, stream, payload, 0, payload.length);
+  }
+
+  /**
+   * A client that lowers the size of its table demands an update in the next block (RFC 9113,
+   * 4.3.1). The server uses no table, so its first block sets the size to 0 once and for all.
+   */
+  writeHeaders(flags: number, stream: number, block: Uint8Array): void {
+    const payload = this.#hasSentHeaders ? block : Buffer.concat([NO_TABLE, block]);
+    this.#hasSentHeaders = true;
+    this.write(FrameType.headers, Flag.endHeaders | flags, stream, payload);
   }
 
   writePart(

@@ -7,7 +7,7 @@ export interface Request {
   readonly path: string;
   /**
    * All headers by lowercase names, with `:authority`, which may be any text. Repeated ones are
-   * joined by commas. Values are byte strings.
+   * joined by commas, cookies by semicolons. Values are byte strings.
    */
   readonly headers: Readonly<Record<string, string>>;
   /** The length of the body; undefined if the headers do not tell it. */
@@ -81,7 +81,8 @@ function requestOf(fields: readonly HeaderField[]): Request | 'malformed' {
       return 'malformed';
     }
     hasCommon ||= !isPseudo;
-    headers[name] = before === undefined ? value : `${before},${value}`;
+    const separator = name === 'cookie' ? '; ' : ',';
+    headers[name] = before === undefined ? value : `${before}${separator}${value}`;
   }
   const { ':method': method, ':path': path, ':scheme': scheme } = headers;
   return method === undefined || scheme === undefined || path === undefined || path === ''

@@ -1,6 +1,6 @@
 import type { Outflow, Sender } from './outflow.ts';
 import type { Outlet } from './outlet.ts';
-import { ErrorCode, Flag, FrameType, INITIAL_WINDOW } from './protocol.ts';
+import { ErrorCode, FrameType, INITIAL_WINDOW } from './protocol.ts';
 import type { Request } from './request.ts';
 import { uint32 } from './numbers.ts';
 
@@ -15,6 +15,9 @@ export interface StreamHandler {
   /** Called once, however the stream ended. */
   closed(): void;
 }
+
+/** Handles a stream that has its response already. */
+export const IGNORED: StreamHandler = { data: () => undefined, closed: () => undefined };
 
 /** The connection, as its streams need it. */
 export interface StreamOwner {
@@ -71,7 +74,7 @@ export class Stream implements Sender {
   /** @param headers from `encodeHeaders` */
   respond(headers: Uint8Array): void {
     if (this.hasEnded) return;
-    this.#owner.outlet.write(FrameType.headers, Flag.endHeaders, this.id, headers);
+    this.#owner.outlet.writeHeaders(0, this.id, headers);
   }
 
   /**
@@ -84,8 +87,8 @@ export class Stream implements Sender {
     if (this.waiting.length > 0) this.#owner.count();
   }
 
-  /** @param headers behind the data, or the only ones */
-  end(headers: Uint8Array): void {
+  /** @param headers behind the data, or the only ones; none by default */
+  end(headers: Uint8Array = NOTHING): void {
     if (!this.hasEnded) this.#owner.outflow.end(this, headers);
   }
 

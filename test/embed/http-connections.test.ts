@@ -66,7 +66,9 @@ test('[HTTP-5] connections of another API take no room, however long they last',
     { maxPendingConnections: 1 },
     {
       owns: (path) => path === '/endless',
-      answer: (_path, _body, _request, response) => void response.write('begun'),
+      maxBodyBytes: 0,
+      answer: (_path, { response }) => Promise.resolve(response.write(Buffer.from('begun'))),
+      serveHttp2: () => assert.fail('no client speaks HTTP/2'),
     },
   );
   const endless: Socket[] = [];

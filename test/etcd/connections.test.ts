@@ -10,7 +10,7 @@ import { EtcdClient } from './support/client.ts';
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
 const pem = (name: string): string => readFileSync(new URL(`${name}.pem`, FIXTURES), 'utf8');
 
-test('[HTTP2-9] with TLS a client gets HTTP/2, or HTTP/1.1 if it knows both', async () => {
+test('[HTTP2-9] with TLS a client gets HTTP/2, unless it knows only HTTP/1.1', async () => {
   const tls = { ca: pem('ca'), cert: pem('a'), key: pem('a') };
   await using node = await Holdfast.start({
     id: 'a',
@@ -30,10 +30,10 @@ test('[HTTP2-9] with TLS a client gets HTTP/2, or HTTP/1.1 if it knows both', as
     );
     return socket;
   };
-  const both = await open(['h2', 'http/1.1']);
-  assert.equal(both.alpnProtocol, 'http/1.1');
-  both.destroy();
-  const socket = await open(['h2']);
+  const old = await open(['http/1.1']);
+  assert.equal(old.alpnProtocol, 'http/1.1');
+  old.destroy();
+  const socket = await open(['http/1.1', 'h2']);
   assert.equal(socket.alpnProtocol, 'h2');
   const etcd = new EtcdClient(node.address, () => socket);
   assert.equal((await etcd.call('MemberList', {})).members[0]?.name, 'a');

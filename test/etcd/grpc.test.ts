@@ -9,8 +9,14 @@ import { Http2Door, OK, type Call, type CallHandler } from '../../src/etcd/grpc/
 import { frameMessage, MessageReader } from '../../src/etcd/grpc/messages.ts';
 import { statusOf } from './support/client.ts';
 import { bytes } from './support/node.ts';
+import { encodeHeaders, IGNORED, type Stream, type StreamHandler } from '../../src/http2/index.ts';
 
 const MAX_MESSAGE_BYTES = 2 * 1024 * 1024;
+
+function notGrpc(stream: Stream): StreamHandler {
+  stream.end(encodeHeaders({ ':status': '404' }));
+  return IGNORED;
+}
 
 /** Answers calls as `begin` says, and returns a client of them. */
 async function serve(begin: (call: Call) => Partial<CallHandler>): Promise<ClientHttp2Session> {
@@ -21,13 +27,13 @@ async function serve(begin: (call: Call) => Partial<CallHandler>): Promise<Clien
   };
   const door = new Http2Door({
     welcome: () => peer,
-    maxMessageBytes: MAX_MESSAGE_BYTES,
+    maxMessageBytes: () => MAX_MESSAGE_BYTES,
     availability: () => 'open',
     isClosed: () => false,
     endStreams: () => undefined,
   });
   const tracker = new ConnectionTracker(() => undefined);
-  const server = createServer((socket) => door.serve(tracker.accept(socket).socket));
+  const server = createServer((socket) => door.serve(tracker.accept(socket).socket, () => notGrpc));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, {
     maxSessionMemory: 100,
@@ -118,14 +124,14 @@ test('[HTTP2-8] the metadata and the timeout of a call are those of its headers'
   assert.deepEqual(seen, [['/a.B/C', 'true', 1500]]);
 });
 
-test('[HTTP2-8] what is no call of gRPC is refused by its status', async () => {
+test('[HTTP2-8] what is no call of gRPC goes to the other handler', async () => {
   const session = await serve(() => assert.fail('no call'));
   for (const headers of [{ 'content-type': 'text/plain' }, { ':method': 'PUT' }]) {
     const stream = post(session, headers);
     const status = new Promise((resolve) =>
       stream.once('response', (response) => resolve(response[':status'])),
     );
-    assert.equal(await status, 415);
+    assert.equal(await status, 404);
     stream.close();
   }
 });

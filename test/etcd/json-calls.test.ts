@@ -4,8 +4,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { ConnectionTracker } from '../../src/connections/index.ts';
+import { connectionOf, ConnectionTracker } from '../../src/connections/index.ts';
 import { jsonCodec, JsonGateway } from '../../src/etcd/json/index.ts';
+import { Http1Response } from '../../src/http/http1-response.ts';
+import { RequestBody } from '../../src/http/request-body.ts';
 import { until } from '../embed/support/cluster.ts';
 
 test('[ETCD-23] streams that wait behind another one end with their connection', async (t) => {
@@ -17,7 +19,11 @@ test('[ETCD-23] streams that wait behind another one end with their connection',
   };
   const gateway = new JsonGateway(() => ({ begin, closed: () => {} }));
   const server = createServer((request, response) => {
-    gateway.answer('/v3/watch', Buffer.alloc(0), request, response);
+    const connection = connectionOf(request.socket);
+    const body = new RequestBody(connection, 0);
+    body.end();
+    const exchange = { request, body, response: new Http1Response(response, connection) };
+    void gateway.answer('/v3/watch', exchange);
   });
   const tracker = new ConnectionTracker(() => undefined);
   server.on('connection', (socket) => void tracker.accept(socket));

@@ -182,7 +182,7 @@ test("[ETCD-4] refusals have etcd's own codes and texts", async () => {
   const { etcd } = both();
   const key = bytes('e');
   const twice = [{ request_put: { key } }, { request_delete_range: { key } }];
-  const many = Array.from({ length: 129 }, () => ({ request_range: { key } }));
+  const many = Array.from({ length: 1025 }, () => ({ request_range: { key } }));
   const future = 1_000_000;
   const cases = [
     [() => etcd.call('Range', {}), 3, 'key is not provided'],

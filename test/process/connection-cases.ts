@@ -3,6 +3,7 @@ import { frame, GET, RawClient, Type, uint32 } from '../http2/support/raw-client
 import {
   grpcGet,
   grpcHeaders,
+  http2Request,
   httpRequest,
   join,
   jsonGet,
@@ -73,6 +74,18 @@ const JSON_API: readonly Cell[] = [
   ['idle', 'no second request', jsonGet('absent')],
 ];
 
+const OTHER_HTTP2: readonly Cell[] = [
+  ['body', 'a request without its body', join(OPENING, http2Request(1, 'POST /v3/kv/put')), PING],
+  ['body', 'a stream without a message', join(OPENING, http2Request(1, 'POST /v3/watch')), PING],
+  [
+    'response',
+    'no window',
+    join(RawClient.opening('000400000000'), http2Request(1, 'GET /version')),
+    PING,
+  ],
+  ['idle', 'no second request', join(OPENING, http2Request(1, 'GET /version'))],
+];
+
 const PAGE: readonly Cell[] = [
   ['headers', 'headers byte by byte', join('GET / HTTP/1.1\r\nx'), BYTE],
   ['body', 'half a body', httpRequest('POST /login', '{', 100)],
@@ -120,6 +133,7 @@ export function casesFor(setup: Setup): Case[] {
     ...row('native', NATIVE),
     ...row('grpc', GRPC),
     ...row('json', JSON_API),
+    ...row('HTTP/2', OTHER_HTTP2, { protocol: 'http' }),
     ...row('page', PAGE, { protocol: 'http', toPage: true }),
   ];
 }

@@ -11,6 +11,7 @@ import {
   grpcCall,
   grpcGet,
   grpcHeaders,
+  http2Request,
   httpRequest,
   join,
   jsonGet,
@@ -216,6 +217,26 @@ const FLOODS: readonly Flood[] = [
     sends: () => times(5000, () => httpRequest('GET /metrics')),
     reads: true,
     logs: /more than 1000 requests wait/,
+  },
+  {
+    name: 'unread pages in HTTP/2',
+    connections: 20,
+    sends: () =>
+      join(
+        OPENING,
+        times(5000, (call) => http2Request(call, 'GET /')),
+      ),
+    logs: BACKLOG,
+  },
+  {
+    name: 'requests for metrics in HTTP/2 that are reset at once',
+    connections: 20,
+    sends: () =>
+      join(
+        OPENING,
+        times(10_000, (call) => join(http2Request(call, 'GET /metrics'), reset(call))),
+      ),
+    reads: true,
   },
   {
     name: 'idle connections of the page',

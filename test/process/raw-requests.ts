@@ -46,6 +46,19 @@ export function grpcHeaders(call: number, method: string, more = {}): Buffer {
   return frame(Type.headers, END_HEADERS, 2 * call - 1, block);
 }
 
+/** A request in HTTP/2 that is no gRPC. The body of a `POST` is still to come. */
+export function http2Request(call: number, line: string): Buffer {
+  const [method = '', path = ''] = line.split(' ');
+  const request = {
+    ':method': method,
+    ':scheme': 'http',
+    ':path': path,
+    ':authority': 'localhost',
+  };
+  const flags = method === 'GET' ? END_HEADERS | END_STREAM : END_HEADERS;
+  return frame(Type.headers, flags, 2 * call - 1, encodeHeaders(request));
+}
+
 /** A call with one message, which has to fit into the first window of 65,535 bytes. */
 export function grpcCall(call: number, method: string, message: Uint8Array): Buffer {
   const body = frameMessage(message);

@@ -1,13 +1,14 @@
 import { ItemCount, protobufChunks, type Chunks } from '../protobuf/index.ts';
 import { codec, type MessageName } from './messages.ts';
 
-/** Twice as many values as the largest transaction has that the registry takes. */
-export const MAX_REQUEST_ITEMS = 32_768;
+/** Twice as many values as the largest operation of a transaction has. */
+const ITEMS_PER_OPERATION = 32;
+const MIN_REQUEST_ITEMS = 32_768;
 
 /** One way to write the messages. */
 export interface MessageFormat {
   /** Reads a request. Throws `StatusError` or `MalformedBytesError`. */
-  decode(name: MessageName, bytes: Uint8Array): unknown;
+  decode(name: MessageName, bytes: Uint8Array, maxItems?: number): unknown;
   encode(name: MessageName, draft: object): Uint8Array;
   /** Prepares a long message in steps. Its chunks are encoded as they are taken. */
   encodeInChunks(name: MessageName, draft: object): Iterator<undefined, Chunks, undefined>;
@@ -20,13 +21,14 @@ export interface MessageFormat {
   joinLists(messages: readonly Uint8Array[]): readonly Uint8Array[];
 }
 
-/** The limit of one request. */
-export function requestItems(): ItemCount {
-  return new ItemCount(MAX_REQUEST_ITEMS);
+/** The most values in one request. It never keeps a transaction from reaching its own limit. */
+export function maxRequestItems(maxTxnOps = 0): number {
+  return Math.max(MIN_REQUEST_ITEMS, ITEMS_PER_OPERATION * maxTxnOps);
 }
 
 export const protobufFormat: MessageFormat = {
-  decode: (name, bytes) => codec.decode(name, bytes, requestItems()),
+  decode: (name, bytes, maxItems = maxRequestItems()) =>
+    codec.decode(name, bytes, new ItemCount(maxItems)),
   encode: (name, draft) => codec.encode(name, draft),
   encodeInChunks: (name, draft) => protobufChunks(codec.plans.get(name)!, draft),
   joinLists: (messages) => messages,

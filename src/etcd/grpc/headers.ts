@@ -23,8 +23,6 @@ const MAX_MESSAGE_CHARS = 1_500;
 const COMMON = { ':status': '200', 'content-type': 'application/grpc' } as const;
 /** Before the first message. */
 export const RESPONSE: Uint8Array = encodeHeaders(COMMON);
-/** The answer to a request that is none of gRPC. */
-export const NOT_GRPC: Uint8Array = encodeHeaders({ ':status': '415' });
 const SUCCESS = encodeHeaders(trailersOf(OK));
 
 /**

@@ -2,15 +2,16 @@ import type { Socket } from 'node:net';
 import type { TrackedConnection } from '../../connections/index.ts';
 import {
   Connections,
+  IGNORED,
   type Connection,
   type ConnectionHandler,
   type Request,
+  type RequestsOf,
   type Stream,
   type StreamHandler,
 } from '../../http2/index.ts';
 import { alarms, machineClock } from '../../system/index.ts';
 import type { Peer, Welcome } from './call.ts';
-import { NOT_GRPC } from './headers.ts';
 import { LargeMessages } from './large-messages.ts';
 import { StreamCall, type CallOwner } from './stream-call.ts';
 
@@ -24,7 +25,6 @@ const MAX_ORPHANS = 1000;
 const REVIEW_MS = 100;
 /** A client that tries its endpoints one by one goes on to the next when the connection ends. */
 const MAX_GREETING_WAIT_MS = 5_000;
-const DEAF: StreamHandler = { data: () => undefined, closed: () => undefined };
 
 /**
  * A client of gRPC spreads its calls over all servers that have greeted it with their settings, and
@@ -39,7 +39,7 @@ export type Availability = 'open' | 'pending' | 'closed';
 /** The server behind the connections. */
 export interface CallServer {
   readonly welcome: Welcome;
-  readonly maxMessageBytes: number;
+  maxMessageBytes(): number;
   /** Is polled while there are connections. */
   availability(): Availability;
   /** Is asked for each call, so it has to be cheap, and may lag behind `availability`. */
@@ -64,10 +64,12 @@ export class Http2Door {
     this.#server = server;
   }
 
-  /** Takes over an open connection that begins with HTTP/2. */
-  serve(socket: Socket): void {
+  /** Takes over an open connection that begins with HTTP/2. `others` gets what is no gRPC. */
+  serve(socket: Socket, others: RequestsOf): void {
     this.#connections.serve(socket, (connection) => {
-      const calls = new Calls(connection, this.#server, (one, kind) => this.#file(one, kind));
+      const calls = new Calls(connection, this.#server, others(connection), (one, kind) =>
+        this.#file(one, kind),
+      );
       this.#file(calls, 'silent');
       if (this.#server.availability() === 'open') connection.greet();
       return calls;
@@ -115,26 +117,36 @@ export class Http2Door {
 class Calls implements ConnectionHandler, CallOwner {
   readonly connection: Connection;
   readonly tracked: TrackedConnection;
-  readonly maxMessageBytes: number;
   readonly largeMessages: LargeMessages = new LargeMessages();
   readonly openedAtMs = machineClock.now();
   readonly #server: CallServer;
+  readonly #others: ConnectionHandler['stream'];
   readonly #file: File;
   #peer: Peer | undefined = undefined;
   #orphans = 0;
 
-  constructor(connection: Connection, server: CallServer, file: File) {
+  constructor(
+    connection: Connection,
+    server: CallServer,
+    others: ConnectionHandler['stream'],
+    file: File,
+  ) {
     this.connection = connection;
     this.tracked = connection.tracked;
-    this.maxMessageBytes = server.maxMessageBytes;
     this.#server = server;
+    this.#others = others;
     this.#file = file;
+  }
+
+  get maxMessageBytes(): number {
+    return this.#server.maxMessageBytes();
   }
 
   /** Greets the client, and counts it. A connection that only sends probes is no client. */
   admit(): Peer {
     if (this.#peer !== undefined) return this.#peer;
     this.#file(this, 'client');
+    this.connection.protocol = 'grpc';
     this.connection.greet();
     this.#peer = this.#server.welcome(this.tracked.socket);
     if (this.#peer.isRefused === true) this.tracked.reject();
@@ -144,14 +156,14 @@ class Calls implements ConnectionHandler, CallOwner {
   stream(stream: Stream): StreamHandler {
     if (this.#peer === undefined) this.#file(this, 'other');
     if (!isGrpc(stream.request)) {
-      stream.end(NOT_GRPC);
-      return DEAF;
+      if (this.#peer === undefined) this.connection.protocol = 'http';
+      return this.#others(stream);
     }
     if (this.#server.isClosed()) {
       // Clients send such a call again by themselves, and choose another server after `close`.
       this.connection.close();
       stream.reset('refusedStream');
-      return DEAF;
+      return IGNORED;
     }
     const peer = this.admit();
     const call = new StreamCall(stream, this, peer);

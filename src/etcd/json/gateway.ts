@@ -1,12 +1,15 @@
-/** etcd's gateway for clients that speak JSON over HTTP/1.1. */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+/** etcd's gateway for clients that speak JSON. */
 import type { Socket } from 'node:net';
-import { StatusCode, type Peer, type Welcome } from '../grpc/index.ts';
+import { messageOf } from '../../base/index.ts';
+import type { BodyPart, HttpBody, HttpExchange } from '../../connections/index.ts';
+import { StatusCode, type CallHandler, type Welcome } from '../grpc/index.ts';
 import { errorBody } from './http-status.ts';
-import { JsonCall } from './json-call.ts';
+import { JsonCall, respond } from './json-call.ts';
 import { JsonConnection } from './json-connection.ts';
-import { isJsonPath, jsonMethodAt, type JsonMethod } from './paths.ts';
-import { objectsIn } from './values.ts';
+import { jsonMethodAt, type JsonMethod } from './paths.ts';
+import { ObjectSplitter } from './values.ts';
+
+const NO_WEBSOCKETS = 'there are no WebSockets: send POST, whose body may be a stream of JSON';
 
 /** Makes calls of gRPC from requests, whose connections belong to another server. */
 export class JsonGateway {
@@ -19,23 +22,25 @@ export class JsonGateway {
     this.#welcome = welcome;
   }
 
-  owns(path: string): boolean {
-    return isJsonPath(path);
-  }
-
-  answer(path: string, body: Buffer, request: IncomingMessage, response: ServerResponse): void {
-    if (request.socket.destroyed) return;
+  /** Rejects, before any response, if the beginning of the body is too long or breaks off. */
+  async answer(path: string, exchange: HttpExchange): Promise<void> {
+    const { request, body, response } = exchange;
     const method = jsonMethodAt(path);
-    if (method === undefined || request.method !== 'POST') {
-      refuse(method, response);
-      return;
-    }
+    if (method === undefined || request.method !== 'POST') return refuse(method, exchange);
+    const first = method.isStream
+      ? await body.next(0)
+      : { bytes: await body.bytes(), isLast: true };
+    if (request.socket.destroyed || response.hasEnded) return;
     const connection = this.#connectionOf(request.socket);
-    if (connection.peer.isRefused === true) response.setHeader('connection', 'close');
-    const call = new JsonCall(method, request, response);
+    if (connection.peer.isRefused === true) response.closeConnection();
+    const call = new JsonCall(method, exchange);
     const handler = connection.peer.begin(call);
-    response.once('close', connection.add(handler));
-    void deliver(method.isStream && body.length > 0 ? objectsIn(body) : [body], call, handler);
+    if (response.hasEnded) return handler.closed();
+    response.onClose(connection.add(handler));
+    // An empty body is one empty message, also in a stream.
+    if (method.isStream && first.bytes.length > 0) await deliver(first, body, call, handler);
+    else await handler.message(first.bytes);
+    if (!response.hasEnded) handler.halfClosed();
   }
 
   #connectionOf(socket: Socket): JsonConnection {
@@ -52,25 +57,37 @@ export class JsonGateway {
   }
 }
 
+/** Passes on each message of a stream as it arrives. */
 async function deliver(
-  messages: Iterable<Uint8Array>,
+  first: BodyPart,
+  body: HttpBody,
   call: JsonCall,
-  handler: ReturnType<Peer['begin']>,
+  handler: CallHandler,
 ): Promise<void> {
-  for (const message of messages) {
-    if (call.hasEnded) return;
-    await handler.message(message);
+  const splitter = new ObjectSplitter();
+  try {
+    for (let part = first; ; part = await body.next(splitter.usedBytes)) {
+      for (const message of splitter.objectsIn(part.bytes, part.isLast)) {
+        if (call.hasEnded) return;
+        await handler.message(message);
+      }
+      if (part.isLast) return;
+    }
+  } catch (error) {
+    call.end({ code: StatusCode.resourceExhausted, message: messageOf(error) });
   }
-  handler.halfClosed();
 }
 
-function refuse(method: JsonMethod | undefined, response: ServerResponse): void {
+function refuse(method: JsonMethod | undefined, { request, response }: HttpExchange): void {
   const code = StatusCode.unimplemented;
   if (method === undefined) {
     const message = 'the API of etcd has no such path';
-    response.writeHead(404).end(errorBody({ code: StatusCode.notFound, message }));
+    respond(response, 404, errorBody({ code: StatusCode.notFound, message }));
+  } else if (request.headers.upgrade?.toLowerCase() === 'websocket') {
+    respond(response, 501, errorBody({ code, message: NO_WEBSOCKETS }));
   } else {
     const message = 'this path takes POST, with a body of JSON';
-    response.writeHead(405, { allow: 'POST' }).end(errorBody({ code, message }));
+    response.begin(405, { allow: 'POST' });
+    response.end(errorBody({ code, message }));
   }
 }

@@ -21,14 +21,14 @@ export function httpStatusOf({ code }: Status): number {
 }
 
 /** The body with which a call ends that was refused. Releases of etcd name the text differently. */
-export function errorBody({ code, message }: Status): string {
-  return JSON.stringify({ error: message, message, code });
+export function errorBody({ code, message }: Status): Uint8Array {
+  return Buffer.from(JSON.stringify({ error: message, message, code }));
 }
 
 /** The last message of a stream that did not end by itself. */
-export function streamError(status: Status): string {
+export function streamError(status: Status): Uint8Array {
   const code = httpStatusOf(status);
   const { code: grpc_code, message } = status;
   const error = { grpc_code, http_code: code, message, http_status: STATUS_CODES[code] };
-  return `${JSON.stringify({ error })}\n`;
+  return Buffer.from(`${JSON.stringify({ error })}\n`);
 }

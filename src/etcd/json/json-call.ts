@@ -1,5 +1,10 @@
-import type { IncomingMessage, ServerResponse } from 'node:http';
-import { connectionOf, type TrackedConnection } from '../../connections/index.ts';
+import {
+  connectionOf,
+  type HttpExchange,
+  type HttpRequest,
+  type HttpResponse,
+  type TrackedConnection,
+} from '../../connections/index.ts';
 import type { Call, Status } from '../grpc/index.ts';
 import { errorBody, httpStatusOf, streamError } from './http-status.ts';
 import type { JsonMethod } from './paths.ts';
@@ -8,17 +13,17 @@ const HEADERS = { 'content-type': 'application/json' } as const;
 const BEFORE_MESSAGE = Buffer.from('{"result":');
 const AFTER_MESSAGE = Buffer.from('}\n');
 
-/** A request of HTTP/1.1 as a call of gRPC. Messages are JSON. */
+/** A request of HTTP as a call of gRPC. Messages are JSON. */
 export class JsonCall implements Call {
   readonly path: string;
   readonly metadata: Readonly<Record<string, string>>;
   /** Clients close the connection when they have waited enough. */
   readonly timeoutMs: undefined;
-  readonly #response: ServerResponse;
+  readonly #response: HttpResponse;
   readonly #connection: TrackedConnection;
   readonly #isStream: boolean;
 
-  constructor(method: JsonMethod, request: IncomingMessage, response: ServerResponse) {
+  constructor(method: JsonMethod, { request, response }: HttpExchange) {
     this.path = method.path;
     this.metadata = metadataIn(request.headers);
     this.#response = response;
@@ -27,14 +32,14 @@ export class JsonCall implements Call {
   }
 
   get hasEnded(): boolean {
-    return this.#response.writableEnded || this.#response.destroyed;
+    return this.#response.hasEnded;
   }
 
   pace<T>(bytes: number, work: () => T | Promise<T>): T | Promise<T> {
     return this.#connection.work.run(bytes, work);
   }
 
-  /** All messages of the call have arrived with its body. */
+  /** The body itself knows when the client is between two messages. */
   allowSilence(): void {}
 
   /** The connection counts the body until the response has ended. */
@@ -44,53 +49,54 @@ export class JsonCall implements Call {
     if (this.hasEnded) return;
     const pieces = message instanceof Uint8Array ? [message] : message;
     if (!this.#isStream) {
-      return this.#answer(200, pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces), sent);
+      return respond(
+        this.#response,
+        200,
+        pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces),
+        sent,
+      );
     }
-    if (!this.#response.headersSent) this.#response.writeHead(200, HEADERS);
+    if (!this.#response.hasBegun) this.#response.begin(200, HEADERS, true);
     // In one piece, since some clients take each piece for a message.
     this.sendPiece(Buffer.concat([BEFORE_MESSAGE, ...pieces, AFTER_MESSAGE]), sent);
   }
 
   beginMessage(): void {
-    if (!this.hasEnded) this.#response.writeHead(200, HEADERS);
+    this.#response.begin(200, HEADERS);
   }
 
   sendPiece(piece: Uint8Array, sent?: () => void): void {
-    if (this.hasEnded) return;
-    this.#response.write(piece, () => this.#left(sent));
-    this.#connection.account();
+    this.#response.write(piece, sent);
   }
 
   end(status: Status): void {
-    if (this.hasEnded) return;
-    const { headersSent } = this.#response;
-    if (!this.#isStream && !headersSent)
-      return this.#answer(httpStatusOf(status), errorBody(status));
-    if (status.code === 0) {
-      this.#response.end();
-      return;
+    const response = this.#response;
+    if (response.hasEnded) return;
+    const code = httpStatusOf(status);
+    if (!response.hasBegun) {
+      if (!this.#isStream) return respond(response, code, errorBody(status));
+      response.begin(code, HEADERS);
     }
-    // Part of the message was sent, so only a broken connection can show the failure.
-    if (!this.#isStream) return this.#connection.cut('memory', status.message);
-    if (!headersSent) this.#response.writeHead(httpStatusOf(status), HEADERS);
-    this.#response.end(streamError(status));
-  }
-
-  #answer(status: number, body: Uint8Array | string, sent?: () => void): void {
-    const length = Buffer.byteLength(body);
-    this.#response.writeHead(status, { ...HEADERS, 'content-length': length });
-    this.#response.end(body, () => this.#left(sent));
-    this.#connection.account();
-  }
-
-  #left(sent: (() => void) | undefined): void {
-    this.#connection.measure();
-    sent?.();
+    if (status.code === 0) response.end();
+    else if (this.#isStream) response.end(streamError(status));
+    // Part of the only message was sent, so nothing that follows could show the failure.
+    else response.abort(status.message);
   }
 }
 
+/** Sends a whole response. */
+export function respond(
+  response: HttpResponse,
+  status: number,
+  body: Uint8Array,
+  sent?: () => void,
+): void {
+  response.begin(status, { ...HEADERS, 'content-length': String(body.length) });
+  response.end(body, sent);
+}
+
 /** Headers such as `Grpc-Metadata-hasleader` are metadata of gRPC. */
-function metadataIn(headers: IncomingMessage['headers']): Readonly<Record<string, string>> {
+function metadataIn(headers: HttpRequest['headers']): Readonly<Record<string, string>> {
   const texts: Record<string, string> = {};
   for (const [name, value] of Object.entries(headers)) {
     if (typeof value === 'string') texts[name.replace(/^grpc-metadata-/, '')] = value;

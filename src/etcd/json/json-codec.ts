@@ -1,36 +1,35 @@
 /** Writes the messages of the API as JSON, in the way in which protobuf defines it. */
+import { isUtf8 } from 'node:buffer';
 import { messageOf } from '../../base/index.ts';
 import { parseBoundedJson } from '../../protocol/index.ts';
-import {
-  codec,
-  MAX_REQUEST_ITEMS,
-  requestItems,
-  type MessageFormat,
-  type MessageName,
-} from '../api/index.ts';
+import { codec, maxRequestItems, type MessageFormat, type MessageName } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import {
   isDefault,
   segmentsOf,
   type FieldPlan,
-  type ItemCount,
+  ItemCount,
   type List,
   type MessagePlan,
 } from '../protobuf/index.ts';
-import { ENUMERATIONS, SHORT_NUMBERS } from './names.ts';
+import { ENUMERATIONS, ONE_OF, UNSIGNED } from './names.ts';
+import { bytesIn, wholeNumberIn } from './scalars.ts';
 import { TextParts } from './text-parts.ts';
 
 /** Messages within messages; deeper ones are refused. */
 const MAX_DEPTH = 100;
 /** Larger numbers mean "no limit". */
 const LARGEST = Number.MAX_SAFE_INTEGER;
-/** More digits than any number of 64 bits has take long to read. */
-const WHOLE = /^-?\d{1,20}$/;
-const BASE64 = /^[A-Za-z0-9+/_-]*={0,2}$/;
+const LONE_SURROGATE = /\p{Surrogate}/u;
+const RANGES = {
+  int32: [-(2n ** 31n), 2n ** 31n - 1n],
+  uint32: [0n, 2n ** 32n - 1n],
+  int64: [-(2n ** 63n), 2n ** 63n - 1n],
+  uint64: [0n, 2n ** 64n - 1n],
+} as const;
 /** A list adds a level to each message. Some clients write the ids of leases as numbers. */
 const BOUNDS = {
   maxDepth: 2 * MAX_DEPTH + 2,
-  maxValues: MAX_REQUEST_ITEMS,
   keepsLongNumbers: true,
 } as const;
 /** A short body of nothing but white space is an empty message. */
@@ -46,7 +45,8 @@ const LIST_END = Buffer.from(']}');
 interface JsonField {
   readonly plan: FieldPlan;
   readonly names: readonly string[] | undefined;
-  readonly isShort: boolean;
+  /** Numbers of 32 bits are numbers in JSON; those of 64 bits are strings. */
+  readonly numberType: keyof typeof RANGES;
 }
 
 interface JsonMessage {
@@ -61,7 +61,8 @@ const MESSAGES: ReadonlyMap<MessagePlan, JsonMessage> = new Map(
 
 /** Throws for what is no such message. Unknown fields are skipped. */
 export const jsonCodec: MessageFormat = {
-  decode: (name, bytes) => readMessage(planOf(name), parsed(bytes), 1, requestItems()),
+  decode: (name, bytes, maxItems = maxRequestItems()) =>
+    readMessage(planOf(name), parsed(bytes, maxItems), 1, new ItemCount(maxItems)),
   encode: (name, draft) => encodeMessage(planOf(name), draft),
   encodeInChunks: (name, draft) => {
     const value = { length: undefined, chunks: chunksOf(planOf(name), draft) };
@@ -85,9 +86,10 @@ function planOf(name: MessageName): MessagePlan {
 }
 
 function jsonMessage(message: MessagePlan): JsonMessage {
-  const fields = message.fields.map((plan) => {
+  const fields = message.fields.map((plan): JsonField => {
     const path = `${message.name}.${plan.name}`;
-    return { plan, names: ENUMERATIONS[path], isShort: SHORT_NUMBERS.has(path) };
+    const names = ENUMERATIONS[path];
+    return { plan, names, numberType: names === undefined ? (UNSIGNED[path] ?? 'int64') : 'int32' };
   });
   const byName = fields.flatMap((field): [string, JsonField][] => {
     const { name } = field.plan;
@@ -176,17 +178,21 @@ function writeValue(field: JsonField, value: unknown, text: TextParts): void {
   } else if (type === 'bytes') {
     const { buffer, byteOffset, length } = value as Uint8Array;
     text.add(`"${Buffer.from(buffer, byteOffset, length).toString('base64')}"`);
-  } else if (type === 'string' || type === 'bool' || field.isShort) {
+  } else if (type === 'string' || type === 'bool') {
     text.add(JSON.stringify(value));
+  } else if (field.numberType === 'int32' || field.numberType === 'uint32') {
+    text.add(JSON.stringify(field.names?.[value as number] ?? value));
   } else {
-    text.add(`"${field.names?.[value as number] ?? String(value)}"`);
+    const isUnsigned = field.numberType === 'uint64' && typeof value === 'bigint';
+    text.add(`"${String(isUnsigned ? BigInt.asUintN(64, value) : value)}"`);
   }
 }
 
-function parsed(bytes: Uint8Array): unknown {
+function parsed(bytes: Uint8Array, maxValues: number): unknown {
   if (bytes.length <= MAX_BLANK_BYTES && bytes.every((byte) => byte <= SPACE)) return {};
+  if (!isUtf8(bytes)) throw malformed('the body is no UTF-8');
   try {
-    return parseBoundedJson(bytes, BOUNDS);
+    return parseBoundedJson(bytes, { ...BOUNDS, maxValues });
   } catch (error) {
     throw malformed(messageOf(error));
   }
@@ -208,10 +214,13 @@ function readMessage(
   }
   const read: Record<string, unknown> = { ...message.initial };
   const { byName } = MESSAGES.get(message)!;
+  const given: string[] = [];
   for (const [name, one] of Object.entries(value)) {
     const field = byName.get(name);
     if (field === undefined || one === null) continue;
     const { plan } = field;
+    if (given.includes(plan.name)) throw malformed(`${plan.name} is given twice`);
+    given.push(plan.name);
     if (!plan.isRepeated) {
       read[plan.name] = readValue(field, one, depth, items);
     } else if (Array.isArray(one)) {
@@ -220,16 +229,14 @@ function readMessage(
       throw malformed(`${name} has to be a list`);
     }
   }
+  if (given.length > 1 && ONE_OF.has(message.name)) {
+    throw malformed(`${message.name} takes only one of ${given.join(', ')}`);
+  }
   return read;
 }
 
-function readValue(
-  { plan, names }: JsonField,
-  value: unknown,
-  depth: number,
-  items: ItemCount,
-): unknown {
-  const { type, name } = plan;
+function readValue(field: JsonField, value: unknown, depth: number, items: ItemCount): unknown {
+  const { type, name } = field.plan;
   items.add();
   if (typeof type !== 'string') return readMessage(type, value, depth + 1, items);
   if (type === 'bool') {
@@ -237,20 +244,24 @@ function readValue(
     throw malformed(`${name} has to be true or false`);
   }
   if (type === 'string') {
-    if (typeof value === 'string') return value;
-    throw malformed(`${name} has to be a string`);
+    if (typeof value === 'string' && !LONE_SURROGATE.test(value)) return value;
+    throw malformed(`${name} has to be a string of Unicode characters`);
   }
-  if (type === 'bytes') {
-    if (typeof value === 'string' && BASE64.test(value)) return Buffer.from(value, 'base64');
-    throw malformed(`${name} has to be bytes in base64`);
+  if (type !== 'bytes') return readNumber(field, value);
+  const bytes = bytesIn(value);
+  if (bytes === undefined) throw malformed(`${name} has to be bytes in base64`);
+  return bytes;
+}
+
+function readNumber({ plan, names, numberType }: JsonField, value: unknown): number | bigint {
+  const index = names?.indexOf(value as string) ?? -1;
+  if (index >= 0) return index;
+  const number = wholeNumberIn(value);
+  const [least, most] = RANGES[numberType];
+  if (number === undefined || number < least || number > most) {
+    const whole = `a whole number from ${least} to ${most}`;
+    throw malformed(`${plan.name} has to be ${names ? `one of ${names.join(', ')}` : whole}`);
   }
-  const number = names?.indexOf(value as string) ?? -1;
-  if (number >= 0) return number;
-  const digits = typeof value === 'number' ? String(value) : value;
-  if (typeof digits === 'string' && WHOLE.test(digits)) {
-    if (type !== 'int') return BigInt.asIntN(64, BigInt(digits));
-    return Math.max(-LARGEST, Math.min(Number(digits), LARGEST));
-  }
-  const choice = names === undefined ? 'a whole number' : `one of ${names.join(', ')}`;
-  throw malformed(`${name} has to be ${choice}`);
+  if (plan.type === 'long') return BigInt.asIntN(64, number);
+  return Math.max(-LARGEST, Math.min(Number(number), LARGEST));
 }

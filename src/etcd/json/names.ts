@@ -19,10 +19,32 @@ export const ENUMERATIONS: Readonly<Record<string, readonly string[]>> = {
   'AlarmMember.alarm': ALARMS,
   'DowngradeRequest.action': ['VALIDATE', 'ENABLE', 'CANCEL'],
   'Permission.permType': ['READ', 'WRITE', 'READWRITE'],
+  'HealthCheckResponse.status': ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'],
 };
 
-/** Fields of 32 bits are numbers in JSON; those of 64 bits are strings. */
-export const SHORT_NUMBERS: ReadonlySet<string> = new Set([
-  'HashResponse.hash',
-  'HashKVResponse.hash',
-]);
+/** The numbers that are no enumerations, and have another type than int64. */
+export const UNSIGNED: Readonly<Record<string, 'uint32' | 'uint64'>> = {
+  'HashResponse.hash': 'uint32',
+  'HashKVResponse.hash': 'uint32',
+  'ResponseHeader.cluster_id': 'uint64',
+  'ResponseHeader.member_id': 'uint64',
+  'ResponseHeader.raft_term': 'uint64',
+  'Member.ID': 'uint64',
+  'MemberIdRequest.ID': 'uint64',
+  'MemberUpdateRequest.ID': 'uint64',
+  'AlarmRequest.memberID': 'uint64',
+  'AlarmMember.memberID': 'uint64',
+  'StatusResponse.leader': 'uint64',
+  'StatusResponse.raftIndex': 'uint64',
+  'StatusResponse.raftTerm': 'uint64',
+  'StatusResponse.raftAppliedIndex': 'uint64',
+  'AuthStatusResponse.authRevision': 'uint64',
+  'SnapshotResponse.remaining_bytes': 'uint64',
+  'MoveLeaderRequest.targetID': 'uint64',
+};
+
+/**
+ * Messages that have at most one of their fields. `Compare` may have several values, since its
+ * `target` says which one counts.
+ */
+export const ONE_OF: ReadonlySet<string> = new Set(['RequestOp', 'ResponseOp', 'WatchRequest']);

@@ -1,25 +1,44 @@
-import { endOfJsonString } from '../../base/index.ts';
-
 const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
 const OPEN = 0x7b;
 const CLOSE = 0x7d;
 const BLANKS: ReadonlySet<number> = new Set(Buffer.from(' \t\r\n,'));
 
-/**
- * Separates the objects in the body of a stream, one message each. What is no object comes as it
- * is, so that its reader says what is wrong with it.
- */
-export function* objectsIn(body: Buffer): Iterable<Buffer> {
-  let begin = 0;
-  let depth = 0;
-  for (let at = 0; at < body.length; at++) {
-    const byte = body[at]!;
-    if (byte === QUOTE) at = endOfJsonString(body, at);
-    else if (byte === OPEN) depth++;
-    else if (byte === CLOSE && --depth === 0) {
-      yield body.subarray(begin, at + 1);
-      begin = at + 1;
-    } else if (depth === 0 && begin === at && BLANKS.has(byte)) begin++;
+/** Separates the objects in the body of a stream, one message each, as its parts arrive. */
+export class ObjectSplitter {
+  /** So many bytes of the latest part were returned, or are blank. */
+  usedBytes = 0;
+  /** The scan goes on here, counted from the first unused byte. */
+  #scannedBytes = 0;
+  #depth = 0;
+  #isInString = false;
+
+  /**
+   * Returns the complete objects in a part, which begins with the unused bytes of the one before.
+   * What is no object is returned as it is, so that its reader says what is wrong with it.
+   */
+  *objectsIn(bytes: Buffer, isLast: boolean): Iterable<Buffer> {
+    let begin = 0;
+    let at = this.#scannedBytes;
+    for (; at < bytes.length; at++) {
+      const byte = bytes[at]!;
+      if (this.#isInString) {
+        if (byte === BACKSLASH) at++;
+        else if (byte === QUOTE) this.#isInString = false;
+      } else if (byte === OPEN) {
+        this.#depth++;
+      } else if (this.#depth === 0) {
+        if (!BLANKS.has(byte)) yield bytes.subarray(at);
+        begin = at + 1;
+      } else if (byte === QUOTE) {
+        this.#isInString = true;
+      } else if (byte === CLOSE && --this.#depth === 0) {
+        yield bytes.subarray(begin, at + 1);
+        begin = at + 1;
+      }
+    }
+    this.usedBytes = begin;
+    this.#scannedBytes = at - begin;
+    if (isLast && begin < bytes.length) yield bytes.subarray(begin);
   }
-  if (begin < body.length) yield body.subarray(begin);
 }

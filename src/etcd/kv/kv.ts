@@ -75,7 +75,10 @@ export async function transact(
 ): Promise<Draft<'TxnResponse'>> {
   const { command, answer } = translateTxn(request);
   const ranges = onlyRanges(request);
-  if (ranges !== undefined) return readTogether(client, ranges, timeoutMs, scope);
+  if (ranges !== undefined) {
+    if (ranges.length > client.node.limits().maxTxnOps) throw etcdError('tooManyOps');
+    return readTogether(client, ranges, timeoutMs, scope);
+  }
   const encoded = await client.calls.transact(command, timeoutMs).catch((error: unknown) => {
     throw ofTxn(error);
   });
@@ -99,10 +102,12 @@ export async function transact(
   return { ...answer(result, reading), header: client.headers.at(result.revision) };
 }
 
-/** An invalid transaction changes a key twice, or reads a revision that is yet to come. */
+/** An invalid transaction is too long, changes a key twice, or reads a future revision. */
 function ofTxn(error: unknown): unknown {
-  const isRepeat = error instanceof HoldfastError && error.fields?.reason === 'duplicate-key';
-  return isRepeat ? etcdError('duplicateKey') : ofRevision(error);
+  const fields = error instanceof HoldfastError ? error.fields : undefined;
+  if (fields?.limit === 'maxTxnOps' || fields?.limit === 'maxTxnDepth')
+    return etcdError('tooManyOps');
+  return fields?.reason === 'duplicate-key' ? etcdError('duplicateKey') : ofRevision(error);
 }
 
 async function compact(

@@ -16,9 +16,6 @@ import { demandKey, keyRange } from './key-ranges.ts';
 import { countQuery, leavesOut, rangeQuery } from './range-queries.ts';
 import { FEW_RECORDS, keyValue, keyValues } from './records.ts';
 
-/** Compares or operations of one branch, those of nested transactions included. */
-const MAX_OPS = 128;
-
 /** What the answers to operations need to know. */
 export interface Reading {
   readonly leases: LeaseNames;
@@ -41,12 +38,10 @@ export interface TranslatedTxn {
 }
 
 /** @throws StatusError */
-export function translateTxn(txn: Message<'TxnRequest'>, maxOps: number = MAX_OPS): TranslatedTxn {
-  const size = Math.max(txn.compare.length, txn.success.length, txn.failure.length);
-  if (size > maxOps) throw etcdError('tooManyOps');
+export function translateTxn(txn: Message<'TxnRequest'>): TranslatedTxn {
   const compares = txn.compare.map(compareOf);
-  const success = txn.success.map((op) => translate(op, maxOps - size));
-  const failure = txn.failure.map((op) => translate(op, maxOps - size));
+  const success = txn.success.map(translate);
+  const failure = txn.failure.map(translate);
   return {
     command: {
       type: 'txn',
@@ -67,14 +62,14 @@ export function translateTxn(txn: Message<'TxnRequest'>, maxOps: number = MAX_OP
   };
 }
 
-function translate(op: Message<'RequestOp'>, maxOps: number): Translated {
+function translate(op: Message<'RequestOp'>): Translated {
   const { request_range: range, request_put: put } = op;
   const { request_delete_range: deletion, request_txn: txn } = op;
   if (range !== undefined) return translateRange(range);
   if (put !== undefined) return translatePut(put);
   if (deletion !== undefined) return translateDeletion(deletion);
   if (txn === undefined) throw etcdError('keyNotFound');
-  const { command, answer } = translateTxn(txn, maxOps);
+  const { command, answer } = translateTxn(txn);
   return {
     ops: [command],
     answer: ([result], reading) => ({ response_txn: answer(resultOf('txn', result), reading) }),

@@ -25,6 +25,7 @@ export interface EtcdNode {
   readonly isQuarantined: boolean;
   /** The version of etcd that the node reports. */
   readonly version: string;
+  limits(): { readonly maxTxnOps: number; readonly maxCommandBytes: number };
   /** The size of the state: keys, values and history. */
   stateBytes(): number;
   /** The lease id of a session, which may have ended within history. */

@@ -1,7 +1,7 @@
 /** Carries out a call by its method: reads its messages, and writes the answers. */
 import { SMALL_MESSAGE_BYTES } from '../../connections/index.ts';
 import { alarms, machineClock } from '../../system/index.ts';
-import { codec, statusOf, type MessageFormat } from '../api/index.ts';
+import { codec, maxRequestItems, statusOf, type MessageFormat } from '../api/index.ts';
 import { OK, StatusCode, type Call, type CallHandler, type Status } from '../grpc/index.ts';
 import { CallScope, type Client } from '../node/index.ts';
 import { isLong } from '../protobuf/index.ts';
@@ -106,7 +106,8 @@ class SingleAnswer implements CallHandler {
   #answer(bytes: Uint8Array): Promise<object> {
     const { call, format } = this.#any;
     const timeoutMs = Math.min(call.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS);
-    const request = format.decode(this.#method.request, bytes);
+    const maxItems = maxRequestItems(this.#client.node.limits().maxTxnOps);
+    const request = format.decode(this.#method.request, bytes, maxItems);
     return this.#method.answer(this.#client, request, timeoutMs, this.#scope);
   }
 

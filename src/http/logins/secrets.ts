@@ -1,7 +1,7 @@
 /** What requests say to prove who sends them: passwords, tokens and cookies. */
 import { isUtf8 } from 'node:buffer';
-import type { IncomingMessage } from 'node:http';
 import { TLSSocket } from 'node:tls';
+import type { HttpRequest } from '../../connections/index.ts';
 import { HoldfastError } from '../../base/index.ts';
 import { readLoginToken } from '../../wire/index.ts';
 import type { HttpLogins, Secret } from '../http-node.ts';
@@ -20,7 +20,7 @@ export function cookieFor(
   name: string,
   token: string,
   seconds: number,
-  { socket }: IncomingMessage,
+  { socket }: HttpRequest,
 ): string {
   const secure = socket instanceof TLSSocket ? '; Secure' : '';
   return `${name}=${token}; Path=/; Max-Age=${seconds}; HttpOnly; SameSite=Strict${secure}`;
@@ -31,13 +31,13 @@ export function cookieFor(
  *
  * @throws HttpError for a header that is neither Basic nor Bearer, or damaged
  */
-export function secretIn({ headers }: IncomingMessage, token: string): SentSecret | undefined {
+export function secretIn({ headers }: HttpRequest, token: string): SentSecret | undefined {
   if (headers.authorization !== undefined) return secretOf(headers.authorization);
   return token === '' ? undefined : tokenSecret(token);
 }
 
 /** The value of a cookie; '' if there is none, or the header `Authorization` takes its place. */
-export function cookieIn({ headers }: IncomingMessage, name: string): string {
+export function cookieIn({ headers }: HttpRequest, name: string): string {
   if (headers.authorization !== undefined) return '';
   const kept = (headers.cookie ?? '').split(';').map((one) => one.trim());
   return kept.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1) ?? '';

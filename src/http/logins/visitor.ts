@@ -1,5 +1,5 @@
 /** Finds out as whom requests act, and logs browsers in and out. */
-import type { IncomingMessage } from 'node:http';
+import type { HttpRequest } from '../../connections/index.ts';
 import { HoldfastError } from '../../base/index.ts';
 import type { Registry } from '../../client/index.ts';
 import { namesShownBy, readLoginToken } from '../../wire/index.ts';
@@ -43,7 +43,7 @@ export class Visitors {
   }
 
   /** @throws HttpError, HoldfastError `not-logged-in`, `overloaded` */
-  async of(request: IncomingMessage, trust: Trust): Promise<Visitor> {
+  async of(request: HttpRequest, trust: Trust): Promise<Visitor> {
     const { logins } = this.#node;
     const { socket, headers } = request;
     if (logins === undefined) {
@@ -67,7 +67,7 @@ export class Visitors {
 
   /** Undefined for a request that proves nothing, and need not. */
   async #proven(
-    request: IncomingMessage,
+    request: HttpRequest,
     trust: Trust,
     logins: HttpLogins,
   ): Promise<Pick<PageUser, 'login' | 'token'> | undefined> {
@@ -101,7 +101,7 @@ export class Visitors {
   }
 
   /** Answers `POST /login`. `body` is a `LoginBody`, unchecked. */
-  async enter(request: IncomingMessage, body: unknown): Promise<Reply> {
+  async enter(request: HttpRequest, body: unknown): Promise<Reply> {
     const { user: name, password } = Object(body) as Record<string, unknown>;
     if (typeof name !== 'string' || typeof password !== 'string') {
       throw new HttpError(400, 'the body has user and password, both text');
@@ -128,7 +128,7 @@ export class Visitors {
     return { ...json({ user: name }), headers: { 'set-cookie': cookie } };
   }
 
-  async #tokenFor(name: string, login: number, request: IncomingMessage): Promise<string> {
+  async #tokenFor(name: string, login: number, request: HttpRequest): Promise<string> {
     const { access } = this.#registryOf(login, request);
     const options = { expires: COOKIE_SECONDS * 1000, timeout: CLUSTER_TIMEOUT_MS };
     const made = await access.createToken(name, options);
@@ -136,7 +136,7 @@ export class Visitors {
   }
 
   /** Answers `POST /logout`: ends the login of the cookie at all nodes. */
-  async leave(request: IncomingMessage): Promise<Reply> {
+  async leave(request: HttpRequest): Promise<Reply> {
     const cookie = cookieFor(this.#cookie, '', 0, request);
     const reply = { ...json({}), headers: { 'set-cookie': cookie } };
     const { logins } = this.#node;
@@ -157,13 +157,13 @@ export class Visitors {
     return reply;
   }
 
-  #registryOf(login: number, request: IncomingMessage): Registry {
+  #registryOf(login: number, request: HttpRequest): Registry {
     return this.#node.registryOf!({ login, ...placeOf(request) });
   }
 }
 
 function visitorAt(
-  request: IncomingMessage,
+  request: HttpRequest,
   login: number,
   access: LoginAccess,
   more: Pick<Visitor, 'key' | 'isKnown' | 'hasCookie'>,
@@ -171,11 +171,11 @@ function visitorAt(
   return { login, ...placeOf(request), ...access, ...more };
 }
 
-function placeOf(request: IncomingMessage): Pick<PageUser, 'host' | 'certificateNames'> {
+function placeOf(request: HttpRequest): Pick<PageUser, 'host' | 'certificateNames'> {
   return { host: hostOf(request), certificateNames: namesShownBy(request.socket) };
 }
 
-function hostOf({ socket }: IncomingMessage): string {
+function hostOf({ socket }: HttpRequest): string {
   return socket.remoteAddress ?? 'unknown';
 }
 

@@ -1,6 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { Port, type ConnectionTracker, type TrackedConnection } from '../../connections/index.ts';
+import { rejectRequests } from '../../http2/index.ts';
 import {
   certificateFault,
   mayBeHttp,
@@ -38,12 +39,12 @@ export interface ListenerOptions {
 /** Clients send their hello at once, and browsers their request. */
 const FIRST_BYTES_MS = 500;
 
+const BROWSER_REMEDY =
+  'Install a client certificate in the browser, or open the page on the machine of the node, ' +
+  'at an address that `serve --http http://127.0.0.1:PORT` opens.';
+
 /** For a browser, which cannot read the refusal of a hello. */
-function httpRefusal(reason: string): string {
-  const remedy =
-    'Install a client certificate in the browser, or open the page on the machine of the node, ' +
-    'at an address that `serve --http http://127.0.0.1:PORT` opens.';
-  const body = `${reason}\n${remedy}\n`;
+function httpRefusal(body: string): string {
   const headers = [
     'HTTP/1.1 403 Forbidden',
     'Content-Type: text/plain; charset=utf-8',
@@ -67,8 +68,8 @@ export class Listener {
       isHttp: false,
       tls,
       requestCert: tls?.requestClientCertificate === true,
-      // TLS selects the first protocol that the client offers too: browsers get HTTP/1.1.
-      protocols: http && ['http/1.1', 'h2'],
+      // Proxies offer both, and pass gRPC on in the one that is selected.
+      protocols: http && ['h2', 'http/1.1'],
       accepted: (connection) => this.#accepted(connection),
       failed: (error) => notice(`cannot accept a connection: ${error.message}`),
     });
@@ -118,16 +119,21 @@ export class Listener {
     const { socket, host } = connection;
     const rule = "this port wants one signed by the cluster's authority";
     const reason = `your certificate ${fault}: ${rule}`;
+    const page = `${reason}\n${BROWSER_REMEDY}\n`;
+    connection.reject(`closed a connection from ${host}: TLS failed: its certificate ${fault}`);
+    if (socket instanceof TLSSocket && socket.alpnProtocol === 'h2') {
+      rejectRequests(socket, page);
+      return;
+    }
     const begun = (chunk?: Uint8Array): void => {
       cancelTimer();
       socket.off('data', begun);
-      if (chunk !== undefined && mayBeHttp(chunk)) socket.end(httpRefusal(reason));
+      if (chunk !== undefined && mayBeHttp(chunk)) socket.end(httpRefusal(page));
       // Its hello was not read, so its kind is unknown. Every kind can read the refusal.
       else refuseHello(socket, UNKNOWN_HELLO, { code: 'wrong-certificate', reason });
     };
     const cancelTimer = this.#options.environment.setTimer(FIRST_BYTES_MS, begun);
     socket.on('data', begun).once('close', cancelTimer);
-    connection.reject(`closed a connection from ${host}: TLS failed: its certificate ${fault}`);
   }
 
   #readHello(connection: TrackedConnection): void {

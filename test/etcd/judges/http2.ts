@@ -31,6 +31,6 @@ async function judge({ directory, tell }: Court): Promise<void> {
   const sent = ['--header', GRPC, '--data-binary', `@${request}`, `${url}/Range`];
   const answer = (await run('curl', [...about, ...sent], { encoding: 'latin1' })).stdout;
   tell('curl gets the status of a call behind its message', /grpc-status: 0\r$/m.test(answer));
-  const refused = (await run('curl', [...about, `http://${node.address}/`])).stdout;
-  tell('curl is refused without a call', refused.startsWith('HTTP/2 415'));
+  const probe = (await run('curl', [...about, `http://${node.address}/health`])).stdout;
+  tell('curl gets the health in HTTP/2', probe.startsWith('HTTP/2 200'));
 }

@@ -134,7 +134,10 @@ export class EtcdStream<Name extends Method> {
     this.ended = statusOf(stream);
     this.ended.catch(() => undefined);
     const reader = new MessageReader(MAX_MESSAGE_BYTES);
+    let isGrpc = false;
+    stream.on('response', (headers) => (isGrpc = headers[':status'] === 200));
     stream.on('data', (chunk: Uint8Array) => {
+      if (!isGrpc) return;
       reader.push(chunk);
       for (let bytes = reader.next(); bytes !== undefined; bytes = reader.next()) {
         const message = codec.decode(METHODS[name][2], bytes) as ResponseOf<Name>;
