@@ -46,6 +46,7 @@ const LONG = [
   'test/docs/nightly-job.test.ts',
   'test/embed/dates.test.ts',
   'test/embed/member-certificates.test.ts',
+  'test/embed/replicas.test.ts',
   'test/embed/return-with-certificates.test.ts',
   'test/embed/save-for-restart.test.ts',
   'test/embed/state-limit.test.ts',

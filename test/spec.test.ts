@@ -40,6 +40,7 @@ const AREAS = [
   'ETCD',
   'HTTP2',
   'CONN',
+  'REPLICA',
 ];
 const ID = new RegExp(`\\[((?:${AREAS.join('|')})-\\d+|[LMTBH]\\d+)\\]`, 'g');
 

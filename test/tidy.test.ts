@@ -36,6 +36,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/log-store',
     'src/transport',
   ],
+  'src/replica': ['src/base', 'src/raft', 'src/log-store', 'src/transport', 'src/node'],
   'src/protocol': ['src/base', 'src/registry/language', 'src/wire'],
   'src/server': [
     'src/base',
@@ -71,6 +72,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/http2',
   ],
   'src/embed': [
+    'src/replica',
     'src/base',
     'src/connections',
     'src/system',

@@ -30,6 +30,7 @@ export * from './one-line.ts';
 export * from './options.ts';
 export { brieflyUsedBytes } from './slab.ts';
 export { comesFromProcess, isRefusal } from './refusals.ts';
+export * from './replica-status.ts';
 export * from './slow-link.ts';
 export type * from './state-entries.ts';
 export * from './unicode.ts';

@@ -9,6 +9,8 @@ import { nodeTls, tcpEndpoints } from './link/tcp-endpoint.ts';
 import { credentialsOf } from './logins/credentials.ts';
 import { withLogin } from './logins/login-channel.ts';
 import { ClusterLink } from './link/cluster-link.ts';
+import { Endpoints } from './link/endpoints.ts';
+import { settledWithin } from './time/waiting.ts';
 import { MOST_PATIENCE } from './link/connector.ts';
 import { SILENCE_MS } from './link/connection.ts';
 import { programNamed, systemClientEnvironment } from './time/environment.ts';
@@ -22,7 +24,7 @@ import { MemberCalls } from './link/member-calls.ts';
 import { Replicas } from './replicas/replicas.ts';
 import type { BackupOptions } from './api/backup.ts';
 import type { CallOptions } from './api/common.ts';
-import type { ConnectOptions } from './api/connect.ts';
+import type { ConnectOptions, DiscoverOptions } from './api/connect.ts';
 import type { NamedMachine } from './api/machines.ts';
 import type { Registry } from './api/registry.ts';
 import type { ReplicaCare, Verification, VerifyOptions } from './api/verify.ts';
@@ -49,8 +51,9 @@ export interface HoldfastClient extends ReplicaCare, AsyncDisposable {
    */
   machine<Calls>(definition: NamedMachine<Calls>): Calls;
   /**
-   * Returns the status of every configured endpoint, in the given order. An endpoint that cannot be
-   * reached is reported in its entry and does not reject the call.
+   * Returns the status of every configured endpoint, in the given order, and of those that
+   * `discover` lists. An endpoint that cannot be reached is reported in its entry and does not
+   * reject the call.
    */
   status(options?: CallOptions): Promise<readonly EndpointStatus[]>;
   /** Returns the members of the cluster, as the connected node knows them. */
@@ -108,7 +111,7 @@ const STATUS_TIMEOUT_MS = 2_000;
  * await using client = await connect({ endpoints: ['127.0.0.1:7400'], clusterName: 'orders' });
  * await using lock = await client.registry.acquire('jobs/nightly', { wait: '5s' });
  */
-export async function connect(options: ConnectOptions): Promise<HoldfastClient> {
+export async function connect(options: ConnectOptions | DiscoverOptions): Promise<HoldfastClient> {
   refuseFakeTimers();
   const settings = connectSettings(options);
   const client = new ClusterClient(settings);
@@ -121,14 +124,38 @@ export async function connect(options: ConnectOptions): Promise<HoldfastClient> 
   return client;
 }
 
+/** A client that connects with its first call. */
+export function connectWith(settings: ConnectSettings): HoldfastClient {
+  return new ClusterClient(settings);
+}
+
+/**
+ * The settings with the addresses that discovery lists now among the endpoints.
+ *
+ * @throws HoldfastError `connection-lost` if there is no address at all
+ */
+async function withDiscovered(settings: ConnectSettings): Promise<ConnectSettings> {
+  if (settings.discovery === undefined) return settings;
+  const found = new Endpoints(settings.endpoints, systemClientEnvironment, settings.discovery);
+  await settledWithin(
+    found.rediscover(),
+    settings.registry.requestTimeoutMs,
+    systemClientEnvironment,
+  );
+  if (found.named.length > 0) return { ...settings, endpoints: found.named };
+  throw new HoldfastError('connection-lost', `discover: ${found.discoveryFault}`);
+}
+
 /**
  * Returns the status of every endpoint. Asks each one separately, and does not fail when some or
  * all of them cannot be reached.
  *
  * @throws HoldfastError `invalid-argument` for invalid options.
  */
-export async function statusOf(options: ConnectOptions): Promise<readonly EndpointStatus[]> {
-  const settings = connectSettings(options);
+export async function statusOf(
+  options: ConnectOptions | DiscoverOptions,
+): Promise<readonly EndpointStatus[]> {
+  const settings = await withDiscovered(connectSettings(options));
   const { requestTimeoutMs } = settings.registry;
   const pin = settings.clusterId === '' ? undefined : new ClusterPin(settings.clusterId);
   return await probeAll(settings, endpointsOf(settings, pin, STATUS_TIMEOUT_MS), requestTimeoutMs);
@@ -168,10 +195,10 @@ function probeAll(
  * @throws HoldfastError `wrong-version` from a node that is too old
  */
 export async function examineNode(
-  options: ConnectOptions,
+  options: ConnectOptions | DiscoverOptions,
   examination: Examination,
 ): Promise<Uint8Array> {
-  const settings = connectSettings(options);
+  const settings = await withDiscovered(connectSettings(options));
   const [address = ''] = settings.endpoints;
   const lastsMs = 'durationMs' in examination ? examination.durationMs : 0;
   const timeoutMs = settings.registry.requestTimeoutMs + lastsMs;
@@ -193,14 +220,17 @@ function endpointsOf(
   timeoutMs: number,
 ): OpenEndpoint {
   const credentials = credentialsOf(settings.login);
-  const open = tcpEndpoints({
+  const shared = {
     clusterName: settings.clusterName,
     pin,
     connectTimeoutMs: timeoutMs,
     environment: systemClientEnvironment,
     program: programNamed(settings.registry.name, systemClientEnvironment),
-    tls: settings.tls === undefined ? undefined : nodeTls(settings.tls),
-  });
+  };
+  const { tls } = settings;
+  // A replica's certificate may be renewed while its client runs.
+  const open: OpenEndpoint = (address, events) =>
+    tcpEndpoints({ ...shared, tls: tls && nodeTls(tls) })(address, events);
   return credentials === undefined ? open : withLogin(open, credentials);
 }
 
@@ -219,14 +249,21 @@ class ClusterClient implements HoldfastClient {
   readonly #link: Link;
   readonly #settings: ConnectSettings;
   readonly #open: OpenEndpoint;
+  readonly #endpoints: Endpoints;
 
   constructor(settings: ConnectSettings) {
     this.#settings = settings;
     const pin = new ClusterPin(settings.clusterId);
     const open = endpointsOf(settings, pin, connectTimeoutMs(settings) * MOST_PATIENCE);
     this.#open = open;
+    this.#endpoints = new Endpoints(
+      settings.endpoints,
+      systemClientEnvironment,
+      settings.discovery,
+    );
+    void this.#endpoints.rediscover();
     this.#link = new ClusterLink({
-      endpoints: settings.endpoints,
+      endpoints: this.#endpoints,
       open,
       pin,
       environment: systemClientEnvironment,
@@ -254,8 +291,9 @@ class ClusterClient implements HoldfastClient {
     await this.#call({ type: 'status' }, undefined, true);
   }
 
-  status(options?: CallOptions): Promise<readonly EndpointStatus[]> {
-    return probeAll(this.#settings, this.#open, this.#timeoutMs(options));
+  async status(options?: CallOptions): Promise<readonly EndpointStatus[]> {
+    const timeoutMs = this.#timeoutMs(options);
+    return await probeAll(await withDiscovered(this.#settings), this.#open, timeoutMs);
   }
 
   async members(options?: CallOptions): Promise<readonly MemberStatus[]> {
@@ -306,7 +344,7 @@ class ClusterClient implements HoldfastClient {
 
   backup(options: BackupOptions = {}): AsyncIterable<Uint8Array> {
     const source = {
-      endpoints: this.#settings.endpoints,
+      endpoints: this.#endpoints.forBackup,
       open: this.#open,
       environment: systemClientEnvironment,
       connectTimeoutMs: connectTimeoutMs(this.#settings),

@@ -219,11 +219,7 @@ export abstract class NodeControls implements AsyncDisposable {
   }
 
   renewCertificates(tls: CertificateTexts): void {
-    refuseUnknownOptions('renewCertificates', tls, TEXT_NAMES);
-    if (this.#tls === undefined) {
-      throw new HoldfastError('invalid-argument', 'this node was started without TLS');
-    }
-    this.#tls.renew(tls, this);
+    renewCertificates(this.#tls, tls, this);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -240,6 +236,18 @@ export abstract class NodeControls implements AsyncDisposable {
 
 const TEXT_NAMES = optionNames<CertificateTexts>({ key: true, cert: true, ca: true });
 const WAIT_NAMES = optionNames<WaitOptions>({ timeout: true });
+
+export function renewCertificates(
+  present: RenewableTls | undefined,
+  next: CertificateTexts,
+  owner: Pick<EmbeddedNode, 'id' | 'address'>,
+): void {
+  refuseUnknownOptions('renewCertificates', next, TEXT_NAMES);
+  if (present === undefined) {
+    throw new HoldfastError('invalid-argument', 'this node was started without TLS');
+  }
+  present.renew(next, owner);
+}
 
 /** Converts the options of a call into those of the node. */
 export function callOptions(

@@ -4,8 +4,10 @@ import { httpPlace, type HttpOptions } from '../http/index.ts';
 import { startRegistryNode, type HoldfastNode } from './registry-node.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServerOptions, type ServiceLimits } from '../server/index.ts';
 import { addressSchema, nodeIdSchema } from '../protocol/index.ts';
-import { resolveOptions } from '../server/life/server-options.ts';
+import { resolveOptions, type ResolvedOptions } from '../server/life/server-options.ts';
 import { startStateMachineNode, type StateMachineNode } from './state-machine-node.ts';
+import { resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
+import { startReplica } from './replica/replica-node.ts';
 import type { NodeSettings, StateMachine } from '../node/index.ts';
 
 /** The options of every node. */
@@ -44,6 +46,13 @@ export interface RegistryNodeOptions
   readonly stateMachine?: undefined;
 }
 
+/** One of many identical processes, which find each other and decide who holds the data. */
+export interface ReplicaOptions
+  extends DiscoveryOptions, Omit<RegistryNodeOptions, NotForReplicas | 'listen'> {}
+
+const NOT_FOR_REPLICAS = ['id', 'peers', 'routes', 'environment', 'stateMachine'] as const;
+type NotForReplicas = (typeof NOT_FOR_REPLICAS)[number];
+
 /** A node with your own state machine. */
 export interface StateMachineNodeOptions extends StartOptions {
   /** The state machine: the same class with the same configuration on every node. */
@@ -79,12 +88,9 @@ type NamedOptions = (RegistryNodeOptions | StateMachineNodeOptions) & Pick<Serve
 /** The node that `start` resolves to. */
 type NodeWith<Machine> = Machine extends undefined ? HoldfastNode : StateMachineNode;
 
-const ofStart: Readonly<Record<keyof StartOptions, true>> = {
-  id: true,
+const ofAll = {
   listen: true,
   advertise: true,
-  peers: true,
-  routes: true,
   clusterName: true,
   store: true,
   settings: true,
@@ -94,11 +100,10 @@ const ofStart: Readonly<Record<keyof StartOptions, true>> = {
   http: true,
   log: true,
   logLevel: true,
-  environment: true,
   signal: true,
-};
-const REGISTRY_NAMES = optionNames<RegistryNodeOptions>({
-  ...ofStart,
+} as const;
+const ofStart = { id: true, peers: true, routes: true, environment: true, ...ofAll } as const;
+const ofRegistry = {
   limits: true,
   serviceLimits: true,
   registry: true,
@@ -106,7 +111,21 @@ const REGISTRY_NAMES = optionNames<RegistryNodeOptions>({
   audit: true,
   etcd: true,
   etcdVersion: true,
+} as const;
+const REGISTRY_NAMES = optionNames<RegistryNodeOptions>({
+  ...ofStart,
+  ...ofRegistry,
   stateMachine: true,
+});
+const REPLICA_NAMES = optionNames<ReplicaOptions>({
+  discover: true,
+  create: true,
+  voters: true,
+  zone: true,
+  handOver: true,
+  restore: true,
+  ...ofAll,
+  ...ofRegistry,
 });
 const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
   ...ofStart,
@@ -117,6 +136,9 @@ const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
 /**
  * Starts a node in this process. Resolves when it takes part in its cluster (the first start of a
  * cluster waits until all founding nodes have met); it may not have a leader yet.
+ *
+ * With `discover` it starts a replica, and resolves when an orchestrator may stop another one. It
+ * rejects with `wrong-version` if the cluster uses a level or machine version that this code lacks.
  *
  * @throws HoldfastError `invalid-argument` for options that break a rule, `address-in-use`,
  * `data-directory`, `data-in-use`, `corrupt-data`, `configuration-mismatch` when peers or the
@@ -130,12 +152,31 @@ const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
  * await node.registry.put('config/rate', '100', { ttl: '10m' });
  */
 function start<Machine extends StateMachine | undefined = undefined>(
-  options: NodeOptions<Machine>,
+  options: NodeOptions<Machine> | ReplicaOptions,
 ): Promise<NodeWith<Machine>>;
-async function start(options: AnyOptions): Promise<HoldfastNode | StateMachineNode> {
+async function start(
+  options: AnyOptions | ReplicaOptions,
+): Promise<HoldfastNode | StateMachineNode> {
+  if (isReplica('Holdfast.start', options)) return startReplica(options);
   const named = namedOptions('Holdfast.start', options);
   if (named.stateMachine === undefined) return startRegistryNode(named);
   return startStateMachineNode(named);
+}
+
+/** Whether the options have `discover`. If so, their names are checked. */
+function isReplica(what: string, options: AnyOptions | ReplicaOptions): options is ReplicaOptions {
+  const given: Readonly<Record<string, unknown>> = Object(options);
+  if (given['discover'] === undefined && given['create'] === undefined) return false;
+  const other = NOT_FOR_REPLICAS.find((name) => given[name] !== undefined);
+  if (other !== undefined) {
+    const rule =
+      other === 'stateMachine'
+        ? 'replicas have the registry. Name state machines in machines'
+        : `replicas get their ids by themselves and find each other, so leave ${other} out`;
+    throw new HoldfastError('invalid-argument', `${other} with discover or create: ${rule}`);
+  }
+  refuseUnknownOptions(what, options, REPLICA_NAMES);
+  return true;
 }
 
 /** Checks the names of the options, and fills in the addresses that were left out. */
@@ -182,7 +223,7 @@ function nodeAlone(id: string, address: string): Readonly<Record<string, string>
 
 /** What a node goes by, with all defaults filled in. */
 export interface CheckedOptions {
-  /** Where other nodes and clients reach it, `host:port`. */
+  /** Where other nodes and clients reach it, `host:port`; '' if discovery is to tell. */
   readonly address: string;
   readonly settings: NodeSettings;
   readonly serviceLimits: ServiceLimits;
@@ -193,10 +234,15 @@ export interface CheckedOptions {
  *
  * @throws HoldfastError `invalid-argument` for options that break a rule
  */
-function check(options: AnyOptions): CheckedOptions {
-  const named = namedOptions('Holdfast.check', options);
-  const resolved = resolveOptions(named);
-  httpPlace(named.http, named.listen);
+function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
+  let resolved: Pick<ResolvedOptions, keyof CheckedOptions>;
+  if (isReplica('Holdfast.check', options)) {
+    resolved = { ...resolveDiscovery(options).node, address: options.advertise ?? '' };
+  } else {
+    const named = namedOptions('Holdfast.check', options);
+    resolved = resolveOptions(named);
+    httpPlace(named.http, named.listen);
+  }
   const { address, settings, serviceLimits } = resolved;
   return { address, settings, serviceLimits: { ...DEFAULT_SERVICE_LIMITS, ...serviceLimits } };
 }

@@ -3,6 +3,7 @@ export {
   Holdfast,
   type CheckedOptions,
   type RegistryNodeOptions,
+  type ReplicaOptions,
   type StartOptions,
   type StateMachineNodeOptions,
 } from './holdfast.ts';
@@ -13,5 +14,6 @@ export type { CertificateTexts } from '../transport/index.ts';
 export type { HttpOptions } from '../http/index.ts';
 export type { NodeLeadership, LeadershipOptions } from './leaderships.ts';
 export type { LocalDefinition, LocalMachine } from './local-machines.ts';
-export type { HoldfastNode } from './registry-node.ts';
+export type { HoldfastNode, StopOptions } from './registry-node.ts';
+export type { DiscoveryOptions } from './replica/options.ts';
 export type { QueryOptions, StateMachineNode, StateVerifyOptions } from './state-machine-node.ts';

@@ -3,6 +3,7 @@ import {
   systemClientEnvironment,
   type BackupOptions,
   type CallOptions,
+  type Duration,
   type Registry,
   type RegistryOptions,
   type ReplicaCare,
@@ -13,6 +14,8 @@ import { embeddedRegistry, type EmbeddedParts } from '../client/embedded.ts';
 import { registrySettings } from '../client/values/settings.ts';
 import type { Metric } from '../metrics/index.ts';
 import type { OpenChannel } from '../protocol/index.ts';
+import type { HttpNode } from '../http/index.ts';
+import type { RenewableTls } from '../transport/index.ts';
 import type { LoginKeys } from '../wire/index.ts';
 import { shownConfiguration } from './configuration.ts';
 import {
@@ -24,7 +27,7 @@ import {
 import { examinationOf } from './examination.ts';
 import type { EtcdDoor } from '../etcd/index.ts';
 import { etcdDoor, etcdView } from './etcd-front.ts';
-import { openFront, type FrontOptions } from './http-front.ts';
+import { openFront, type FrontOptions, type HttpFront } from './http-front.ts';
 import { KeptLog, type RaftNode } from '../node/index.ts';
 import { recordDigests } from './last-digests.ts';
 import { registryView } from './http-view.ts';
@@ -34,10 +37,16 @@ import { PageRegistries } from './page-registries.ts';
 import { processMetrics } from './process-metrics.ts';
 import {
   startServer,
+  type Examine,
   type RunningServer,
   type ServerHooks,
   type ServerOptions,
 } from '../server/index.ts';
+
+export interface StopOptions {
+  /** For a replica: replaces its option `handOver`. With 0 it stops at once, as a member. */
+  readonly handOver?: Duration;
+}
 
 /** A node of the locking registry in this process. */
 export interface HoldfastNode extends EmbeddedNode, ReplicaCare {
@@ -55,56 +64,85 @@ export interface HoldfastNode extends EmbeddedNode, ReplicaCare {
    * file and `restoreBackup` reads. Rejects like `HoldfastClient.backup` when it is interrupted.
    */
   backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
+  /**
+   * See `EmbeddedNode.stop`. A replica that holds data also waits until others have taken its
+   * place, for `handOver` at most. A later call can shorten that wait.
+   */
+  stop(options?: StopOptions): Promise<void>;
 }
 
 const NOTHING_COMPARED: StateVerification = { index: 0, diverged: false, members: [] };
 
-export async function startRegistryNode(
-  given: ServerOptions &
-    FrontOptions & {
-      readonly registry?: RegistryOptions;
-      readonly etcd?: boolean;
-    },
-): Promise<HoldfastNode> {
+export type RegistryNodeSetup = ServerOptions &
+  FrontOptions & {
+    readonly registry?: RegistryOptions;
+    readonly etcd?: boolean;
+  };
+
+/** What a process has from before its node starts. In a replica it outlives the nodes. */
+export interface Fronts {
+  readonly tls: RenewableTls | undefined;
+  readonly log: KeptLog;
+  readonly front: HttpFront;
+  readonly etcd: EtcdDoor | undefined;
+}
+
+/** What a replica adds to its node. */
+interface ReplicaHooks extends Required<Pick<ServerHooks, 'replica' | 'onStarting'>> {
+  readonly onLeadership: (term: number | undefined) => void;
+  readonly metrics: () => readonly Metric[];
+}
+
+export interface ServedRegistry {
+  readonly node: HoldfastNode;
+  readonly server: RunningServer;
+  readonly view: HttpNode;
+  /** Stops a node whose store nobody will read again. */
+  readonly stopRemoved: () => Promise<void>;
+}
+
+export async function openFronts(options: RegistryNodeSetup, log: KeptLog): Promise<Fronts> {
+  const etcd = etcdDoor(options.etcd);
+  const front = await openFront(options, log, etcd);
+  return { tls: renewableTls(options.tls), log, front, etcd };
+}
+
+export async function startRegistryNode(given: RegistryNodeSetup): Promise<HoldfastNode> {
   const tls = renewableTls(given.tls);
   const log = new KeptLog(given);
   const options = { ...given, ...(tls && { tls }) };
-  const settings = registrySettings(options.registry ?? {});
-  const leaderships = new Leaderships(options.id);
-  const etcd = etcdDoor(options.etcd);
-  const front = await openFront(options, log, etcd);
-  /** Both are there once the node takes part in its cluster. */
-  let started: { readonly node: RegistryNode; readonly server: RunningServer } | undefined;
-  const { connections } = front;
-  const hooks: ServerHooks = {
-    log,
-    connections,
-    examine: examinationOf({
-      log,
-      metrics: () => started?.node.metrics() ?? processMetrics(tls?.expiresAt),
-      configuration: () => ({
-        ...shownConfiguration(options),
-        address: started?.server.address,
-        limits: started?.server.registry.limits,
-        logLevel: log.level,
-      }),
-      compareMachines: async (asked) => {
-        const server = started?.server;
-        if (server === undefined || server.registry.machines.inForce.size === 0) {
-          return NOTHING_COMPARED;
-        }
-        return await server.node.compareStates({ ...asked, onlyEntries: true });
-      },
-    }),
-    onLeadership: (term: number | undefined) => leaderships.changed(term),
-    onHttp: front.onHttp,
-    onStarting: (node: RaftNode) => front.starting(node),
-  };
-  const server = await startServer(options, hooks).catch((error: unknown) => {
+  registrySettings(options.registry ?? {});
+  const fronts = await openFronts(options, log);
+  const { front } = fronts;
+  const { node, server, view } = await serveRegistry(options, fronts).catch((error: unknown) => {
     front.close();
     throw error;
   });
   void server.stopped.then(() => front.close());
+  front.started(view);
+  return node;
+}
+
+/** Starts a node, and lets its clients in. The caller shows `view` over HTTP. */
+export async function serveRegistry(
+  options: RegistryNodeSetup,
+  { tls, log, front, etcd }: Fronts,
+  ofReplica?: ReplicaHooks,
+): Promise<ServedRegistry> {
+  const settings = registrySettings(options.registry ?? {});
+  const leaderships = new Leaderships(options.id);
+  /** Undefined until the node takes part in its cluster. */
+  let started: ServedRegistry | undefined;
+  const { connections } = front;
+  const server = await startServer(options, {
+    log,
+    connections,
+    examine: examineOf(options, { tls, log }, () => started),
+    onLeadership: (term: number | undefined) => leaderships.changed(term),
+    onHttp: front.onHttp,
+    onStarting: (node: RaftNode) => front.starting(node),
+    ...ofReplica,
+  });
   void server.stopped.then(() => etcd?.close());
   const environment = options.environment ?? systemClientEnvironment;
   const { clusterName = '' } = options;
@@ -114,11 +152,36 @@ export async function startRegistryNode(
   const nodeKeys = (): LoginKeys | undefined => server.service.nodeKeys;
   const parts = embeddedRegistry({ ...common, openChannel, nodeKeys });
   const node = new RegistryNode(server, parts, { leaderships, tls, log, connections }, etcd);
-  started = { node, server };
-  const pages = new PageRegistries(server, common);
+  const view = Object.assign(registryView(server, parts, new PageRegistries(server, common)), {
+    metrics: () => [...node.metrics(), ...(ofReplica?.metrics() ?? [])],
+  });
+  started = { node, server, view, stopRemoved: () => node.stopServing() };
   etcd?.started(etcdView(server, tls !== undefined, options.etcdVersion));
-  front.started({ ...registryView(server, parts, pages), metrics: () => node.metrics() });
-  return node;
+  return started;
+}
+
+function examineOf(
+  options: RegistryNodeSetup,
+  { tls, log }: Pick<Fronts, 'tls' | 'log'>,
+  started: () => ServedRegistry | undefined,
+): Examine {
+  return examinationOf({
+    log,
+    metrics: () => started()?.view.metrics() ?? processMetrics(tls?.expiresAt),
+    configuration: () => ({
+      ...shownConfiguration(options),
+      address: started()?.server.address,
+      limits: started()?.server.registry.limits,
+      logLevel: log.level,
+    }),
+    compareMachines: async (asked) => {
+      const server = started()?.server;
+      if (server === undefined || server.registry.machines.inForce.size === 0) {
+        return NOTHING_COMPARED;
+      }
+      return await server.node.compareStates({ ...asked, onlyEntries: true });
+    },
+  });
 }
 
 class RegistryNode extends NodeControls implements HoldfastNode {
@@ -187,6 +250,10 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     await this.registry.close();
     await recordDigests(this.#server);
     await this.#server.node.saveForRestart();
+    await this.stopServing();
+  }
+
+  async stopServing(): Promise<void> {
     await this.#etcd?.stopping();
     await this.#server.stop();
   }

@@ -68,8 +68,9 @@ export class HttpDoor implements RequestHandler {
     this.#preparing = preparing;
   }
 
-  /** The node takes part in its cluster now. */
+  /** The node takes part in its cluster now. A replica calls this for each change of its node. */
   started(node: HttpNode): void {
+    this.#live?.close();
     this.#node = node;
     if ((this.#options.shown ?? 'page') === 'page') this.#live = new LiveData(node);
   }

@@ -3,6 +3,7 @@ import type { HoldfastError, Outcome } from '../base/index.ts';
 import { NO_INDEX, NO_TERM } from '../raft/index.ts';
 import type { Entry, LogIndex, NodeId, Raft, SnapshotMeta, Term } from '../raft/index.ts';
 import { Applier } from './disk/applier.ts';
+import { Autopilot } from './autopilot/autopilot.ts';
 import { CampaignPermit } from './calls/campaign-permit.ts';
 import { ClusterClock } from './runtime/cluster-clock.ts';
 import { ClusterLevel } from './members/cluster-level.ts';
@@ -94,6 +95,7 @@ export class Engine {
   readonly presence: Presence;
   readonly relief: Relief;
   readonly ownMembership: OwnMembership;
+  readonly autopilot: Autopilot | undefined;
   readonly level: ClusterLevel;
   readonly machines: MachineVersions;
   readonly leaderSide: LeaderSideRunner;
@@ -138,7 +140,9 @@ export class Engine {
     this.room = this.#part(this.#createRoom());
     this.delay = new CommitDelay(runtime);
     this.reads = this.#part(new Reads(runtime, raft, unavailable));
-    this.level = new ClusterLevel(runtime, raft, peers, { stamp, isNew: context.isNew });
+    this.autopilot = this.#createAutopilot(stamp);
+    const spares = this.autopilot?.spares.bind(this.autopilot);
+    this.level = new ClusterLevel(runtime, raft, peers, { stamp, isNew: context.isNew, spares });
     const lacksDrop = (): boolean => this.saver.lacksDrop;
     this.machines = this.#part(
       new MachineVersions(runtime, options.stateMachine, this.level, lacksDrop),
@@ -165,11 +169,7 @@ export class Engine {
       }),
     );
     this.notes = new LogNotes(raft, options.notes);
-    this.#part({
-      tick: () => {
-        if (raft.role === 'leader') this.notes.tick(stamp());
-      },
-    });
+    this.#part({ tick: () => void (raft.role === 'leader' && this.notes.tick(stamp())) });
     this.comparisons = this.#part(this.#createComparisons(unavailable));
     this.snapshotSender = this.#part(new SnapshotSender(runtime, raft, store, transport));
     this.snapshotReceiver = this.#part(new SnapshotReceiver(runtime, raft, store));
@@ -224,6 +224,12 @@ export class Engine {
       recovered: () => runtime.environment.log('info', 'the log store takes writes again'),
       lost: fatal,
     });
+  }
+
+  #createAutopilot(stamp: () => number): Autopilot | undefined {
+    const { options, raft, peers } = this.context;
+    if (options.autopilot === undefined) return undefined;
+    return this.#part(new Autopilot(options, options.autopilot.voters, raft, peers, stamp));
   }
 
   #createRoom(): StateRoom {

@@ -21,7 +21,7 @@ import type { Membership, SnapshotMeta } from '../raft/index.ts';
 import type { StorePosition, TransportHandlers } from '../transport/index.ts';
 import { tellVersions } from './disk/restore.ts';
 import { openStore, OPENS_STORE } from './disk/open-store.ts';
-import { beginCluster } from './founding/begin-cluster.ts';
+import { beginCluster, withFirstTerm } from './founding/begin-cluster.ts';
 import type { NodeOptions } from './runtime/contract.ts';
 import { Engine } from './engine.ts';
 import { Founding } from './founding/founding.ts';
@@ -206,6 +206,7 @@ export class Lifecycle {
       this.#checkStillStarting();
       recovered = await this.#find(recovered, seed, isNew);
     }
+    recovered = await withFirstTerm(this.#options.store, recovered);
     this.#checkStillStarting();
     this.#takePart(recovered, isNew);
     if (!seeksCluster) await transport.start(this.#handlers());

@@ -5,6 +5,7 @@ import { levelOf, memberOf } from '../raft/index.ts';
 import type { Entry, Membership, NodeId } from '../raft/index.ts';
 import type {
   Answer,
+  AutopilotCalls,
   CallOptions,
   CompareOptions,
   ProposeOptions,
@@ -75,6 +76,11 @@ class HoldfastNode implements RaftNode {
 
   get members(): Membership['members'] | undefined {
     return this.#lifecycle.engine?.raft.membership.members;
+  }
+
+  get autopilot(): AutopilotCalls | undefined {
+    const { engine, phase } = this.#lifecycle;
+    return phase === 'running' ? engine?.autopilot : undefined;
   }
 
   propose(command: Uint8Array, done: (answer: Answer) => void, options?: ProposeOptions): void {

@@ -3,7 +3,7 @@
  * that a client writes are proposed, stored and applied unchanged.
  */
 
-import type { Consistency, ErrorFields, LogLevel } from '../base/index.ts';
+import type { Consistency, ErrorFields, LogLevel, ReplicaStatus } from '../base/index.ts';
 import type { KeyEvent, LockPlaceRef } from '../registry/language/index.ts';
 import type { LoginStep } from './login-codec.ts';
 
@@ -317,6 +317,8 @@ export interface StatusReport {
   readonly skippedEntries?: readonly string[];
   /** See `Membership`. Absent below level 3. */
   readonly electionTimeoutMs?: number;
+  /** Only from a replica that was started with `discover`. */
+  readonly replica?: ReplicaStatus;
 }
 
 export type Response =
@@ -359,7 +361,7 @@ export type Response =
   | LeaderNotice;
 
 /**
- * Sent without a request when the leader or the cluster's level changes. Also sent while a long
+ * Sent without a request when the leader, the members or the level change. Also sent while a long
  * request arrives, as a sign of life that clients of every release understand.
  */
 export interface LeaderNotice {
@@ -369,6 +371,8 @@ export interface LeaderNotice {
   readonly address: string;
   /** The cluster's level; absent at the first one, and from releases before 0.3.0. */
   readonly level?: number | undefined;
+  /** The addresses of the members; absent while none are known, and from releases before 0.4.0. */
+  readonly members?: readonly string[] | undefined;
 }
 
 /** Whether this is the last response to its request. */

@@ -9,7 +9,8 @@ import {
   unreachable,
   writeErrorFields,
 } from '../base/index.ts';
-import { CLIENT_PROTOCOL_VERSION } from '../wire/index.ts';
+import { readReplicaStatus, writeReplicaStatus } from './replica-codec.ts';
+import { CLIENT_PROTOCOL_VERSION, readAddresses } from '../wire/index.ts';
 import { REQUEST_OVERHEAD_BYTES } from './limits.ts';
 import {
   mayHoldMore,
@@ -99,7 +100,9 @@ function writeFields(writer: ByteWriter, response: Response, version: number): v
     case 'leader':
       writeHeader(writer, version, LEADER, response.id);
       writer.text(response.address);
-      if (mayHoldMore(version)) writer.varint(response.level ?? 0);
+      if (!mayHoldMore(version)) return;
+      writer.varint(response.level ?? 0);
+      if (response.members !== undefined) writer.text(response.members.join());
       return;
     default:
       unreachable(response);
@@ -178,7 +181,8 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
 function leaderNotice(reader: ByteReader): LeaderNotice {
   const notice = { type: 'leader', id: 0, address: reader.text() } as const;
   const level = reader.remaining > 0 ? reader.varint() : 0;
-  return level === 0 ? notice : { ...notice, level };
+  const members = reader.remaining > 0 ? readAddresses(reader.text()) : undefined;
+  return { ...notice, ...(level === 0 ? {} : { level }), ...(members && { members }) };
 }
 
 function oneOf<T>(values: readonly T[], index: number): T {
@@ -246,6 +250,8 @@ function writeNews(writer: ByteWriter, status: StatusReport): void {
   for (const { deadLetters = 0, oldestEffectMs = 0, divergedAt = 0 } of machines) {
     writer.varint(deadLetters).varint(oldestEffectMs).varint(divergedAt);
   }
+  writer.boolean(status.replica !== undefined);
+  if (status.replica !== undefined) writeReplicaStatus(writer, status.replica);
 }
 
 function writeMachine(writer: ByteWriter, machine: MachineReport): void {
@@ -308,6 +314,7 @@ function readStatus(reader: ByteReader, version: number): StatusReport {
   const dropped = readList(reader, () => ({ name: line(reader), isNeeded: reader.boolean() }));
   const skippedEntries = readList(reader, line);
   const machines = listed.map((machine) => withHealth(reader, machine));
+  const replica = reader.remaining > 0 && reader.boolean() && readReplicaStatus(reader);
   return {
     ...status,
     ...(open === '' ? {} : { open }),
@@ -323,6 +330,7 @@ function readStatus(reader: ByteReader, version: number): StatusReport {
     ...(near.length === 0 ? {} : { nearLimits: near }),
     ...(dropped.length === 0 ? {} : { droppedMachines: dropped }),
     ...(skippedEntries.length === 0 ? {} : { skippedEntries }),
+    ...(replica && { replica }),
   };
 }
 

@@ -6,6 +6,7 @@ export {
   foundingMembership,
   foundingSnapshot,
   givenUp,
+  hasStore,
   isJoint,
   isMember,
   isVoter,

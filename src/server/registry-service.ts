@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { FIRST_LEVEL, type HoldfastError } from '../base/index.ts';
+import { FIRST_LEVEL, type HoldfastError, type ReplicaStatus } from '../base/index.ts';
 import { connectionOf, type ConnectionTracker } from '../connections/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import { defaultSettings, type Environment, type RaftNode } from '../node/index.ts';
@@ -45,7 +45,7 @@ import type { VisitorBacklog } from './connections/visitor-backlog.ts';
 import { reportOf } from './monitoring/status-report.ts';
 import { type NodeRoom, UserShares } from './requests/user-shares.ts';
 import { WatchHub } from './watches/watch-hub.ts';
-import { refuseHello, type LoginKeys } from '../wire/index.ts';
+import { refuseHello, showsSameNames, type LoginKeys } from '../wire/index.ts';
 
 export interface RegistryServiceOptions {
   readonly node: RaftNode;
@@ -66,7 +66,9 @@ export interface RegistryServiceOptions {
   readonly peerRule?: PeerCertificates | undefined;
   /** The level that the node had applied before it was reinstalled; undefined if it was not. */
   readonly previousLevel?: number | undefined;
-  readonly tls?: Pick<RenewableTls, 'warning'> | undefined;
+  readonly tls?: Pick<RenewableTls, 'warning' | 'cert'> | undefined;
+  /** Undefined unless the node is that of a replica. */
+  readonly replica?: (() => ReplicaStatus) | undefined;
   /** Receives who did what; undefined: nobody asked for it. */
   readonly audit?: AuditLog | undefined;
   /** Counts what state machines of users do; undefined where there are none. */
@@ -100,6 +102,8 @@ export class RegistryService {
   readonly #ofMembers: MemberConnections;
   readonly #expiry: LoginExpiry;
   #leaderAddress: string;
+  /** The members that clients were last told. */
+  #members: RaftNode['members'];
   #quarantined: string | undefined = undefined;
   /** The registry's level at the last check. */
   #level: number;
@@ -114,6 +118,7 @@ export class RegistryService {
     const limits = { ...DEFAULT_SERVICE_LIMITS, ...options.limits };
     this.limits = limits;
     this.#level = options.registry.level;
+    this.#members = options.node.members;
     this.#ofMembers = new MemberConnections(options.node);
     const hub = new WatchHub(options.registry, {
       defer: (callback) => options.environment.defer(callback),
@@ -156,6 +161,7 @@ export class RegistryService {
         return answer;
       },
       statusReport: (login) => this.statusReport(login),
+      keepsAccessOpen: options.replica !== undefined && options.peerRule === undefined,
       maintain: options.maintain,
       examine: options.examine,
       quarantined: () => this.#quarantined,
@@ -244,8 +250,8 @@ export class RegistryService {
     }
     const { id, clusterId } = this.#options.node.status();
     const { clusterName } = this.#options;
-    const { address: leaderAddress, level } = this.#leaderNotice();
-    connection.start({ nodeId: id, clusterName, clusterId, leaderAddress, level });
+    const { address: leaderAddress, level, members } = this.#leaderNotice();
+    connection.start({ nodeId: id, clusterName, clusterId, leaderAddress, level, members });
   }
 
   /** See `Logins`. */
@@ -253,9 +259,11 @@ export class RegistryService {
     return this.#context.logins.nodeKeys;
   }
 
-  /** Whether the connection shows the certificate of a member. */
+  /** Whether the connection shows the certificate of a member, or the one that replicas share. */
   #isMember(socket: Socket): boolean {
-    const { node, peerRule } = this.#options;
+    const { node, peerRule, replica, tls } = this.#options;
+    if (replica !== undefined && peerRule !== undefined && showsSameNames(socket, tls!.cert))
+      return true;
     return isMember(socket, peerRule, node.status().membership?.members ?? {});
   }
 
@@ -331,9 +339,21 @@ export class RegistryService {
       }
     }
     this.#ofMembers.judge();
+    this.#reportMembers();
     this.#expiry.check();
     this.#tellClients();
     this.#context.backups.applied();
+  }
+
+  /** Clients follow the members, so that they outlive all the addresses that they began with. */
+  #reportMembers(): void {
+    const { members } = this.#options.node;
+    if (members === this.#members) return;
+    const before = this.#leaderNotice().members?.join();
+    this.#members = members;
+    const notice = this.#leaderNotice();
+    if (notice.members?.join() === before) return;
+    for (const client of this.#clients) client.notify(notice);
   }
 
   #reauthorize(): void {
@@ -371,13 +391,15 @@ export class RegistryService {
   }
 
   #leaderNotice(): LeaderNotice {
-    const notice = { type: 'leader', id: 0, address: this.#leaderAddress } as const;
+    const members = Object.values(this.#members ?? {}).map(({ address }) => address);
+    const leader = { type: 'leader', id: 0, address: this.#leaderAddress } as const;
+    const notice = members.length === 0 ? leader : { ...leader, members };
     return this.#level === FIRST_LEVEL ? notice : { ...notice, level: this.#level };
   }
 
   /** `login`: who asks. */
   statusReport(login: number = NODE): StatusReport {
-    const { node, registry, clusterName, peerRule, tls, unhandled } = this.#options;
+    const { node, registry, clusterName, peerRule, tls, unhandled, replica } = this.#options;
     const { revision, machineSizes: machines, skippedEntries } = registry;
     const certificate = tls?.warning;
     const date = this.#options.environment.date?.();
@@ -385,7 +407,7 @@ export class RegistryService {
     const isAuthorized = login === NODE || this.#context.logins.recovery.canAuthorize;
     const near = isAuthorized ? limitTexts(visibleLimits(registry, this.#shares, login)) : [];
     return {
-      ...reportOf(node.status(), around),
+      ...reportOf({ ...node.status(), ...(replica && { replica: replica() }) }, around),
       ...openDoor(peerRule, registry.rights.isOpen),
       ...(near.length === 0 ? {} : { nearLimits: near }),
       ...(skippedEntries.length === 0 ? {} : { skippedEntries }),

@@ -3,6 +3,9 @@ export * from './contract.ts';
 export type { MembersOnRecord } from './credentials.ts';
 export { decodePeerMessage, encodePeerMessage } from './message-codec.ts';
 export type { TransportEnvironment } from './environment.ts';
+export type * from './offer.ts';
+export { OfferClient } from './tcp/offer-streams.ts';
+export { ReplicaPort } from './tcp/replica-port.ts';
 export { DEFAULT_TCP_LIMITS } from './tcp/options.ts';
 export { renewable, RenewableTls, type CertificateTexts } from './tcp/renewable-tls.ts';
 export type {

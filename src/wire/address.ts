@@ -40,6 +40,14 @@ export function hostOf(address: string): string | undefined {
   }
 }
 
+/** A node could otherwise make a client dial any number of addresses. */
+const MAX_LISTED = 64;
+
+/** Reads addresses that a node has sent, separated by commas. Malformed ones are left out. */
+export function readAddresses(text: string): string[] {
+  return text.split(',', MAX_LISTED).filter((address) => hostOf(address) !== undefined);
+}
+
 /** The inverse of `parseAddress`. */
 export function formatAddress(address: HostAndPort): string {
   const host = address.host.includes(':') ? `[${address.host}]` : address.host;

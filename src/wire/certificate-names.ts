@@ -1,5 +1,5 @@
 /** Reads the names in a certificate. Whether the certificate is trusted is checked by TLS. */
-import type { X509Certificate } from 'node:crypto';
+import { X509Certificate } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { certificateFault } from './certificate-fault.ts';
@@ -54,6 +54,16 @@ export function namesShownBy(socket: Socket): readonly string[] {
 export function commonNamesShownBy(socket: Socket): readonly string[] {
   const certificate = trustedCertificate(socket);
   return certificate === undefined ? [] : commonNames(certificate);
+}
+
+/** Whether the other side shows a trusted certificate with the same names as `pem`. */
+export function showsSameNames(socket: Socket, pem: string): boolean {
+  const shown = trustedCertificate(socket);
+  return shown !== undefined && haveSameNames(shown, new X509Certificate(pem));
+}
+
+export function haveSameNames(a: NodeCertificate, b: NodeCertificate): boolean {
+  return a.subject === b.subject && a.subjectAltName === b.subjectAltName;
 }
 
 function trustedCertificate(socket: Socket): X509Certificate | undefined {

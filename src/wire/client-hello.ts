@@ -7,6 +7,7 @@ import {
   MalformedBytesError,
   oneLine,
 } from '../base/index.ts';
+import { readAddresses } from './address.ts';
 import { FIRST_PROTOCOL_VERSION, PROTOCOL_VERSION, type Refusal } from './hello.ts';
 
 /** The newest version of requests and responses, including the registry's answers in them. */
@@ -54,6 +55,8 @@ export interface ClientWelcome {
   readonly clientProtocolVersion: number;
   /** The cluster's level; absent at the first one, and from releases before 0.3.0. */
   readonly level?: number | undefined;
+  /** The addresses of the members; absent from releases before 0.4.0. */
+  readonly members?: readonly string[] | undefined;
 }
 
 /** The numbers of the fields, sent from protocol version 4 on. */
@@ -72,6 +75,7 @@ const WelcomeField = {
   clusterId: 4,
   leaderAddress: 5,
   level: 6,
+  members: 7,
 } as const;
 
 /** `version` is the protocol version of the connection. */
@@ -137,6 +141,7 @@ export function encodeClientWelcome(
     .text(WelcomeField.clusterId, clusterId)
     .text(WelcomeField.leaderAddress, leaderAddress);
   if (welcome.level !== undefined) fields.number(WelcomeField.level, welcome.level);
+  if (welcome.members !== undefined) fields.text(WelcomeField.members, welcome.members.join());
   return fields.finish();
 }
 
@@ -169,8 +174,12 @@ export function decodeClientWelcome(
     leaderAddress: oneLine(fields.text(WelcomeField.leaderAddress)),
     clientProtocolVersion,
   };
-  if (!fields.has(WelcomeField.level)) return welcome;
-  return { ...welcome, level: fields.number(WelcomeField.level) };
+  const { level, members } = WelcomeField;
+  return {
+    ...welcome,
+    ...(fields.has(level) && { level: fields.number(level) }),
+    ...(fields.has(members) && { members: readAddresses(fields.text(members)) }),
+  };
 }
 
 /** Why a client may not use a node of this cluster; undefined when it may. */

@@ -5,7 +5,7 @@
  * |---|---|
  * | 0-3 | magic `HLDF` |
  * | 4-5 | protocol version, little-endian |
- * | 6   | stream kind: 1 peer, 2 bulk, 3 client (the acceptor repeats the dialer's) |
+ * | 6   | stream kind: 1 peer, 2 bulk, 3 client, 4 offer (the acceptor repeats the dialer's) |
  * | 7   | 0 |
  * | 8-  | the dialer: a `hello` frame; the acceptor: a `helloReply` frame |
  *
@@ -33,7 +33,9 @@ export type StreamKind =
   | 'peer'
   /** Long messages between nodes. Releases 0.1.0 and 0.2.0 send only snapshot chunks here. */
   | 'bulk'
-  | 'client';
+  | 'client'
+  /** Offers between replicas that discover each other; from release 0.4.0 on. */
+  | 'offer';
 
 export interface Hello {
   readonly streamKind: StreamKind;
@@ -59,7 +61,7 @@ export const MAX_REASON_CHARS = 1_000;
 
 const MAGIC = 'HLDF';
 const OPENING_BYTES = 8;
-const STREAM_KINDS: readonly StreamKind[] = ['peer', 'bulk', 'client'];
+const STREAM_KINDS: readonly StreamKind[] = ['peer', 'bulk', 'client', 'offer'];
 
 function encodeOpening(streamKind: StreamKind, frame: Uint8Array, version: number): Uint8Array {
   const writer = new ByteWriter(OPENING_BYTES + frame.length);

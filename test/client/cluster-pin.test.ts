@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ancestorsOfRestored, formatLineage } from '../../src/base/index.ts';
 import { ClusterPin } from '../../src/client/link/cluster-pin.ts';
+import { Endpoints } from '../../src/client/link/endpoints.ts';
 import { Connector } from '../../src/client/link/connector.ts';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
 import type { ClientWelcome } from '../../src/wire/index.ts';
@@ -78,7 +79,11 @@ function connectorBetween(leaderOfOld: () => string) {
     restored: ignore,
   };
   const options = { open, pin, environment, events, connectTimeoutMs: 100, silenceMs: 0 };
-  const connector = new Connector({ ...options, endpoints: ['new', 'old'], followLeader: true });
+  const connector = new Connector({
+    ...options,
+    endpoints: new Endpoints(['new', 'old'], options.environment),
+    followLeader: true,
+  });
   connector.main();
   return { connector, environment, closed };
 }

@@ -69,7 +69,10 @@ export interface LoginOptions {
 
 /** Options of `connect` and `statusOf`. */
 export interface ConnectOptions extends RegistryOptions, LoginOptions {
-  /** Addresses of nodes to connect to first, as `host:port`. One that answers is enough. */
+  /**
+   * Addresses of nodes to connect to first, as `host:port`. One that responds is enough: the client
+   * learns the other members from it, and follows them as they change.
+   */
   readonly endpoints: readonly string[];
   /** Refuse to connect to a cluster with another name. */
   readonly clusterName?: string;
@@ -80,4 +83,21 @@ export interface ConnectOptions extends RegistryOptions, LoginOptions {
    */
   readonly clusterId?: string;
   readonly tls?: ClientTls;
+}
+
+/**
+ * Where to find the replicas of a service:
+ * - `dns:NAME:PORT`: the addresses of a name, as the system resolves it.
+ * - `srv:NAME`: the SRV records of a name, which have ports of their own.
+ * - `dns://SERVER/NAME:PORT` and `srv://SERVER/NAME` ask that DNS server, such as `10.0.0.2:8600`.
+ * - A list of `host:port`, or a function that returns one. It is called again whenever needed.
+ */
+export type Discover =
+  string | readonly string[] | (() => readonly string[] | Promise<readonly string[]>);
+
+/** Options of `connect` and `statusOf` for a cluster whose addresses change. */
+export interface DiscoverOptions extends Omit<ConnectOptions, 'endpoints'> {
+  /** Asked at the start, and again when none of the known addresses serves. */
+  readonly discover: Discover;
+  readonly endpoints?: readonly string[];
 }

@@ -5,6 +5,7 @@ import { observed } from './call-events.ts';
 import type { ClusterPin } from './cluster-pin.ts';
 import type { Connection } from './connection.ts';
 import { Connector } from './connector.ts';
+import { Endpoints } from './endpoints.ts';
 import { JoinedCalls, mayBeJoined } from './joined-calls.ts';
 import { NodeLink } from './node-link.ts';
 import { type CallHost, PendingCall } from './pending-call.ts';
@@ -23,7 +24,7 @@ import {
 } from './link.ts';
 
 export interface ClusterLinkOptions {
-  readonly endpoints: readonly string[];
+  readonly endpoints: readonly string[] | Endpoints;
   readonly open: OpenEndpoint;
   /** See `ConnectorOptions`. */
   readonly pin?: ClusterPin;
@@ -60,6 +61,7 @@ const MIN_UNANSWERED_MS = 500;
  */
 export class ClusterLink implements Link {
   readonly #options: ClusterLinkOptions;
+  readonly #endpoints: Endpoints;
   readonly #connector: Connector;
   /**
    * A second connection to a node, for renewals of sessions that would wait behind a large value on
@@ -81,8 +83,12 @@ export class ClusterLink implements Link {
     this.#deadlines = new Deadlines(options.environment);
     const now = (): number => options.environment.now();
     this.#joined = new JoinedCalls(now, (call, outcome) => this.#send(call, outcome));
+    const { endpoints, environment } = options;
+    this.#endpoints =
+      endpoints instanceof Endpoints ? endpoints : new Endpoints(endpoints, environment);
     this.#connector = new Connector({
       ...options,
+      endpoints: this.#endpoints,
       events: {
         ready: (connection) => this.#ready(connection),
         unreachable: () => this.#unreachable(),
@@ -321,7 +327,7 @@ export class ClusterLink implements Link {
   #attemptTimeoutMs(call: PendingCall): number {
     const leftMs = call.deadlineMs - this.#options.environment.now();
     const elsewhere =
-      this.#options.endpoints.length > 1 && call.call.repeatable && !isLong(call.call.request);
+      this.#endpoints.hasSeveral && call.call.repeatable && !isLong(call.call.request);
     const share = leftMs * ATTEMPT_SHARE;
     const ms = elsewhere ? Math.min(share, Math.max(MIN_ATTEMPT_MS, leftMs / 3)) : share;
     return Math.max(1, Math.floor(ms));

@@ -19,6 +19,8 @@ export interface ConnectionEvents {
   /** Called once, before `lost` of the exchanges. */
   closed(connection: Connection, reason: string, code: RefusalCode | undefined): void;
   leader(address: string, connection: Connection): void;
+  /** The node has reported the addresses of the members. */
+  members?(addresses: readonly string[], connection: Connection): void;
   arrival(): void;
   /**
    * A large value is on its way, in either direction: calls have waited for `silenceMs` with signs
@@ -197,6 +199,7 @@ export class Connection {
     this.#silence.heard();
     if (response.type === 'leader') {
       this.level = response.level ?? this.level;
+      if (response.members !== undefined) this.#options.events.members?.(response.members, this);
       this.#options.events.leader(response.address, this);
       return;
     }

@@ -3,11 +3,12 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import { backoffMs } from '../time/waiting.ts';
 import type { ClusterPin } from './cluster-pin.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
+import type { Endpoints } from './endpoints.ts';
 import { LeaderLookup } from './leader-lookup.ts';
 import type { OpenEndpoint, RefusalCode } from './link.ts';
 
 export interface ConnectorOptions {
-  readonly endpoints: readonly string[];
+  readonly endpoints: Endpoints;
   readonly open: OpenEndpoint;
   /** The pin that `open` checks. Absent if the client never moves to a restored cluster. */
   readonly pin?: ClusterPin;
@@ -160,7 +161,7 @@ export class Connector {
     this.#cancelLeaderWatch = undefined;
     const { endpoints, environment } = this.#options;
     if (!isLeaderless || this.#closed) return;
-    if (endpoints.every((address) => address === connection.address)) return;
+    if (!endpoints.mayHaveOtherThan(connection.address)) return;
     this.#cancelLeaderWatch = environment.setTimer(LEADERLESS_MS, () => {
       if (this.#main !== connection) return;
       this.passOver(connection);
@@ -173,8 +174,13 @@ export class Connector {
     if (this.#main !== connection || this.#candidate !== undefined || this.#closed) return;
     const leaderlessMs = this.#options.environment.now() - this.#leaderlessSince;
     if (leaderlessMs >= LEADERLESS_MS) this.#markClusterLost(true);
-    const others = this.#options.endpoints.filter((address) => address !== connection.address);
-    const next = others[Math.floor(this.#options.environment.random() * others.length)];
+    const { endpoints, environment } = this.#options;
+    // The node may have been removed long ago, and know none of today's members.
+    if (leaderlessMs >= LEADERLESS_MS) void endpoints.rediscover();
+    const isNarrow = leaderlessMs < LEADERLESS_MS && endpoints.preferred.length > 1;
+    const known = isNarrow ? endpoints.preferred : endpoints.all;
+    const others = known.filter((address) => address !== connection.address);
+    const next = others[Math.floor(environment.random() * others.length)];
     if (next !== undefined) this.#connectTo(next);
   }
 
@@ -185,10 +191,12 @@ export class Connector {
 
   /** Describes for each endpoint why it could not be used. */
   describe(): string {
-    const reasons = this.#options.endpoints.map((address) => {
+    const { all, discoveryFault } = this.#options.endpoints;
+    const reasons = all.map((address) => {
       const refusal = this.#refusals.get(address);
       return `${address}: ${refusal?.reason ?? 'no answer yet'}`;
     });
+    if (discoveryFault !== undefined) reasons.push(`discover: ${discoveryFault}`);
     return reasons.join('; ');
   }
 
@@ -201,7 +209,8 @@ export class Connector {
 
   /** Returns the code with which all endpoints refused the client; undefined when they differ. */
   commonRefusal(): RefusalCode | undefined {
-    const codes = this.#options.endpoints.map((address) => this.#refusals.get(address)?.code);
+    const { named } = this.#options.endpoints;
+    const codes = named.map((address) => this.#refusals.get(address)?.code);
     const first = codes[0];
     return codes.every((code) => code === first) ? first : undefined;
   }
@@ -226,8 +235,12 @@ export class Connector {
 
   #newRound(): string[] {
     const { endpoints, environment } = this.#options;
-    const start = Math.floor(environment.random() * endpoints.length);
-    const round = [...endpoints.slice(start), ...endpoints.slice(0, start)];
+    const { preferred, others } = endpoints;
+    const start = Math.floor(environment.random() * preferred.length);
+    const round = [...preferred.slice(start), ...preferred.slice(0, start), ...others];
+    for (const address of this.#refusals.keys()) {
+      if (!round.includes(address)) this.#refusals.delete(address);
+    }
     const leader = this.#options.followLeader ? this.#leader : '';
     const first = leader === '' ? [] : [leader];
     const order = [...first, ...round.filter((address) => address !== leader)];
@@ -250,7 +263,8 @@ export class Connector {
   #roundFailed(): void {
     this.#round = undefined;
     this.#markClusterLost(true);
-    const { environment, events } = this.#options;
+    const { endpoints, environment, events } = this.#options;
+    void endpoints.rediscover();
     const delayMs = backoffMs(this.#failedRounds++, FIRST_BACKOFF_MS, MAX_BACKOFF_MS, environment);
     this.#cancelBackoff = environment.setTimer(delayMs, () => {
       this.#cancelBackoff = undefined;
@@ -288,6 +302,10 @@ export class Connector {
     },
     closed: (connection, reason, code) => this.#lost(connection, { reason, code }),
     leader: (address, connection) => this.#leaderNamed(address, connection),
+    members: (addresses, connection) => {
+      const isUsed = this.#options.followLeader && this.#main === connection;
+      if (isUsed) this.#options.endpoints.learn(addresses, connection.address);
+    },
     arrival: () => this.#options.events.arrival(),
     slow: (connection) => this.#options.events.slow(connection),
     silent: (connection) => this.#silent(connection),
@@ -333,7 +351,7 @@ export class Connector {
       this.#round = undefined;
       this.#failedRounds = 0;
     }
-    if (endpoints.includes(connection.address)) this.#refusals.set(connection.address, refusal);
+    if (endpoints.all.includes(connection.address)) this.#refusals.set(connection.address, refusal);
     if (connection.address === this.#leader) {
       for (const address of this.#avoidUntil.keys()) {
         if (!this.#isAvoided(address)) this.#avoidUntil.delete(address);

@@ -1,10 +1,11 @@
 /** Learns from another node who leads, while the node of the main connection is silent. */
 import type { ClientEnvironment } from '../time/environment.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
+import type { Endpoints } from './endpoints.ts';
 import type { OpenEndpoint } from './link.ts';
 
 export interface LeaderLookupOptions {
-  readonly endpoints: readonly string[];
+  readonly endpoints: Pick<Endpoints, 'preferred' | 'all'>;
   readonly open: OpenEndpoint;
   readonly environment: ClientEnvironment;
   readonly connectTimeoutMs: number;
@@ -54,7 +55,8 @@ export class LeaderLookup {
     if (environment.now() < this.#notBeforeMs) return;
     this.#notBeforeMs = environment.now() + RETRY_MS;
     this.#leader = '';
-    const others = endpoints.filter((address) => address !== silent);
+    const known = endpoints.preferred.length > 1 ? endpoints.preferred : endpoints.all;
+    const others = known.filter((address) => address !== silent);
     const first = Math.floor(environment.random() * others.length);
     const shuffled = [...others.slice(first), ...others.slice(0, first)];
     for (const address of shuffled.slice(0, ENDPOINTS_AT_ONCE)) {

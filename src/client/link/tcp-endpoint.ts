@@ -202,8 +202,8 @@ class TcpEndpoint implements Channel {
     decoder.maxFrameBytes = maxFrameBytes;
     this.#frames = new FrameWriter(socket, { maxFrameBytes });
     this.#events.opened(welcome.nodeId, localAddressOf(socket), welcome.clusterId);
-    const { leaderAddress: address, level } = welcome;
-    const notice = { type: 'leader', id: 0, address } as const;
+    const { leaderAddress: address, level, members } = welcome;
+    const notice = { type: 'leader', id: 0, address, ...(members && { members }) } as const;
     this.#events.response(level === undefined ? notice : { ...notice, level });
     receiveFrames(socket, decoder, {
       frame: (frame) => this.#receive(frame),

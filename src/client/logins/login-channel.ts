@@ -164,7 +164,9 @@ class LoginChannel implements Channel, EndpointEvents {
   #take(response: Response): void {
     if (response.id !== this.#id || this.#state !== 'loggingIn') return;
     if (response.type === 'error') {
-      const { code, message } = response;
+      const { code, message, leader } = response;
+      // A replica that holds no data cannot check a login, and names the leader.
+      if (leader !== '') this.#events.response({ type: 'leader', id: 0, address: leader });
       if (code === 'wrong-version') this.#ready('guest');
       else if (code !== 'not-logged-in') this.#fail(message);
       else if (this.#credentials.way !== 'actFor' && this.#credentials.refused()) this.#ask();

@@ -13,7 +13,15 @@ import {
 import { parseDuration } from './arguments.ts';
 import { readTtl } from './ttl.ts';
 import type { Duration } from '../api/common.ts';
-import type { ClientTls, ConnectOptions, LoginOptions, RegistryOptions } from '../api/connect.ts';
+import { discoveryOf, type Discovery } from '../link/discovery.ts';
+import type {
+  ClientTls,
+  ConnectOptions,
+  Discover,
+  DiscoverOptions,
+  LoginOptions,
+  RegistryOptions,
+} from '../api/connect.ts';
 
 export interface RegistrySettings {
   /** '' for the name of the program. */
@@ -27,6 +35,7 @@ export interface RegistrySettings {
 }
 export interface ConnectSettings {
   readonly endpoints: readonly string[];
+  readonly discovery: Discovery | undefined;
   readonly clusterName: string;
   /** '' to accept the first cluster that is reached. */
   readonly clusterId: string;
@@ -81,7 +90,9 @@ const connectFields = {
   endpoints: z
     .array(addressSchema, 'endpoints is a list of host:port')
     .min(1, 'endpoints names at least one node')
-    .refine((list) => new Set(list).size === list.length, 'endpoints names a node twice'),
+    .refine((list) => new Set(list).size === list.length, 'endpoints names a node twice')
+    .optional(),
+  discover: z.unknown().optional(),
   clusterName: z.string('clusterName is text').default(''),
   clusterId: z.string('clusterId is text').default(''),
   tls: optionsSchema({ ca: pem, cert: pem, key: pem, serverName: serverNameSchema.optional() })
@@ -100,6 +111,10 @@ const connectFields = {
 };
 const connectSchema = optionsSchema(connectFields)
   .refine(
+    ({ endpoints, discover }) => endpoints !== undefined || discover !== undefined,
+    'endpoints is a list of host:port; or give discover',
+  )
+  .refine(
     ({ user, password }) => (user === undefined) === (password === undefined),
     'user and password go together',
   )
@@ -116,14 +131,23 @@ export function registrySettings(options: RegistryOptions): RegistrySettings {
 }
 
 /** @throws HoldfastError `invalid-argument` that names every rule broken. */
-export function connectSettings(options: ConnectOptions): ConnectSettings {
+export function connectSettings(options: ConnectOptions | DiscoverOptions): ConnectSettings {
   const parsed = connectSchema.safeParse(options, plainRules);
   if (!parsed.success) throw invalid('connect options', parsed.error);
-  const { endpoints, clusterName, clusterId } = parsed.data;
+  const { endpoints = [], discover, clusterName, clusterId } = parsed.data;
+  const discovery = discover === undefined ? undefined : discoveryOf(discover as Discover);
   const fault = tlsFault(options.tls ?? {});
   if (fault !== undefined) throw new HoldfastError('invalid-argument', fault);
   const registry = settingsOf(parsed.data);
-  return { endpoints, clusterName, clusterId, tls: options.tls, login: options, registry };
+  return {
+    endpoints,
+    discovery,
+    clusterName,
+    clusterId,
+    tls: options.tls,
+    login: options,
+    registry,
+  };
 }
 
 function settingsOf(fields: z.infer<typeof registrySchema>): RegistrySettings {

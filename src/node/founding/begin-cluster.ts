@@ -1,12 +1,32 @@
 /** Stores the beginning of a cluster in a node that founds it or takes its founding record over. */
 import { contentOf, type RecoveredLog } from '../../log-store/index.ts';
-import type { LogIndex, SnapshotMeta } from '../../raft/index.ts';
+import { NO_TERM, type LogIndex, type SnapshotMeta, type Term } from '../../raft/index.ts';
 import type { Environment, NodeOptions } from '../runtime/contract.ts';
 import { nextTurn } from '../runtime/runtime.ts';
 import type { Seed } from './seed.ts';
 
 /** The node answers others after so long, while the first state is made. */
 const TURN_MS = 5;
+
+/** A cluster holds far fewer elections than one for so many of the indexes that the date gives. */
+const INDEXES_PER_TERM = 1_000;
+
+/**
+ * Terms serve as fencing tokens, too. So a cluster that begins with a seed begins at a term that
+ * grows with its first index, above those of the clusters before it.
+ */
+export async function withFirstTerm(
+  store: NodeOptions['store'],
+  recovered: RecoveredLog,
+): Promise<RecoveredLog> {
+  const { snapshot, metadata } = recovered;
+  if (snapshot?.term !== NO_TERM || metadata.term !== NO_TERM) return recovered;
+  const term = Math.floor(snapshot.index / INDEXES_PER_TERM) as Term;
+  if (term === NO_TERM) return recovered;
+  const first = { term, votedFor: undefined };
+  await store.storeMetadata(first);
+  return { ...recovered, metadata: first };
+}
 
 /** Returns what the store holds afterwards. */
 export async function beginCluster(

@@ -23,12 +23,16 @@ import type { Runtime } from '../runtime/runtime.ts';
 export interface Known {
   readonly id: NodeId;
   readonly identity: ReleaseIdentity | undefined;
+  /** It is no member, but may become one at any time. */
+  readonly isSpare?: boolean;
 }
 
 interface ClusterLevelOptions {
   readonly stamp: () => number;
   /** Whether this node founded or joined its cluster since it was started. */
   readonly isNew: boolean;
+  /** Undefined without an autopilot. */
+  readonly spares: (() => readonly Known[]) | undefined;
 }
 
 /**
@@ -45,20 +49,26 @@ export class ClusterLevel {
   readonly #peers: Peers;
   readonly #stamp: () => number;
   readonly #isNew: boolean;
+  readonly #spares: ClusterLevelOptions['spares'];
   /** Since when only `levelDelayMs` keeps the level from rising. */
   #readySinceMs: number | undefined;
   /** The highest level that this process has logged. */
   #toldLevel: number;
   #toldVersion: number;
 
-  constructor(runtime: Runtime, raft: Raft, peers: Peers, { stamp, isNew }: ClusterLevelOptions) {
+  constructor(runtime: Runtime, raft: Raft, peers: Peers, options: ClusterLevelOptions) {
     this.#runtime = runtime;
     this.#raft = raft;
     this.#peers = peers;
-    this.#stamp = stamp;
-    this.#isNew = isNew;
+    this.#stamp = options.stamp;
+    this.#isNew = options.isNew;
+    this.#spares = options.spares;
     this.#toldLevel = levelOf(raft.membership);
     this.#toldVersion = machineVersionOf(raft.membership);
+  }
+
+  get hasAutopilot(): boolean {
+    return this.#spares !== undefined;
   }
 
   get leads(): boolean {
@@ -172,7 +182,11 @@ export class ClusterLevel {
     const ids = Object.keys(this.#raft.membership.members).toSorted() as NodeId[];
     const { release } = this.#peers;
     const { id: own } = this.#runtime;
-    return ids.map((id) => ({ id, identity: id === own ? release : this.#peers.releaseOf(id) }));
+    const members = ids.map((id) => ({
+      id,
+      identity: id === own ? release : this.#peers.releaseOf(id),
+    }));
+    return [...members, ...(this.#spares?.() ?? [])];
   }
 
   /** Names the member that keeps the level from rising, and why; undefined when none does. */
@@ -209,7 +223,7 @@ export class ClusterLevel {
    */
   #silent(members: readonly Known[]): string | undefined {
     if (!this.leads || this.isUnused()) return undefined;
-    const others = members.filter(({ id }) => id !== this.#runtime.id);
+    const others = members.filter(({ id, isSpare }) => id !== this.#runtime.id && !isSpare);
     const silent = others.find(({ id }) => this.#peers.isSilent(id));
     return silent && `${silent.id} does not answer, and may run an older release`;
   }

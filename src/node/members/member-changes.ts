@@ -21,6 +21,14 @@ import { answerWaiter, failure } from '../runtime/waiter.ts';
 import type { UnavailableAnswer, Waiter } from '../runtime/waiter.ts';
 
 const DONE = new Uint8Array(0);
+/** The autopilot would take these changes back. */
+const BY_HAND: ReadonlySet<string> = new Set(['add', 'promote', 'demote', 'remove']);
+
+function managedError(): HoldfastError {
+  const rule =
+    'the members of this cluster follow its replicas, which were started with `discover`';
+  return new HoldfastError('membership-refused', `${rule}: start or stop replicas instead`);
+}
 
 interface PendingChange {
   readonly waiter: Waiter;
@@ -68,6 +76,7 @@ export class MemberChanges implements LeaderService {
     try {
       const change = decodeChange(waiter.command);
       if (change.type === 'mark') return this.#mark(waiter, change.mark);
+      if (this.#level.hasAutopilot && BY_HAND.has(change.type)) throw managedError();
       if (change.type === 'raiseLevel') this.#machines.approve();
       const target =
         change.type === 'raiseLevel'

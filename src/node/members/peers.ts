@@ -153,6 +153,14 @@ export class Peers {
     this.announce();
   }
 
+  /** A member that is not connected may be at this address. Its hello has to prove it. */
+  hint(id: NodeId, address: string): void {
+    const membership = this.#membership();
+    if (membership === undefined || !isMember(membership, id) || this.#connected.has(id)) return;
+    this.#addresses.seen(id, address);
+    this.announce();
+  }
+
   /** For how long peers have been connected without sending anything. */
   get unheardMs(): number {
     return this.#heardAt === undefined ? 0 : this.#options.environment.now() - this.#heardAt;

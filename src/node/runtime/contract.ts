@@ -2,11 +2,18 @@
  * The interface of a node, and everything it takes from outside, so that a simulation can provide
  * it.
  */
-import type { Consistency, HoldfastError, LogLevel, StateVerification } from '../../base/index.ts';
+import type {
+  Consistency,
+  HoldfastError,
+  LogLevel,
+  ReplicaStatus,
+  ReplicaSummary,
+  StateVerification,
+} from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Entry, Member, Membership, NodeId, Role } from '../../raft/index.ts';
-import type { StateBudget, Transport } from '../../transport/index.ts';
+import type { Offer, Placement, StateBudget, Transport } from '../../transport/index.ts';
 import type { CallClock } from './call-clock.ts';
 import type { StateMachine } from './state-machine.ts';
 
@@ -157,6 +164,8 @@ export interface NodeOptions {
   readonly settings: NodeSettings;
   /** The memory that this node has for the state; absent: it does not limit the state. */
   readonly stateBudget?: StateBudget | undefined;
+  /** While this node leads, the membership follows the replicas that offer themselves. */
+  readonly autopilot?: { readonly voters: number } | undefined;
   /** Keeps the cluster at its level until an operator raises it. */
   readonly holdLevel?: boolean;
   /** The tokens of the parts of log entries that are not applied: see `EntrySkips`. */
@@ -176,6 +185,16 @@ export interface NodeOptions {
   readonly onLeadership?: ((term: number | undefined) => void) | undefined;
   /** The node cannot continue (broken invariant, failed restore) and has stopped itself. */
   readonly onFatal?: (error: HoldfastError) => void;
+}
+
+/** What a replica needs of its node. */
+export interface AutopilotCalls {
+  /** Takes an offer of this cluster, or of none. Returns undefined unless this node leads. */
+  place(offer: Offer): Placement | undefined;
+  /** All replicas; undefined unless this node leads. */
+  replicas(): readonly ReplicaSummary[] | undefined;
+  /** A replica of this cluster was found at this address, which the membership may not have. */
+  peerAt(id: string, address: string): void;
 }
 
 export type Answer =
@@ -286,7 +305,10 @@ export interface NodeStatus {
   /** This node was removed from the cluster, and knows it. */
   readonly removed?: true;
   readonly address: string;
-  readonly role: Role | 'joining' | 'stopped';
+  /** `spare`: a replica that holds no data. */
+  readonly role: Role | 'joining' | 'stopped' | 'spare';
+  /** Only for a replica that was started with `discover`. */
+  readonly replica?: ReplicaStatus;
   readonly term: number;
   readonly leader: NodeId | undefined;
   readonly leaderAddress: string | undefined;
@@ -434,6 +456,8 @@ export interface RaftNode {
   unreplayed?(): AsyncIterable<readonly Entry[]>;
   /** The members by their ids. Another object after each change. Absent: not known. */
   readonly members?: Membership['members'] | undefined;
+  /** Absent without the option `autopilot`, and until this node takes part in its cluster. */
+  readonly autopilot?: AutopilotCalls | undefined;
   /** Resolves when this node knows a leader; rejects with `no-leader` after the timeout. */
   waitForLeader(options?: CallOptions): Promise<NodeId>;
   /**

@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import type { Guest } from '../../registry/index.ts';
+import { RegistryStateMachine, type Guest, type RegistryLimits } from '../../registry/index.ts';
 
 /** What a node needs of a state machine's definition. */
 export interface MachineSource {
@@ -31,6 +31,14 @@ export function checkMachines(machines: Machines = {}): readonly MachineSource[]
 /** Makes the state machines of one replica, by their names. */
 export function guestsOf(machines: readonly MachineSource[]): ReadonlyMap<string, Guest> {
   return new Map(machines.map(({ name = '', guest }) => [name, guest() as Guest]));
+}
+
+/** A registry with the code of these machines, and no data. */
+export function emptyRegistry(options: {
+  readonly limits: Partial<RegistryLimits>;
+  readonly machines: readonly MachineSource[];
+}): RegistryStateMachine {
+  return new RegistryStateMachine({ limits: options.limits, machines: guestsOf(options.machines) });
 }
 
 function invalid(key: string, rule: string): HoldfastError {

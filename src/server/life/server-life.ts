@@ -8,7 +8,7 @@ import {
   type NodeOptions,
   type RaftNode,
 } from '../../node/index.ts';
-import { oneLine, type HoldfastError } from '../../base/index.ts';
+import { oneLine, type HoldfastError, type ReplicaStatus } from '../../base/index.ts';
 import type { ConnectionTracker } from '../../connections/index.ts';
 import { type RegistryLimits, RegistryStateMachine } from '../../registry/index.ts';
 import {
@@ -47,6 +47,13 @@ export interface ServerHooks {
   readonly onStarting?: (node: RaftNode) => void;
   /** Receives the connections to the node's port that speak HTTP; without it they are closed. */
   readonly onHttp?: ((socket: Socket) => void) | undefined;
+  /** Present if the node is that of a replica, whose port it shares. */
+  readonly replica?: {
+    readonly voters: number;
+    readonly acceptor: TcpTransportOptions['acceptor'];
+    readonly joins: NodeOptions['joins'];
+    readonly status: () => ReplicaStatus;
+  };
 }
 
 export interface ServerLife {
@@ -100,6 +107,7 @@ export function assembleLife(life: LifeOptions): ServerLife {
     notes: wallClock,
     environment,
     settings,
+    autopilot: hooks.replica,
     holdLevel: resolved.holdLevel,
     skipEntries: resolved.skipEntries,
     stateBudget: stateBudget(settings.maxStateBytes),
@@ -130,6 +138,7 @@ export function assembleLife(life: LifeOptions): ServerLife {
     room: settings,
     maintain,
     examine: hooks.examine,
+    replica: hooks.replica?.status,
     peerRule: ruleOf(secured.tls, id),
     previousLevel: life.previousLevel,
     tls: secured.tls,
@@ -169,6 +178,7 @@ function transportOf(
     ...port,
     onClient: (connection) => service().serveClient(connection),
     onHttp: hooks.onHttp,
+    acceptor: hooks.replica?.acceptor,
   });
 }
 

@@ -70,7 +70,8 @@ export async function startServer(
     await audit?.close();
     throw error;
   }
-  const startLog = new StartLog(resolved.id, log, options);
+  // A replica logs by itself why it is not ready.
+  const startLog = hooks.replica ? undefined : new StartLog(resolved.id, log, options);
   const abort = (): void => void server.stop();
   addAbortListener(options.signal, abort);
   try {
@@ -79,7 +80,7 @@ export async function startServer(
     await server.stop();
     throw startError(error, options.signal);
   } finally {
-    startLog.end();
+    startLog?.end();
     removeAbortListener(options.signal, abort);
   }
   return server;
@@ -121,7 +122,7 @@ class Server implements RunningServer {
     this.#hooks = hooks;
     this.#audit = audit;
     this.#auditLog = audit && new AuditLog(audit, () => environment.date?.() ?? dateNow());
-    this.#life = this.#assemble(resolved.peers);
+    this.#life = this.#assemble(resolved.peers, hooks.replica?.joins);
     const life = (): ServerLife => this.#life;
     this.#maintenance = new Maintenance({
       get life() {

@@ -59,6 +59,7 @@ export function reportOf(status: NodeStatus, around: Surroundings): StatusReport
     ready: status.ready === true,
     ...(status.missing === undefined ? {} : { missing: status.missing }),
     ...(status.removed === true ? { removed: true } : {}),
+    ...(status.replica && { replica: status.replica }),
     members: membersOf(status),
     ...timeoutOf(status),
     ...levelOf(status),
@@ -72,7 +73,11 @@ export function reportOf(status: NodeStatus, around: Surroundings): StatusReport
 
 export function membersOf(status: NodeStatus): MemberStatus[] {
   const { membership } = status;
-  if (membership === undefined) return [];
+  if (membership === undefined) {
+    return (status.replica?.replicas ?? []).map(({ id, address, role }) => {
+      return { id, address, role: role === 'voter' ? 'voter' : 'learner' };
+    });
+  }
   const voting = new Set([...membership.voters, ...membership.outgoing]);
   return Object.entries(membership.members).map(([id, member]) => {
     const role = voting.has(id as NodeStatus['id']) ? 'voter' : 'learner';

@@ -5,8 +5,10 @@ import {
   levelForCommand,
   MAX_BATCH_BYTES,
   MAX_PART_BYTES,
+  rightsChangeIn,
 } from '../../registry/index.ts';
-import type { RegistryLimits, RegistryStateMachine, useOfCommand } from '../../registry/index.ts';
+import type { RegistryLimits, useOfCommand } from '../../registry/index.ts';
+import type { ConversationContext } from './conversation-context.ts';
 import { readCommand } from './read-command.ts';
 import { errorOfRejection, tooLarge } from './request-rules.ts';
 
@@ -61,13 +63,22 @@ function changedLimits(bytes: Uint8Array): Partial<RegistryLimits> | undefined {
  * lists of a short command cost little, so they are left to `apply`.
  */
 export function checkForLog(
-  registry: RegistryStateMachine,
+  { registry, keepsAccessOpen }: Pick<ConversationContext, 'registry' | 'keepsAccessOpen'>,
   bytes: Uint8Array,
 ): HoldfastError | undefined {
+  if (keepsAccessOpen === true && registry.rights.isOpen && rightsChangeIn(bytes) === 'guests') {
+    return needsCertificates();
+  }
   const needed = levelForCommand(bytes);
   if (needed > registry.level) return tooEarly(needed, registry.level);
   const rejection = bytes.length <= MAX_PART_BYTES ? undefined : registry.checkItems(bytes);
   return rejection === undefined ? registry.leaderSide.reject(bytes) : errorOfRejection(rejection);
+}
+
+function needsCertificates(): HoldfastError {
+  const rule = 'without certificates, whoever reaches a replica can join the cluster and read all';
+  const remedy = 'deploy the replicas with tls and ca before access is closed';
+  return new HoldfastError('invalid-argument', `${rule}: ${remedy}`);
 }
 
 function tooEarly(needed: number, level: number): HoldfastError {

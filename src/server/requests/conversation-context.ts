@@ -63,6 +63,8 @@ export interface ConversationContext {
   named(client: ConnectedClient, login: number): ConnectedClient;
   /** As far as the login may see it. */
   statusReport(login: number): StatusReport;
+  /** The node is that of a replica without certificates, whose own registry is a guest. */
+  readonly keepsAccessOpen?: boolean;
   readonly maintain: Maintain;
   /** Absent: nothing can be asked. */
   readonly examine: Examine | undefined;

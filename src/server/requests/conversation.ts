@@ -290,8 +290,7 @@ export class Conversation implements RequestEnds {
   }
 
   #propose(request: RequestOf<'propose'>, open: OpenRequest): void {
-    const check = (): HoldfastError | undefined =>
-      checkForLog(this.#context.registry, request.command);
+    const check = (): HoldfastError | undefined => checkForLog(this.#context, request.command);
     if (!this.#isUncertain && check() === undefined) return this.#proposeNow(request, open);
     this.#onceCurrent(request, open, () => {
       const rejection = check();

@@ -19,7 +19,7 @@ import { decodePeerMessage } from '../message-codec.ts';
 import type { Envelope } from '../message-fields.ts';
 import { isSameStore, refuseRival } from '../rival.ts';
 import { LifeCheck } from './life-check.ts';
-import type { Introduction } from './listener.ts';
+import type { Introduction } from './introduction.ts';
 import type { TcpLimits } from './options.ts';
 import type { PeerJudge } from './peer-judge.ts';
 import type { StrangerNotices } from './stranger-notices.ts';

@@ -8,21 +8,11 @@ import {
   readHello,
   refuseHello,
   UNKNOWN_HELLO,
-  type FrameDecoder,
-  type Hello,
   type WireError,
 } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
+import type { Acceptor, Introduction } from './introduction.ts';
 import type { TlsOptions } from './options.ts';
-
-/** A connection whose hello was read. Its socket is paused. */
-export interface Introduction {
-  readonly socket: Socket;
-  readonly hello: Hello;
-  readonly decoder: FrameDecoder;
-  /** IP address of the other side. */
-  readonly remote: string;
-}
 
 export interface ListenerOptions {
   readonly host: string;
@@ -55,7 +45,7 @@ function httpRefusal(body: string): string {
 }
 
 /** The port of a node: accepts all connections and reads their hello. */
-export class Listener {
+export class Listener implements Acceptor {
   readonly #options: ListenerOptions;
   readonly #port: Port;
 

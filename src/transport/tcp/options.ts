@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import type { ConnectionTracker } from '../../connections/index.ts';
 import type { ClientHello, FrameDecoder } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
+import type { Acceptor, Introduction } from './introduction.ts';
 
 /** Every limit and interval of the transport. Names contain the units. */
 export interface TcpLimits {
@@ -93,6 +94,8 @@ export interface TcpTransportOptions {
   readonly port: number;
   readonly environment: TransportEnvironment;
   readonly tls?: TlsOptions;
+  /** Takes connections from a port that is open already, in place of `host` and `port`. */
+  readonly acceptor?: ((introduced: (introduction: Introduction) => void) => Acceptor) | undefined;
   /** Tracks the connections of this port with those of the node's others; by default a new one. */
   readonly connections?: ConnectionTracker | undefined;
   /**

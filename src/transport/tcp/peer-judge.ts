@@ -7,6 +7,7 @@ import type { Socket } from 'node:net';
 import type { NodeId } from '../../raft/index.ts';
 import { dateNow } from '../../system/index.ts';
 import {
+  haveSameNames,
   hostOf,
   isIssuedBy,
   namesHost,
@@ -213,10 +214,8 @@ export class PeerJudge<Connection extends Judged = Socket> {
     return this.#options.joinToken === undefined && this.#isOwn(certificate);
   }
 
-  #isOwn({ subject, subjectAltName }: NodeCertificate): boolean {
-    return this.#own.some((own) => {
-      return subject === own.subject && subjectAltName === own.subjectAltName;
-    });
+  #isOwn(certificate: NodeCertificate): boolean {
+    return this.#own.some((own) => haveSameNames(certificate, own));
   }
 
   /** Why the peer's join token does not let it in; undefined when it does. */

@@ -1,21 +1,15 @@
 import type { Socket } from 'node:net';
-import { HoldfastError, MalformedBytesError, unreachable } from '../../base/index.ts';
-import { connectionOf, ConnectionTracker } from '../../connections/index.ts';
+import { HoldfastError, unreachable } from '../../base/index.ts';
+import { ConnectionTracker } from '../../connections/index.ts';
 import type { NodeId } from '../../raft/index.ts';
-import {
-  decodeClientHello,
-  formatAddress,
-  refuseClient,
-  refuseHello,
-  type ClientHello,
-  type Hello,
-  type Refusal,
-} from '../../wire/index.ts';
+import { formatAddress, type Refusal } from '../../wire/index.ts';
 import type { PeerIdentity, PeerMessage, Transport, TransportHandlers } from '../contract.ts';
+import { acceptClient } from './accept-client.ts';
 import { DescriptorWatch } from './descriptor-watch.ts';
 import { ExpiryWatch } from './expiry-watch.ts';
 import { InboundStreams } from './inbound-streams.ts';
-import { Listener, type Introduction } from './listener.ts';
+import { rejectHello, type Acceptor, type Introduction } from './introduction.ts';
+import { Listener } from './listener.ts';
 import { DEFAULT_TCP_LIMITS, type TcpLimits, type TcpTransportOptions } from './options.ts';
 import { PeerJudge } from './peer-judge.ts';
 import { PeerLink } from './peer-link.ts';
@@ -27,6 +21,10 @@ import { tryAnew } from './trial-connection.ts';
 const REFUSALS_BEFORE_ASKING = 5;
 const MAX_DOUBLINGS = 10;
 const TOO_EARLY: Refusal = { code: 'no-leader', reason: 'it is still opening its store' };
+const NO_OFFERS: Refusal = {
+  code: 'configuration-mismatch',
+  reason: 'it has fixed peers: restart it with `discover` on its present store',
+};
 
 /**
  * Connects nodes over TCP or TLS. One port takes peers, snapshot streams and clients; the hello
@@ -49,7 +47,7 @@ export class TcpTransport implements Transport {
   #cancelAsking: (() => void) | undefined = undefined;
   #timesAsked = 0;
   readonly #notices = new StrangerNotices((line) => this.#handlers?.notice(line));
-  #listener: Listener | undefined = undefined;
+  #listener: Acceptor | undefined = undefined;
   #listening: Promise<void> | undefined = undefined;
   #closing: Promise<void> | undefined = undefined;
   /** Something was sent since the last flush. */
@@ -76,17 +74,20 @@ export class TcpTransport implements Transport {
 
   #listen(): Promise<void> {
     if (this.#listening !== undefined) return this.#listening;
-    const { host, port, tls, onHttp, environment } = this.#options;
-    const listener = new Listener({
-      host,
-      port,
-      tls,
-      environment,
-      tracker: this.#connections,
-      introduced: (introduction) => this.#introduced(introduction),
-      http: onHttp,
-      notice: (line) => this.#handlers?.notice(line),
-    });
+    const { host, port, tls, onHttp, environment, acceptor } = this.#options;
+    const introduced = (introduction: Introduction): void => this.#introduced(introduction);
+    const listener =
+      acceptor?.(introduced) ??
+      new Listener({
+        host,
+        port,
+        tls,
+        environment,
+        tracker: this.#connections,
+        introduced,
+        http: onHttp,
+        notice: (line) => this.#handlers?.notice(line),
+      });
     this.#listener = listener;
     this.#listening = listener.listen().catch((error: unknown) => {
       this.#listening = undefined;
@@ -252,7 +253,7 @@ export class TcpTransport implements Transport {
       return;
     }
     if (inbound === undefined || handlers === undefined) {
-      refuse(introduction, TOO_EARLY);
+      rejectHello(introduction, TOO_EARLY);
       return;
     }
     const { streamKind } = introduction.hello;
@@ -262,23 +263,14 @@ export class TcpTransport implements Transport {
         inbound.accept(introduction);
         return;
       case 'client':
-        this.#acceptClient(introduction, handlers.identity().clusterName);
+        acceptClient(introduction, handlers.identity().clusterName, this.#options.onClient);
+        return;
+      case 'offer':
+        rejectHello(introduction, NO_OFFERS);
         return;
       default:
         unreachable(streamKind);
     }
-  }
-
-  #acceptClient(introduction: Introduction, clusterName: string): void {
-    const { socket, hello, decoder, remote } = introduction;
-    const { onClient } = this.#options;
-    const judged = judgeClient(hello, clusterName, onClient !== undefined);
-    if (judged.type === 'fits') {
-      onClient?.({ socket, hello: judged.hello, version: hello.version, decoder });
-      return;
-    }
-    const { reason } = judged.refusal;
-    refuse(introduction, judged.refusal, `refused a client from ${remote}: ${reason}`);
   }
 
   /** The node's handlers, which are no longer called once the transport closes. */
@@ -310,39 +302,9 @@ export class TcpTransport implements Transport {
   }
 }
 
-function refuse({ socket, hello }: Introduction, refusal: Refusal, line?: string): void {
-  connectionOf(socket).reject(line);
-  refuseHello(socket, hello, refusal);
-}
-
 function hasClosed(socket: Socket): Promise<void> {
   if (socket.closed) return Promise.resolve();
   return new Promise((resolve) => {
     socket.once('close', () => resolve());
   });
-}
-
-const NO_CLIENTS =
-  'this node serves no clients: it runs a state machine of its own; ask the program it is part of';
-
-type ClientJudgement =
-  | { readonly type: 'fits'; readonly hello: ClientHello }
-  | { readonly type: 'refused'; readonly refusal: Refusal };
-
-function judgeClient(
-  { payload, version }: Hello,
-  clusterName: string,
-  clientsServed: boolean,
-): ClientJudgement {
-  try {
-    const hello = decodeClientHello(payload, version);
-    const refusal = clientsServed
-      ? refuseClient(hello, clusterName)
-      : { code: 'invalid-argument', reason: NO_CLIENTS };
-    return refusal === undefined ? { type: 'fits', hello } : { type: 'refused', refusal };
-  } catch (error) {
-    if (!(error instanceof MalformedBytesError)) throw error;
-    const reason = `unreadable hello: ${error.message}`;
-    return { type: 'refused', refusal: { code: 'wrong-version', reason } };
-  }
 }

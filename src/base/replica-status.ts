@@ -1,0 +1,42 @@
+/** What the status says about a cluster of identical replicas. */
+
+/**
+ * - `voter`: holds the data, and votes.
+ * - `standby`: holds the data as a learner, so that it can take a vote over at once.
+ * - `spare`: holds no data, and is a client of the others.
+ */
+export const REPLICA_ROLES = ['voter', 'standby', 'spare'] as const;
+export type ReplicaRole = (typeof REPLICA_ROLES)[number];
+
+/**
+ * - `up`: responds, and is to stay.
+ * - `filling`: responds, and still receives the data.
+ * - `unreachable`: does not respond to the leader.
+ * - `leaving`: was told to stop, and hands its role over.
+ */
+export const REPLICA_STATES = ['up', 'filling', 'unreachable', 'leaving'] as const;
+export type ReplicaState = (typeof REPLICA_STATES)[number];
+
+/** One replica, as the leader sees it. */
+export interface ReplicaSummary {
+  readonly id: string;
+  readonly address: string;
+  /** '' if it was started without one. */
+  readonly zone: string;
+  readonly role: ReplicaRole;
+  readonly state: ReplicaState;
+}
+
+/** The place of one replica in its cluster. */
+export interface ReplicaStatus {
+  readonly role: ReplicaRole;
+  readonly zone: string;
+  /** Why it is not ready; '' once `start` has resolved. */
+  readonly waitsFor: string;
+  /** Names another cluster that was found among the discovered addresses; '' if there is none. */
+  readonly otherCluster: string;
+  /** The number of voters that the cluster is to have. */
+  readonly wantedVoters: number;
+  /** On the leader all replicas. On the others the members, as the leader last reported them. */
+  readonly replicas: readonly ReplicaSummary[];
+}

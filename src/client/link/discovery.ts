@@ -1,0 +1,86 @@
+/** Turns the option `discover` into a function that returns addresses. */
+import { lookup, Resolver } from 'node:dns/promises';
+import { HoldfastError, oneLine } from '../../base/index.ts';
+import { formatAddress, hostOf, parseAddress } from '../../wire/index.ts';
+import type { Discover } from '../api/connect.ts';
+
+export type Discovery = () => Promise<readonly string[]>;
+
+/** `dns:NAME:PORT` or `srv:NAME`, each also with `//SERVER/` after the scheme. */
+const DNS_NAME = /^(dns|srv):(?:\/\/([^/]*)\/)?(.+)$/;
+const NO_RECORDS: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA']);
+const RULE = "discover is 'dns:NAME:PORT', 'srv:NAME', a list of host:port, or a function";
+
+/** @throws HoldfastError `invalid-argument` */
+export function discoveryOf(discover: Discover): Discovery {
+  if (typeof discover === 'function') return async () => checked(await discover());
+  if (typeof discover !== 'string') {
+    const addresses = checked(discover);
+    if (addresses.length === 0) throw invalid('discover lists no address');
+    return () => Promise.resolve(addresses);
+  }
+  const [, scheme, server, name] = DNS_NAME.exec(discover) ?? [];
+  if (name === undefined || (hostOf(name) === undefined) === (scheme === 'dns')) {
+    throw invalid(`${RULE}; not '${oneLine(discover, 100)}'`);
+  }
+  const resolver = server ? resolverAt(server) : undefined;
+  if (scheme === 'srv') {
+    return async () => {
+      const records = await orNone((resolver ?? new Resolver()).resolveSrv(name));
+      return checked(records.map(({ name: host, port }) => formatAddress({ host, port })));
+    };
+  }
+  const { host, port } = parseAddress(name);
+  return async () => {
+    // A replica listens at one address, so a name with both kinds gives only those of IPv4.
+    const first = await addressesOf(host, 4, resolver);
+    const hosts = first.length > 0 ? first : await addressesOf(host, 6, resolver);
+    return checked(hosts.map((one) => formatAddress({ host: one, port })));
+  };
+}
+
+/** Without a server, the system resolves the name: it knows search domains and `/etc/hosts`. */
+async function addressesOf(
+  host: string,
+  family: 4 | 6,
+  resolver: Resolver | undefined,
+): Promise<readonly string[]> {
+  if (resolver !== undefined) {
+    return await orNone(family === 4 ? resolver.resolve4(host) : resolver.resolve6(host));
+  }
+  const found = await orNone(lookup(host, { all: true, family }));
+  return found.map(({ address }) => address);
+}
+
+function resolverAt(server: string): Resolver {
+  const resolver = new Resolver({ timeout: 1_000, tries: 2 });
+  try {
+    resolver.setServers([server]);
+  } catch {
+    throw invalid(`discover: the DNS server '${oneLine(server, 100)}' is no IP address`);
+  }
+  return resolver;
+}
+
+/** A name without records has no replicas yet. */
+async function orNone<T>(records: Promise<T[]>): Promise<T[]> {
+  try {
+    return await records;
+  } catch (error) {
+    if (NO_RECORDS.has((error as NodeJS.ErrnoException).code)) return [];
+    throw error;
+  }
+}
+
+function checked(addresses: unknown): readonly string[] {
+  if (!Array.isArray(addresses)) throw invalid(`${RULE} that returns such a list`);
+  for (const address of addresses) {
+    if (typeof address === 'string' && hostOf(address) !== undefined) continue;
+    throw invalid(`discover: '${oneLine(String(address), 100)}' is not host:port`);
+  }
+  return [...new Set<string>(addresses)];
+}
+
+function invalid(message: string): HoldfastError {
+  return new HoldfastError('invalid-argument', message);
+}

@@ -1,0 +1,100 @@
+/** The options of a replica, and their rules. */
+import { z } from 'zod';
+import { HoldfastError } from '../../base/index.ts';
+import { parseDuration, type Discover, type Duration } from '../../client/index.ts';
+import { discoveryOf, type Discovery } from '../../client/link/discovery.ts';
+import { addressSchema, describeIssues, plainRules } from '../../protocol/index.ts';
+import { httpPlace } from '../../http/index.ts';
+import { resolveOptions, type ResolvedOptions } from '../../server/life/server-options.ts';
+import type { RegistryNodeSetup } from '../registry-node.ts';
+
+/** What replicas have in place of `id` and `peers`. */
+export interface DiscoveryOptions {
+  /** Where to find all replicas, this one and those that are not ready included. */
+  readonly discover: Discover;
+  /**
+   * Whether a new, empty cluster may be bootstrapped when none is found; a date: only until then.
+   * With `true`, a service that has lost all its stores begins anew. That suits locks and caches.
+   * For data that matter, give a date shortly after the first deploy.
+   */
+  readonly create: boolean | Date;
+  /** How many replicas vote: 3 by default, or 5 to survive the loss of two at once. */
+  readonly voters?: number;
+  /** The zone or host of this replica. The voters are spread over as many as there are. */
+  readonly zone?: string | undefined;
+  /**
+   * How long `stop` waits for other replicas to take the data over; 20 s by default. The
+   * orchestrator's grace period must be longer.
+   */
+  readonly handOver?: Duration;
+  /** The file of a backup with which a new cluster begins, in place of an empty state. */
+  readonly restore?: string | undefined;
+  /**
+   * Where to listen, `host:port`. Absent: at the first discovered address that belongs to this
+   * machine and is free.
+   */
+  readonly listen?: string;
+}
+
+export type ReplicaSetup = DiscoveryOptions & Omit<RegistryNodeSetup, 'id' | 'peers' | 'listen'>;
+
+export interface ResolvedDiscovery {
+  /** The other options, checked before the replica has an id and an address. */
+  readonly node: Pick<ResolvedOptions, 'settings' | 'serviceLimits'>;
+  readonly discovery: Discovery;
+  readonly createUntil: number;
+  readonly voters: number;
+  readonly zone: string;
+  readonly handOverMs: number;
+  readonly restore: string | undefined;
+}
+
+const ANY_ADDRESS = 'replica.invalid:1';
+const MAX_ZONE_CHARS = 255;
+const CREATE_RULE =
+  'create is true, false, or the Date until which a new cluster may be bootstrapped. With true, ' +
+  'a service that has lost all its stores begins empty';
+
+const schema = z.object({
+  create: z.union([z.boolean(), z.date()], CREATE_RULE),
+  voters: z.literal([1, 3, 5, 7], 'voters is 3 or 5; 1 and 7 work, too').default(3),
+  zone: z
+    .string('zone is text')
+    .max(MAX_ZONE_CHARS, `zone has at most ${MAX_ZONE_CHARS} characters`)
+    .default(''),
+  listen: addressSchema
+    .refine((one) => !one.endsWith(':0'), 'nobody can discover port 0')
+    .optional(),
+  advertise: addressSchema.optional(),
+  restore: z
+    .string('restore is the name of a backup file')
+    .min(1, 'restore is not empty')
+    .optional(),
+});
+
+/** @throws HoldfastError `invalid-argument` */
+export function resolveDiscovery(options: ReplicaSetup): ResolvedDiscovery {
+  const parsed = schema.safeParse(options, plainRules);
+  if (!parsed.success) throw new HoldfastError('invalid-argument', describeIssues(parsed.error));
+  const { create, voters, zone } = parsed.data;
+  const { tls, handOver = '20s' } = options;
+  if (tls?.joinToken !== undefined || (tls?.peerCertificates ?? 'id') !== 'id') {
+    const rule = 'replicas share one certificate, and need neither peerCertificates nor joinToken';
+    throw new HoldfastError('invalid-argument', `tls: ${rule}`);
+  }
+  const { listen = ANY_ADDRESS } = options;
+  httpPlace(options.http, listen);
+  return {
+    node: resolveOptions({ ...options, id: 'a', peers: {}, listen, advertise: ANY_ADDRESS }),
+    discovery: discoveryOf(options.discover),
+    createUntil: create instanceof Date ? create.getTime() : create ? Infinity : -Infinity,
+    voters,
+    zone,
+    handOverMs: handOverMs(handOver),
+    restore: options.restore,
+  };
+}
+
+export function handOverMs(handOver: Duration): number {
+  return handOver === 0 ? 0 : parseDuration(handOver, 'handOver');
+}

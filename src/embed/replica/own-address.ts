@@ -1,0 +1,79 @@
+/** Finds the address of this replica among those that discovery lists. */
+import { createServer } from 'node:net';
+import { HoldfastError, messageOf } from '../../base/index.ts';
+import { systemClientEnvironment } from '../../client/index.ts';
+import type { Discovery } from '../../client/link/discovery.ts';
+import { pause } from '../../client/time/waiting.ts';
+import type { Environment } from '../../node/index.ts';
+import { refuseAborted } from '../../server/life/start-server.ts';
+import { parseAddress } from '../../wire/index.ts';
+import type { ReplicaSetup } from './options.ts';
+
+const RETRY_MS = 500;
+const FIRST_WARNING_MS = 8_000;
+const NEXT_WARNING_MS = 30_000;
+const ANY_INTERFACE: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
+
+export interface OwnAddress {
+  readonly listen: string;
+  readonly advertise: string;
+}
+
+/**
+ * Calls `open` with the address. Without one in the options, it waits until discovery lists an
+ * address at which this process can listen, and goes on if another process takes that one first.
+ */
+export async function openAtOwnAddress<T>(
+  { listen, advertise, signal }: Pick<ReplicaSetup, 'listen' | 'advertise' | 'signal'>,
+  discovery: Discovery,
+  environment: Environment,
+  open: (own: OwnAddress) => Promise<T>,
+): Promise<T> {
+  const where = listen === undefined ? undefined : parseAddress(listen);
+  if (advertise !== undefined) return await open({ listen: listen ?? advertise, advertise });
+  if (listen !== undefined && !ANY_INTERFACE.has(where!.host)) {
+    return await open({ listen, advertise: listen });
+  }
+  let warnAtMs = environment.now() + FIRST_WARNING_MS;
+  for (;;) {
+    let why = 'discovery lists no free address of this machine';
+    const listed = await discovery().catch((error: unknown) => {
+      if (error instanceof HoldfastError) throw error;
+      why = `discovery fails: ${messageOf(error)}`;
+      return [];
+    });
+    for (const address of listed) {
+      if (where !== undefined && parseAddress(address).port !== where.port) continue;
+      const fault = await tryListening(address);
+      // With `listen` no other port will do, so `open` reports that it is in use.
+      if (fault !== undefined && (listen === undefined || fault !== 'EADDRINUSE')) continue;
+      try {
+        return await open({ listen: listen ?? address, advertise: address });
+      } catch (error) {
+        const isTaken = error instanceof HoldfastError && error.code === 'address-in-use';
+        if (listen !== undefined || !isTaken || (await tryListening(address)) === undefined)
+          throw error;
+      }
+    }
+    if (environment.now() >= warnAtMs) {
+      warnAtMs = environment.now() + NEXT_WARNING_MS;
+      const remedy =
+        'It must list replicas that are not ready, too: in Kubernetes, use a headless service ' +
+        'with publishNotReadyAddresses. Or set advertise';
+      environment.log('warn', `this replica does not know its address: ${why}. ${remedy}`);
+    }
+    await pause(RETRY_MS, systemClientEnvironment, signal);
+    refuseAborted(signal);
+  }
+}
+
+/** Resolves to the system's error code if this process cannot listen there. */
+function tryListening(address: string): Promise<string | undefined> {
+  return new Promise((resolve) => {
+    const server = createServer((socket) => socket.destroy());
+    server.once('error', ({ code = '' }: NodeJS.ErrnoException) => resolve(code));
+    server.listen({ ...parseAddress(address), exclusive: true }, () => {
+      server.close(() => resolve(undefined));
+    });
+  });
+}

@@ -1,0 +1,35 @@
+import { REPLICA_ROLES, type ReplicaStatus } from '../../base/index.ts';
+import { gauge, type Metric } from '../../metrics/index.ts';
+
+/** `isLeader`: only the leader knows all replicas. */
+export function replicaMetrics(status: ReplicaStatus, isLeader: boolean): Metric[] {
+  const serving = status.replicas.filter(({ state }) => state === 'up' || state === 'leaving');
+  const count = (role: string): number => serving.filter((one) => one.role === role).length;
+  return [
+    gauge(
+      'holdfast_replica_role',
+      '1 for the role of this replica.',
+      byRole((role) => Number(role === status.role)),
+    ),
+    gauge(
+      'holdfast_replica_ready',
+      '1 once the start of this replica has resolved.',
+      Number(status.waitsFor === ''),
+    ),
+    gauge(
+      'holdfast_replica_other_cluster',
+      '1 while another cluster is found among the discovered addresses.',
+      Number(status.otherCluster !== ''),
+    ),
+    gauge('holdfast_replica_wanted_voters', 'The option `voters`.', status.wantedVoters),
+    gauge(
+      'holdfast_replicas',
+      'On the leader: the replicas that serve in each role.',
+      isLeader ? byRole(count) : [],
+    ),
+  ];
+}
+
+function byRole(value: (role: string) => number): Metric['samples'] {
+  return REPLICA_ROLES.map((role) => ({ labels: { role }, value: value(role) }));
+}

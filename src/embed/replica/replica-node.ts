@@ -1,0 +1,289 @@
+/** `Holdfast.start` with `discover`: the same calls in every role. */
+import { hostname } from 'node:os';
+import { HoldfastError } from '../../base/index.ts';
+import { connectWith } from '../../client/connect.ts';
+import type {
+  BackupOptions,
+  CallOptions,
+  HoldfastClient,
+  MemberStatus,
+} from '../../client/index.ts';
+import type { NewMember, Registry, Verification, VerifyOptions } from '../../client/index.ts';
+import { systemClientEnvironment } from '../../client/index.ts';
+import { pause } from '../../client/time/waiting.ts';
+import { registrySettings } from '../../client/values/settings.ts';
+import type { Metric } from '../../metrics/index.ts';
+import { KeptLog, systemEnvironment } from '../../node/index.ts';
+import type { Environment, LogLevel, NodeStatus } from '../../node/index.ts';
+import { readStoredMember } from '../../replica/index.ts';
+import { membersOf } from '../../server/index.ts';
+import { refuseAborted, startError } from '../../server/life/start-server.ts';
+import { addAbortListener, removeAbortListener } from '../../system/index.ts';
+import type { CertificateTexts } from '../../transport/index.ts';
+import {
+  callOptions,
+  renewableTls,
+  renewCertificates,
+  type WaitOptions,
+} from '../embedded-node.ts';
+import type { LeadershipOptions, NodeLeadership } from '../leaderships.ts';
+import { LocalMachines, type LocalDefinition } from '../local-machines.ts';
+import { openFronts, type Fronts, type HoldfastNode, type StopOptions } from '../registry-node.ts';
+import {
+  handOverMs,
+  resolveDiscovery,
+  type ReplicaSetup,
+  type ResolvedDiscovery,
+} from './options.ts';
+import { openAtOwnAddress } from './own-address.ts';
+import { ReplicaProcess } from './replica-process.ts';
+
+const LEADER_POLL_MS = 20;
+const MAX_HOST_CHARS = 50;
+const RANDOM_CHARS = 8;
+
+export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
+  const { signal } = given;
+  const discovery = resolveDiscovery(given);
+  registrySettings(given.registry ?? {});
+  const log = new KeptLog(given);
+  const environment = systemEnvironment(log);
+  const tls = renewableTls(given.tls && { ...given.tls, peerCertificates: 'id' });
+  let node: ReplicaNode | undefined;
+  const abort = (): void => void node?.stop();
+  try {
+    refuseAborted(signal);
+    const stored = await readStoredMember(given.store, environment);
+    const id = stored.id ?? newId(environment);
+    node = await openAtOwnAddress(given, discovery.discovery, environment, async (own) => {
+      refuseAborted(signal);
+      const setup = { ...given, ...own, id, peers: {}, ...(tls && { tls }) };
+      const fronts = await openFronts(setup, log);
+      const around = { discovery, environment, fronts, storedClusterId: stored.clusterId };
+      try {
+        const process = new ReplicaProcess({ ...around, node: setup });
+        await process.open();
+        return new ReplicaNode(process, fronts, discovery, given);
+      } catch (error) {
+        fronts.front.close();
+        throw error;
+      }
+    });
+    refuseAborted(signal);
+    addAbortListener(signal, abort);
+    await node.becomeReady();
+    refuseAborted(signal);
+    return node;
+  } catch (error) {
+    await node?.stop();
+    throw startError(error, signal);
+  } finally {
+    removeAbortListener(signal, abort);
+  }
+}
+
+/** The host's name tells operators which replica it is. The rest makes it unique. */
+function newId(environment: Environment): string {
+  const [name = ''] = /[A-Za-z0-9][\w-]*/.exec(hostname()) ?? ['replica'];
+  return `${name.slice(0, MAX_HOST_CHARS)}-${environment.newId().slice(0, RANDOM_CHARS)}`;
+}
+
+class ReplicaNode implements HoldfastNode {
+  readonly id: string;
+  readonly address: string;
+  readonly stopped: Promise<HoldfastError | undefined>;
+  readonly #process: ReplicaProcess;
+  readonly #fronts: Fronts;
+  readonly #discovery: ResolvedDiscovery;
+  readonly #setup: ReplicaSetup;
+  readonly #machines: LocalMachines;
+  /** A client over the network, so that sessions outlive changes of role. Set by `becomeReady`. */
+  #client!: HoldfastClient;
+  #finishing: Promise<void> | undefined;
+
+  constructor(
+    process: ReplicaProcess,
+    fronts: Fronts,
+    discovery: ResolvedDiscovery,
+    setup: ReplicaSetup,
+  ) {
+    this.id = process.resolved.id;
+    this.address = process.resolved.address;
+    this.#process = process;
+    this.#fronts = fronts;
+    this.#discovery = discovery;
+    this.#setup = setup;
+    this.#machines = new LocalMachines(
+      () => process.served?.server.registry ?? process.emptyRegistry,
+      process.leaderships,
+      (text) => fronts.log.write('warn', text),
+    );
+    this.stopped = process.replica.ended.then(async (why) => {
+      await process.close();
+      await this.#finish();
+      return why;
+    });
+  }
+
+  async becomeReady(): Promise<void> {
+    const { replica, resolved } = this.#process;
+    await replica.ready;
+    if (this.#finishing !== undefined) throw new HoldfastError('stopped', 'it was stopped');
+    this.#client = connectWith({
+      endpoints: [],
+      discovery: () => {
+        const members = replica.members.map(({ address }) => address);
+        return Promise.resolve([...new Set([this.address, ...members])]);
+      },
+      clusterName: resolved.clusterName,
+      clusterId: replica.clusterId,
+      tls: this.#fronts.tls,
+      login: {},
+      registry: registrySettings(this.#setup.registry ?? {}),
+    });
+    await this.#checkAccess();
+  }
+
+  /** Without certificates the replica's own registry is a guest, and anybody can join. */
+  async #checkAccess(): Promise<void> {
+    if (this.#fronts.tls?.ca !== undefined) return;
+    const statuses = await this.#client.status();
+    if (!statuses.some(({ status }) => status?.open !== undefined)) return;
+    const rule = 'access to this cluster is closed, so its replicas need a shared certificate';
+    throw new HoldfastError('configuration-mismatch', `${rule}: give all of them tls with ca`);
+  }
+
+  get registry(): Registry {
+    return this.#client.registry;
+  }
+
+  machine<Calls>(definition: LocalDefinition<Calls>): Calls {
+    return this.#client.machine(this.#machines.withLocal(definition));
+  }
+
+  status(): NodeStatus {
+    return this.#process.status();
+  }
+
+  metrics(): readonly Metric[] {
+    return this.#process.metrics();
+  }
+
+  get logLevel(): LogLevel {
+    return this.#fronts.log.level;
+  }
+
+  set logLevel(level: LogLevel) {
+    this.#fronts.log.level = level;
+  }
+
+  log(level: LogLevel, line: string): void {
+    this.#fronts.log.write(level, line);
+  }
+
+  members(): readonly MemberStatus[] {
+    return membersOf(this.status());
+  }
+
+  addMember(member: NewMember, options?: WaitOptions): Promise<void> {
+    return this.#client.addMember(member, options);
+  }
+
+  promote(id: string, options?: WaitOptions): Promise<void> {
+    return this.#client.promote(id, options);
+  }
+
+  demote(id: string, options?: WaitOptions): Promise<void> {
+    return this.#client.demote(id, options);
+  }
+
+  removeMember(id: string, options?: WaitOptions): Promise<void> {
+    return this.#client.removeMember(id, options);
+  }
+
+  raiseLevel(options?: WaitOptions): Promise<void> {
+    return this.#client.raiseLevel(options);
+  }
+
+  transfer(to?: string, options?: WaitOptions): Promise<void> {
+    return this.#client.transfer(to, options);
+  }
+
+  backup(options?: BackupOptions): AsyncIterable<Uint8Array> {
+    return (this.#process.served?.node ?? this.#client).backup(options);
+  }
+
+  verify(options?: VerifyOptions): Promise<Verification> {
+    return this.#client.verify(options);
+  }
+
+  quarantine(id: string, options?: CallOptions): Promise<void> {
+    return this.#client.quarantine(id, options);
+  }
+
+  endQuarantine(id: string, options?: CallOptions): Promise<void> {
+    return this.#client.endQuarantine(id, options);
+  }
+
+  reinstall(id: string, options?: CallOptions): Promise<void> {
+    return this.#client.reinstall(id, options);
+  }
+
+  async waitForLeader(options?: WaitOptions): Promise<string> {
+    const { requestTimeoutMs } = this.#discovery.node.settings;
+    const environment = systemClientEnvironment;
+    const deadlineMs = environment.now() + (callOptions(options).timeoutMs ?? requestTimeoutMs);
+    for (;;) {
+      const { leader, role } = this.status();
+      if (role === 'stopped') throw new HoldfastError('stopped', `${this.id} is not running`);
+      if (leader !== undefined) return leader;
+      if (environment.now() >= deadlineMs) {
+        throw new HoldfastError('no-leader', `${this.id} knows no leader yet`);
+      }
+      await pause(LEADER_POLL_MS, environment, undefined);
+    }
+  }
+
+  leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership> {
+    return this.#process.leaderships.read(options);
+  }
+
+  async saveSnapshot(): Promise<number> {
+    const node = this.#process.served?.node;
+    if (node !== undefined) return await node.saveSnapshot();
+    throw new HoldfastError('invalid-argument', `${this.id} is a spare, and holds no data to save`);
+  }
+
+  get certificateExpiresAt(): number | undefined {
+    return this.#fronts.tls?.expiresAt;
+  }
+
+  renewCertificates(tls: CertificateTexts): void {
+    renewCertificates(this.#fronts.tls, tls, this);
+  }
+
+  async stop(options?: StopOptions): Promise<void> {
+    const given = options?.handOver;
+    const forMs = given === undefined ? this.#discovery.handOverMs : handOverMs(given);
+    const untilMs = systemClientEnvironment.now() + forMs;
+    await this.#finish();
+    // The orchestrator's grace period has begun with this call.
+    this.#process.replica.leave(Math.max(0, Math.ceil(untilMs - systemClientEnvironment.now())));
+    await this.stopped;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  /** Finishes the effects that run, and gives the locks back. */
+  #finish(): Promise<void> {
+    this.#finishing ??= (async (): Promise<void> => {
+      const effects = this.#machines.stop();
+      if (effects !== undefined) await effects;
+      this.#process.leaderships.end();
+      await (this.#client as HoldfastClient | undefined)?.close();
+    })();
+    return this.#finishing;
+  }
+}

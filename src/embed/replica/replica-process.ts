@@ -1,0 +1,244 @@
+/** The real surroundings of a `Replica`: its port, its store, and the nodes that it starts. */
+import { NEWEST_LEVEL, RELEASE } from '../../base/index.ts';
+import type { HttpNode } from '../../http/index.ts';
+import type { Metric } from '../../metrics/index.ts';
+import type { Environment, NodeStatus, RaftNode } from '../../node/index.ts';
+import type { StatusReport } from '../../protocol/index.ts';
+import { OWN_SEED_ADDRESS, plantEmptySeed, Replica } from '../../replica/index.ts';
+import type { HostedNode, NodeStart, ReplicaSettings } from '../../replica/index.ts';
+import {
+  DEFAULT_SERVICE_LIMITS,
+  emptyRegistry,
+  reportOf,
+  serveAsSpare,
+} from '../../server/index.ts';
+import type { RunningServer } from '../../server/index.ts';
+import { resolveOptions, type ResolvedOptions } from '../../server/life/server-options.ts';
+import { OfferClient, ReplicaPort } from '../../transport/index.ts';
+import { Leaderships } from '../leaderships.ts';
+import { processMetrics } from '../process-metrics.ts';
+import { serveRegistry, type Fronts, type RegistryNodeSetup } from '../registry-node.ts';
+import type { ServedRegistry } from '../registry-node.ts';
+import { restoreBackup } from '../restore-backup.ts';
+import type { ResolvedDiscovery } from './options.ts';
+import { replicaMetrics } from './replica-metrics.ts';
+
+export interface ReplicaProcessOptions {
+  /** The options of each node that this replica starts. */
+  readonly node: RegistryNodeSetup;
+  readonly discovery: ResolvedDiscovery;
+  readonly storedClusterId: string;
+  readonly environment: Environment;
+  readonly fronts: Fronts;
+}
+
+export class ReplicaProcess {
+  readonly replica: Replica;
+  readonly leaderships: Leaderships;
+  readonly resolved: ResolvedOptions;
+  /** Has the code of the state machines while no node has. */
+  readonly emptyRegistry: RunningServer['registry'];
+  readonly #options: ReplicaProcessOptions;
+  readonly #port: ReplicaPort;
+  readonly #offers: OfferClient;
+  /** The node that starts or runs. */
+  #raft: RaftNode | undefined;
+  #served: ServedRegistry | undefined;
+  #isClosed = false;
+
+  constructor(options: ReplicaProcessOptions) {
+    const { node, environment, fronts } = options;
+    this.#options = options;
+    this.resolved = resolveOptions(node);
+    this.emptyRegistry = emptyRegistry(this.resolved);
+    this.leaderships = new Leaderships(node.id);
+    const { clusterName, listen, serviceLimits } = this.resolved;
+    const { maxFrameBytes } = { ...DEFAULT_SERVICE_LIMITS, ...serviceLimits };
+    const streams = { clusterName, tls: fronts.tls, environment };
+    this.#offers = new OfferClient(streams);
+    this.#port = new ReplicaPort({
+      ...streams,
+      ...listen,
+      tracker: fronts.front.connections,
+      http: fronts.front.onHttp,
+      notice: (line) => environment.log('warn', line, true),
+      onOffer: (offer) => this.replica.respond(offer),
+      onClient: (client) => serveAsSpare(client, maxFrameBytes, () => this.#spareReport()),
+    });
+    this.replica = new Replica(this.#settings(), {
+      environment,
+      discover: options.discovery.discovery,
+      send: (address, offer, done) => this.#offers.send(address, offer, done),
+      startNode: (start) => this.#startNode(start),
+      emptyStore: () => node.store.destroy(),
+    });
+  }
+
+  /** The node, once it takes part in the cluster. */
+  get served(): ServedRegistry | undefined {
+    return this.#served;
+  }
+
+  /** Rejects with `address-in-use` or `invalid-argument`. */
+  async open(): Promise<void> {
+    await this.#port.listen();
+    this.#show(undefined);
+    this.replica.start();
+  }
+
+  /** To be called once the replica has ended. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.leaderships.end();
+    this.#offers.close();
+    this.#options.fronts.etcd?.close();
+    this.#options.fronts.front.close();
+    await this.#port.close();
+  }
+
+  status(): NodeStatus {
+    const replica = this.replica.status();
+    if (this.#raft !== undefined) return { ...this.#raft.status(), replica };
+    const { id, address } = this.resolved;
+    const { clusterId, leaderAddress, members } = this.replica;
+    const leader = members.find((one) => one.address === leaderAddress)?.id as NodeStatus['leader'];
+    const indexes = {
+      commitIndex: 0,
+      appliedIndex: 0,
+      snapshotIndex: 0,
+      firstIndex: 0,
+      lastIndex: 0,
+    };
+    return {
+      id,
+      address,
+      role: this.#isClosed ? 'stopped' : 'spare',
+      ready: !this.#isClosed && replica.waitsFor === '',
+      term: 0,
+      leader,
+      leaderAddress,
+      ...indexes,
+      clusterTime: 0,
+      clusterId,
+      storeId: '',
+      store: this.#options.node.store.kind,
+      membership: undefined,
+      transferTo: undefined,
+      unhealthy: replica.waitsFor || undefined,
+      pendingCommands: 0,
+      replica,
+    };
+  }
+
+  metrics(): readonly Metric[] {
+    if (this.#served !== undefined) return this.#served.view.metrics();
+    const { front, tls } = this.#options.fronts;
+    return [...front.connections.metrics(), ...processMetrics(tls?.expiresAt), ...this.#own()];
+  }
+
+  #own(): Metric[] {
+    return replicaMetrics(this.replica.status(), this.#raft?.status().role === 'leader');
+  }
+
+  #settings(): ReplicaSettings {
+    const { discovery, storedClusterId } = this.#options;
+    const { id, address, holdLevel: holdsLevel } = this.resolved;
+    const { zone, voters, createUntil } = discovery;
+    const machines = [...this.emptyRegistry.machines.known];
+    const versions = { release: RELEASE, newestLevel: NEWEST_LEVEL, holdsLevel, machines };
+    return { id, address, zone, voters, createUntil, storedClusterId, versions };
+  }
+
+  #spareReport(): StatusReport {
+    const { clusterName } = this.resolved;
+    const certificate = this.#options.fronts.tls?.warning;
+    return reportOf(this.status(), { revision: 0, clusterName, certificate });
+  }
+
+  /** HTTP shows the node while there is one. Readiness is always that of the replica. */
+  #show(served: ServedRegistry | undefined): void {
+    this.#served = served;
+    const readiness: HttpNode['readiness'] = () => {
+      return [{ name: 'replica', fault: this.replica.status().waitsFor || undefined }];
+    };
+    if (served !== undefined) {
+      this.#options.fronts.front.started(Object.assign(served.view, { readiness }));
+      return;
+    }
+    const { id, address } = this.resolved;
+    this.#options.fronts.front.started({
+      readiness,
+      level: () => NEWEST_LEVEL,
+      metrics: () => this.metrics(),
+      status: () => this.#spareReport(),
+      members: () => Promise.resolve([{ id, address, status: this.#spareReport() }]),
+    });
+  }
+
+  #startNode(start: NodeStart): HostedNode {
+    const aborted = new AbortController();
+    let raft: RaftNode | undefined;
+    const serving = this.#serve(start, aborted.signal, (node) => (raft = this.#raft = node)).then(
+      (served) => {
+        void served.node.stopped.then((why) => why && this.replica.fail(why));
+        return served;
+      },
+      (error: unknown) => void (aborted.signal.aborted || this.replica.fail(error)),
+    );
+    return {
+      get raft() {
+        return raft;
+      },
+      stop: async (isRemoved) => {
+        aborted.abort();
+        const served = await serving;
+        if (isRemoved) await served?.stopRemoved();
+        else await served?.node.stop();
+        this.#raft = undefined;
+        this.#show(undefined);
+      },
+    };
+  }
+
+  async #serve(
+    start: NodeStart,
+    signal: AbortSignal,
+    onStarting: (node: RaftNode) => void,
+  ): Promise<ServedRegistry> {
+    const { node, fronts, discovery, environment } = this.#options;
+    const isNew = start.type === 'bootstrap';
+    if (isNew) await this.#plantSeed();
+    const peers = isNew ? { [node.id]: this.resolved.address } : {};
+    const served = await serveRegistry({ ...node, peers, signal }, fronts, {
+      onStarting,
+      onLeadership: (term) => this.leaderships.changed(term),
+      metrics: () => this.#own(),
+      replica: {
+        voters: discovery.voters,
+        acceptor: this.#port.attach,
+        joins: start.type === 'join' ? start.cluster : undefined,
+        status: () => this.replica.status(),
+      },
+    });
+    this.#show(served);
+    if (isNew) {
+      const state = discovery.restore === undefined ? 'with no data' : 'from the backup';
+      const text = `no cluster was found, so this replica has bootstrapped a new one ${state}`;
+      environment.log('warn', `${text}: ${this.replica.clusterId}`);
+    }
+    return served;
+  }
+
+  async #plantSeed(): Promise<void> {
+    const { node, discovery, environment } = this.#options;
+    const { id, clusterName } = this.resolved;
+    const { store } = node;
+    const { restore: file } = discovery;
+    if (file === undefined) {
+      const state = emptyRegistry({ ...this.resolved, machines: [] }).snapshot();
+      await plantEmptySeed(store, this.resolved, state, environment);
+    } else {
+      await restoreBackup({ file, store, id, clusterName, peers: { [id]: OWN_SEED_ADDRESS } });
+    }
+  }
+}

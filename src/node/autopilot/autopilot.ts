@@ -1,0 +1,196 @@
+/** On the leader, makes the membership follow the replicas that offer themselves. */
+import { releaseOf, type ReplicaSummary } from '../../base/index.ts';
+import { isJoint, levelOf, memberOf } from '../../raft/index.ts';
+import type { Member, NodeId, Raft, RaftStatus, Term } from '../../raft/index.ts';
+import type { Offer, Placement } from '../../transport/index.ts';
+import type { Known } from '../members/cluster-level.ts';
+import type { Peers } from '../members/peers.ts';
+import type { AutopilotCalls, NodeOptions } from '../runtime/contract.ts';
+import { plan, type Candidate, type Plan } from './plan.ts';
+import { Roster, summaryOf } from './roster.ts';
+
+const PLAN_EVERY_MS = 50;
+/**
+ * A new leader first collects offers. Otherwise it might see the replicas that leave before those
+ * that stay. The same holds after its own process has stood still.
+ */
+const COLLECT_MS = 1_500;
+const STALL_MS = 1_000;
+/** A transfer holds writes up, so one that fails is not repeated at once. */
+const TRANSFER_AGAIN_MS = 5_000;
+
+const UNKNOWN_SPARE: Known = { id: 'a spare' as NodeId, identity: undefined, isSpare: true };
+
+/** What is known for one term of this leader. It is never stored. */
+interface Leadership {
+  readonly term: Term;
+  readonly roster: Roster;
+  planFromMs: number;
+  transferFromMs: number;
+  tickedAtMs: number;
+  replicas: readonly Candidate[];
+  /** The replicas that the last plan waits for; undefined before the first plan. */
+  pending: readonly NodeId[] | undefined;
+}
+
+export class Autopilot implements AutopilotCalls {
+  readonly #options: NodeOptions;
+  readonly #seats: number;
+  readonly #raft: Raft;
+  readonly #peers: Peers;
+  readonly #stamp: () => number;
+  #last: Leadership | undefined;
+
+  constructor(options: NodeOptions, seats: number, raft: Raft, peers: Peers, stamp: () => number) {
+    this.#options = options;
+    this.#seats = seats;
+    this.#raft = raft;
+    this.#peers = peers;
+    this.#stamp = stamp;
+  }
+
+  /** Undefined unless this node leads. */
+  #leadership(): Leadership | undefined {
+    const { role, term } = this.#raft;
+    if (role !== 'leader') return undefined;
+    if (this.#last?.term === term) return this.#last;
+    const nowMs = this.#options.environment.now();
+    this.#last = {
+      term,
+      roster: new Roster((id) => this.#peers.connected(id) !== undefined),
+      planFromMs: nowMs + COLLECT_MS,
+      transferFromMs: 0,
+      tickedAtMs: nowMs - PLAN_EVERY_MS,
+      replicas: [],
+      pending: undefined,
+    };
+    return this.#last;
+  }
+
+  place(offer: Offer): Placement | undefined {
+    const leadership = this.#leadership();
+    if (leadership === undefined) return undefined;
+    const lacks = this.#lacks(offer);
+    const nowMs = this.#options.environment.now();
+    // A replica that cannot hold the data counts as one that leaves.
+    const isKnown = leadership.roster.add(lacks ? { ...offer, state: 'leaving' } : offer, nowMs);
+    const { membership, membershipIndex, commitIndex } = this.#raft.status();
+    const isRemoved =
+      memberOf(membership, offer.id as NodeId) === undefined && membershipIndex <= commitIndex;
+    return {
+      members: this.#members(leadership),
+      removedAt: isRemoved ? commitIndex : 0,
+      waitsFor: isKnown ? waitsFor(leadership, offer) : 'the cluster has too many replicas',
+      lacks,
+      wantedVoters: this.#seats,
+    };
+  }
+
+  replicas(): readonly ReplicaSummary[] | undefined {
+    return this.#leadership()?.replicas.map(summaryOf);
+  }
+
+  peerAt(id: string, address: string): void {
+    this.#peers.hint(id as NodeId, address);
+  }
+
+  /** Versions rise only when the spares have them too, since any may have to hold the data. */
+  spares(): Known[] {
+    const leadership = this.#leadership();
+    if (leadership === undefined) return [];
+    // The only member is the replica that has bootstrapped the cluster, or the last one.
+    const isAlone = Object.keys(this.#raft.membership.members).length === 1;
+    if (!isAlone && this.#options.environment.now() < leadership.planFromMs) return [UNKNOWN_SPARE];
+    return leadership.roster.spares(this.#raft).map((offer) => {
+      const { id, release, newestLevel, holdsLevel } = offer;
+      const versions = { release, newestLevel, holdsLevel, machines: new Map(offer.machines) };
+      const identity = { ...versions, proposedConfiguration: undefined };
+      return { id: id as NodeId, identity, isSpare: true };
+    });
+  }
+
+  tick(nowMs: number): void {
+    const leadership = this.#leadership();
+    if (leadership === undefined || nowMs - leadership.tickedAtMs < PLAN_EVERY_MS) return;
+    const hasStalled = nowMs - leadership.tickedAtMs > STALL_MS;
+    leadership.tickedAtMs = nowMs;
+    if (hasStalled) leadership.planFromMs = nowMs + COLLECT_MS;
+    const status = this.#raft.status();
+    leadership.replicas = leadership.roster.update(status, nowMs);
+    leadership.pending = undefined;
+    if (nowMs < leadership.planFromMs) return;
+    const { membership, membershipIndex, commitIndex } = status;
+    if (isJoint(membership) || membershipIndex > commitIndex) return;
+    const next = plan(leadership.replicas, this.#seats);
+    leadership.pending = next.pending;
+    if (!this.#propose(status, leadership.replicas, next)) this.#passOnIfLeaving(leadership, nowMs);
+  }
+
+  /** Returns false if nothing is to change. A rejected change is planned again. */
+  #propose({ membership }: RaftStatus, replicas: readonly Candidate[], next: Plan): boolean {
+    const { voters, standbys: learners } = next;
+    const members: Record<NodeId, Member> = {};
+    for (const { id, address } of replicas) {
+      if (!voters.includes(id) && !learners.includes(id)) continue;
+      members[id] = memberOf(membership, id) ?? { address, storeId: '' };
+    }
+    const promotable = membership.promotable.filter((id) => learners.includes(id));
+    const target = { voters, learners, promotable, members };
+    const result = this.#raft.changeMembership(target, this.#stamp());
+    if (result.type !== 'appended') return result.reason !== 'unchanged';
+    for (const { id, address, role, state } of replicas) {
+      const isLost = state === 'dead' || state === 'replaced';
+      if (role !== 'voter' || !isLost || voters.includes(id)) continue;
+      const text = `the voter ${id} at ${address} is gone without a hand-over, and is removed`;
+      this.#options.environment.log('warn', text);
+    }
+    return true;
+  }
+
+  /** A leaving replica no longer handles effects, so it leads only if no other voter stays. */
+  #passOnIfLeaving(leadership: Leadership, nowMs: number): void {
+    const voters = leadership.replicas.filter(({ role }) => role === 'voter');
+    const staying = voters.filter(({ state, isFilled }) => state === 'up' && isFilled);
+    const isLeaving = voters.some(({ id, state }) => id === this.#options.id && state !== 'up');
+    if (!isLeaving || staying[0] === undefined || nowMs < leadership.transferFromMs) return;
+    leadership.transferFromMs = nowMs + TRANSFER_AGAIN_MS;
+    this.#raft.transfer(staying[0].id);
+  }
+
+  /** The members in the log, which may be newer than the last plan. */
+  #members({ replicas }: Leadership): ReplicaSummary[] {
+    const { members, voters, outgoing } = this.#raft.membership;
+    return Object.entries(members).map(([id, { address }]) => {
+      const known = replicas.find((one) => one.id === id);
+      const role = [...voters, ...outgoing].includes(id as NodeId) ? 'voter' : 'standby';
+      if (known === undefined) return { id, address, zone: '', role, state: 'filling' };
+      return summaryOf({ ...known, role });
+    });
+  }
+
+  #lacks({ release, newestLevel, machines }: Offer): string {
+    const level = levelOf(this.#raft.membership);
+    if (newestLevel < level) {
+      const remedy = `deploy release ${releaseOf(level)} or later`;
+      return `it runs release ${release}, but the cluster is at level ${level}: ${remedy}`;
+    }
+    const known = new Map(machines);
+    for (const [name, version] of this.#options.stateMachine.machines?.inForce ?? []) {
+      const own = known.get(name) ?? 0;
+      if (own >= version) continue;
+      const has = own === 0 ? 'lacks that machine' : `has version ${own}`;
+      const remedy = 'deploy code that has it, since a version is never taken back';
+      return `the cluster uses version ${version} of machine ${name}, and it ${has}: ${remedy}`;
+    }
+    return '';
+  }
+}
+
+function waitsFor({ roster, replicas, pending }: Leadership, { id, address }: Offer): string {
+  if (roster.isShunned(id)) {
+    return `the leader cannot reach it at ${address}: open that port, or set advertise`;
+  }
+  const isPlanned = replicas.some((one) => one.id === id && one.state === 'up');
+  if (pending === undefined || !isPlanned) return 'the leader has not planned with it yet';
+  return pending.length === 0 ? '' : `the data are not on ${pending.join(', ')} yet`;
+}

@@ -1,0 +1,136 @@
+/** The policy of a cluster of identical replicas: who votes, and who else holds the data. */
+import type { ReplicaRole } from '../../base/index.ts';
+import type { NodeId } from '../../raft/index.ts';
+
+/** An orchestrator stops the old replicas within this time after their successors became ready. */
+const DEPLOY_MS = 60_000;
+/** So many of a deploy's new replicas hold the data before the first of them is ready. */
+const NEW_COPIES = 2;
+const ROLE_ORDER: readonly ReplicaRole[] = ['voter', 'standby', 'spare'];
+
+export interface Candidate {
+  readonly id: NodeId;
+  readonly address: string;
+  readonly zone: string;
+  readonly role: ReplicaRole;
+  /**
+   * - `quiet`: it does not respond just now. `dead`: it has not for long.
+   * - `replaced`: it does not respond, and another replica has its address.
+   * - `late`: it is leaving, and cannot wait much longer.
+   */
+  readonly state: 'up' | 'quiet' | 'dead' | 'replaced' | 'leaving' | 'late';
+  /** It responds, and holds what is committed. */
+  readonly isFilled: boolean;
+  readonly uptimeMs: number;
+  /** How long it has been ready; 0 before that. */
+  readonly readyMs: number;
+}
+
+export interface Plan {
+  readonly voters: readonly NodeId[];
+  readonly standbys: readonly NodeId[];
+  /** The replicas that are to vote or to hold the data, and do not yet. */
+  readonly pending: readonly NodeId[];
+}
+
+/** Returns the next membership. It is safe to reach from the present one in one joint change. */
+export function plan(replicas: readonly Candidate[], seats: number): Plan {
+  const wanted = wantedMembers(replicas, seats);
+  const successors = wanted.slice(0, seats);
+  const voters = nextVoters(replicas, successors, seats);
+  // Two members at one address would get each other's connections.
+  const isFree = (one: Candidate): boolean =>
+    voters.every(({ address }) => address !== one.address);
+  const isPending = (one: Candidate): boolean =>
+    !one.isFilled || (successors.includes(one) && one.role !== 'voter');
+  return {
+    voters: idsOf(voters),
+    standbys: idsOf(wanted.filter((one) => !voters.includes(one) && isFree(one))),
+    pending: idsOf(wanted.filter(isPending)),
+  };
+}
+
+/** The replicas that are to hold the data, those that are to vote first. */
+function wantedMembers(replicas: readonly Candidate[], seats: number): Candidate[] {
+  const staying = replicas.filter(({ state, role }) => {
+    return state === 'up' || (state === 'quiet' && role !== 'spare');
+  });
+  const voters = staying.filter(({ role }) => role === 'voter');
+  // A vote moves to a better zone only while every voter responds.
+  const wanted = voters.some(({ state }) => state === 'quiet')
+    ? voters.toSorted(byPreference([])).slice(0, seats)
+    : [];
+  const fillTo = (size: number, pool: readonly Candidate[]): void => {
+    while (wanted.length < size) {
+      const [best] = pool.filter((one) => !wanted.includes(one)).toSorted(byPreference(wanted));
+      if (best === undefined) return;
+      wanted.push(best);
+    }
+  };
+  fillTo(seats, staying);
+  const newest = newestOf(staying);
+  const copies = wanted.filter((one) => newest.includes(one)).length;
+  fillTo(wanted.length + NEW_COPIES - copies, newest);
+  fillTo(seats + 1, staying);
+  return wanted;
+}
+
+/**
+ * Prefers the zone with the fewest members, then replicas that hold the data already, then the
+ * oldest, which is least likely to run a release that crashes.
+ */
+function byPreference(chosen: readonly Candidate[]): (a: Candidate, b: Candidate) => number {
+  const isInDoubt = ({ state, role }: Candidate): number =>
+    Number(state === 'quiet' && role !== 'voter');
+  const inZone = ({ zone }: Candidate): number => chosen.filter((one) => one.zone === zone).length;
+  return (a, b) =>
+    isInDoubt(a) - isInDoubt(b) ||
+    inZone(a) - inZone(b) ||
+    ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role) ||
+    Number(b.isFilled) - Number(a.isFilled) ||
+    b.uptimeMs - a.uptimeMs ||
+    (a.id < b.id ? -1 : 1);
+}
+
+/**
+ * The replicas of a deploy that may be under way, which may stop all others at once: the two
+ * youngest, and those that were not ready yet when these started.
+ */
+function newestOf(replicas: readonly Candidate[]): Candidate[] {
+  const recent = replicas
+    .filter(({ state, readyMs }) => state === 'up' && readyMs < DEPLOY_MS)
+    .toSorted((a, b) => a.uptimeMs - b.uptimeMs);
+  const sinceMs = recent.slice(0, NEW_COPIES).at(-1)?.uptimeMs ?? 0;
+  return recent.filter(({ readyMs }) => readyMs <= sinceMs);
+}
+
+/** The voters change once all successors are filled, or when a voter cannot wait for that. */
+function nextVoters(
+  replicas: readonly Candidate[],
+  successors: readonly Candidate[],
+  seats: number,
+): readonly Candidate[] {
+  const present = replicas.filter(({ role }) => role === 'voter');
+  const next = successors.filter(({ role, isFilled }) => role === 'voter' || isFilled);
+  if (next.length === successors.length || present.some(({ state }) => state === 'late')) {
+    // Silence alone never makes the cluster smaller: the voter may return.
+    for (const one of present.filter(({ state }) => state === 'dead')) {
+      if (next.length < seats && hasMajority([...next, one], isUp)) next.push(one);
+    }
+    if (hasMajority(next, isUp)) return next;
+  }
+  const remaining = present.filter(({ state }) => state !== 'replaced');
+  return hasMajority(remaining, ({ isFilled }) => isFilled) ? remaining : present;
+}
+
+function isUp({ state }: Candidate): boolean {
+  return state === 'up';
+}
+
+function hasMajority(voters: readonly Candidate[], test: (one: Candidate) => boolean): boolean {
+  return 2 * voters.filter(test).length > voters.length;
+}
+
+function idsOf(replicas: readonly Candidate[]): NodeId[] {
+  return replicas.map(({ id }) => id);
+}

@@ -1,0 +1,136 @@
+/** What one leader knows of the replicas: their offers, and whether the members respond. */
+import type { ReplicaRole, ReplicaState, ReplicaSummary } from '../../base/index.ts';
+import { hasStore, isVoter, memberOf } from '../../raft/index.ts';
+import type { Member, NodeId, RaftStatus } from '../../raft/index.ts';
+import type { Offer } from '../../transport/index.ts';
+import type { Candidate } from './plan.ts';
+
+/** A spare or a standby that has been silent for so long gives way to other replicas. */
+const QUIET_MS = 3_000;
+/** With disks that end with their replicas, a longer wait is the greater risk. */
+const DEAD_MS = 10_000;
+/** A replica that makes offers, but that the leader could not reach, gets no data for so long. */
+const SHUN_MS = 30_000;
+const MAX_REPLICAS = 1_000;
+/** The age of a member that makes no offers, such as one with fixed peers. */
+const OLDEST_MS = Number.MAX_SAFE_INTEGER;
+
+interface Received {
+  readonly offer: Offer;
+  readonly atMs: number;
+}
+
+export class Roster {
+  readonly #isConnected: (id: NodeId) => boolean;
+  readonly #offers = new Map<NodeId, Received>();
+  /** When each member last responded to Raft, or became known to this leader. */
+  readonly #respondedAt = new Map<NodeId, number>();
+  readonly #shunnedUntil = new Map<NodeId, number>();
+
+  constructor(isConnected: (id: NodeId) => boolean) {
+    this.#isConnected = isConnected;
+  }
+
+  /** Returns false if there are too many replicas. */
+  add(offer: Offer, nowMs: number): boolean {
+    const id = offer.id as NodeId;
+    if (!this.#offers.has(id) && this.#offers.size >= MAX_REPLICAS) return false;
+    this.#offers.set(id, { offer, atMs: nowMs });
+    return true;
+  }
+
+  /** The last offer of each replica that is no member, unless it has left or is dead. */
+  spares(raft: Pick<RaftStatus, 'membership'>): Offer[] {
+    return Array.from(this.#offers.values(), ({ offer }) => offer).filter(({ id, state }) => {
+      return state === 'up' && memberOf(raft.membership, id as NodeId) === undefined;
+    });
+  }
+
+  isShunned(id: string): boolean {
+    return this.#shunnedUntil.has(id as NodeId);
+  }
+
+  /** Forgets what is outdated, and returns the members and the spares. */
+  update(raft: RaftStatus, nowMs: number): Candidate[] {
+    const { members } = raft.membership;
+    const isMember = (id: NodeId): boolean => Object.hasOwn(members, id);
+    const newestAt = new Map<string, Received>();
+    for (const received of this.#offers.values()) {
+      const { address } = received.offer;
+      if (received.atMs > (newestAt.get(address)?.atMs ?? -1)) newestAt.set(address, received);
+    }
+    for (const [id, received] of this.#offers) {
+      const isOver = nowMs - received.atMs > DEAD_MS;
+      const isReplaced = newestAt.get(received.offer.address) !== received;
+      if (!isMember(id) && (isOver || isReplaced)) this.#offers.delete(id);
+    }
+    for (const id of this.#respondedAt.keys()) if (!isMember(id)) this.#respondedAt.delete(id);
+    for (const [id, atMs] of this.#shunnedUntil) if (nowMs > atMs) this.#shunnedUntil.delete(id);
+    const ofMembers = (Object.entries(members) as [NodeId, Member][]).map(([id, member]) => {
+      const address = this.#offers.get(id)?.offer.address ?? member.address;
+      const isTaken = (newestAt.get(address)?.offer.id ?? id) !== id;
+      return { ...this.#member(raft, id, isTaken, nowMs), address };
+    });
+    return [...ofMembers, ...this.spares(raft).map(({ id }) => this.#spare(id as NodeId, nowMs))];
+  }
+
+  #spare(id: NodeId, nowMs: number): Candidate {
+    const { offer, atMs } = this.#offers.get(id)!;
+    const state = nowMs - atMs > QUIET_MS || this.isShunned(id) ? 'quiet' : 'up';
+    const { address } = offer;
+    return { ...this.#offered(id, nowMs), address, role: 'spare', state, isFilled: false };
+  }
+
+  /** A member is judged by its responses to Raft, since it may make no offers. */
+  #member(
+    raft: RaftStatus,
+    id: NodeId,
+    isTaken: boolean,
+    nowMs: number,
+  ): Omit<Candidate, 'address'> {
+    const member = raft.membership.members[id]!;
+    const progress = raft.progress[id];
+    const isSelf = id === raft.id;
+    const responds = isSelf || (progress?.recentlyActive === true && this.#isConnected(id));
+    if (responds || !this.#respondedAt.has(id)) this.#respondedAt.set(id, nowMs);
+    const silentMs = nowMs - this.#respondedAt.get(id)!;
+    const role: ReplicaRole = isVoter(raft.membership, id) ? 'voter' : 'standby';
+    const { state: offered = 'up', isFilled = true } = this.#offers.get(id)?.offer ?? {};
+    const holdsLog = isSelf || (progress?.state === 'replicate' && hasStore(member));
+    let state: Candidate['state'] = offered;
+    if (!responds && isTaken) state = 'replaced';
+    // A replica that was killed during its hand-over may be followed by the others.
+    else if (offered !== 'up') state = silentMs > QUIET_MS ? 'late' : offered;
+    else if (silentMs > DEAD_MS) state = 'dead';
+    else if (!responds && (role === 'voter' || silentMs > QUIET_MS)) state = 'quiet';
+    const isUnreached = silentMs > QUIET_MS && progress?.match === 0;
+    if (isUnreached && role !== 'voter') this.#shunnedUntil.set(id, nowMs + SHUN_MS);
+    else if (responds) this.#shunnedUntil.delete(id);
+    return {
+      ...this.#offered(id, nowMs),
+      role,
+      state,
+      isFilled: responds && holdsLog && isFilled && member.standsDown !== true,
+    };
+  }
+
+  #offered(id: NodeId, nowMs: number): Pick<Candidate, 'id' | 'zone' | 'uptimeMs' | 'readyMs'> {
+    const received = this.#offers.get(id);
+    if (received === undefined) return { id, zone: '', uptimeMs: OLDEST_MS, readyMs: OLDEST_MS };
+    const { zone, uptimeMs, readyMs } = received.offer;
+    const ageMs = nowMs - received.atMs;
+    const sinceReadyMs = readyMs === undefined ? 0 : readyMs + ageMs;
+    return { id, zone, uptimeMs: uptimeMs + ageMs, readyMs: sinceReadyMs };
+  }
+}
+
+export function summaryOf(candidate: Candidate): ReplicaSummary {
+  const { id, address, zone, role } = candidate;
+  return { id, address, zone, role, state: shownState(candidate) };
+}
+
+function shownState({ state, role, isFilled }: Candidate): ReplicaState {
+  if (state === 'leaving' || state === 'late') return 'leaving';
+  if (state !== 'up') return 'unreachable';
+  return isFilled || role === 'spare' ? 'up' : 'filling';
+}

@@ -1,0 +1,4 @@
+/** One of many identical processes: finds or bootstraps its cluster, and follows the leader. */
+export type { HostedNode, NodeStart, ReplicaHost, ReplicaSettings } from './contract.ts';
+export { Replica } from './replica.ts';
+export { OWN_SEED_ADDRESS, plantEmptySeed, readStoredMember } from './stored-member.ts';

@@ -1,0 +1,58 @@
+/** The addresses at which other replicas may run, and what each has last responded. */
+import type { KnownAddress, OfferResult } from '../transport/index.ts';
+
+/** A silent address may be that of a member, so it is kept this long after discovery drops it. */
+const FORGET_MS = 30_000;
+const MAX_ADDRESSES = 2_000;
+
+export interface Neighbor {
+  readonly address: string;
+  /** When it last responded, made an offer or was discovered, here or at another replica. */
+  heardAtMs: number;
+  /** Undefined until it is asked. */
+  result: OfferResult | undefined;
+  /** When the offer of `result` was sent. */
+  resultAtMs: number;
+  askedAtMs: number;
+  isAsked: boolean;
+}
+
+export class Neighbors {
+  readonly #own: string;
+  readonly #all = new Map<string, Neighbor>();
+
+  constructor(ownAddress: string) {
+    this.#own = ownAddress;
+  }
+
+  all(): Neighbor[] {
+    return [...this.#all.values()];
+  }
+
+  get(address: string): Neighbor | undefined {
+    return this.#all.get(address);
+  }
+
+  /** Notes that a replica was, or was said to be, at this address at that time. */
+  heard(address: string, atMs: number): void {
+    const known = this.#all.get(address);
+    if (known !== undefined) known.heardAtMs = Math.max(known.heardAtMs, atMs);
+    else if (address !== this.#own && this.#all.size < MAX_ADDRESSES) {
+      const unasked = { result: undefined, resultAtMs: 0, askedAtMs: -Infinity, isAsked: false };
+      this.#all.set(address, { address, heardAtMs: atMs, ...unasked });
+    }
+  }
+
+  /** With their ages, or two replicas would remind each other of a dead address for ever. */
+  known(nowMs: number): KnownAddress[] {
+    return this.all().map(({ address, heardAtMs }) => {
+      return { address, silentMs: Math.max(0, Math.ceil(nowMs - heardAtMs)) };
+    });
+  }
+
+  forgetSilent(nowMs: number): void {
+    for (const { address, heardAtMs, isAsked } of this.#all.values()) {
+      if (!isAsked && nowMs - heardAtMs > FORGET_MS) this.#all.delete(address);
+    }
+  }
+}

@@ -1,0 +1,67 @@
+/** What a replica logs about lasting conditions, each at a bounded rate. */
+import type { Environment, LogLevel } from '../node/index.ts';
+
+/** An ordinary start or hand-over is done sooner. */
+const PATIENCE_MS = 8_000;
+const HAND_OVER_PATIENCE_MS = 3_000;
+const WAITS_AGAIN_MS = 30_000;
+const REPEAT_MS = 600_000;
+/** Another cluster is reported for this long after it was last seen. */
+const SEEN_MS = 60_000;
+
+export class Notices {
+  readonly #environment: Environment;
+  /** When each kind of line was last logged. */
+  readonly #loggedAt = new Map<string, number>();
+  #other = { text: '', atMs: -Infinity };
+
+  constructor(environment: Environment) {
+    this.#environment = environment;
+  }
+
+  /** See `ReplicaStatus`. */
+  get otherCluster(): string {
+    return this.#environment.now() - this.#other.atMs < SEEN_MS ? this.#other.text : '';
+  }
+
+  foundOtherCluster(own: string, other: string, address: string): void {
+    const text = `${address} belongs to another cluster, ${other}`;
+    this.#other = { text, atMs: this.#environment.now() };
+    const harm = `this is ${own}, and the two share neither data nor locks`;
+    const remedy = 'Stop all replicas of one of them, and delete their stores';
+    this.#log('other', REPEAT_MS, 'error', `${text}: ${harm}. ${remedy}`);
+  }
+
+  waits(reason: string, forMs: number): void {
+    if (forMs < PATIENCE_MS) return;
+    const line = `not ready after ${seconds(forMs)}: ${reason}`;
+    this.#log('waits', WAITS_AGAIN_MS, 'warn', line);
+  }
+
+  handsOver(passedMs: number, forMs: number): void {
+    if (passedMs < HAND_OVER_PATIENCE_MS) return;
+    const line = `waits up to ${seconds(forMs)} (handOver) for other replicas to take its data`;
+    this.#log('handsOver', Infinity, 'warn', line);
+  }
+
+  handOverFailed(forMs: number): void {
+    const line = `no replica took its place within ${seconds(forMs)}: it stops as a member`;
+    this.#environment.log('warn', `${line}, and the cluster needs its store to go on`);
+  }
+
+  repeat(level: LogLevel, line: string): void {
+    this.#log(level, REPEAT_MS, level, line);
+  }
+
+  #log(kind: string, everyMs: number, level: LogLevel, line: string): void {
+    const nowMs = this.#environment.now();
+    const lastMs = this.#loggedAt.get(kind);
+    if (lastMs !== undefined && nowMs - lastMs < everyMs) return;
+    this.#loggedAt.set(kind, nowMs);
+    this.#environment.log(level, line);
+  }
+}
+
+function seconds(ms: number): string {
+  return `${Math.round(ms / 1000)} s`;
+}

@@ -1,0 +1,301 @@
+/**
+ * One of many identical processes. It finds its cluster or bootstraps one, offers itself to the
+ * leader, and runs a node while the leader wants it as a member.
+ *
+ *     waiting ──placed, and the data are where they belong──> ready ──leave──> leaving ──> ended
+ */
+import { HoldfastError, messageOf } from '../base/index.ts';
+import type { ReplicaStatus, ReplicaSummary } from '../base/index.ts';
+import type { NodeId } from '../node/index.ts';
+import type { Offer, OfferResponse, Placement } from '../transport/index.ts';
+import { bootstrapObstacle, SETTLE_MS } from './bootstrap-rule.ts';
+import type { ReplicaHost, ReplicaSettings } from './contract.ts';
+import { NodeSlot } from './node-slot.ts';
+import { Notices } from './notices.ts';
+import { Search } from './search.ts';
+
+/** The pause between offers, and the one while something is about to change. */
+const OFFER_MS = 500;
+const QUICK_OFFER_MS = 100;
+/** After this share of the time for the hand-over, one successor is better than none. */
+const LATE_SHARE = 0.75;
+/** A replica that holds no data waits so long for the leader to learn that it leaves. */
+const FAREWELL_MS = 1_000;
+/** A replica that is not ready, and got no data, forgets a cluster that is silent for so long. */
+const FORGET_CLUSTER_MS = 30_000;
+
+export class Replica {
+  /** Resolves when an orchestrator may stop another replica. Rejects if this one ends before. */
+  readonly ready: Promise<void>;
+  /** Resolves when its node has stopped for good: to undefined, or to the error that ended it. */
+  readonly ended: Promise<HoldfastError | undefined>;
+  readonly #settings: ReplicaSettings;
+  readonly #host: ReplicaHost;
+  readonly #slot: NodeSlot;
+  readonly #search: Search;
+  readonly #notices: Notices;
+  readonly #startedAtMs: number;
+  #settleReady: (error: HoldfastError | undefined) => void = () => undefined;
+  #settleEnded: (error: HoldfastError | undefined) => void = () => undefined;
+  /** Replicas that only wait must not remember a cluster, or they would block each other. */
+  #clusterId: string;
+  #placement: Placement | undefined;
+  #placedAtMs: number;
+  #readyAtMs: number | undefined;
+  #leaving: { readonly sinceMs: number; readonly forMs: number } | undefined;
+  #unopposedSinceMs = Infinity;
+  #waitsFor = 'it looks for its cluster';
+  #cancelTimer: () => void = () => undefined;
+  #isOver = false;
+
+  constructor(settings: ReplicaSettings, host: ReplicaHost) {
+    this.#settings = settings;
+    this.#host = host;
+    this.#clusterId = settings.storedClusterId;
+    this.#startedAtMs = this.#placedAtMs = host.environment.now();
+    this.#slot = new NodeSlot(host, (error) => this.fail(error));
+    this.#notices = new Notices(host.environment);
+    this.#search = new Search(settings.address, host, {
+      offer: () => this.#offer(),
+      responded: (response) => this.#responded(response),
+    });
+    this.ready = new Promise((resolve, reject) => {
+      this.#settleReady = (error) => (error === undefined ? resolve() : reject(error));
+    });
+    this.ready.catch(() => undefined);
+    this.ended = new Promise((resolve) => (this.#settleEnded = resolve));
+  }
+
+  /** To be called once the replica's port is open. */
+  start(): void {
+    if (this.#clusterId !== '') this.#slot.start({ type: 'resume' });
+    this.#tick();
+  }
+
+  /** '' while it has none. */
+  get clusterId(): string {
+    return this.#clusterId || (this.#slot.status()?.clusterId ?? '');
+  }
+
+  /** The address of the leader, if this replica knows it. */
+  get leaderAddress(): string | undefined {
+    return this.#slot.status()?.leaderAddress ?? this.#search.leader;
+  }
+
+  /** The members, as the leader last reported them. */
+  get members(): readonly ReplicaSummary[] {
+    return this.#placement?.members ?? [];
+  }
+
+  status(): ReplicaStatus {
+    const { id, zone, voters } = this.#settings;
+    const replicas = this.#slot.raft?.autopilot?.replicas() ?? this.members;
+    const membership = this.#slot.status()?.membership;
+    const votes = [...(membership?.voters ?? []), ...(membership?.outgoing ?? [])];
+    const asMember = votes.includes(id as NodeId) ? 'voter' : 'standby';
+    return {
+      role: this.#slot.raft === undefined ? 'spare' : asMember,
+      zone,
+      waitsFor: this.#readyAtMs === undefined ? this.#waitsFor : '',
+      otherCluster: this.#notices.otherCluster,
+      wantedVoters: this.#placement?.wantedVoters ?? voters,
+      replicas,
+    };
+  }
+
+  /** Responds to the offer of another replica. */
+  respond(offer: Offer): OfferResponse {
+    const { id, address } = this.#settings;
+    const { clusterId } = this;
+    const nowMs = this.#host.environment.now();
+    const { neighbors } = this.#search;
+    if (!this.#hasCluster) {
+      neighbors.heard(offer.address, nowMs);
+      return { id, address, hasCluster: false, clusterId, known: neighbors.known(nowMs) };
+    }
+    const response = { id, address, hasCluster: true, clusterId };
+    if (!this.#met(offer)) return { ...response, known: [] };
+    const known = this.#memberAddresses().map((member) => ({ address: member, silentMs: 0 }));
+    return { ...response, known, placement: this.#slot.raft?.autopilot?.place(offer) };
+  }
+
+  /** Hands its role over, and then ends. Ends after `handOverMs` even if that is not done. */
+  leave(handOverMs: number): void {
+    const sinceMs = this.#host.environment.now();
+    const untilMs = (this.#leaving?.sinceMs ?? 0) + (this.#leaving?.forMs ?? Infinity);
+    if (this.#isOver || sinceMs + handOverMs >= untilMs) return;
+    this.#leaving = { sinceMs, forMs: handOverMs };
+    this.#tick();
+  }
+
+  /** Ends at once, since the replica cannot go on. */
+  fail(error: unknown): void {
+    const isOurs = error instanceof HoldfastError;
+    this.#end(isOurs ? error : new HoldfastError('internal', messageOf(error), { cause: error }));
+  }
+
+  get #hasCluster(): boolean {
+    return this.#clusterId !== '' || !this.#slot.isEmpty;
+  }
+
+  /** Notes where another replica runs. Returns false if it belongs to another cluster. */
+  #met({ id, address, clusterId }: Pick<Offer, 'id' | 'address' | 'clusterId'>): boolean {
+    const own = this.clusterId;
+    if (own === '' || clusterId === '') return true;
+    if (clusterId === own) this.#slot.raft?.autopilot?.peerAt(id, address);
+    else this.#notices.foundOtherCluster(own, clusterId, address);
+    return clusterId === own;
+  }
+
+  #memberAddresses(): string[] {
+    const logged = Object.values(this.#slot.raft?.members ?? {});
+    return (logged.length > 0 ? logged : this.members).map(({ address }) => address);
+  }
+
+  #offer(): Offer {
+    const { id, address, zone, versions } = this.#settings;
+    const nowMs = this.#host.environment.now();
+    const leaving = this.#leaving;
+    let state: Offer['state'] = 'up';
+    if (leaving) state = nowMs - leaving.sinceMs >= LATE_SHARE * leaving.forMs ? 'late' : 'leaving';
+    return {
+      id,
+      address,
+      zone,
+      state,
+      ...versions,
+      clusterId: this.clusterId,
+      uptimeMs: nowMs - this.#startedAtMs,
+      readyMs: this.#readyAtMs === undefined ? undefined : nowMs - this.#readyAtMs,
+      isFilled: this.#slot.status()?.ready === true,
+    };
+  }
+
+  #tick(): void {
+    this.#cancelTimer();
+    if (this.#isOver) return;
+    const own = this.#slot.raft?.autopilot;
+    const placement = own?.place(this.#offer());
+    if (placement === undefined) {
+      const leader = this.#slot.status()?.leaderAddress;
+      if (leader !== undefined) this.#search.leader = leader;
+      this.#search.offer([...this.#memberAddresses(), ...(leader === undefined ? [] : [leader])]);
+    } else {
+      this.#search.lookAround((own?.replicas() ?? []).map(({ address }) => address));
+      this.#placed(placement, this.clusterId);
+    }
+    if (this.#leaving !== undefined) this.#endIfDue(this.#leaving);
+    else if (this.#readyAtMs === undefined) this.#wait(placement !== undefined);
+    const isCalm =
+      this.#readyAtMs !== undefined &&
+      this.#leaving === undefined &&
+      this.#placement?.waitsFor === '' &&
+      (placement !== undefined || this.#search.leader !== undefined);
+    const pauseMs = isCalm ? OFFER_MS : QUICK_OFFER_MS;
+    if (this.#isOver) return;
+    this.#cancelTimer = this.#host.environment.setTimer(pauseMs, () => this.#tick());
+  }
+
+  #responded(response: OfferResponse): boolean {
+    const { placement, clusterId } = response;
+    if (this.#isOver || !this.#met(response) || placement === undefined) return false;
+    this.#placed(placement, clusterId);
+    return true;
+  }
+
+  #placed(placement: Placement, clusterId: string): void {
+    const { environment } = this.#host;
+    const { members, removedAt, lacks, waitsFor } = placement;
+    this.#placement = placement;
+    this.#placedAtMs = environment.now();
+    this.#waitsFor = waitsFor;
+    if (this.#leaving !== undefined) {
+      // Its store is kept: it shows the next start here that a cluster exists.
+      const isRemoved = removedAt > 0 && (!this.#slot.hasData || this.#slot.endsBy(removedAt));
+      if (isRemoved) this.#end(undefined, true);
+      return;
+    }
+    if (lacks !== '') {
+      const text = `this replica cannot hold the cluster's data: ${lacks}`;
+      if (this.#readyAtMs === undefined) return this.fail(new HoldfastError('wrong-version', text));
+      this.#notices.repeat('error', text);
+    }
+    if (members.some(({ id }) => id === this.#settings.id)) {
+      const addresses = new Map(members.map(({ id, address }) => [id as NodeId, address]));
+      this.#slot.start({ type: 'join', cluster: { clusterId, members: addresses } });
+    } else if (removedAt > 0) {
+      this.#slot.drop(removedAt);
+    }
+    if (waitsFor === '') this.#becomeReady(clusterId);
+  }
+
+  /** Readiness then lasts: a fault of the cluster must not take the whole service out. */
+  #becomeReady(clusterId: string): void {
+    if (this.#readyAtMs !== undefined) return;
+    this.#readyAtMs = this.#host.environment.now();
+    this.#clusterId = clusterId;
+    this.#host.environment.log('info', `ready as a ${this.status().role}`);
+    this.#settleReady(undefined);
+  }
+
+  /** The cluster has fixed peers so far, and this replica is one of them. */
+  get #hasFixedLeader(): boolean {
+    const { ready, leaderAddress = '' } = this.#slot.status() ?? {};
+    const result = this.#search.neighbors.get(leaderAddress)?.result;
+    return ready === true && result !== undefined && 'reason' in result && result.isRejected;
+  }
+
+  #wait(isLeader: boolean): void {
+    const nowMs = this.#host.environment.now();
+    const hasLeader = isLeader || this.#search.leader !== undefined;
+    if (this.#hasFixedLeader && nowMs - this.#placedAtMs > SETTLE_MS) {
+      return this.#becomeReady(this.clusterId);
+    }
+    if (hasLeader || this.#hasCluster) this.#unopposedSinceMs = Infinity;
+    else this.#bootstrapIfAlone(nowMs);
+    if (!hasLeader && this.#hasCluster) {
+      this.#waitsFor = 'no leader of its cluster responds: a majority of the voters must run';
+      const isForgotten = this.#clusterId === '' && nowMs - this.#placedAtMs > FORGET_CLUSTER_MS;
+      if (isForgotten && !this.#slot.hasData) this.#slot.drop(0);
+    }
+    this.#notices.waits(this.#waitsFor, nowMs - this.#startedAtMs);
+  }
+
+  #bootstrapIfAlone(nowMs: number): void {
+    const { environment } = this.#host;
+    const { id, address, createUntil } = this.#settings;
+    const { discovered, neighbors } = this.#search;
+    const mayCreate = (environment.date?.() ?? 0) < createUntil;
+    const view = { id, address, mayCreate, discovered, neighbors: neighbors.all(), nowMs };
+    const obstacle = bootstrapObstacle(view);
+    this.#placement = undefined;
+    this.#waitsFor = obstacle ?? 'it is about to bootstrap a cluster';
+    this.#unopposedSinceMs = obstacle ? Infinity : Math.min(this.#unopposedSinceMs, nowMs);
+    if (nowMs - this.#unopposedSinceMs < SETTLE_MS) return;
+    this.#placedAtMs = nowMs;
+    this.#slot.start({ type: 'bootstrap' });
+  }
+
+  #endIfDue({ sinceMs, forMs }: { readonly sinceMs: number; readonly forMs: number }): void {
+    const passedMs = this.#host.environment.now() - sinceMs;
+    const { hasData } = this.#slot;
+    const limitMs = hasData ? forMs : Math.min(forMs, this.#search.leader ? FAREWELL_MS : 0);
+    if (passedMs < limitMs && !this.#hasFixedLeader) {
+      if (hasData) this.#notices.handsOver(passedMs, forMs);
+      return;
+    }
+    if (hasData && forMs > 0 && passedMs >= forMs) this.#notices.handOverFailed(forMs);
+    this.#end(undefined);
+  }
+
+  #end(why: HoldfastError | undefined, isRemoved = false): void {
+    if (this.#isOver) return;
+    this.#isOver = true;
+    this.#cancelTimer();
+    const settle = (): void => {
+      this.#settleReady(why ?? new HoldfastError('stopped', 'it was stopped before it was ready'));
+      this.#settleEnded(why);
+    };
+    this.#slot.close(isRemoved).then(settle, settle);
+  }
+}

@@ -1,0 +1,114 @@
+/** Finds the leader, by discovery and by the responses of other replicas, and sends it offers. */
+import { messageOf } from '../base/index.ts';
+import type { Offer, OfferResponse } from '../transport/index.ts';
+import type { BootstrapView } from './bootstrap-rule.ts';
+import type { ReplicaHost } from './contract.ts';
+import { Neighbors, type Neighbor } from './neighbors.ts';
+
+/** Without a leader, each address is asked this often, and less often if there are many. */
+const ASK_MS = 250;
+const ASK_MS_PER_ADDRESS = 10;
+/** After the leader is lost, only the members are asked for this long. */
+const MEMBERS_FIRST_MS = 2_000;
+const DISCOVER_MS = 1_000;
+/** A leader looks this often for other clusters among the discovered addresses. */
+const LOOK_AROUND_MS = 10_000;
+const DISCOVERY_TIMEOUT_MS = 10_000;
+
+export interface SearchHooks {
+  readonly offer: () => Offer;
+  /** Returns whether the response is from the leader of this replica's cluster. */
+  readonly responded: (response: OfferResponse) => boolean;
+}
+
+export class Search {
+  readonly neighbors: Neighbors;
+  discovered: BootstrapView['discovered'] = { reason: 'it has not responded yet' };
+  /** The address of the leader, while it responds as such. */
+  leader: string | undefined;
+  readonly #host: ReplicaHost;
+  readonly #hooks: SearchHooks;
+  #ledAtMs = -Infinity;
+  #discoveredAtMs = -Infinity;
+  /** The number of the call of `discover` that is awaited; 0 for none. */
+  #awaited = 0;
+  #discoveries = 0;
+
+  constructor(address: string, host: ReplicaHost, hooks: SearchHooks) {
+    this.neighbors = new Neighbors(address);
+    this.#host = host;
+    this.#hooks = hooks;
+  }
+
+  /** Sends one offer to the leader, or to all who may know it. */
+  offer(members: readonly string[]): void {
+    const nowMs = this.#host.environment.now();
+    for (const address of members) this.neighbors.heard(address, nowMs);
+    const leader = this.leader === undefined ? undefined : this.neighbors.get(this.leader);
+    if (leader !== undefined) {
+      this.#ask(leader);
+    } else if (nowMs - this.#ledAtMs < MEMBERS_FIRST_MS) {
+      this.#askEach(({ address }) => members.includes(address), ASK_MS);
+    } else {
+      this.#discover(DISCOVER_MS);
+      const pauseMs = Math.max(ASK_MS, ASK_MS_PER_ADDRESS * this.neighbors.all().length);
+      this.#askEach(() => true, pauseMs);
+    }
+    this.neighbors.forgetSilent(nowMs);
+  }
+
+  /** On the leader: asks the discovered addresses from which it has no offers. */
+  lookAround(replicas: readonly string[]): void {
+    this.leader = undefined;
+    this.#ledAtMs = this.#host.environment.now();
+    this.#discover(LOOK_AROUND_MS);
+    this.#askEach(({ address }) => !replicas.includes(address), LOOK_AROUND_MS);
+    this.neighbors.forgetSilent(this.#ledAtMs);
+  }
+
+  #askEach(isWanted: (neighbor: Neighbor) => boolean, pauseMs: number): void {
+    const nowMs = this.#host.environment.now();
+    for (const neighbor of this.neighbors.all()) {
+      if (nowMs - neighbor.askedAtMs >= pauseMs && isWanted(neighbor)) this.#ask(neighbor);
+    }
+  }
+
+  #ask(neighbor: Neighbor): void {
+    if (neighbor.isAsked) return;
+    const { address } = neighbor;
+    const sentAtMs = this.#host.environment.now();
+    neighbor.isAsked = true;
+    neighbor.askedAtMs = sentAtMs;
+    this.#host.send(address, this.#hooks.offer(), (result) => {
+      neighbor.isAsked = false;
+      neighbor.result = result;
+      neighbor.resultAtMs = sentAtMs;
+      if (this.leader === address) this.leader = undefined;
+      if ('reason' in result) return;
+      neighbor.heardAtMs = Math.max(neighbor.heardAtMs, sentAtMs);
+      for (const one of result.known) this.neighbors.heard(one.address, sentAtMs - one.silentMs);
+      if (!this.#hooks.responded(result)) return;
+      this.leader = address;
+      this.#ledAtMs = this.#host.environment.now();
+    });
+  }
+
+  #discover(everyMs: number): void {
+    const { environment } = this.#host;
+    const sinceMs = environment.now() - this.#discoveredAtMs;
+    if (sinceMs < (this.#awaited === 0 ? everyMs : DISCOVERY_TIMEOUT_MS)) return;
+    if (this.#awaited !== 0)
+      this.discovered = { reason: `no result in ${DISCOVERY_TIMEOUT_MS} ms` };
+    const call = ++this.#discoveries;
+    this.#awaited = call;
+    this.#discoveredAtMs = environment.now();
+    const settle = (discovered: Search['discovered']): void => {
+      if (this.#awaited !== call) return;
+      this.#awaited = 0;
+      this.discovered = discovered;
+      if ('reason' in discovered) return;
+      for (const address of discovered) this.neighbors.heard(address, environment.now());
+    };
+    this.#host.discover().then(settle, (error: unknown) => settle({ reason: messageOf(error) }));
+  }
+}

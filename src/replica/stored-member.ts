@@ -1,0 +1,73 @@
+/** What the store of a replica holds at its start. */
+import { createHash } from 'node:crypto';
+import { HoldfastError } from '../base/index.ts';
+import type { LogStore, RecoveredLog } from '../log-store/index.ts';
+import { isBlank, isSeed, plantSeed, type Environment, type NodeId } from '../node/index.ts';
+import { decodeMembership, givenUp, type LogIndex, type Membership } from '../raft/index.ts';
+
+/** The address in a seed that a replica plants by itself. It marks the seed as one to discard. */
+export const OWN_SEED_ADDRESS = 'bootstrap.invalid:1';
+
+export interface StoredMember {
+  /** '' for a store without data. */
+  readonly clusterId: string;
+  /** Undefined if no membership in the store names it. */
+  readonly id: string | undefined;
+}
+
+/**
+ * Reads the store and closes it. The remains of a bootstrap or join that was cut off are deleted:
+ * another cluster may exist by now.
+ *
+ * @throws HoldfastError `configuration-mismatch` for a store with a restored backup
+ */
+export async function readStoredMember(
+  store: LogStore,
+  environment: Environment,
+): Promise<StoredMember> {
+  const recovered = await store.open({ newStoreId: environment.newId() });
+  await store.close();
+  for (const line of recovered.repaired) environment.log('warn', line);
+  const memberships = membershipsOf(recovered);
+  const newest = memberships.at(-1);
+  if (newest !== undefined && !isSeed(newest)) {
+    const storeIds = [recovered.storeId, givenUp(recovered.storeId)];
+    const members = memberships.flatMap((one) => Object.entries(one.members));
+    const own = members.findLast(([, { storeId }]) => storeIds.includes(storeId));
+    return { clusterId: newest.clusterId, id: own?.[0] };
+  }
+  if (Object.values(newest?.members ?? {}).some(({ address }) => address !== OWN_SEED_ADDRESS)) {
+    const remedy = 'empty it, and give the backup to all replicas as the option `restore`';
+    const text = `this store holds a restored backup, which is for fixed peers: ${remedy}`;
+    throw new HoldfastError('configuration-mismatch', text);
+  }
+  if (!isBlank(recovered)) await store.destroy();
+  return { clusterId: '', id: undefined };
+}
+
+function membershipsOf({ snapshot, membershipEntries }: RecoveredLog): Membership[] {
+  const logged = membershipEntries.map(({ data }) => decodeMembership(data));
+  return snapshot === undefined ? logged : [snapshot.membership, ...logged];
+}
+
+/**
+ * Plants an empty state as the seed of a new cluster. Its revisions, tokens and terms then begin at
+ * the date, above those of any cluster that was lost before.
+ */
+export function plantEmptySeed(
+  store: LogStore,
+  { id, clusterName }: { readonly id: string; readonly clusterName: string },
+  state: AsyncIterable<Uint8Array>,
+  environment: Environment,
+): Promise<void> {
+  const seed = {
+    digest: createHash('sha256').digest('hex'),
+    ancestors: [],
+    clusterName,
+    id: id as NodeId,
+    peers: new Map([[id as NodeId, OWN_SEED_ADDRESS]]),
+    index: 1 as LogIndex,
+    time: 0,
+  };
+  return plantSeed(store, seed, state, { newStoreId: environment.newId() });
+}

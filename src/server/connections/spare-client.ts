@@ -1,0 +1,86 @@
+import { connectionOf } from '../../connections/index.ts';
+import {
+  decodeRequest,
+  frameResponse,
+  OversizedRequestError,
+  REQUEST_FRAME,
+  UnknownRequestError,
+  type Request,
+  type Response,
+  type StatusReport,
+} from '../../protocol/index.ts';
+import type { ClientConnection } from '../../transport/index.ts';
+import {
+  acceptHello,
+  encodeClientWelcome,
+  FrameWriter,
+  receiveFrames,
+  refuseHello,
+} from '../../wire/index.ts';
+
+/** Clients move on to the leader, so more unread responses than this are no accident. */
+const MAX_UNREAD_BYTES = 4 * 1024 * 1024;
+const UNANSWERED: ReadonlySet<Request['type']> = new Set([
+  'cancel',
+  'watchCredit',
+  'watchProgress',
+]);
+
+/** Serves a client of a replica that has no node: it gets the status, and the way to the leader. */
+export function serveAsSpare(
+  client: ClientConnection,
+  maxFrameBytes: number,
+  status: () => StatusReport,
+): void {
+  const { socket, decoder, version } = client;
+  const { clientProtocolVersion } = client.hello;
+  const connection = connectionOf(socket);
+  const hello = { streamKind: 'client', version } as const;
+  const reason = connection.admit();
+  if (reason !== undefined) return refuseHello(socket, hello, { code: 'overloaded', reason });
+  const frames = new FrameWriter(socket, { maxFrameBytes });
+  let step = 0;
+  connection.serve({
+    protocol: 'native',
+    get inputBytes() {
+      return decoder.heldBytes;
+    },
+    outputBytes: 0,
+    heapBytes: 0,
+    activity: () => ({ phase: decoder.isInsideFrame ? 'body' : 'idle', step }),
+    onCut: () => undefined,
+  });
+  const { id: nodeId, clusterName, clusterId, leaderAddress, members } = status();
+  const welcome = { nodeId, clusterName, clusterId, leaderAddress, clientProtocolVersion };
+  const addresses = members.map(({ address }) => address);
+  acceptHello(socket, hello, encodeClientWelcome({ ...welcome, members: addresses }, version));
+  decoder.maxFrameBytes = maxFrameBytes;
+  receiveFrames(socket, decoder, {
+    frame: ({ kind, head }) => {
+      step += 1;
+      const response = kind === REQUEST_FRAME ? responseTo(head, status) : undefined;
+      if (response !== undefined) frameResponse(frames, response, clientProtocolVersion);
+      if (frames.queuedBytes > MAX_UNREAD_BYTES) connection.cut('memory', 'it reads no responses');
+    },
+    partial: () => connection.account(),
+    violated: (why) => connection.cut('protocol', why),
+    closed: () => undefined,
+  });
+}
+
+function responseTo(bytes: Uint8Array, report: () => StatusReport): Response | undefined {
+  let id: number;
+  try {
+    const request = decodeRequest(bytes);
+    if (UNANSWERED.has(request.type)) return undefined;
+    if (request.type === 'status') return { type: 'status', id: request.id, status: report() };
+    id = request.id;
+  } catch (error) {
+    if (!(error instanceof UnknownRequestError || error instanceof OversizedRequestError))
+      throw error;
+    id = error.id;
+  }
+  const { id: own, leaderAddress: leader, unhealthy } = report();
+  const message = `${own} is a replica that holds no data${unhealthy && `: ${unhealthy}`}`;
+  return { type: 'error', id, code: 'no-leader', message, outcome: 'not-applied', leader };
+}

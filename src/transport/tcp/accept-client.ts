@@ -1,0 +1,38 @@
+import { MalformedBytesError } from '../../base/index.ts';
+import { decodeClientHello, refuseClient } from '../../wire/index.ts';
+import type { ClientHello, Hello, Refusal } from '../../wire/index.ts';
+import { rejectHello, type Introduction } from './introduction.ts';
+import type { ClientConnection } from './options.ts';
+
+const NO_CLIENTS =
+  'this node serves no clients: it runs a state machine of its own; ask the program it is part of';
+
+/** Passes a client to `onClient`, or rejects it if its hello does not fit. */
+export function acceptClient(
+  introduction: Introduction,
+  clusterName: string,
+  onClient: ((connection: ClientConnection) => void) | undefined,
+): void {
+  const { socket, hello, decoder, remote } = introduction;
+  const checked = checkHello(hello, clusterName, onClient !== undefined);
+  if ('reason' in checked) {
+    rejectHello(introduction, checked, `refused a client from ${remote}: ${checked.reason}`);
+  } else {
+    onClient?.({ socket, hello: checked, version: hello.version, decoder });
+  }
+}
+
+function checkHello(
+  { payload, version }: Hello,
+  clusterName: string,
+  servesClients: boolean,
+): ClientHello | Refusal {
+  try {
+    const hello = decodeClientHello(payload, version);
+    if (!servesClients) return { code: 'invalid-argument', reason: NO_CLIENTS };
+    return refuseClient(hello, clusterName) ?? hello;
+  } catch (error) {
+    if (!(error instanceof MalformedBytesError)) throw error;
+    return { code: 'wrong-version', reason: `unreadable hello: ${error.message}` };
+  }
+}

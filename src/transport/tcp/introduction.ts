@@ -1,0 +1,27 @@
+import type { Socket } from 'node:net';
+import { connectionOf } from '../../connections/index.ts';
+import { refuseHello, type FrameDecoder, type Hello, type Refusal } from '../../wire/index.ts';
+
+/** A connection whose hello was read. Its socket is paused. */
+export interface Introduction {
+  readonly socket: Socket;
+  readonly hello: Hello;
+  readonly decoder: FrameDecoder;
+  /** IP address of the other side. */
+  readonly remote: string;
+}
+
+/** Where a transport gets its connections: a port of its own, or its share of a replica's. */
+export interface Acceptor {
+  readonly address: string;
+  listen(): Promise<void>;
+  /** Accepts nothing more. Resolves when the connections have sent their queues and ended. */
+  stop(): Promise<void>;
+  destroyAll(): void;
+}
+
+/** Rejects a connection. `line` is for the log. */
+export function rejectHello({ socket, hello }: Introduction, why: Refusal, line?: string): void {
+  connectionOf(socket).reject(line);
+  refuseHello(socket, hello, why);
+}

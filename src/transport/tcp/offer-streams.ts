@@ -1,0 +1,198 @@
+/**
+ * Carries offers over streams of the kind `offer`. The hello has the cluster's name. After it, each
+ * frame is an offer, or the response to the one before.
+ */
+import type { Socket } from 'node:net';
+import { messageOf, oneLine } from '../../base/index.ts';
+import { connectionOf } from '../../connections/index.ts';
+import {
+  acceptHello,
+  encodeFrame,
+  failureText,
+  FIRST_FREE_KIND,
+  offerHello,
+  PROTOCOL_VERSION,
+  receiveFrames,
+  showsSameNames,
+  type Refusal,
+} from '../../wire/index.ts';
+import type { TransportEnvironment } from '../environment.ts';
+import { decodeOffer, decodeOfferResponse, encodeOfferMessage } from '../offer-codec.ts';
+import type { Offer, OfferResponse, OfferResult } from '../offer.ts';
+import { dial } from './dial.ts';
+import { rejectHello, type Introduction } from './introduction.ts';
+import type { TlsOptions } from './options.ts';
+
+const OFFER_FRAME = FIRST_FREE_KIND;
+const MAX_OFFER_BYTES = 64 * 1024;
+const MAX_RESPONSE_BYTES = 512 * 1024;
+const RESPONSE_TIMEOUT_MS = 1_000;
+/** A busy replica may need seconds for a TLS handshake, and another attempt would add to that. */
+const CONNECT_TIMEOUT_MS = 3_000;
+/** The sender closes a stream that it has not used for so long. The receiver waits longer. */
+const IDLE_MS = 5_000;
+const MAX_STREAMS = 2_000;
+
+export interface OfferStreamOptions {
+  readonly clusterName: string;
+  readonly tls: TlsOptions | undefined;
+  readonly environment: TransportEnvironment;
+}
+
+/** Responds to the offers of other replicas. */
+export class OfferServer {
+  readonly #options: OfferStreamOptions;
+  readonly #respond: (offer: Offer) => OfferResponse;
+  #streams = 0;
+
+  constructor(options: OfferStreamOptions, respond: (offer: Offer) => OfferResponse) {
+    this.#options = options;
+    this.#respond = respond;
+  }
+
+  accept(introduction: Introduction): void {
+    const { socket, hello, decoder, remote } = introduction;
+    const rejection = this.#check(introduction);
+    if (rejection !== undefined) {
+      rejectHello(introduction, rejection, `rejected a replica at ${remote}: ${rejection.reason}`);
+      return;
+    }
+    this.#streams += 1;
+    connectionOf(socket).admitPeer();
+    acceptHello(socket, hello, new Uint8Array(0));
+    socket.setTimeout(2 * IDLE_MS, () => socket.destroy());
+    decoder.maxFrameBytes = MAX_OFFER_BYTES;
+    receiveFrames(socket, decoder, {
+      frame: ({ head }) => {
+        // A replica waits for each response before it sends the next offer.
+        if (socket.writableLength > 0) socket.destroy();
+        else socket.write(frameOf(this.#respond(decodeOffer(head))));
+      },
+      violated: (reason) => connectionOf(socket).cut('protocol', reason),
+      closed: () => (this.#streams -= 1),
+    });
+  }
+
+  #check({ socket, hello }: Introduction): Refusal | undefined {
+    const { clusterName, tls } = this.#options;
+    if (!showsCertificateOfReplica(socket, tls)) {
+      const reason = 'all replicas need a certificate with the same names: give them the same one';
+      return { code: 'wrong-certificate', reason };
+    }
+    const wanted = new TextDecoder().decode(hello.payload);
+    if (wanted !== clusterName) {
+      const reason = `this is cluster '${clusterName}', not '${oneLine(wanted, 100)}'`;
+      return { code: 'wrong-cluster', reason };
+    }
+    if (this.#streams < MAX_STREAMS) return undefined;
+    return { code: 'overloaded', reason: `${MAX_STREAMS} replicas are connected already` };
+  }
+}
+
+function showsCertificateOfReplica(socket: Socket, tls: TlsOptions | undefined): boolean {
+  return tls?.requestClientCertificate !== true || showsSameNames(socket, tls.cert);
+}
+
+function frameOf(message: Offer | OfferResponse): Uint8Array {
+  return encodeFrame(OFFER_FRAME, encodeOfferMessage(message));
+}
+
+/** Sends offers, over one stream for each address. */
+export class OfferClient {
+  readonly #options: OfferStreamOptions;
+  readonly #streams = new Map<string, OutboundOffers>();
+
+  constructor(options: OfferStreamOptions) {
+    this.#options = options;
+  }
+
+  /** One offer at a time may wait for each address. `done` is called once, after this returns. */
+  send(address: string, offer: Offer, done: (result: OfferResult) => void): void {
+    const stream =
+      this.#streams.get(address) ??
+      new OutboundOffers(address, this.#options, () => this.#streams.delete(address));
+    this.#streams.set(address, stream);
+    stream.send(offer, done);
+  }
+
+  close(): void {
+    for (const stream of this.#streams.values()) stream.end('this replica has stopped');
+  }
+}
+
+class OutboundOffers {
+  readonly #options: OfferStreamOptions;
+  readonly #onEnd: () => void;
+  #socket: Socket | undefined;
+  #state: 'opening' | 'open' | 'closed' = 'opening';
+  #waiting: { readonly offer: Offer; readonly done: (result: OfferResult) => void } | undefined;
+  #cancelTimer: () => void = () => undefined;
+
+  constructor(address: string, options: OfferStreamOptions, onEnd: () => void) {
+    this.#options = options;
+    this.#onEnd = onEnd;
+    try {
+      const socket = dial(address, options.tls, () => this.#greet(socket));
+      this.#socket = socket.on('error', (error) => this.end(failureText(error)));
+      this.#endAfter(CONNECT_TIMEOUT_MS, `no connection within ${CONNECT_TIMEOUT_MS} ms`);
+    } catch (error) {
+      this.#endAfter(0, messageOf(error));
+    }
+  }
+
+  send(offer: Offer, done: (result: OfferResult) => void): void {
+    this.#waiting = { offer, done };
+    if (this.#state === 'open') this.#write();
+  }
+
+  end(reason: string, isRejected = false): void {
+    if (this.#state === 'closed') return;
+    this.#state = 'closed';
+    this.#cancelTimer();
+    this.#socket?.destroy();
+    this.#onEnd();
+    this.#settle({ reason, isRejected });
+  }
+
+  #greet(socket: Socket): void {
+    const { clusterName, environment } = this.#options;
+    const payload = Buffer.from(clusterName);
+    const hello = { streamKind: 'offer', version: PROTOCOL_VERSION, payload } as const;
+    const setTimer = environment.setTimer.bind(environment);
+    offerHello(socket, hello, { timeoutMs: CONNECT_TIMEOUT_MS, setTimer }, (result) => {
+      if (result.type === 'refused') return this.end(result.reason, true);
+      // Releases before 0.4.0 close a stream of an unknown kind.
+      if (result.type === 'failed') {
+        return this.end(result.error.message, result.error.rule === 'closed');
+      }
+      this.#state = 'open';
+      result.decoder.maxFrameBytes = MAX_RESPONSE_BYTES;
+      receiveFrames(socket, result.decoder, {
+        frame: ({ head }) => {
+          const response = decodeOfferResponse(head);
+          this.#endAfter(IDLE_MS, 'no longer needed');
+          this.#settle(response);
+        },
+        closed: (reason) => this.end(reason ?? 'it closed the connection'),
+      });
+      this.#write();
+    });
+  }
+
+  #write(): void {
+    if (this.#waiting === undefined) return;
+    this.#socket?.write(frameOf(this.#waiting.offer));
+    this.#endAfter(RESPONSE_TIMEOUT_MS, `no response within ${RESPONSE_TIMEOUT_MS} ms`);
+  }
+
+  #settle(result: OfferResult): void {
+    const waiting = this.#waiting;
+    this.#waiting = undefined;
+    waiting?.done(result);
+  }
+
+  #endAfter(delayMs: number, reason: string): void {
+    this.#cancelTimer();
+    this.#cancelTimer = this.#options.environment.setTimer(delayMs, () => this.end(reason));
+  }
+}

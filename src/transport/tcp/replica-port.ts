@@ -1,0 +1,84 @@
+import type { Socket } from 'node:net';
+import type { Offer, OfferResponse } from '../offer.ts';
+import { acceptClient } from './accept-client.ts';
+import type { Acceptor, Introduction } from './introduction.ts';
+import { Listener, type ListenerOptions } from './listener.ts';
+import { OfferServer } from './offer-streams.ts';
+import type { ClientConnection } from './options.ts';
+
+export interface ReplicaPortOptions extends Omit<ListenerOptions, 'introduced'> {
+  readonly clusterName: string;
+  readonly onOffer: (offer: Offer) => OfferResponse;
+  /** Receives clients while the replica has no node. */
+  readonly onClient: (connection: ClientConnection) => void;
+}
+
+/**
+ * The port of a replica, which outlives its nodes. It takes offers and HTTP at all times, and
+ * passes peers and clients to the transport of the present node.
+ */
+export class ReplicaPort {
+  readonly #options: ReplicaPortOptions;
+  readonly #listener: Listener;
+  readonly #offers: OfferServer;
+  #introduceToNode: ((introduction: Introduction) => void) | undefined;
+  /** The connections of peers and clients. They end when a node comes or goes. */
+  #sockets = new Set<Socket>();
+
+  constructor(options: ReplicaPortOptions) {
+    this.#options = options;
+    this.#offers = new OfferServer(options, options.onOffer);
+    this.#listener = new Listener({ ...options, introduced: (one) => this.#introduced(one) });
+  }
+
+  /** Rejects with `address-in-use` or `invalid-argument`. */
+  listen(): Promise<void> {
+    return this.#listener.listen();
+  }
+
+  /** The option `acceptor` of a node's transport. */
+  readonly attach = (introduced: (introduction: Introduction) => void): Acceptor => {
+    for (const socket of this.#sockets) socket.destroySoon();
+    const sockets = new Set<Socket>();
+    this.#sockets = sockets;
+    this.#introduceToNode = introduced;
+    return {
+      address: this.#listener.address,
+      listen: () => Promise.resolve(),
+      stop: async () => {
+        this.#introduceToNode = undefined;
+        this.#sockets = new Set();
+        await Promise.all(Array.from(sockets, closeSoon));
+      },
+      destroyAll: () => {
+        for (const socket of sockets) socket.destroy();
+      },
+    };
+  };
+
+  /** To be called once no node is attached. */
+  async close(): Promise<void> {
+    const stopped = this.#listener.stop();
+    this.#listener.destroyAll();
+    await stopped;
+  }
+
+  #introduced(introduction: Introduction): void {
+    const { socket, hello } = introduction;
+    if (hello.streamKind === 'offer') {
+      this.#offers.accept(introduction);
+      return;
+    }
+    const sockets = this.#sockets.add(socket);
+    socket.once('close', () => sockets.delete(socket));
+    const { clusterName, onClient } = this.#options;
+    if (this.#introduceToNode !== undefined) this.#introduceToNode(introduction);
+    else if (hello.streamKind === 'client') acceptClient(introduction, clusterName, onClient);
+    // A peer tries again sooner after this than after a rejection. The node may be about to start.
+    else socket.destroy();
+  }
+}
+
+function closeSoon(socket: Socket): Promise<void> {
+  return new Promise((resolve) => socket.once('close', () => resolve()).destroySoon());
+}

@@ -1,0 +1,238 @@
+/** Identical replicas in one process, through deploys and losses. They mostly wait, so together. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  connect,
+  defineStateMachine,
+  Holdfast,
+  MemoryLogStore,
+  saveBackup,
+} from '../../src/index.ts';
+import { statusOf, type CommandContext, type HoldfastNode } from '../../src/index.ts';
+import { freeAddresses, startCluster, until } from './support/cluster.ts';
+import { Service } from './support/replicas.ts';
+
+const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
+const pem = (name: string) => readFileSync(new URL(`${name}.pem`, FIXTURES), 'utf8');
+const tlsOf = (name: string) => ({ ca: pem('ca'), cert: pem(name), key: pem(name) });
+
+const counter = (version = 1) =>
+  defineStateMachine({
+    name: 'counter',
+    version,
+    state: () => ({ count: 0 }),
+    apply(state, _command: null, { effect }: CommandContext<number, null>) {
+      effect(++state.count);
+      return state.count;
+    },
+  });
+
+const zones = (i: number) => ({ zone: 'xxyyzz'[i]! });
+
+const isPending = (promise: Promise<unknown>, ms: number) =>
+  Promise.race([
+    promise.then(
+      () => false,
+      () => false,
+    ),
+    sleep(ms, true),
+  ]);
+
+async function termOf(node: HoldfastNode): Promise<number> {
+  for await (const { term } of node.leaderships()) return term;
+  throw new Error('it has not led');
+}
+
+const cases = new Map<string, () => Promise<void>>();
+
+cases.set(
+  '[REPLICA-1] [REPLICA-2] [REPLICA-3] [REPLICA-4] a deploy replaces all, and loses nothing',
+  async () => {
+    const machine = counter();
+    await using service = new Service({ machines: { counter: machine }, http: true });
+    const old = await service.startMany(6, zones);
+    assert.equal(service.log.filter((line) => /^warn .*bootstrapped/.test(line)).length, 1);
+    await until('roles', () => service.withRole('spare').length === 2);
+    const zonesOfVoters = () => service.withRole('voter').map((one) => one.status().replica!.zone);
+    assert.deepEqual(zonesOfVoters().toSorted(), ['x', 'y', 'z']);
+    assert.equal(service.withRole('standby').length, 1);
+    assert.equal(service.leader!.status().replica!.replicas.length, 6);
+
+    const [spare] = service.withRole('spare');
+    assert.equal((await fetch(`http://${spare!.address}/readyz`)).status, 200);
+    const [{ status } = {}] = await statusOf({ endpoints: [spare!.address] });
+    assert.deepEqual([status?.role, status?.members.length], ['spare', 4]);
+    await assert.rejects(spare!.removeMember(service.leader!.id), /follow its replicas/);
+
+    const handled = new Set<unknown>();
+    const handle = (node: HoldfastNode) =>
+      void node.machine(machine).effects((n) => handled.add(n));
+    old.forEach(handle);
+    await using outside = await connect({ endpoints: [spare!.address] });
+    const lock = await outside.registry.lock('held');
+    let count = 0;
+    const load = new AbortController();
+    const loaded = (async () => {
+      while (!load.signal.aborted) {
+        assert.equal((await outside.machine(machine).propose(null)).result, ++count);
+        await sleep(20);
+      }
+    })();
+
+    const next = await service.startMany(6, zones);
+    next.forEach(handle);
+    assert.ok(next.filter((node) => node.status().replica!.role !== 'spare').length >= 2);
+    await service.stop(old);
+    assert.deepEqual(zonesOfVoters().toSorted(), ['x', 'y', 'z']);
+    await until('a leader', () => service.leader !== undefined);
+    await service.stop([service.leader!], { handOver: 0 });
+    await until('a third voter', () => service.withRole('voter').length === 3);
+    load.abort();
+    await loaded;
+    assert.equal(lock.signal.aborted, false);
+    await until('all effects', () => handled.size === count);
+  },
+);
+
+cases.set(
+  '[REPLICA-5] [REPLICA-6] a lost majority blocks, and a new cluster has higher tokens',
+  async () => {
+    await using service = new Service();
+    const [first, ...others] = await service.startMany(3);
+    const { token } = await first!.registry.lock('l');
+    const term = await termOf(service.leader!);
+    const directory = mkdtempSync(join(tmpdir(), 'holdfast-'));
+    const file = join(directory, 'backup');
+    await first!.registry.put('kept', 'yes');
+    await service.stop(others, { handOver: 0 });
+    const starting = service.start();
+    assert.ok(await isPending(starting, 9_000));
+    assert.ok(service.log.some((line) => /^warn not ready.*a cluster exists at/.test(line)));
+    assert.equal(first!.status().replica!.waitsFor, '');
+    await saveBackup(first!.backup({ consistency: 'local' }), file);
+
+    await using empty = new Service();
+    await using restored = new Service({ restore: file });
+    await using forbidden = new Service({ create: new Date(Date.now() - 1) });
+    const waiting = isPending(forbidden.start(), 9_000);
+    const [fresh, again] = await Promise.all([empty.start(), restored.start()]);
+    rmSync(directory, { recursive: true });
+    assert.equal(await fresh.registry.get('kept'), undefined);
+    assert.equal((await again.registry.get('kept'))?.text(), 'yes');
+    for (const node of [fresh, again]) {
+      assert.ok((await node.registry.lock('l')).token > token);
+      assert.ok((await termOf(node)) > term);
+    }
+    assert.ok(await waiting);
+    assert.ok(forbidden.log.some((line) => /`create` does not allow/.test(line)));
+  },
+);
+
+cases.set('[REPLICA-7] two clusters that find each other say so', async () => {
+  await using one = new Service();
+  await using other = new Service();
+  const nodes = await Promise.all([one.start(), other.start()]);
+  one.listed.add(nodes[1].address);
+  await until('both know', () => nodes.every((node) => node.status().replica!.otherCluster !== ''));
+  for (const { log } of [one, other])
+    assert.ok(log.some((line) => /^error .*another cluster/.test(line)));
+  const metric = nodes[0].metrics().find(({ name }) => name === 'holdfast_replica_other_cluster');
+  assert.equal(metric?.samples[0]?.value, 1);
+});
+
+cases.set(
+  '[REPLICA-8] a version waits for the spares, and older code is rejected then',
+  async () => {
+    const [v1, v2] = [1, 2].map((version) => ({ machines: { counter: counter(version) } }));
+    await using service = new Service({ voters: 1, settings: { levelDelayMs: 300 } });
+    const old = await service.startMany(3, () => v1!);
+    const [spare] = service.withRole('spare');
+    await service.startMany(2, () => v2!);
+    await service.stop(old.filter((node) => node !== spare));
+    const version = () => service.leader?.status().machines?.[0]?.version;
+    await sleep(3_000);
+    assert.equal(spare!.status().role, 'spare');
+    assert.equal(version(), 1);
+    await service.stop([spare!]);
+    await until('version 2', () => version() === 2);
+    await assert.rejects(service.start(v1), {
+      code: 'wrong-version',
+      message: /version 2 of machine/,
+    });
+  },
+);
+
+cases.set(
+  '[REPLICA-9] the shared certificate admits replicas, and closed access needs it',
+  async () => {
+    await using plain = new Service();
+    await using service = new Service({ tls: tlsOf('a'), voters: 1 });
+    const [alone, nodes] = await Promise.all([plain.start(), service.startMany(3)]);
+    for (const { registry } of [alone, nodes[0]!]) {
+      await registry.access.addUser('ops', { roles: ['root'], password: 'o' });
+    }
+    await assert.rejects(alone.registry.access.close(), /deploy the replicas with tls/);
+    await nodes[0]!.registry.access.close();
+    for (const node of nodes) await node.registry.put('k', node.id);
+    const endpoints = [service.withRole('spare')[0]!.address];
+    await using user = await connect({ endpoints, tls: tlsOf('b'), user: 'ops', password: 'o' });
+    assert.ok(await user.registry.get('k'));
+    await using guest = await connect({ endpoints, tls: tlsOf('b') });
+    await assert.rejects(guest.registry.get('k'), { code: 'not-logged-in' });
+    assert.ok(await isPending(service.start({ tls: tlsOf('b') }), 9_000));
+    assert.ok(service.log.some((line) => /not ready.*certificate with the same names/.test(line)));
+  },
+);
+
+cases.set('[REPLICA-10] fixed peers move over one by one', async () => {
+  const stores = new Map(['a', 'b', 'c'].map((id) => [id, new MemoryLogStore()]));
+  await using fixed = await startCluster((id) => ({ store: stores.get(id)!, settings: {} }));
+  await using service = new Service();
+  await using client = await connect({ discover: service.discover, endpoints: fixed.endpoints });
+  const leader = await fixed.leader();
+  for (const node of [...fixed.nodes.filter((one) => one !== leader), leader]) {
+    await client.registry.put(node.id, '');
+    await node.stop();
+    const replica = await service.start({ listen: node.address, store: stores.get(node.id)! });
+    assert.equal(replica.id, node.id);
+  }
+  const old = [...service.running];
+  await service.startMany(3);
+  await service.stop(old);
+  assert.equal(await client.registry.count({ prefix: '' }), 3);
+});
+
+cases.set(
+  '[REPLICA-11] a stopped service goes on from its stores, at other addresses',
+  async () => {
+    await using service = new Service();
+    const stores = [0, 1, 2].map(() => new MemoryLogStore());
+    const before = await service.startMany(3, (i) => ({ store: stores[i]! }));
+    await before[0]!.registry.put('k', 'v');
+    await using client = await connect({ discover: service.discover });
+    await service.stop(before, { handOver: 0 });
+    const after = await service.startMany(3, (i) => ({ store: stores[i]!, create: false }));
+    assert.deepEqual(
+      after.map(({ id }) => id),
+      before.map(({ id }) => id),
+    );
+    assert.equal((await client.registry.get('k'))?.text(), 'v');
+  },
+);
+
+cases.set('[REPLICA-12] replicas take the free addresses of one list', async () => {
+  const discover = await freeAddresses(3);
+  const start = () =>
+    Holdfast.start({ discover, create: true, store: new MemoryLogStore(), log: () => {} });
+  const nodes = await Promise.all(discover.map(start));
+  await Promise.all(nodes.map((node) => node.stop({ handOver: 0 })));
+  assert.deepEqual(nodes.map(({ address }) => address).toSorted(), discover.toSorted());
+});
+
+void describe('replicas', { concurrency: true }, () => {
+  for (const [name, run] of cases) void test(name, run);
+});

@@ -1,0 +1,114 @@
+/** The policy of a cluster of identical replicas. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { plan, type Candidate } from '../../src/node/autopilot/plan.ts';
+import type { NodeId } from '../../src/raft/index.ts';
+
+const HOUR = 3_600_000;
+
+/** Voters begin with v, standbys with s, and the others are spares. */
+function replica(id: string, more: Partial<Candidate> = {}): Candidate {
+  const role = id[0] === 'v' ? 'voter' : id[0] === 's' ? 'standby' : 'spare';
+  const isFilled = role !== 'spare' && !['quiet', 'dead', 'replaced'].includes(more.state ?? '');
+  const old = { uptimeMs: HOUR, readyMs: HOUR };
+  return { id: id as NodeId, address: id, zone: '', role, state: 'up', isFilled, ...old, ...more };
+}
+
+/** Voters, standbys and pending replicas. */
+function planned(...replicas: (string | Candidate)[]): string {
+  const all = replicas.map((one) => (typeof one === 'string' ? replica(one) : one));
+  const { voters, standbys, pending } = plan(all, 3);
+  return [voters, standbys, pending].map((ids) => ids.toSorted().join()).join(' | ');
+}
+
+const responds = ({ state }: Pick<Candidate, 'state'>) => ['up', 'leaving', 'late'].includes(state);
+const leaving = (id: string) => replica(id, { state: 'leaving' });
+const fresh = (id: string, uptimeMs = 1_000) => replica(id, { uptimeMs, readyMs: 0 });
+
+test('[REPLICA-2] there are voters, one standby, and spares', () => {
+  assert.equal(planned('v1', 'v2', 'v3', 's1', 'p1'), 'v1,v2,v3 | s1 | ');
+  assert.equal(planned('v1', 'p1', 'p2', 'p3', 'p4'), 'v1 | p1,p2,p3 | p1,p2,p3');
+  const inZone = (id: string, zone: string) => replica(id, { zone });
+  const crowded = [inZone('v1', 'x'), inZone('v2', 'x'), inZone('v3', 'y')];
+  assert.equal(planned(...crowded, inZone('s1', 'z')), 's1,v1,v3 | v2 | s1');
+  assert.equal(
+    planned(
+      ...crowded.slice(0, 2),
+      replica('v3', { state: 'quiet', zone: 'y' }),
+      inZone('s1', 'z'),
+    ),
+    'v1,v2,v3 | s1 | v3',
+  );
+});
+
+test('[REPLICA-3] two replicas of a deploy hold the data before it goes on', () => {
+  const old = ['v1', 'v2', 'v3', 's1'];
+  assert.equal(planned(...old, fresh('p1'), fresh('p2'), fresh('p3')), 'v1,v2,v3 | p1,p2 | p1,p2');
+  const first = replica('s2', { uptimeMs: 9_000, readyMs: 8_000 });
+  assert.equal(planned('v1', 'v2', 'v3', first, fresh('p1')), 'v1,v2,v3 | p1,s2 | p1');
+  assert.equal(
+    planned(...old, replica('s2', { uptimeMs: 70_000, readyMs: 65_000 })),
+    'v1,v2,v3 | s1 | ',
+  );
+});
+
+test('[REPLICA-4] voters leave once their successors are filled, or when they are late', () => {
+  const voters = ['v1', 'v2', 'v3'].map(leaving);
+  assert.equal(planned(...voters), 'v1,v2,v3 |  | ');
+  assert.equal(planned(...voters, 's1', 's2', 'p1'), 'v1,v2,v3 | p1,s1,s2 | p1,s1,s2');
+  assert.equal(planned(...voters, 's1', 's2', 's3'), 's1,s2,s3 |  | s1,s2,s3');
+  const late = replica('v1', { state: 'late' });
+  assert.equal(planned(late, ...voters.slice(1), 's1', 'p1'), 's1 | p1 | p1,s1');
+});
+
+test('[REPLICA-13] a dead voter is replaced, and keeps its seat without a successor', () => {
+  const dead = replica('v3', { state: 'dead' });
+  assert.equal(planned('v1', 'v2', dead, 's1'), 's1,v1,v2 |  | s1');
+  assert.equal(planned('v1', 'v2', dead), 'v1,v2,v3 |  | ');
+  const replaced = replica('v3', { state: 'replaced' });
+  assert.equal(planned('v1', 'v2', replaced, replica('p1', { address: 'v3' })), 'v1,v2 | p1 | p1');
+});
+
+test('[REPLICA-13] no plan loses the majority, and each comes to rest', () => {
+  const one = fc.record({
+    role: fc.constantFrom('voter', 'standby', 'spare'),
+    state: fc.constantFrom('up', 'up', 'up', 'quiet', 'dead', 'replaced', 'leaving', 'late'),
+    zone: fc.constantFrom('x', 'y', 'z'),
+    isFilled: fc.boolean(),
+    uptimeMs: fc.nat(120_000),
+    readyMs: fc.nat(120_000),
+  });
+  const property = fc.property(
+    fc.array(one, { maxLength: 10 }),
+    fc.constantFrom(1, 3, 5),
+    (given, seats) => {
+      let replicas = given.map((more, i) => {
+        const isFilled = more.isFilled && more.role !== 'spare' && responds(more);
+        return replica(`r${i}`, {
+          ...more,
+          isFilled,
+          readyMs: Math.min(more.readyMs, more.uptimeMs),
+        });
+      });
+      for (let step = 0; step < 6; step++) {
+        const { voters, standbys } = plan(replicas, seats);
+        const roleOf = (id: NodeId) =>
+          voters.includes(id) ? 'voter' : standbys.includes(id) ? 'standby' : 'spare';
+        const next = replicas.filter(({ id }) => voters.includes(id));
+        if (replicas.some(({ id, role }) => (role === 'voter') !== voters.includes(id))) {
+          assert.ok(2 * next.filter(responds).length > next.length);
+          assert.ok(next.every(({ role, isFilled }) => role === 'voter' || isFilled));
+        }
+        const after = replicas.map((old): Candidate => {
+          const role = roleOf(old.id);
+          return { ...old, role, isFilled: role !== 'spare' && responds(old) };
+        });
+        if (JSON.stringify(after) === JSON.stringify(replicas)) return;
+        replicas = after;
+      }
+      assert.fail('the membership still changes');
+    },
+  );
+  fc.assert(property, { numRuns: 3_000 });
+});
