@@ -27,7 +27,10 @@ function assertPassed(record: RunRecord, ...kinds: readonly string[]): void {
 }
 
 test('[SM-240] [SM-241] each job is accounted for, and an edited machine is noticed', async () => {
-  const { record, lines } = await runSimulation({ seed: SEED, wishes });
+  const { record, lines } = await runSimulation({
+    seed: 1,
+    wishes: { ...wishes, faultsMs: 7_000 },
+  });
   assertPassed(record, 'timers', 'runs of schedules', 'effects', 'retried', 'events');
   assert.ok(record.history.some(({ f, error }) => f === 'forge' && error === 'denied'));
   assert.ok(lines.some((line) => line.includes(NOTICED)));
