@@ -84,7 +84,7 @@ export class EtcdDoor {
     welcome: (socket) => this.#welcome(socket, protobufFormat),
     maxMessageBytes: () => this.#maxMessageBytes,
     availability: () => this.#availability(),
-    isClosed: () => this.#served?.readiness.isClosed ?? true,
+    isClosed: (isNew) => (isNew && this.#isStopping) || (this.#served?.readiness.isClosed ?? true),
     endStreams: () => {
       for (const call of this.#served?.streams ?? []) call.end(etcdError('stopped'));
     },
@@ -165,7 +165,7 @@ export class EtcdDoor {
 
   #welcome(socket: Socket, format: MessageFormat): Peer {
     const served = this.#served;
-    if (served === undefined) return refusing(etcdError('stopped'));
+    if (served === undefined || this.#isStopping) return refusing(etcdError('stopped'));
     const visit = served.node.admit(socket);
     if (typeof visit === 'string') {
       return refusing({ code: StatusCode.resourceExhausted, message: `etcdserver: ${visit}` });

@@ -90,3 +90,17 @@ test('[ETCD-100] a node in quarantine, or a removed one, sends its clients away'
   await until('the connection ends', () => second.etcd.isClosed);
   await assert.rejects(putAt(address), /REFUSED/);
 });
+
+test('[ETCD-100] a node that stops takes no new clients', async () => {
+  const common = { id: 'a', listen: '127.0.0.1:0', settings: SETTINGS, etcd: true };
+  await using node = await Holdfast.start({ ...common, store: new MemoryLogStore() });
+  // The node waits for this client, which does not reply to its last ping.
+  const slow = new RawClient(Number(node.address.split(':')[1]));
+  await slow.next(Type.settings);
+  void node.stop();
+  await slow.next(Type.goAway);
+  const inJson = fetch(`http://${node.address}/v3/kv/put`, { method: 'POST', body: '{}' });
+  await assert.rejects(putAt(node.address), NOT_PROCESSED);
+  assert.equal((await inJson).status, 503);
+  slow.close();
+});

@@ -42,8 +42,12 @@ export interface CallServer {
   maxMessageBytes(): number;
   /** Is polled while there are connections. */
   availability(): Availability;
-  /** Is asked for each call, so it has to be cheap, and may lag behind `availability`. */
-  isClosed(): boolean;
+  /**
+   * Is asked for each call, so it has to be cheap, and may lag behind `availability`.
+   *
+   * @param isNew the client has not been admitted yet
+   */
+  isClosed(isNew: boolean): boolean;
   /** The clients were sent away. Their endless streams would keep the connections open. */
   endStreams(): void;
 }
@@ -159,7 +163,7 @@ class Calls implements ConnectionHandler, CallOwner {
       if (this.#peer === undefined) this.connection.protocol = 'http';
       return this.#others(stream);
     }
-    if (this.#server.isClosed()) {
+    if (this.#server.isClosed(this.#peer === undefined)) {
       // Clients send such a call again by themselves, and choose another server after `close`.
       this.connection.close();
       stream.reset('refusedStream');
