@@ -35,7 +35,10 @@ async function ask(
 ): Promise<{ status: number; headers: IncomingHttpHeaders; text: string }> {
   const method = body === undefined ? 'GET' : 'POST';
   const stream = session.request({ ':path': path, ':method': method, ...more }).end(body);
-  const [headers] = (await once(stream, 'response')) as [IncomingHttpHeaders];
+  const headers = await new Promise<IncomingHttpHeaders>((resolve, reject) => {
+    stream.on('response', resolve).on('error', reject);
+    stream.on('close', () => reject(new Error(`no response for ${path}`)));
+  });
   const text = Buffer.concat(await stream.toArray()).toString();
   return { status: Number(headers[':status']), headers, text };
 }
