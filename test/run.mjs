@@ -54,6 +54,7 @@ const LONG = [
   'test/etcd/credentials/ends.test.ts',
   'test/etcd/json-mapping.test.ts',
   'test/etcd/limits.test.ts',
+  'test/etcd/snapshot-import.test.ts',
   'test/examples/journal-conformance.test.ts',
   'test/jepsen-lite/checkers-all-orders.test.ts',
   'test/jepsen-lite/cli-files.test.ts',

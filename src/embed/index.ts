@@ -10,6 +10,7 @@ export {
 export type { EmbeddedNode, WaitOptions } from './embedded-node.ts';
 export { backupStore, type StoreBackup, type StoreBackupOptions } from './backup-store.ts';
 export { restoreBackup, type RestoredBackup, type RestoreOptions } from './restore-backup.ts';
+export type { EtcdImport } from './restore-source.ts';
 export type { CertificateTexts } from '../transport/index.ts';
 export type { HttpOptions } from '../http/index.ts';
 export type { NodeLeadership, LeadershipOptions } from './leaderships.ts';

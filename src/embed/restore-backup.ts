@@ -1,17 +1,12 @@
 /** Restores a backup as the beginning of a new cluster. */
 import { createHash, randomUUID } from 'node:crypto';
 import { z } from 'zod';
-import {
-  ancestorsOfRestored,
-  HoldfastError,
-  optionNames,
-  refuseUnknownOptions,
-} from '../base/index.ts';
-import { loadBackup, type LoadedBackup } from '../client/backup/backup-file.ts';
+import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
 import type { BackupSource } from '../client/index.ts';
 import { leadOf, plantSeed, type NodeId, type Seed } from '../node/index.ts';
 import { addressSchema, describeIssues, nodeIdSchema, plainRules } from '../protocol/index.ts';
 import type { ServerOptions } from '../server/index.ts';
+import { loadSource, type EtcdImport, type RestoreSource } from './restore-source.ts';
 
 /**
  * Far more changes than a cluster makes between a backup and its end: a day's at 10,000 a second.
@@ -19,7 +14,7 @@ import type { ServerOptions } from '../server/index.ts';
 const DEFAULT_BUMP = 1_000_000_000;
 
 export interface RestoreOptions {
-  /** The backup: the name of its file, or its bytes. */
+  /** A backup, or a snapshot of etcd 3.4 to 3.6: the name of its file, or its bytes. */
   readonly file: BackupSource;
   /** The store of this node: without data, and closed. It is closed again afterwards. */
   readonly store: ServerOptions['store'];
@@ -27,7 +22,7 @@ export interface RestoreOptions {
   readonly id: string;
   /** Every founding node of the new cluster with its address, this one included. */
   readonly peers: Readonly<Record<string, string>>;
-  /** The name of the new cluster; by default that of the old one. */
+  /** The name of the new cluster; by default that of the old one, or `holdfast` after etcd. */
   readonly clusterName?: string;
   /**
    * The new cluster's revisions and fencing tokens begin at least this much above those of the
@@ -35,6 +30,11 @@ export interface RestoreOptions {
    * other cluster from the same backup has used them. Must be the same on every node.
    */
   readonly bumpRevision?: number;
+  /**
+   * For a snapshot of etcd, whose password hashes cannot be used: the passwords of its users, by
+   * name. Must be the same on every node.
+   */
+  readonly passwords?: Readonly<Record<string, string>>;
 }
 
 export interface RestoredBackup {
@@ -48,6 +48,8 @@ export interface RestoredBackup {
   readonly leases: number;
   /** The other sessions in the backup, which have ended with the restore. */
   readonly endedSessions: number;
+  /** Present if the file was a snapshot of etcd. */
+  readonly etcd?: EtcdImport;
 }
 
 const NAMES = optionNames<RestoreOptions>({
@@ -57,6 +59,7 @@ const NAMES = optionNames<RestoreOptions>({
   peers: true,
   clusterName: true,
   bumpRevision: true,
+  passwords: true,
 });
 
 function isSource(file: unknown): boolean {
@@ -76,6 +79,13 @@ const schema = z
       .int('bumpRevision is a whole number')
       .min(1, 'bumpRevision is at least 1, or tokens would be given out twice')
       .default(DEFAULT_BUMP),
+    passwords: z
+      .record(
+        z.string(),
+        z.string('a password is text').min(1, 'a password is not empty'),
+        'passwords maps the names of users to their passwords',
+      )
+      .optional(),
   })
   .refine(({ id, peers }) => Object.hasOwn(peers, id), {
     error: ({ input }) => {
@@ -97,6 +107,9 @@ const schema = z
  * from old revisions end with `compacted`. Running clients of the old cluster follow the new one if
  * it has the same name and their endpoints.
  *
+ * Of a snapshot of etcd the cluster gets the keys with their revisions and versions, the leases,
+ * the users and the roles.
+ *
  * @throws HoldfastError `corrupt-data` when the backup is damaged, before the store is changed;
  * `configuration-mismatch` when the store holds data; `invalid-argument`; and the errors of the
  * store. If the call fails later or is interrupted, the store does not start; call it again.
@@ -106,27 +119,27 @@ const schema = z
  */
 export async function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
   refuseUnknownOptions('restoreBackup', options, NAMES);
-  const { file, store } = options;
+  const { file, store, passwords } = options;
   const parsed = schema.safeParse(options, plainRules);
   if (!parsed.success) throw invalid(describeIssues(parsed.error));
   const { id, peers, bumpRevision, clusterName } = parsed.data;
-  const { report, image } = await loadBackup(file);
+  const source = await loadSource(file, passwords);
+  const { image, ancestors, etcd } = source;
   // Session ids are log indexes, and must not be used again either.
-  const index = report.index + Math.max(bumpRevision, DEFAULT_BUMP);
+  const index = source.index + Math.max(bumpRevision, DEFAULT_BUMP);
   if (!Number.isSafeInteger(index)) {
-    throw invalid(`bumpRevision: the log index ${report.index} raised by it is above 2^53 - 1`);
+    throw invalid(`bumpRevision: the log index ${source.index} raised by it is above 2^53 - 1`);
   }
-  const state = raised(image, report.index, bumpRevision);
-  const ancestors = ancestorsOfRestored(report.clusterId);
+  const state = raised(image, source.index, bumpRevision);
   const seed: Seed = {
     digest: digestOf(index, ancestors, state.chunks()),
     ancestors,
-    clusterName: clusterName ?? report.clusterName,
+    clusterName: clusterName ?? source.clusterName,
     id: id as NodeId,
     peers: new Map(Object.entries(peers).map(([peer, at]) => [peer as NodeId, at])),
     index: index as Seed['index'],
     time: state.summary.time,
-    lead: leadOf(Math.max(index, state.summary.revision), report.savedAt),
+    lead: leadOf(Math.max(index, state.summary.revision), source.savedAt),
   };
   await plantSeed(store, seed, inTurns(state.chunks()), { newStoreId: randomUUID() });
   return {
@@ -135,15 +148,16 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoredBa
     revision: state.summary.revision,
     keys: state.summary.keys,
     leases: state.summary.sessions,
-    endedSessions: report.sessions - state.summary.sessions,
+    endedSessions: source.sessions - state.summary.sessions,
+    ...(etcd && { etcd }),
   };
 }
 
 function raised(
-  image: LoadedBackup['image'],
+  image: RestoreSource['image'],
   index: number,
   bumpRevision: number,
-): ReturnType<LoadedBackup['image']['seed']> {
+): ReturnType<RestoreSource['image']['seed']> {
   try {
     return image.seed(index, bumpRevision);
   } catch (error) {

@@ -1,12 +1,15 @@
-/** Recognises snapshots of etcd, which people take for backups or for files to import. */
+/** Recognises snapshots of etcd, which only a restore reads. */
 
 /** A database of etcd has this number behind the header of its first page. */
-const OF_ETCD = { at: 16, magic: Buffer.from('edda0ced', 'hex') } as const;
+const MAGIC = Buffer.from('edda0ced', 'hex');
+export const ETCD_SIGNATURE_BYTES = 20;
 
-/** What to do with a file that begins with these 20 or more bytes, if etcd has written it. */
-export function etcdSnapshotRemedy(bytes: Uint8Array): string | undefined {
-  const { at, magic } = OF_ETCD;
-  if (!magic.equals(bytes.subarray(at, at + magic.length))) return undefined;
-  const remedy = 'restore it with `etcdctl snapshot restore`, and start etcd on it';
-  return `this is a snapshot of etcd: ${remedy}; then copy its keys with \`etcdctl make-mirror\``;
+export function isEtcdSnapshot(head: Uint8Array): boolean {
+  return MAGIC.equals(head.subarray(ETCD_SIGNATURE_BYTES - MAGIC.length, ETCD_SIGNATURE_BYTES));
+}
+
+/** What to do with a file that begins with these bytes, if etcd has written it. */
+export function etcdSnapshotRemedy(head: Uint8Array): string | undefined {
+  if (!isEtcdSnapshot(head)) return undefined;
+  return 'this is a snapshot of etcd: `holdfast snapshot restore` begins a cluster from it';
 }

@@ -9,6 +9,7 @@ export { membersOf, reportOf } from './monitoring/status-report.ts';
 export { readStoredRegistry, type StoredRegistry } from './life/stored-registry.ts';
 export { serveAsSpare } from './connections/spare-client.ts';
 export { emptyRegistry } from './life/machine-options.ts';
+export { SnapshotImage } from '../registry/index.ts';
 export type { ServerHooks } from './life/server-life.ts';
 export { startServer, type RunningServer } from './life/start-server.ts';
 export { connectionsHeapBytes } from './life/state-budget.ts';

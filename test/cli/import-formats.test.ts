@@ -229,7 +229,10 @@ test('[CLI-501] files that are no text are refused as a whole, with the way out'
     [gzipSync(lines), /compressed.*gunzip -c/],
     [Buffer.from(`PK\x03\x04${lines}`), /workbook.*save the sheet as CSV/],
     [Buffer.from(`HFBACKUP${lines}`), /backup.*snapshot restore/],
-    [Buffer.from(`${'\0'.repeat(16)}\xed\xda\x0c\xed${lines}`, 'latin1'), /of etcd.*make-mirror/],
+    [
+      Buffer.from(`${'\0'.repeat(16)}\xed\xda\x0c\xed${lines}`, 'latin1'),
+      /of etcd.*snapshot restore/,
+    ],
   ];
   for (const [input, expected] of cases) {
     await assert.rejects(read(input), expected);

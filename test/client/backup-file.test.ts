@@ -161,7 +161,7 @@ test('[BACKUP-11] other files, and contents that contradict metadata, are refuse
   assert.match((await refusal(Buffer.from('SQLite format 3'))).message, /begin like a backup/);
   assert.match((await refusal(new Uint8Array(0))).message, /too short/);
   const ofEtcd = Buffer.from(`${'00'.repeat(16)}edda0ced02000000`, 'hex');
-  assert.match((await refusal(ofEtcd)).message, /snapshot of etcd.*make-mirror/);
+  assert.match((await refusal(ofEtcd)).message, /snapshot of etcd.*holdfast snapshot restore/);
   const other = await refusal(await whole({ ...METADATA, revision: 41 }));
   assert.match(other.message, /says revision 41 .* its contents are revision 40/);
   const missing = await inspectBackup(join(directory, 'nowhere')).catch((error: unknown) => error);

@@ -5,11 +5,12 @@ import { rename, rm, rmdir } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { HoldfastError, MIB } from '../../base/index.ts';
-import type { BackupReport, BackupSource, RestoredBackup } from '../../index.ts';
+import type { BackupReport, BackupSource, EtcdImport, RestoredBackup } from '../../index.ts';
 import { syncDirectory } from '../../log-store/directory.ts';
 import { globalFormat, numberOption, withClient } from '../context.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printResult, printText, table, writeOut } from '../output.ts';
+import { readPasswordList } from '../password-list.ts';
 import { parsePeers } from '../peers.ts';
 import { startProgress } from '../progress.ts';
 import { expectBytesOnStdout, isStandard } from '../standard-streams.ts';
@@ -27,6 +28,7 @@ interface RestoreFlags {
   readonly store?: string;
   readonly bumpRevision?: string;
   readonly cluster?: string;
+  readonly passwords?: string;
 }
 
 function addSave(snapshot: Command): void {
@@ -158,13 +160,14 @@ function reportRows(report: BackupReport): [string, string | number][] {
 function addRestore(snapshot: Command): void {
   snapshot
     .command('restore <file>')
-    .description("start a new cluster from a backup: prepares one node's data directory")
+    .description("start a new cluster from a backup or etcd's snapshot: prepares one node's data")
     .requiredOption('--id <id>', 'id of the node that will use the directory')
     .requiredOption('--peers <list>', 'every node of the new cluster: a=host:port,b=host:port,...')
     .requiredOption('--data <directory>', "the node's data directory: absent or empty")
     .option('--store <kind>', 'sqlite, level or file (default: as for serve)')
     .option('--bump-revision <count>', 'raise revisions and tokens by this (default: 1000000000)')
     .option('--cluster <name>', "name of the new cluster (default: the old one's); see serve")
+    .option('--passwords <file>', 'for a snapshot of etcd: JSON that maps users to their passwords')
     .addHelpText(
       'after',
       `
@@ -175,6 +178,10 @@ restored, so locks, their queues and ephemeral keys are gone.
 
 Revisions and fencing tokens are raised far above what the old cluster can have given out after the
 backup, so that none is ever issued twice.
+
+The file may also be what "etcdctl snapshot save" took of etcd 3.4 to 3.6. Keys keep their revisions
+and versions; leases, users and roles stay. etcd's password hashes cannot be used, so users log in
+by their certificates, or with the passwords of --passwords.
 ${examples(
   'P=a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400',
   'holdfast snapshot restore monday.hfb --id a --peers $P --data data/a',
@@ -194,8 +201,17 @@ function restoredLine(restored: RestoredBackup, flags: RestoreFlags): string {
   return (
     `${flags.data}: ${keys} keys at revision ${revision} for cluster '${clusterName}' ` +
     `(${digest.slice(0, 16)}); sessions ended: ${endedSessions}` +
-    (leases === 0 ? '' : `; leases kept: ${leases}`)
+    (leases === 0 ? '' : `; leases kept: ${leases}`) +
+    (restored.etcd === undefined ? '' : `\n${importedLine(restored.etcd)}`)
   );
+}
+
+function importedLine({ revision, users, accessClosed, lostPasswords }: EtcdImport): string {
+  const access = accessClosed ? 'closed' : 'open';
+  const line = `from etcd at revision ${revision}; users: ${users}; access is ${access}`;
+  if (lostPasswords.length === 0) return line;
+  const names = lostPasswords.map((name) => JSON.stringify(name)).join(', ');
+  return `${line}\nthese users need a new password (holdfast user password): ${names}`;
 }
 
 async function restoreInto(file: string, flags: RestoreFlags): Promise<RestoredBackup> {
@@ -259,13 +275,14 @@ async function restoreAside(
   kind: StoreKind,
   aside: string,
 ): Promise<RestoredBackup> {
-  const { id, cluster, bumpRevision } = flags;
+  const { id, cluster, bumpRevision, passwords } = flags;
   const { restoreBackup } = await import('../../index.ts');
   return await restoreBackup({
     file: sourceOf(file),
     store: await createStore(kind, aside),
     id,
     peers,
+    ...(passwords === undefined ? {} : { passwords: await readPasswordList(passwords) }),
     ...(cluster === undefined ? {} : { clusterName: cluster }),
     ...(bumpRevision === undefined
       ? {}

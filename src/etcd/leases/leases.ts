@@ -1,21 +1,14 @@
 /** etcd's service Lease. Its leases are sessions of the registry. */
 import { randomBytes } from 'node:crypto';
-import { byteStringToBytes, utf8ToByteString } from '../../base/index.ts';
-import {
-  encodeSessionMetadata,
-  type RegistryCommand,
-  type SessionId,
-} from '../../registry/language/index.ts';
+import { byteStringToBytes } from '../../base/index.ts';
+import type { SessionId } from '../../registry/language/index.ts';
 import { etcdError, leaseIdOf, positiveId, type Draft, type Message } from '../api/index.ts';
 import type { Client } from '../node/index.ts';
 import { stream, unary, type Service } from '../services/index.ts';
+import { LEASE_LABEL, leaseRequest, SECOND_MS } from './lease-request.ts';
 import { Renewals } from './renewals.ts';
 
-const MIN_TTL_S = 2;
 const MAX_TTL_S = 9_000_000_000;
-const SECOND_MS = 1_000;
-/** The labels of sessions that were opened as leases begin so; only these are listed. */
-const LABEL = 'etcd lease ';
 
 export const LEASE: Service = {
   LeaseGrant: unary('LeaseGrantRequest', 'LeaseGrantResponse', grant),
@@ -37,20 +30,11 @@ export async function grant(
   if (TTL > MAX_TTL_S) throw etcdError('leaseTtlTooLarge');
   const query = { type: 'limits' } as const;
   const { limits } = await calls.query('limits', query, 'local', timeoutMs);
-  const wantedMs = Math.max(MIN_TTL_S, TTL) * SECOND_MS;
   const id = ID === 0n ? positiveId(randomBytes(8)) : ID;
   const longestMs = Math.max(limits.maxSessionTtlMs, limits.maxTtlMs);
-  const client = { name: software, host: address, pid: 0 };
-  const lease = leaseIdOf(id);
-  const command: RegistryCommand = {
-    type: 'openLease',
-    lease,
-    ttlMs: Math.max(limits.minSessionTtlMs, Math.min(wantedMs, longestMs)),
-    label: utf8ToByteString(`${LABEL}${lease}`),
-    metadata: encodeSessionMetadata({ client, metadata: new Uint8Array(0) }),
-    trapExits: false,
-  };
-  const opened = await calls.propose('session', command, timeoutMs);
+  const wanted = leaseRequest(id, TTL, { name: software, host: address, pid: 0 });
+  const ttlMs = Math.max(limits.minSessionTtlMs, Math.min(wanted.ttlMs, longestMs));
+  const opened = await calls.propose('session', { ...wanted, ttlMs }, timeoutMs);
   return {
     header: headers.at(opened.revision),
     ID: id,
@@ -118,7 +102,7 @@ async function list(
   for (let more = true; more;) {
     const query = { type: 'sessions', after, limit: 0 } as const;
     const page = await calls.query('sessions', query, 'linearizable', timeoutMs);
-    const opened = page.sessions.filter(({ label }) => label.startsWith(LABEL));
+    const opened = page.sessions.filter(({ label }) => label.startsWith(LEASE_LABEL));
     found.push(...opened.map(({ id }) => id));
     after = page.sessions.at(-1)?.id ?? after;
     more = page.more;

@@ -1,4 +1,7 @@
 /** The types for programs that read snapshots but do not otherwise need the state machine. */
+import type { ByteString, KeyRecord, LeaseId, Revision } from './basics.ts';
+import type { LoginWay, Role } from './rights-types.ts';
+import type { RegistryCommand } from './types.ts';
 
 /** What a snapshot contains, in numbers. */
 export interface SnapshotSummary {
@@ -28,4 +31,35 @@ export interface ReadSnapshot {
    * @throws RangeError when the raised revision would be above 2^53 - 1
    */
   seed(index: number, raiseBy: number): RegistrySeed;
+}
+
+/** The data of another system, with which a cluster is to begin. */
+export interface ImportedState {
+  readonly revision: Revision;
+  /** In any order. */
+  readonly keys: readonly ImportedKey[];
+  readonly leases: readonly ImportedLease[];
+  /** Without the built-in role. */
+  readonly roles: readonly ImportedRole[];
+  readonly users: readonly ImportedUser[];
+  /** The secret of a cluster whose clients have to log in; undefined while access is open. */
+  readonly closedWith: Uint8Array | undefined;
+}
+
+export interface ImportedKey extends Pick<
+  KeyRecord,
+  'key' | 'value' | 'createRevision' | 'modRevision' | 'version'
+> {
+  readonly lease: LeaseId | undefined;
+}
+
+export type ImportedLease = Extract<RegistryCommand, { readonly type: 'openLease' }>;
+
+export type ImportedRole = Pick<Role, 'name' | 'grants'>;
+
+export interface ImportedUser {
+  readonly name: ByteString;
+  /** The names of roles. */
+  readonly roles: readonly ByteString[];
+  readonly logins: readonly LoginWay[];
 }

@@ -15,18 +15,36 @@ import { liveWithin } from '../commands/live-keys.ts';
 import { expireSessions } from '../commands/sessions.ts';
 import { recordLevel } from '../level.ts';
 import { isReserved } from '../language/reserved-keys.ts';
+import { importedState } from './imported-state.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
 import { PAUSE, SnapshotCut, writeSnapshot } from './snapshot-writer.ts';
 import { RegistryState } from '../state.ts';
 import { Session } from '../store/session-table.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
-import type { ReadSnapshot, RegistrySeed, SnapshotSummary } from '../language/snapshot-types.ts';
+import type {
+  ImportedState,
+  ReadSnapshot,
+  RegistrySeed,
+  SnapshotSummary,
+} from '../language/snapshot-types.ts';
 import { NO_SESSION, type Revision } from '../language/basics.ts';
 
 /** Reads a snapshot, to describe its contents or to make a seed of it. */
 export class SnapshotImage implements ReadSnapshot {
   readonly #reader = new SnapshotReader();
   #state: RegistryState | undefined = undefined;
+
+  /**
+   * Makes a finished image of the data of another system. `index` is the argument for `seed`.
+   *
+   * @throws RangeError for data that the registry cannot hold
+   */
+  static imported(data: ImportedState): { image: ReadSnapshot; index: number } {
+    const image = new SnapshotImage();
+    const { state, index } = importedState(data);
+    image.#state = state;
+    return { image, index };
+  }
 
   /** Reads the next bytes; they may be cut anywhere. @throws MalformedBytesError that says where */
   push(chunk: Uint8Array): void {

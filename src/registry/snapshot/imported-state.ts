@@ -1,0 +1,88 @@
+/** Builds a state from the data of another system, by the rules of the registry's commands. */
+import { finish, NEWEST_LEVEL } from '../../base/index.ts';
+import type { Act } from '../act.ts';
+import { changeRights } from '../commands/rights.ts';
+import { openLease } from '../commands/sessions.ts';
+import { NO_SESSION, type LeaseId, type Revision, type SessionId } from '../language/basics.ts';
+import type { RegistryLimits } from '../language/limit-types.ts';
+import { defaultLimits } from '../language/limits.ts';
+import { LONGEST_KEY_BYTES } from '../language/reserved-keys.ts';
+import type { RightsCommand } from '../language/rights-types.ts';
+import type { ImportedState } from '../language/snapshot-types.ts';
+import type { RegistryResult } from '../language/types.ts';
+import { raiseLevel } from '../level.ts';
+import { checkKey, show } from '../refusal.ts';
+import { RegistryState } from '../state.ts';
+import { ROOT } from '../store/rights.ts';
+
+const REMEDY = 'change that in etcd, and take another snapshot';
+
+/**
+ * Returns the state, and the log index that it stands for: sessions have indexes as their ids.
+ *
+ * @throws RangeError for data that the registry cannot hold
+ */
+export function importedState(data: ImportedState): { state: RegistryState; index: number } {
+  const state = new RegistryState(limitsFor(data), data.revision);
+  raiseLevel(state, NEWEST_LEVEL);
+  // Limits that differ from these stay in force, like those that an operator has changed.
+  state.configuredLimits = defaultLimits;
+  const act: Act = { state, session: NO_SESSION, node: '', index: 0 };
+  const sessions = new Map<LeaseId | undefined, SessionId>();
+  for (const request of data.leases) {
+    const index = sessions.size + 1;
+    const ttlMs = Math.min(request.ttlMs, state.limits.maxTtlMs);
+    check(`lease ${request.lease}`, openLease({ ...act, index }, { ...request, ttlMs }));
+    sessions.set(request.lease, index as SessionId);
+  }
+  for (const { lease, ...record } of data.keys.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
+    check(`key ${show(record.key)}`, checkKey(record.key, state));
+    // etcd keeps a key whose lease it does not find.
+    const session = sessions.get(lease) ?? NO_SESSION;
+    state.store.load({ ...record, session, expiresAt: undefined, node: '', time: 0 });
+  }
+  importRights(act, data);
+  return { state, index: Math.max(sessions.size, state.rights.records.lastId) };
+}
+
+/** The default limits, raised where the data need more. */
+function limitsFor({ keys, leases }: ImportedState): RegistryLimits {
+  let { maxKeyBytes, maxValueBytes } = defaultLimits;
+  for (const { key, value } of keys) {
+    maxKeyBytes = Math.min(Math.max(maxKeyBytes, key.length), LONGEST_KEY_BYTES);
+    maxValueBytes = Math.max(maxValueBytes, value.length);
+  }
+  // Clients open their new leases before the imported ones have expired.
+  const maxSessions = Math.max(defaultLimits.maxSessions, 2 * leases.length);
+  return { ...defaultLimits, maxKeyBytes, maxValueBytes, maxSessions };
+}
+
+function importRights(act: Act, { roles, users, closedWith }: ImportedState): void {
+  const at = 0 as Revision;
+  const change = (what: string, command: RightsCommand): number => {
+    const progress = changeRights(act, command);
+    check(what, progress.type === 'unfinished' ? finish(progress.steps) : progress);
+    return act.state.rights.records.lastId;
+  };
+  const roleIds = new Map([[ROOT.name, ROOT.id]]);
+  for (const { name, grants } of roles) {
+    const role = { id: 0, name, powers: [], auditsReads: false, grants };
+    roleIds.set(name, change(`role ${show(name)}`, { type: 'putRole', at, role }));
+  }
+  for (const { name, logins, roles: names } of users) {
+    const what = `user ${show(name)}`;
+    const own = names.flatMap((role) => roleIds.get(role) ?? []);
+    const user = { id: 0, name, roles: own, maxSessions: 0, writesPerSecond: 0 };
+    const id = change(what, { type: 'putUser', at, user });
+    for (const way of logins) {
+      change(what, { type: 'putLogin', at, login: { id: 0, user: id, endsAt: 0, way } });
+    }
+  }
+  if (closedWith === undefined) return;
+  change('authentication', { type: 'setGuest', at, roles: [], secret: closedWith });
+}
+
+function check(what: string, result: RegistryResult | undefined): void {
+  if (result === undefined || !('code' in result)) return;
+  throw new RangeError(`${what} cannot be imported: ${result.message}; ${REMEDY}`);
+}
