@@ -64,6 +64,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   'src/http2': ['src/base', 'src/connections', 'src/system'],
   'src/etcd': [
     'src/base',
+    'src/metrics',
     'src/connections',
     'src/system',
     'src/protocol',

@@ -2,6 +2,7 @@
 import { HoldfastError } from '../base/index.ts';
 import { connectionOf } from '../connections/index.ts';
 import { EtcdDoor, type EtcdNode } from '../etcd/index.ts';
+import type { Metric } from '../metrics/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 import { reportedEtcdVersion } from '../protocol/index.ts';
 import { clientOn, VisitorBacklog, type RunningServer } from '../server/index.ts';
@@ -16,6 +17,17 @@ export function etcdDoor(option: boolean | undefined): EtcdDoor | undefined {
     throw new HoldfastError('invalid-argument', 'etcd: true or false is expected');
   }
   return option === true ? new EtcdDoor() : undefined;
+}
+
+/**
+ * The metrics of the route `/metrics`. `node.metrics()` lacks etcd's, since a program that embeds
+ * the node may have its own with such names as `process_cpu_seconds_total`.
+ */
+export function withEtcdNames(
+  own: readonly Metric[],
+  door: EtcdDoor | undefined,
+): readonly Metric[] {
+  return door === undefined ? own : [...own, ...door.metrics(own)];
 }
 
 function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {

@@ -26,7 +26,7 @@ import {
 } from './embedded-node.ts';
 import { examinationOf } from './examination.ts';
 import type { EtcdDoor } from '../etcd/index.ts';
-import { etcdDoor, etcdView } from './etcd-front.ts';
+import { etcdDoor, etcdView, withEtcdNames } from './etcd-front.ts';
 import { openFront, type FrontOptions, type HttpFront } from './http-front.ts';
 import { KeptLog, type RaftNode } from '../node/index.ts';
 import { recordDigests } from './last-digests.ts';
@@ -153,7 +153,7 @@ export async function serveRegistry(
   const parts = embeddedRegistry({ ...common, openChannel, nodeKeys });
   const node = new RegistryNode(server, parts, { leaderships, tls, log, connections }, etcd);
   const view = Object.assign(registryView(server, parts, new PageRegistries(server, common)), {
-    metrics: () => [...node.metrics(), ...(ofReplica?.metrics() ?? [])],
+    metrics: () => withEtcdNames([...node.metrics(), ...(ofReplica?.metrics() ?? [])], etcd),
   });
   started = { node, server, view, stopRemoved: () => node.stopServing() };
   etcd?.started(etcdView(server, tls !== undefined, options.etcdVersion));

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net';
 import { MIB } from '../base/index.ts';
 import type { HttpExchange } from '../connections/index.ts';
 import type { RequestsOf } from '../http2/index.ts';
+import type { Metric } from '../metrics/index.ts';
 import { alarms, MAX_TIMER_MS } from '../system/index.ts';
 import { etcdError, protobufFormat, statusOf, type MessageFormat } from './api/index.ts';
 import { AUTH } from './auth/auth.ts';
@@ -23,6 +24,8 @@ import { isJsonPath, jsonCodec, JsonGateway } from './json/index.ts';
 import { KV } from './kv/kv.ts';
 import { LEASE } from './leases/leases.ts';
 import { LOCK } from './locks/lock.ts';
+import { CallMetrics } from './metrics/call-metrics.ts';
+import { aliasesOf, statusMetrics } from './metrics/node-metrics.ts';
 import {
   Authors,
   Callers,
@@ -90,6 +93,7 @@ export class EtcdDoor {
     },
   });
   readonly #json = new JsonGateway((socket) => this.#welcome(socket, jsonCodec));
+  readonly #calls = new CallMetrics(METHODS);
   #served: Served | undefined = undefined;
   #isStopping = false;
   #maxMessageBytes = 2 * MIB;
@@ -113,6 +117,12 @@ export class EtcdDoor {
       readiness: new Readiness(node),
       streams: new Set(),
     };
+  }
+
+  /** Metrics under etcd's names. Most of them repeat one of the node's `own`. */
+  metrics(own: readonly Metric[]): readonly Metric[] {
+    const ofStatus = this.#served === undefined ? [] : statusMetrics(this.#served.node);
+    return [...aliasesOf(own), ...ofStatus, ...this.#calls.metrics()];
   }
 
   /** Takes over an open connection, whose next bytes are those of HTTP/2. */
@@ -172,16 +182,17 @@ export class EtcdDoor {
     }
     const callers = new Callers(visit, socket, served);
     const isGone = (): boolean => this.#served !== served;
+    const beginCall = (call: Call): CallHandler => {
+      if (isGone()) return refuse(call, etcdError('stopped'));
+      const start = (): CallHandler => begin(served, callers, { call, format });
+      const founded = served.founding.wait();
+      return founded === undefined ? start() : later(call, founded, start);
+    };
     return {
       get isRefused() {
         return isGone();
       },
-      begin: (call) => {
-        if (isGone()) return refuse(call, etcdError('stopped'));
-        const start = (): CallHandler => begin(served, callers, { call, format });
-        const founded = served.founding.wait();
-        return founded === undefined ? start() : later(call, founded, start);
-      },
+      begin: (call) => this.#calls.observe(call, beginCall),
       closed: () => callers.close(),
     };
   }

@@ -7,4 +7,10 @@ export {
   type MetricType,
   type Sample,
 } from './metric.ts';
-export { Counter, Histogram, LabelledCounter, LATENCY_BOUNDS } from './instruments.ts';
+export {
+  Counter,
+  Histogram,
+  LabelledCounter,
+  LabelledHistogram,
+  LATENCY_BOUNDS,
+} from './instruments.ts';

@@ -51,9 +51,9 @@ export class LabelledCounter implements Metric {
     for (const value of known) this.#counts.set(value, 0);
   }
 
-  /** Adds 1 to the counter of this value of the label. */
-  add(value: string): void {
-    this.#counts.set(value, (this.#counts.get(value) ?? 0) + 1);
+  /** Adds to the counter of this value of the label. */
+  add(value: string, count = 1): void {
+    this.#counts.set(value, (this.#counts.get(value) ?? 0) + count);
   }
 
   get samples(): readonly Sample[] {
@@ -103,5 +103,35 @@ export class Histogram implements Metric {
     samples.push({ suffix: '_sum', labels, value: sum });
     samples.push({ suffix: '_count', labels, value: count });
     return samples;
+  }
+}
+
+/** Histograms that one label tells apart. */
+export class LabelledHistogram implements Metric {
+  readonly type = 'histogram';
+  readonly name: string;
+  readonly help: string;
+  readonly #bounds: readonly number[];
+  readonly #label: string;
+  readonly #histograms = new Map<string, Histogram>();
+
+  constructor(name: string, help: string, bounds: readonly number[], label: string) {
+    this.name = name;
+    this.help = help;
+    this.#bounds = bounds;
+    this.#label = label;
+  }
+
+  observe(labelValue: string, value: number): void {
+    let histogram = this.#histograms.get(labelValue);
+    if (histogram === undefined) {
+      histogram = new Histogram(this.name, this.help, this.#bounds, { [this.#label]: labelValue });
+      this.#histograms.set(labelValue, histogram);
+    }
+    histogram.observe(value);
+  }
+
+  get samples(): readonly Sample[] {
+    return [...this.#histograms.values()].flatMap(({ samples }) => samples);
   }
 }

@@ -360,6 +360,7 @@ export class Lifecycle {
       arriving: (peer) => {
         if (peers.isOfThisCluster(peer)) this.#turn?.arriving(peer);
       },
+      transferred: (way, id, bytes) => this.instruments[way].add(id, bytes),
       peerLost: (id) => {
         peers.lost(id);
         this.#founding?.peerLost(id);

@@ -163,6 +163,7 @@ export class Turn {
     const { raft, clock, peers, calls, comparisons } = this.#engine;
     const { received } = this.#engine.context.runtime.instruments;
     received.add(message.type);
+    if (message.type === 'heartbeatResponse') this.#engine.sender.roundTrips.received(message);
     if (message.type === 'forwardRequest') {
       calls.forwardReceiver.received(message);
     } else if (message.type === 'forwardResponse') {

@@ -190,6 +190,8 @@ export interface TransportHandlers {
    * Part of a long message has arrived. This shows that the peer is alive, and confirms nothing.
    */
   arriving?(peer: PeerIdentity): void;
+  /** A message of this size was sent to a peer, or has come from it. */
+  transferred?(way: 'sentBytes' | 'receivedBytes', peer: NodeId, bytes: number): void;
   /**
    * Messages in flight to this peer may be lost, and the peer is gone unless `peerSeen` follows. A
    * connection made by this node whose other end has vanished is also reported within a limited

@@ -2,7 +2,7 @@
 import type { StatusReport } from '../../protocol/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
-import { idOf, type Client } from '../node/index.ts';
+import { idOf, type Client, type EtcdNode } from '../node/index.ts';
 import { answering, unary, type Service } from '../services/index.ts';
 import { hash, hashKv } from './hashes.ts';
 import { snapshot } from './snapshot.ts';
@@ -23,22 +23,30 @@ export const MAINTENANCE: Service = {
 
 function status({ node, headers }: Client): Promise<Draft<'StatusResponse'>> {
   const report = node.status();
-  const dbSize = node.stateBytes();
-  const isLearner = report.members.some(({ id, role }) => id === report.id && role === 'learner');
   const noLeader = report.leader === '' ? ['etcdserver: no leader'] : [];
   return Promise.resolve({
     header: headers.at(),
     version: node.version,
-    dbSize,
-    dbSizeInUse: dbSize,
-    dbSizeQuota: quotaFor(dbSize, report),
+    ...sizesOf(node, report),
     leader: report.leader === '' ? 0n : idOf(report.leader),
     raftIndex: report.commitIndex,
     raftTerm: report.term,
     raftAppliedIndex: report.appliedIndex,
     errors: [...noLeader, ...(isFull(report) ? [`memberID:${idOf(report.id)} alarm:NOSPACE`] : [])],
-    isLearner,
+    isLearner: isLearner(report),
   });
+}
+
+export function isLearner({ members, id: own }: StatusReport): boolean {
+  return members.some(({ id, role }) => id === own && role === 'learner');
+}
+
+export function sizesOf(
+  node: EtcdNode,
+  report: StatusReport,
+): Record<'dbSize' | 'dbSizeInUse' | 'dbSizeQuota', number> {
+  const dbSize = node.stateBytes();
+  return { dbSize, dbSizeInUse: dbSize, dbSizeQuota: quotaFor(dbSize, report) };
 }
 
 /**

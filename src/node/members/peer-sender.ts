@@ -3,6 +3,7 @@ import type { HeartbeatRequest, NodeId } from '../../raft/index.ts';
 import type { PeerMessage, Transport } from '../../transport/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { MessageLog } from '../runtime/message-log.ts';
+import { RoundTrips } from './round-trips.ts';
 
 /** How long a heartbeat may be held. */
 const HOLD_MS = 3;
@@ -13,6 +14,7 @@ const HOLD_MS = 3;
  * follower, and if the others are slow, its answer still comes soon.
  */
 export class PeerSender {
+  readonly roundTrips: RoundTrips;
   readonly #transport: Transport;
   readonly #runtime: Pick<Runtime, 'environment' | 'instruments'>;
   readonly #isConnected: (id: NodeId) => boolean;
@@ -29,6 +31,7 @@ export class PeerSender {
     this.#transport = transport;
     this.#runtime = runtime;
     this.#isConnected = isConnected;
+    this.roundTrips = new RoundTrips(runtime);
     this.#messages = new MessageLog(runtime.environment);
   }
 
@@ -49,6 +52,7 @@ export class PeerSender {
     const { sent, dropped } = this.#runtime.instruments;
     if (this.#isConnected(message.to)) sent.add(message.type);
     else dropped.add(message.to);
+    if (message.type === 'heartbeatRequest') this.roundTrips.sent(message);
     this.#transport.send(message);
     this.#messages.sent(message);
   }

@@ -1,5 +1,11 @@
 /** What a node counts and measures as it works. `metrics.ts` adds what its state shows anyway. */
-import { Counter, Histogram, LabelledCounter, LATENCY_BOUNDS } from '../../metrics/index.ts';
+import {
+  Counter,
+  Histogram,
+  LabelledCounter,
+  LabelledHistogram,
+  LATENCY_BOUNDS,
+} from '../../metrics/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 
 export class Instruments {
@@ -49,6 +55,22 @@ export class Instruments {
   readonly dropped: LabelledCounter = new LabelledCounter(
     'holdfast_messages_dropped_total',
     'Messages that were dropped because the node they are for was not connected.',
+    'peer',
+  );
+  readonly sentBytes: LabelledCounter = new LabelledCounter(
+    'holdfast_peer_sent_bytes_total',
+    'Bytes of the messages to this member.',
+    'peer',
+  );
+  readonly receivedBytes: LabelledCounter = new LabelledCounter(
+    'holdfast_peer_received_bytes_total',
+    'Bytes of the messages from this member.',
+    'peer',
+  );
+  readonly roundTrips: LabelledHistogram = new LabelledHistogram(
+    'holdfast_peer_round_trip_seconds',
+    "Time from a heartbeat to this member's response. Only a leader measures it.",
+    LATENCY_BOUNDS,
     'peer',
   );
   readonly ignored: LabelledCounter = new LabelledCounter(

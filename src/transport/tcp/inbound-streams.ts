@@ -4,6 +4,7 @@ import { connectionOf } from '../../connections/index.ts';
 import {
   acceptHello,
   encodeFrame,
+  FRAME_HEADER_BYTES,
   FrameKind,
   receiveFrames,
   refuseHello,
@@ -180,8 +181,11 @@ export class InboundStreams {
 
   #handle(frame: Frame, peer: PeerIdentity, envelope: Envelope): void {
     if (frame.kind === FrameKind.ping) return;
+    const { handlers } = this.#options;
+    const bytes = FRAME_HEADER_BYTES + frame.head.length + frame.tail.length;
+    handlers.transferred?.('receivedBytes', peer.id, bytes);
     const message = decodePeerMessage(frame, envelope);
-    if (message !== undefined) this.#options.handlers.message(message, peer);
+    if (message !== undefined) handlers.message(message, peer);
   }
 
   /**

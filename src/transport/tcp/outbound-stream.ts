@@ -160,8 +160,9 @@ export class OutboundStream {
   send(message: PeerMessage): void {
     const state = this.#state;
     if (state.type !== 'open' || !this.#queue.admits(state.writer.queuedBytes)) return;
-    if (encodePeerMessage(state.writer, message, state.version) > 0) return;
-    const { limits } = this.#options;
+    const { limits, handlers, id } = this.#options;
+    const bytes = encodePeerMessage(state.writer, message, state.version);
+    if (bytes > 0) return handlers.transferred?.('sentBytes', id, bytes);
     this.#notice.say(
       `${this.#name()}: dropped a ${message.type} longer than ${limits.maxFrameBytes} bytes`,
     );

@@ -290,6 +290,7 @@ export class TcpTransport implements Transport {
         if (open() && judge.hears(peer)) handlers.message(message, peer);
       },
       arriving: (peer) => void (open() && handlers.arriving?.(peer)),
+      transferred: (way, id, bytes) => handlers.transferred?.(way, id, bytes),
       peerLost: (id) => {
         // Both streams of a peer end together, but the node is told once.
         if (this.#present.delete(id) && open()) handlers.peerLost(id);
