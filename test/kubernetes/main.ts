@@ -1,0 +1,67 @@
+/**
+ * `npm run test:kubernetes`: the control plane of Kubernetes on three nodes with client
+ * certificates, and the move from a real etcd. Exits with 1 at the first step that fails.
+ *
+ * - `--steps a,b`: only these
+ * - `--programs FOLDER`: the programs of Kubernetes and etcd, instead of those from conda-forge
+ */
+import assert from 'node:assert/strict';
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { Guard } from '../../jepsen-lite/real/guard.ts';
+import { kill, roll } from './faults.ts';
+import { Lab, type Step } from './lab.ts';
+import { back, move, snapshot } from './moves.ts';
+import { install, Programs } from './programs.ts';
+import { lists, pods, secrets } from './workload.ts';
+
+/** After `move`, the other steps use the cluster that it has restored. */
+const STEPS: Record<string, Step> = { snapshot, move, pods, lists, kill, roll, back, secrets };
+const BAD_LINE = /.*(Cache consistency check failed|Observed a panic).*/;
+const SHOWN_LINES = 25;
+
+function showLogs({ programs, current }: Lab): void {
+  const logs = Array.from(programs.logs(), ([name, log]) => [name, log.split('\n')] as const);
+  const ofNodes = current?.cluster.ids.map((id) => [id, current.cluster.log(id)] as const) ?? [];
+  for (const [name, lines] of [...logs, ...ofNodes]) {
+    const last = lines.slice(-SHOWN_LINES).map((line) => line.slice(0, 400));
+    console.error(`--- the end of the log of ${name}\n${last.join('\n')}`);
+  }
+}
+
+async function runSteps(lab: Lab, names: readonly string[]): Promise<void> {
+  try {
+    for (const [name, step] of Object.entries(STEPS)) {
+      if (!names.includes(name)) continue;
+      const note = await step(lab).catch((cause: unknown) => {
+        throw new Error(`the step ${name} has failed`, { cause });
+      });
+      console.log(`${(performance.now() / 1_000).toFixed(1).padStart(6)} s  ${name}: ${note}`);
+    }
+    assert.equal(lab.programs.logs().get('kube-apiserver')?.match(BAD_LINE)?.[0], undefined);
+  } catch (error) {
+    showLogs(lab);
+    throw error;
+  } finally {
+    await lab.stop();
+  }
+}
+
+const text = { type: 'string' } as const;
+const { values } = parseArgs({ options: { steps: text, programs: text } });
+const all = Object.keys(STEPS);
+const names = values.steps?.split(',') ?? all;
+if (!names.every((name) => all.includes(name))) {
+  throw new Error(`--steps: choose from ${all.join(', ')}`);
+}
+const folder = resolve(values.programs ?? install());
+const directory = mkdtempSync(join(tmpdir(), 'holdfast-kubernetes-'));
+const guard = Guard.start(directory);
+try {
+  await runSteps(await Lab.prepare(new Programs(folder, directory, guard)), names);
+} finally {
+  await guard.close();
+}
+console.log('Kubernetes finds what it expects');
