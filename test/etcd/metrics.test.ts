@@ -29,7 +29,7 @@ async function othersAt(address: string): Promise<string[]> {
   return Array.from(found, ([, name]) => name!);
 }
 
-test('[METRIC-700] calls are counted by method and status, with their bytes and times', async () => {
+test('[METRIC-700] calls are counted by method and status, with bytes and times', async () => {
   const { node, etcd } = one();
   const key = bytes('k');
   await etcd.call('Put', { key, value: new Uint8Array(5_000) });

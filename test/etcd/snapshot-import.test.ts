@@ -92,7 +92,7 @@ function written(t: TestContext, contents: Buffer): string {
   return join(directory, 'etcd.db');
 }
 
-test('[BACKUP-700] keys keep their revisions, versions and leases, and leases expire', async (t) => {
+test('[BACKUP-700] keys keep their revisions, versions and leases, which expire', async (t) => {
   const key: Entry[] = [
     put(2, 'twice', 'old'),
     put(3, 'deleted', ''),
@@ -162,7 +162,7 @@ test('[BACKUP-701] access stays closed, and users have the passwords that are gi
   await assert.rejects(asBob, /authentication failed/);
 });
 
-test('[BACKUP-702] a damaged or cut snapshot is rejected with its name and the cause', async (t) => {
+test('[BACKUP-702] a damaged or cut snapshot is rejected with name and cause', async (t) => {
   const plain = database(SMALL);
   const changed = (at: number, value: number): Buffer => Buffer.from(plain).fill(value, at, at + 1);
   // Pages 2 and 3 are the leaves of the keys, and page 4 is their branch.

@@ -118,7 +118,7 @@ export async function lists(lab: Lab): Promise<string> {
   assert.ok(fromCache > 0, 'the watch cache serves consistent lists');
   const old = `${path}?resourceVersionMatch=Exact&resourceVersion=${listed.resourceVersion}`;
   await until('a compaction', async () => (await statusOf(api.get(old))) === 410);
-  return `pages show one revision, ${fromCache} consistent lists from the cache, 410 when compacted`;
+  return `pages show one revision, ${fromCache} lists from the cache, 410 when compacted`;
 }
 
 /** The form in which an apiserver stores a Secret. */
@@ -146,7 +146,9 @@ export async function secrets(lab: Lab): Promise<string> {
     const value = Buffer.concat([Buffer.from('k8s\0'), envelope]);
     return until(name, () => nodes.ask((client) => client.call('Put', { key, value })));
   });
+  const began = performance.now();
   await lab.plane.startApiserver(nodes);
+  const seconds = Math.round((performance.now() - began) / 1_000);
   const { api } = lab.plane;
   const accept = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1';
   const cached = await until('the watch cache of Secrets', () =>
@@ -157,5 +159,5 @@ export async function secrets(lab: Lab): Promise<string> {
   assert.ok(data?.['blob'] === blob.toString('base64'), 'a Secret has its value');
   const bytes = await api.metric(/^apiserver_storage_size_bytes/);
   assert.ok(bytes > SECRETS * blob.length, `apiserver_storage_size_bytes is ${bytes}`);
-  return `an apiserver starts on ${SECRETS} Secrets of 1 MB`;
+  return `an apiserver starts on ${SECRETS} Secrets of 1 MB in ${seconds} s`;
 }

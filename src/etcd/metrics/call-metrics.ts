@@ -62,7 +62,7 @@ export class CallMetrics {
     }
   }
 
-  /** Begins a call by `begin`. Unknown methods are not counted, since clients choose their names. */
+  /** Begins a call by `begin`. Unknown methods are not counted: clients choose their names. */
   observe(call: Call, begin: (call: Call) => CallHandler): CallHandler {
     const counts = this.#methods.get(call.path);
     return counts === undefined
