@@ -64,6 +64,7 @@ const LONG = [
   'test/jepsen-lite/injector.test.ts',
   'test/jepsen-lite/mutants.test.ts',
   'test/jepsen-lite/plan-parts.test.ts',
+  'test/jepsen-lite/simulation-etcd-watch.test.ts',
   'test/jepsen-lite/plan.test.ts',
   'test/jepsen-lite/real-addresses.test.ts',
   'test/jepsen-lite/real-crash-images.test.ts',

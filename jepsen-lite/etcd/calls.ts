@@ -10,6 +10,13 @@ export const METHODS = {
   DeleteRange: ['/v3/kv/deleterange', 'DeleteRangeRequest', 'DeleteRangeResponse'],
   Txn: ['/v3/kv/txn', 'TxnRequest', 'TxnResponse'],
   LeaseGrant: ['/v3/lease/grant', 'LeaseGrantRequest', 'LeaseGrantResponse'],
+  LeaseRevoke: ['/v3/lease/revoke', 'LeaseRevokeRequest', 'HeaderResponse'],
+  LeaseTimeToLive: ['/v3/lease/timetolive', 'LeaseTimeToLiveRequest', 'LeaseTimeToLiveResponse'],
+  /**
+   * In simulation only: a watch that lasts until its progress notice. The response has all its
+   * events, and the header of that notice.
+   */
+  Watch: ['/v3/watch', 'WatchCreateRequest', 'WatchResponse'],
 } as const;
 
 export type EtcdMethod = keyof typeof METHODS;
@@ -75,7 +82,7 @@ export class EtcdClient implements EtcdCalls {
       } catch (error) {
         if (!(error instanceof HoldfastError) || error.code === 'invalid-argument') throw error;
         this.#at += 1;
-        const mayRepeat = error.outcome !== 'unknown' || name === 'Range';
+        const mayRepeat = error.outcome !== 'unknown' || name === 'Range' || name === 'Watch';
         if (!mayRepeat || left <= 0) throw error;
       }
       await this.#pause();

@@ -111,6 +111,28 @@ function rightsText(rights: Rights): string {
   return `guests have few rights, with ${users.size} users and ${roles.size} roles (${digest})`;
 }
 
+function etcdNodeOf(registry: WatchedRegistry, service: RegistryService): EtcdNode {
+  return {
+    usesTls: false,
+    version: ETCD_VERSION,
+    condition: () => 'current',
+    isQuarantined: false,
+    limits: () => ({ ...registry.limits, ...service.limits }),
+    stateBytes: () => 0,
+    openReader: (revisions) => registry.openReader(revisions),
+    watchWindowBytes: service.limits.watchWindowBytes,
+    level: () => registry.level,
+    revision: () => registry.revision,
+    compactRevision: () => registry.compactRevision,
+    takeoverRevision: () => registry.takeoverRevision,
+    status: () => service.statusReport(),
+    shownLease: (session) => registry.shownLease(session),
+    logins: service.webLogins,
+    openChannel: service.openChannel,
+    admit: () => 'there are no sockets',
+  };
+}
+
 /** The registry, with these limits and state machines of users on every node. */
 export function registryApplication(
   limits: Partial<RegistryLimits>,
@@ -153,23 +175,7 @@ export function registryApplication(
       maintenance.watch();
       return {
         openChannel: service.openChannel,
-        etcd: {
-          usesTls: false,
-          version: ETCD_VERSION,
-          condition: () => 'current',
-          isQuarantined: false,
-          limits: () => ({ ...registry.limits, ...service.limits }),
-          stateBytes: () => 0,
-          openReader: (revisions) => registry.openReader(revisions),
-          watchWindowBytes: service.limits.watchWindowBytes,
-          level: () => registry.level,
-          revision: () => registry.revision,
-          status: () => service.statusReport(),
-          shownLease: (session) => registry.shownLease(session),
-          logins: service.webLogins,
-          openChannel: service.openChannel,
-          admit: () => 'there are no sockets',
-        },
+        etcd: etcdNodeOf(registry, service),
         applied: () => service.applied(),
         leaderChanged: () => service.leaderChanged(),
         reinstall: (timeoutMs) => maintenance.maintain('reinstall', { timeoutMs }),

@@ -105,6 +105,9 @@ const OUTCOMES = { names: ['outcomes'], share: 0.08, dice: 'workloads of outcome
 /** Never drawn, since its runs take long. Older releases do not survive it. */
 const EXTREMES = 'extremes';
 
+/** Never drawn, so that seeds keep their workloads. */
+const ETCD_WATCH = 'etcd-watch';
+
 /** Never drawn either. Its mixed clusters begin with the first release that has machines. */
 const JOBS = 'machine-jobs';
 
@@ -179,7 +182,7 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
   const hasRights = RIGHTS.names.includes(workload);
   // Older releases have neither machines nor rights, so half of these clusters have none of them.
   const releases = new Dice(randomFor(seed, 'releases with machines'));
-  const needsNewest = [...ETCD.names, ...OUTCOMES.names, EXTREMES].includes(workload);
+  const needsNewest = [...ETCD.names, ...OUTCOMES.names, EXTREMES, ETCD_WATCH].includes(workload);
   const isNew = isOwn || needsNewest || ((hasMachines || hasRights) && releases.chance(0.5));
   if (extras.includes('memory')) {
     // A large state in small chunks would take longer than the log is kept for a follower.

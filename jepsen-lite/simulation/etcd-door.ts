@@ -16,6 +16,7 @@ import {
 import type { UnaryMethod } from '../../src/etcd/services/index.ts';
 import type { OpenChannel } from '../../src/protocol/index.ts';
 import { errorOf, METHODS, type EtcdMethod } from '../etcd/calls.ts';
+import { watchOnce, type SetTimer } from './etcd-watch.ts';
 
 const SERVICES = { ...KV, ...LEASE };
 
@@ -34,9 +35,15 @@ const UNLIMITED: ClientConnection = {
 export class EtcdAtNode {
   readonly #client: Client;
   readonly #wake: () => void;
+  readonly #setTimer: SetTimer;
 
   /** @param wake is called whenever promises have to continue before the next event */
-  constructor(node: EtcdNode, wake: () => void) {
+  constructor(node: EtcdNode, wake: () => void, setTimer: SetTimer) {
+    this.#setTimer = (delayMs, callback) =>
+      setTimer(delayMs, () => {
+        wake();
+        callback();
+      });
     const open: OpenChannel = (events) =>
       node.openChannel({
         response: (response) => {
@@ -71,6 +78,10 @@ export class EtcdAtNode {
     try {
       if (this.#client.node.level() < NEEDED_LEVEL) throw etcdError('notCapable');
       const asked = codec.decode(METHODS[name][1], request);
+      if (name === 'Watch') {
+        const response = await watchOnce(this.#client, asked, timeoutMs, this.#setTimer);
+        return codec.encode('WatchResponse', response);
+      }
       return await inScope(UNLIMITED, async (scope) =>
         codec.encode(METHODS[name][2], await method.answer(this.#client, asked, timeoutMs, scope)),
       );

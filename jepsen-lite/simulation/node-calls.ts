@@ -128,7 +128,11 @@ export class NodeCalls {
   #doorOf(node: SimulatedNode): EtcdAtNode | undefined {
     const known = this.#doors.get(node);
     if (known !== undefined || node.etcd === undefined) return known;
-    const door = new EtcdAtNode(node.etcd, () => this.#cluster.world.wakeFully());
+    const door = new EtcdAtNode(
+      node.etcd,
+      () => this.#cluster.world.wakeFully(),
+      (delayMs, callback) => node.life.setTimer(delayMs, callback),
+    );
     this.#doors.set(node, door);
     return door;
   }

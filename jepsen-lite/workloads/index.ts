@@ -7,6 +7,7 @@ import { electionWorkload } from './election.ts';
 import { extremesWorkload } from './extremes.ts';
 import { levelsWorkload } from './levels.ts';
 import { etcdLockWorkload } from './etcd-lock.ts';
+import { etcdWatchWorkload } from './etcd-watch.ts';
 import { lockWorkload, unfencedLockWorkload } from './lock.ts';
 import { machineBankWorkload } from './machine-bank.ts';
 import { machineCountersWorkload } from './machine-counters.ts';
@@ -54,6 +55,7 @@ export const workloads: Readonly<Record<string, CreateWorkload>> = {
 export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   ...workloads,
   commands: commandsWorkload,
+  'etcd-watch': etcdWatchWorkload,
   extremes: extremesWorkload,
   outcomes: outcomesWorkload,
   'machine-jobs': machineJobsWorkload,

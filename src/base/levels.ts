@@ -59,6 +59,8 @@ export const LEVELS: readonly Level[] = [
       'tokens keep the date of their end, and end with the token that created them',
       "users who are added through etcd's API log in by the common name of a certificate only",
       'the ids of leases are apart from those of sessions, and stay with their keys in history',
+      "etcd's clients can take compaction over, and their quiet watches outlast the cluster's",
+      "etcd's UserAdd is one write",
     ],
   },
 ];

@@ -60,6 +60,8 @@ export function etcdView(server: RunningServer, usesTls: boolean, version?: stri
     watchWindowBytes: server.service.limits.watchWindowBytes,
     level: () => server.registry.level,
     revision: () => server.registry.revision,
+    compactRevision: () => server.registry.compactRevision,
+    takeoverRevision: () => server.registry.takeoverRevision,
     status: () => server.service.statusReport(),
     shownLease: (session) => server.registry.shownLease(session),
     get logins() {

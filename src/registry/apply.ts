@@ -6,7 +6,7 @@ import {
   unreachable,
   WrongProgramError,
 } from '../base/index.ts';
-import type { Act, CommandOf } from './act.ts';
+import type { Act } from './act.ts';
 import { refuseLogin } from './acting-session.ts';
 import { type DecodedCommand, isReservedForLeader } from './language/codec/command.ts';
 import { atLevel } from './language/codec/error-fields.ts';
@@ -24,6 +24,7 @@ import {
   openSession,
   unknownSession,
 } from './commands/sessions.ts';
+import { compact } from './commands/compact.ts';
 import { fireOrSkipTimer } from './commands/skips.ts';
 import { changeMachine } from './commands/machine-commands.ts';
 import { changeMap } from './commands/maps.ts';
@@ -34,7 +35,6 @@ import { changeRights } from './commands/rights.ts';
 import type { ReadCommand, RejectedCommand } from './read-command.ts';
 import type { RegistryState } from './state.ts';
 import { after, type Progress, type Steps } from './steps.ts';
-import type { Compaction } from './store/compaction.ts';
 import type { Actor } from './store/key-version.ts';
 import { GUEST, NODE, type Rights } from './store/rights.ts';
 import type { Session } from './store/session-table.ts';
@@ -42,7 +42,7 @@ import { changeTable } from './commands/tables.ts';
 import { changeTree } from './commands/trees.ts';
 import { transact } from './commands/transactions.ts';
 import type { CommandHeader, RegistryCommand, RegistryResult } from './language/types.ts';
-import { NO_SESSION, type Revision } from './language/basics.ts';
+import { NO_SESSION } from './language/basics.ts';
 
 /** More than the changes of one command with the default limits, so that cleaning catches up. */
 const CLEANED_WHEN_SHORT = 4096;
@@ -273,31 +273,6 @@ function execute(act: Act, command: RegistryCommand): Progress {
     default:
       return unreachable(command);
   }
-}
-
-function compact({ state }: Act, command: CommandOf<'compact'>): Progress {
-  const { store, compaction } = state;
-  const { revision } = command;
-  if (revision > store.revision) {
-    return refuse(
-      'invalid-argument',
-      `revision ${revision} is yet to come: the latest is ${store.revision}`,
-    );
-  }
-  if (revision <= compaction.compactRevision) {
-    return refuse(
-      'compacted',
-      `history is compacted to revision ${compaction.compactRevision} already`,
-    );
-  }
-  return after(compactTo(compaction, revision), () => ({
-    type: 'done',
-    revision: store.revision,
-  }));
-}
-
-function* compactTo(compaction: Compaction, revision: Revision): Steps<void> {
-  while (!compaction.compactTo(revision)) yield;
 }
 
 /**

@@ -20,6 +20,8 @@ const RESULTS_SHARE = 0.1;
 const SMALL_RESULT_BYTES = 2 * KIB;
 /** Above this share of the limit, compacted history is cleaned up without waiting for watches. */
 const GARBAGE_SHARE = 0.1;
+/** History may exceed its own limits while the state takes less than this share of the limit. */
+const SPARE_SHARE = 0.7;
 
 interface MeasuredState {
   readonly store: { readonly memory: StateMemory };
@@ -68,6 +70,11 @@ export class MemoryBudget {
   checkResult(heapBytes: number): RegistryRefusal | undefined {
     if (heapBytes <= SMALL_RESULT_BYTES || heapBytes <= this.freeResultBytes) return undefined;
     return this.rejection('a result of this size, which is kept for retries', 'read less at once');
+  }
+
+  /** Whether history may grow beyond its limits, with room left for a burst of writes. */
+  get hasSpareMemory(): boolean {
+    return this.limit !== undefined && this.freeBytes(SPARE_SHARE) > 0;
   }
 
   /** Whether the oldest revision has to be compacted, so that the state keeps to the limit. */

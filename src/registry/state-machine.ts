@@ -164,6 +164,11 @@ export class RegistryStateMachine {
     return this.#state.compaction.compactRevision;
   }
 
+  /** The revision to which a client that manages history has compacted it; 0 if none has. */
+  get takeoverRevision(): number {
+    return this.#state.compaction.takeover.revision;
+  }
+
   /** How much the registry holds now, for monitoring. `lockWaiters`: places that wait. */
   get counts(): RegistryCounts {
     return this.#entries.counts;

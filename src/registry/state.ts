@@ -11,6 +11,7 @@ import { MvccStore, RECORD_OVERHEAD_BYTES } from './store/mvcc-store.ts';
 import { NotedDates } from './store/noted-dates.ts';
 import { Rights } from './store/rights.ts';
 import type { LeaseId, Revision, SessionId } from './language/basics.ts';
+import { TAKEOVER_LEVEL } from './language/codec/compact.ts';
 import { derivedLease } from './language/lease-id.ts';
 import type { ClockStep } from './language/clock-steps.ts';
 import type { RegistryLimits } from './language/limit-types.ts';
@@ -119,6 +120,7 @@ export class RegistryState {
   setLevel(level: number): void {
     this.#level = level;
     this.store.sessions.level = level;
+    this.compaction.notesDeletes = level >= TAKEOVER_LEVEL;
     this.compaction.keepsNewest = level > FIRST_LEVEL;
   }
 

@@ -53,6 +53,19 @@ test('[ETCD-31] users and their roles are those of the registry', async () => {
   );
 });
 
+test('[ETCD-766] a user is added with its logins in one write, and only once', async () => {
+  const { node, etcd } = both();
+  const before = await node.registry.revision();
+  const calls = [1, 2].map(() => etcd.call('UserAdd', { name: 'once', password: 'a' }));
+  const results = await Promise.all(calls.map((call) => call.then(() => 'added', String)));
+  assert.deepEqual(
+    results.filter((one) => !one.includes('user name already exists')),
+    ['added'],
+  );
+  assert.equal(await node.registry.revision(), before + 1);
+  await etcd.call('UserDelete', { name: 'once' });
+});
+
 test('[ETCD-31] permissions are the rights of a role on keys', async () => {
   const { node, etcd } = both();
   const { access } = node.registry;

@@ -91,7 +91,7 @@ test('[ETCD-49] a watch goes on from a list, and tells on request how far it is'
   watches.send({ progress_request: {} });
   const told: Message<'WatchResponse'>[] = [];
   do told.push(await watches.next());
-  while (told.at(-1)!.watch_id !== -1);
+  while (told.at(-1)!.watch_id !== -1n);
   assert.equal(told.at(-1)!.header?.revision, other.header!.revision);
   assert.ok(told.every((message) => message.events.length === 0));
   watches.cancel();

@@ -53,3 +53,18 @@ test('[ETCD-760] a transaction at a lagging follower shows the lease of its own 
   resume();
   assert.equal((await response).responses[1]?.response_range?.kvs[0]?.lease, ID);
 });
+
+test('[ETCD-761] a lagging follower sends no progress from before a watch began', async (t) => {
+  const { leader, etcd, resume } = await lagging(t);
+  const seen = (await leader.registry.put('jobs', 'x')).modRevision;
+  const watch = etcd.open('Watch');
+  watch.send({ create_request: { key: bytes('jobs'), start_revision: seen + 1 } });
+  await watch.next();
+  watch.send({ progress_request: {} });
+  await sleep(50);
+  resume();
+  await leader.registry.put('elsewhere', 'x');
+  const { watch_id: id, header } = await watch.next();
+  assert.equal(id, -1n);
+  assert.ok(header!.revision >= seen, `${header!.revision} is before ${seen}`);
+});

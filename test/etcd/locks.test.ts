@@ -196,3 +196,48 @@ test('[ETCD-42] a leader that proclaims without its lease still ends with it', a
   await etcd.call('LeaseRevoke', { ID: lease });
   assert.deepEqual(await keysUnder('p'), []);
 });
+
+/** Cancels a second call of a lease that waits, and returns the keys in the order of turns. */
+async function turnsAfterCancel(
+  name: Uint8Array,
+  one: EtcdClient,
+  other: EtcdClient,
+): Promise<string[]> {
+  const grant = async (ID: bigint): Promise<bigint> =>
+    (await one.call('LeaseGrant', { ID, TTL: 60 })).ID;
+  const versionOf = async (lease: bigint): Promise<number> =>
+    (await one.call('Range', { key: bytes(`${text(name)}/${lease}`) })).kvs[0]?.version ?? 0;
+  const held = await one.call('Lock', { name, lease: await grant(1n) });
+  const calls: EtcdStream<'Lock'>[] = [];
+  for (const lease of [2n, 3n]) {
+    calls.push(begin('Lock', { name, lease: await grant(lease) }, one));
+    await until('it waits', async () => (await versionOf(lease)) === 1);
+  }
+  const second = begin('Lock', { name, lease: 2n }, other);
+  await until('it waits, too', async () => (await versionOf(2n)) === 2);
+  second.cancel();
+  if (one === other) await sleep(50);
+  else await until('the first call waits again', async () => (await versionOf(2n)) === 1);
+  const order: string[] = [];
+  const turns = calls.map(async (call) => {
+    const { key } = await call.next();
+    order.push(text(key));
+    await one.call('Unlock', { key });
+  });
+  await one.call('Unlock', { key: held.key });
+  await Promise.all(turns);
+  return order;
+}
+
+test('[ETCD-765] a cancelled second call leaves the first one its place', async () => {
+  const { etcd } = both();
+  assert.deepEqual(await turnsAfterCancel(bytes('two'), etcd, etcd), ['two/2', 'two/3']);
+});
+
+test('[ETCD-765] after a cancelled call at another node, the first one waits on', async (t) => {
+  await using cluster = await startCluster(() => ({ etcd: true }));
+  await cluster.leader();
+  const [one, other] = cluster.nodes.slice(0, 2).map(({ address }) => new EtcdClient(address));
+  t.after(() => [one, other].forEach((client) => client!.close()));
+  assert.deepEqual(await turnsAfterCancel(bytes('two'), one!, other!), ['two/3', 'two/2']);
+});

@@ -29,7 +29,7 @@ test('[ETCD-6] a watch tells each change, once it has told that it was created',
   const watches = etcd.open('Watch');
   watches.send({ create_request: { ...under('a'), prev_kv: true } });
   const created = await watches.next();
-  assert.deepEqual([created.watch_id, created.created, created.canceled], [0, true, false]);
+  assert.deepEqual([created.watch_id, created.created, created.canceled], [0n, true, false]);
   const revision = await write('a/1', 'x');
   assert.equal(created.header?.revision, revision - 1);
   await write('b/1', 'elsewhere');
@@ -51,52 +51,52 @@ test('[ETCD-6] a watch can begin earlier, and leave out puts or deletes', async 
   const [NO_PUT, NO_DELETE] = [0, 1];
   watches.send({ create_request: { ...under('f'), start_revision: start, filters: [NO_DELETE] } });
   watches.send({ create_request: { ...under('f'), start_revision: start, filters: [NO_PUT] } });
-  const seen = new Map<number, string[]>([
-    [0, []],
-    [1, []],
+  const seen = new Map<bigint, string[]>([
+    [0n, []],
+    [1n, []],
   ]);
   while ([...seen.values()].some((events) => events.length < 2)) {
     const message = await watches.next();
     seen.get(message.watch_id)!.push(...shown(message));
   }
-  assert.deepEqual(seen.get(0), ['put f/1=x', 'put f/2=y']);
-  assert.deepEqual(seen.get(1), ['delete f/1=', 'delete f/2=']);
+  assert.deepEqual(seen.get(0n), ['put f/1=x', 'put f/2=y']);
+  assert.deepEqual(seen.get(1n), ['delete f/1=', 'delete f/2=']);
   watches.cancel();
 });
 
 test('[ETCD-6] a watch has the id that its client chose, or a free one', async () => {
   const watches = both().etcd.open('Watch');
-  watches.send({ create_request: { ...under('i'), watch_id: 1 } });
+  watches.send({ create_request: { ...under('i'), watch_id: 1n } });
   watches.send({ create_request: under('i') });
   watches.send({ create_request: under('i') });
   const ids = [await watches.next(), await watches.next(), await watches.next()];
   assert.deepEqual(
     ids.map((one) => one.watch_id),
-    [1, 0, 2],
+    [1n, 0n, 2n],
   );
-  watches.send({ create_request: { ...under('i'), watch_id: 2 } });
+  watches.send({ create_request: { ...under('i'), watch_id: 2n } });
   const { cancel_reason: reason, watch_id: id, canceled } = await watches.next();
-  assert.deepEqual([id, canceled], [-1, true]);
+  assert.deepEqual([id, canceled], [-1n, true]);
   assert.equal(reason, 'mvcc: duplicate watch ID provided on the WatchStream');
   watches.send({ create_request: { key: bytes('b'), range_end: bytes('a') } });
   assert.equal((await watches.next()).cancel_reason, 'mvcc: watcher range is empty');
   // A refused watch takes no id.
   watches.send({ create_request: { ...under('i'), start_revision: 1 } });
   const { watch_id: next, header } = await watches.next();
-  assert.deepEqual([next, header?.revision], [3, 1]);
-  watches.send({ cancel_request: { watch_id: 3 } });
+  assert.deepEqual([next, header?.revision], [3n, 1]);
+  watches.send({ cancel_request: { watch_id: 3n } });
   assert.equal((await watches.next()).canceled, true);
-  for (const watch_id of [0, 5, 1]) watches.send({ cancel_request: { watch_id } });
+  for (const watch_id of [0n, 5n, 1n]) watches.send({ cancel_request: { watch_id } });
   const cancelled = [await watches.next(), await watches.next()];
   assert.deepEqual(
     cancelled.map((one) => [one.watch_id, one.canceled]),
     [
-      [0, true],
-      [1, true],
+      [0n, true],
+      [1n, true],
     ],
   );
   await write('i/1', 'x');
-  assert.equal((await watches.next()).watch_id, 2);
+  assert.equal((await watches.next()).watch_id, 2n);
   watches.cancel();
 });
 
@@ -111,13 +111,13 @@ test('[ETCD-6] on request a client learns that it was sent everything', async ()
   assert.deepEqual(shown(await watches.next()), ['put p/1=x']);
   watches.send({ progress_request: {} });
   const { watch_id: id, header, events } = await watches.next();
-  assert.deepEqual([id, header?.revision, events], [-1, revision, []]);
+  assert.deepEqual([id, header?.revision, events], [-1n, revision, []]);
   // A watch that joins from earlier on is asked, too, though nothing is written.
   watches.send({ create_request: { ...under('q'), start_revision: revision - 1 } });
   assert.equal((await watches.next()).created, true);
   watches.send({ progress_request: {} });
   const again = await watches.next();
-  assert.deepEqual([again.watch_id, again.header?.revision], [-1, revision]);
+  assert.deepEqual([again.watch_id, again.header?.revision], [-1n, revision]);
   watches.cancel();
 });
 
@@ -135,9 +135,9 @@ test('[ETCD-6] no watch was sent more than a progress answer tells', async () =>
   let last = 0;
   for (let told = 0; told < requests;) {
     const { watch_id: id, header, events } = await watches.next();
-    if (id === -1) told += 1;
+    if (id === -1n) told += 1;
     else last = Math.max(last, events.at(-1)?.kv?.mod_revision ?? 0);
-    assert.ok(id !== -1 || header!.revision >= last, `${header!.revision} after ${last}`);
+    assert.ok(id !== -1n || header!.revision >= last, `${header!.revision} after ${last}`);
   }
   await Promise.all(writing);
   watches.cancel();
@@ -181,7 +181,7 @@ test('[ETCD-6] watches of the same keys get the events as each of them wants the
   const { etcd } = both();
   await write('s/1', 'x');
   const [NO_PUT, NO_DELETE] = [0, 1];
-  const wishes = [{}, { watch_id: 7 }, { prev_kv: true }, { filters: [NO_PUT, NO_DELETE] }, {}];
+  const wishes = [{}, { watch_id: 7n }, { prev_kv: true }, { filters: [NO_PUT, NO_DELETE] }, {}];
   const streams = wishes.map((wish) => {
     const stream = etcd.open('Watch');
     stream.send({ create_request: { ...under('s'), ...wish } });
@@ -190,15 +190,15 @@ test('[ETCD-6] watches of the same keys get the events as each of them wants the
   for (const stream of streams) await stream.next();
   await write('s/1', 'y');
   // The fourth wants nothing, so its next message is an answer.
-  streams[3]!.send({ cancel_request: { watch_id: 0 } });
+  streams[3]!.send({ cancel_request: { watch_id: 0n } });
   const seen: unknown[] = [];
   for (const stream of streams) {
     const message = await stream.next();
     seen.push([message.watch_id, ...shown(message)]);
     stream.cancel();
   }
-  const plain = [0, 'put s/1=y'];
-  assert.deepEqual(seen, [plain, [7, 'put s/1=y'], [0, 'put s/1=y was x'], [0], plain]);
+  const plain = [0n, 'put s/1=y'];
+  assert.deepEqual(seen, [plain, [7n, 'put s/1=y'], [0n, 'put s/1=y was x'], [0n], plain]);
 });
 
 test('[ETCD-6] a watch without a key is created, and no key is in it', async () => {
@@ -210,6 +210,31 @@ test('[ETCD-6] a watch without a key is created, and no key is in it', async () 
   watches.send({ create_request: under('keyless') });
   await watches.next();
   await write('keyless/1', 'x');
-  assert.equal((await watches.next()).watch_id, 1);
+  assert.equal((await watches.next()).watch_id, 1n);
+  watches.cancel();
+});
+
+test('[ETCD-6] the id of a watch has 64 bits', async () => {
+  const watches = both().etcd.open('Watch');
+  const ids = [2n ** 62n, 2n ** 62n + 1n];
+  for (const watch_id of ids) watches.send({ create_request: { ...under('wide'), watch_id } });
+  assert.deepEqual([(await watches.next()).watch_id, (await watches.next()).watch_id], ids);
+  watches.send({ cancel_request: { watch_id: ids[0] } });
+  assert.equal((await watches.next()).watch_id, ids[0]);
+  await write('wide/1', 'x');
+  assert.equal((await watches.next()).watch_id, ids[1]);
+  watches.cancel();
+});
+
+test('[ETCD-764] events of the compacted revision have no previous value', async () => {
+  const { etcd } = both();
+  await write('prev/1', 'x');
+  const revision = await write('prev/1', 'y');
+  await write('prev/1', 'z');
+  await etcd.call('Compact', { revision });
+  const watches = etcd.open('Watch');
+  watches.send({ create_request: { ...under('prev'), start_revision: revision, prev_kv: true } });
+  await watches.next();
+  assert.deepEqual(shown(await watches.next()), ['put prev/1=y', 'put prev/1=z was y']);
   watches.cancel();
 });

@@ -326,3 +326,19 @@ test('[SM-126] a replica tells to whom a session belongs, also once it has ended
   } as const;
   refused(rig.ask(many), 'invalid-argument');
 });
+
+test('[ETCD-766] a user is not added if one of its logins is rejected', () => {
+  const rig = new RightsRig();
+  const way = { type: 'certificate', name: 'twice' } as const;
+  const user = { id: 0, name: 'ann', roles: [], maxSessions: 0, writesPerSecond: 0 };
+  const { at, records } = rig.rights;
+  refused(rig.do({ type: 'putUser', at, user, ways: [way, way] }), 'invalid-argument');
+  assert.equal(rig.rights.records, records);
+  const id = idOf(rig.do({ type: 'putUser', at, user, ways: [way, { ...way, name: 'other' }] }));
+  const logins = [...rig.rights.records.logins.values()].filter((login) => login.user === id);
+  assert.deepEqual(
+    logins.map((login) => login.id),
+    [id + 1, id + 2],
+  );
+  assert.equal(rig.rights.records.lastId, id + 2);
+});

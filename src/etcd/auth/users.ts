@@ -5,6 +5,7 @@ import {
   NameIndex,
   COMMON_NAME_PREFIX,
   ROOT,
+  USER_WAYS_LEVEL,
   type LoginWay,
   type RightsRecords,
   type User,
@@ -30,8 +31,6 @@ import {
 
 /** Without this user, with the role of the same name, access cannot be closed. */
 const ROOT_USER = 'root';
-/** Below this level a member may run a release that does not know `COMMON_NAME_PREFIX`. */
-const COMMON_NAMES_LEVEL = 4;
 
 export const USERS: Service = {
   UserAdd: unary('AuthUserAddRequest', 'HeaderResponse', add),
@@ -53,17 +52,33 @@ async function add(
   checkDecoded('name', name);
   const { rights } = await readRights(client, true, timeoutMs);
   if (findUser(rights, name) !== undefined) throw etcdError('userExists');
-  const ways: LoginWay[] = [];
   // Users who log in by their certificates are also added with an empty password.
   const hasPassword = options?.no_password !== true && password + hashedPassword !== '';
-  if (hasPassword) ways.push(await passwordLogin(client, password));
+  const passwords = hasPassword ? [await passwordLogin(client, password)] : [];
   const stored = utf8ToByteString(name);
-  const common = COMMON_NAME_PREFIX + stored;
-  if (!isTaken(stored, rights) && !isTaken(common, rights)) {
-    const mayBeCommon = client.node.level() >= COMMON_NAMES_LEVEL;
-    ways.push({ type: 'certificate', name: mayBeCommon ? common : stored });
-  }
   const user = { id: 0, name: stored, roles: [], maxSessions: 0, writesPerSecond: 0 };
+  const common = COMMON_NAME_PREFIX + stored;
+  const waysWith = (certified: string, now: RightsRecords): readonly LoginWay[] =>
+    isTaken(stored, now) || isTaken(common, now)
+      ? passwords
+      : [...passwords, { type: 'certificate', name: certified }];
+  if (client.node.level() < USER_WAYS_LEVEL) {
+    // A member may run a release that does not know `COMMON_NAME_PREFIX` either.
+    return addInSteps(client, user, waysWith(stored, rights), timeoutMs);
+  }
+  const addWhole = (now: RightsRecords): Change => {
+    if (findUser(now, name) !== undefined) throw etcdError('userExists');
+    return { type: 'putUser', user, ways: waysWith(common, now) };
+  };
+  return changeRights(client, addWhole, timeoutMs);
+}
+
+async function addInSteps(
+  client: Client,
+  user: User,
+  ways: readonly LoginWay[],
+  timeoutMs: number,
+): Promise<Draft<'HeaderResponse'>> {
   const added = await changeAnyTime(client, { type: 'putUser', user }, timeoutMs);
   let { revision } = added;
   for (const way of ways) {

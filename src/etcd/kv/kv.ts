@@ -1,10 +1,10 @@
 /** etcd's service KV: reads and writes of keys. */
 import { bytesToByteString, finish, HoldfastError } from '../../base/index.ts';
-import { indexTxnResult, type Revision } from '../../registry/language/index.ts';
+import { indexTxnResult, TAKEOVER_LEVEL, type Revision } from '../../registry/language/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
 import type { CallScope, Client } from '../node/index.ts';
 import { answering, unary, type Service } from '../services/index.ts';
-import { hasChanged, mayHaveLeaseAfter, translateTxn, type Reading } from './operations.ts';
+import { hasChanged, mayHaveUnknownLease, translateTxn, type Reading } from './operations.ts';
 import { rangeStream } from './range-stream.ts';
 import { range } from './read-range.ts';
 import { onlyRanges, readTogether } from './read-txn.ts';
@@ -87,9 +87,11 @@ export async function transact(
   const steps = indexTxnResult(encoded);
   const result = isShort ? finish(steps) : await scope.run(steps);
   // The result comes from the leader. This node knows the id of a lease once it has applied it.
-  const applied = client.node.revision();
-  if (applied < result.revision && mayHaveLeaseAfter(applied, result)) {
-    await client.calls.query('limits', { type: 'limits' }, 'linearizable', timeoutMs);
+  if (client.node.revision() < result.revision && mayHaveUnknownLease(client.leases, result)) {
+    await client.calls.query('limits', { type: 'limits' }, 'linearizable', timeoutMs).catch(() => {
+      // The write is applied. Other errors would tell the client that it is not.
+      throw etcdError('timeout');
+    });
   }
   let revision = result.revision - (hasChanged(result) ? 1 : 0);
   const reading: Reading = {
@@ -118,6 +120,12 @@ async function compact(
   const { calls } = client;
   const { stats } = await calls.query('stats', { type: 'stats' }, 'linearizable', timeoutMs);
   if (revision > stats.revision) throw etcdError('futureRevision');
+  if (revision > 0 && client.node.level() >= TAKEOVER_LEVEL) {
+    const command = { type: 'compact', revision: revision as Revision, takesOver: true } as const;
+    return {
+      header: client.headers.at((await calls.propose('done', command, timeoutMs)).revision),
+    };
+  }
   if (stats.compactRevision > 0 && revision <= oldestKept(stats)) throw etcdError('compacted');
   // The registry can still read the revision that it is compacted to.
   const before = (revision - 1) as Revision;

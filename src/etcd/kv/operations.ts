@@ -164,16 +164,16 @@ export function hasChanged({ results }: IndexedBranch): boolean {
   });
 }
 
-/** Whether a result may have a key that got its lease after `revision`. */
-export function mayHaveLeaseAfter(revision: number, { results }: IndexedBranch): boolean {
-  const isLater = (record: KeyRecord | undefined): boolean =>
-    record !== undefined && record.session !== 0 && record.modRevision > revision;
+/** Whether a result may have a key whose lease this node does not know. */
+export function mayHaveUnknownLease(leases: LeaseNames, { results }: IndexedBranch): boolean {
+  const isUnknown = (record: KeyRecord | undefined): boolean =>
+    record !== undefined && record.session !== 0 && !leases.isKnown(record.session);
   return results.some((result) => {
-    if (result.type === 'txn') return mayHaveLeaseAfter(revision, result);
-    if (result.type === 'get') return isLater(result.view.record);
+    if (result.type === 'txn') return mayHaveUnknownLease(leases, result);
+    if (result.type === 'get') return isUnknown(result.view.record);
     if (result.type !== 'range') return false;
     const { records } = result;
     const { length } = records;
-    return length > FEW_RECORDS || Array.from({ length }, (_, i) => records.at(i)).some(isLater);
+    return length > FEW_RECORDS || Array.from({ length }, (_, i) => records.at(i)).some(isUnknown);
   });
 }

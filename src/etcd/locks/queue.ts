@@ -33,7 +33,7 @@ export function queueRange(name: Uint8Array): { key: Uint8Array; range_end: Uint
   return { key: join(name, '/'), range_end: join(name, '0') };
 }
 
-function placeKey(name: Uint8Array, lease: bigint): Uint8Array {
+export function placeKey(name: Uint8Array, lease: bigint): Uint8Array {
   return join(name, `/${lease.toString(16)}`);
 }
 

@@ -2,9 +2,18 @@ import type { Draft } from '../api/index.ts';
 import { grant, revoke } from '../leases/leases.ts';
 import { keepAlive } from '../leases/renewals.ts';
 import type { Client } from '../node/index.ts';
-import { changed } from './changes.ts';
+import { changed, deletionOf } from './changes.ts';
 import { STEP_MS } from './kv-client.ts';
-import { giveUp, lookAhead, takePlace, type Place } from './queue.ts';
+import {
+  giveUp,
+  lookAhead,
+  placeKey,
+  takePlace,
+  type Ahead,
+  type Place,
+  type Taken,
+} from './queue.ts';
+import { sharePlace } from './shared-places.ts';
 
 /** The life of leases that clients leave to the node, from the end of the wait on. */
 const TTL_S = 60;
@@ -48,40 +57,56 @@ export async function awaitTurn(
   }
 }
 
+/**
+ * Calls with the same lease share one place. The last of them at a node removes it when it gives
+ * up. If that was a call at another node, this one takes a new place.
+ */
 async function awaitWith(
   client: Client,
   { name, lease, value }: Wanted,
   lost: Error,
   gone: AbortSignal,
 ): Promise<Turn> {
-  if (gone.aborted) throw lost;
-  // The answer is needed even if the connection ends. Without one, the place ends with its lease.
-  const taken = await client.calls.holding(() => takePlace(client, name, lease, value));
+  const sharing = sharePlace(client.node, placeKey(name, lease));
   try {
-    const { key, created, isFirst } = taken;
-    const header = isFirst ? taken.header : await awaitFirst(client, name, taken, lost, gone);
-    // The answer would not reach the client.
-    if (gone.aborted) throw lost;
-    return { key, created, lease, header };
+    while (!gone.aborted) {
+      // The result is needed even if the connection ends. Otherwise the place ends with its lease.
+      const taken = await client.calls.holding(() => takePlace(client, name, lease, value));
+      sharing.took(taken);
+      const { key, created, isFirst } = taken;
+      const first = isFirst ? taken : await awaitFirst(client, name, taken, lost, gone);
+      // The answer would not reach a client that is gone.
+      if (first === undefined || gone.aborted) continue;
+      sharing.leave();
+      return { key, created, lease, header: first.header };
+    }
+    throw lost;
   } catch (error) {
-    await client.tidyUp((own) => giveUp(own, name, taken)).catch(() => undefined);
+    const last = sharing.leave();
+    if (last === undefined) throw error;
+    await client.tidyUp((own) => giveUp(own, name, last)).catch(() => undefined);
     throw error;
   }
 }
 
+/** Resolves to undefined if another call with the same lease has removed the place. */
 async function awaitFirst(
   client: Client,
   name: Uint8Array,
-  place: Place,
+  place: Taken,
   lost: Error,
   gone: AbortSignal,
-): Promise<Draft<'ResponseHeader'> | undefined> {
-  while (!gone.aborted) {
-    const { isLost, next, header } = await lookAhead(client, name, place);
-    if (isLost) throw lost;
-    if (next === undefined) return header;
-    const keys = [{ key: next }, { key: place.key }];
-    await changed(client.calls, keys, 'delete', header?.revision ?? 0, gone);
+): Promise<Ahead | undefined> {
+  for (let seenAt = place.written; !gone.aborted;) {
+    const ahead = await lookAhead(client, name, place);
+    if (ahead.isLost) {
+      const { cause, previous } = (await deletionOf(client.calls, place.key, seenAt, gone)) ?? {};
+      if (cause === 'request' && (previous?.modRevision ?? 0) > place.written) return undefined;
+      break;
+    }
+    if (ahead.next === undefined) return ahead;
+    seenAt = ahead.header?.revision ?? seenAt;
+    await changed(client.calls, [{ key: ahead.next }, { key: place.key }], 'delete', seenAt, gone);
   }
   throw lost;
 }

@@ -6,7 +6,9 @@ import type {
   KeyRecord,
   LeaseId,
   LoginWay,
+  OutdatedWatch,
   RangeQuery,
+  Resumption,
   Revision,
   SessionId,
 } from '../../registry/language/index.ts';
@@ -19,6 +21,10 @@ export interface EtcdNode {
   level(): number;
   /** The latest revision that this node has applied. */
   revision(): number;
+  /** The oldest revision that the node can read. */
+  compactRevision(): Revision;
+  /** The revision of the last call of `Compact`; 0 without one, and below level 4. */
+  takeoverRevision(): number;
   status(): StatusReport;
   /** `outside`: the node is no member, or has stopped. `behind`: it has a log to apply. */
   condition(): 'outside' | 'behind' | 'leaderless' | 'current';
@@ -53,6 +59,8 @@ export interface RangeReader {
   readonly isLost: boolean;
   read(query: RangeQuery): Steps<{ records: readonly KeyRecord[]; more: boolean }>;
   count(query: RangeQuery): Steps<number>;
+  /** Undefined if the watch has lost events. The reader is at the compact revision. */
+  resume(watch: OutdatedWatch): Steps<Resumption | undefined>;
   close(): void;
 }
 

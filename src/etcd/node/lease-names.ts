@@ -1,4 +1,4 @@
-import type { SessionId } from '../../registry/language/index.ts';
+import { derivedLease, type SessionId } from '../../registry/language/index.ts';
 import { leaseNumber } from '../api/lease-numbers.ts';
 import type { EtcdNode } from './etcd-node.ts';
 
@@ -7,10 +7,15 @@ import type { EtcdNode } from './etcd-node.ts';
  * A client that may read a key may know its lease.
  */
 export class LeaseNames {
-  readonly #node: Pick<EtcdNode, 'shownLease'>;
+  readonly #node: Pick<EtcdNode, 'shownLease' | 'level'>;
 
-  constructor(node: Pick<EtcdNode, 'shownLease'>) {
+  constructor(node: Pick<EtcdNode, 'shownLease' | 'level'>) {
     this.#node = node;
+  }
+
+  /** False for a session that is no lease, and for a lease that this node has yet to apply. */
+  isKnown(session: SessionId): boolean {
+    return this.#node.shownLease(session) !== derivedLease(session, this.#node.level());
   }
 
   /** 0 for no session. */

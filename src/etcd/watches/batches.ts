@@ -143,12 +143,14 @@ export class Batch {
   }
 
   /** Encodes the first of the decoded events, which all belong to one message. */
-  #encode({ leases }: Client): void {
+  #encode({ leases, node }: Client): void {
     const { previous, fragments, format } = this.#wish;
     const events: Draft<'Event'>[] = [];
+    // As with etcd, a compaction takes the previous values of its own revision.
+    const compacted = node.takeoverRevision();
     let bytes = 0;
     for (const decoded of this.#events) {
-      const event = eventOf(decoded, previous, leases);
+      const event = eventOf(decoded, previous && decoded.record.modRevision > compacted, leases);
       const size = bytesOfEvent(event);
       const isFull =
         fragments && this.#fragmentBytes > 0 && this.#fragmentBytes + size > FRAGMENT_BYTES;

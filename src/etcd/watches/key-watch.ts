@@ -6,6 +6,7 @@ import { keyRange } from '../kv/key-ranges.ts';
 import type { Client, NodeWatch, WatchNews, WatchReceiver } from '../node/index.ts';
 import type { StreamOutlet } from '../services/index.ts';
 import { wishOf, withBatch, type Batch, type Wish } from './batches.ts';
+import { resumptionOf } from './resumption.ts';
 
 const CONFIRMED_SHARE = 1 / 4;
 const FIRST_KEY = new Uint8Array(1);
@@ -19,7 +20,7 @@ export interface WatchOwner {
   /** `sentUpTo` of a watch has grown. */
   advanced(): void;
   /** The client was told that this watch is over. */
-  ended(id: number): void;
+  ended(id: bigint): void;
 }
 
 /**
@@ -29,7 +30,7 @@ export interface WatchOwner {
  */
 export class KeyWatch implements WatchReceiver {
   readonly #owner: WatchOwner;
-  readonly #id: number;
+  readonly #id: bigint;
   /** The id as a part of messages. */
   readonly #idPart: Uint8Array;
   readonly #range: KeyRange;
@@ -47,14 +48,14 @@ export class KeyWatch implements WatchReceiver {
   #wasQuiet = true;
   /** The client was sent everything up to this revision. */
   sentUpTo = 0;
-  /** The revision in the latest message to the client. */
-  toldUpTo = 0;
+  /** The client's position: the revision in the latest message, or the one before its start. */
+  toldUpTo: number;
   /** A mark was asked for up to here. */
   #asked = 0;
 
   private constructor(
     owner: WatchOwner,
-    id: number,
+    id: bigint,
     range: KeyRange,
     request: Message<'WatchCreateRequest'>,
   ) {
@@ -64,13 +65,14 @@ export class KeyWatch implements WatchReceiver {
     this.#range = range;
     this.#wish = wishOf(request, owner.outlet.format);
     this.#from = Math.max(0, request.start_revision);
+    this.toldUpTo = this.#from - 1;
     this.#wantsProgress = request.progress_notify;
   }
 
   /** Undefined if the request names no keys. */
   static of(
     owner: WatchOwner,
-    id: number,
+    id: bigint,
     request: Message<'WatchCreateRequest'>,
   ): KeyWatch | undefined {
     const { key, range_end: end } = request;
@@ -85,9 +87,14 @@ export class KeyWatch implements WatchReceiver {
   begin(): Promise<void> {
     return new Promise((resolve) => {
       this.#begun = resolve;
-      const request = { ...this.#range, from: this.#from, filter: filterOf(this.#wish) };
-      this.#watch = this.#owner.client.calls.watch(request, this);
+      this.#open(this.#from);
     });
+  }
+
+  #open(from: number): void {
+    this.#asked = 0;
+    const request = { ...this.#range, from, filter: filterOf(this.#wish) };
+    this.#watch = this.#owner.client.calls.watch(request, this);
   }
 
   cancel(): void {
@@ -138,9 +145,27 @@ export class KeyWatch implements WatchReceiver {
     if (news instanceof Error) return this.#failed(news);
     if (news.type === 'watchStarted') return this.#started(news.revision);
     if (news.type === 'watchEvents') return this.#events(news.payload);
+    if (news.code === 'compacted') return this.#resume(news.resumeFrom);
     if (news.code !== 'stopped') return this.#lostUpTo(news.resumeFrom);
     // Also when a right was taken: clients open the watch again, if need be after a new login.
     return this.#failed(new StatusError(StatusCode.unavailable, `etcdserver: ${news.message}`));
+  }
+
+  /** Goes on behind the compacted revisions, unless they have changed the watched keys. */
+  async #resume(oldestKept: number): Promise<void> {
+    const from = Math.max(this.#from, this.sentUpTo + 1);
+    try {
+      const watch = { ...this.#range, from, wantsPuts: this.#wish.put };
+      const resumption = await resumptionOf(this.#owner.client, watch);
+      if (this.#isOver) return;
+      if (resumption === undefined) return this.#lostUpTo(oldestKept);
+      this.#create(Math.max(1, from - 1));
+      if (resumption.payload !== undefined) await this.#events(resumption.payload);
+      this.sentUpTo = resumption.next - 1;
+      if (!this.#isOver) this.#open(resumption.next);
+    } catch (error) {
+      if (!this.#isOver) this.#failed(error as Error);
+    }
   }
 
   /** Clients take the revision for the last that they need not ask for again. */
@@ -171,14 +196,16 @@ export class KeyWatch implements WatchReceiver {
     const last = messages.length - 1;
     // A watch from a revision that is yet to come has everything before it, as the node sees it.
     const reached = Math.min(revision, client.node.revision());
-    if (last >= 0 || this.#wantsProgress) this.toldUpTo = reached;
+    // A progress notice from a node that lags would lead the client back.
+    const sendsProgress = this.#wantsProgress && reached >= this.toldUpTo;
+    if (last >= 0 || sendsProgress) this.toldUpTo = reached;
     if (last >= 0) {
       this.#wasQuiet = false;
       for (let i = 0; i <= last; i++) {
         outlet.share(messages[i]!, this.#idPart, i === last ? sent : undefined);
       }
     } else {
-      if (this.#wantsProgress) this.#send({ header: client.headers.at(reached) });
+      if (sendsProgress) this.#send({ header: client.headers.at(reached) });
       sent?.();
     }
     this.sentUpTo = Math.max(this.sentUpTo, revision);

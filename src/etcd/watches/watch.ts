@@ -8,7 +8,7 @@ import { KeyWatch, type WatchOwner } from './key-watch.ts';
 /** How often watches without events that want it are told the latest revision. */
 const PROGRESS_MS = 5_000;
 /** The id in messages that are about no single watch. */
-const ALL = -1;
+const ALL = -1n;
 
 export const WATCH: Service = {
   Watch: stream('WatchRequest', 'WatchResponse', (client, outlet) => new Watches(client, outlet)),
@@ -17,8 +17,8 @@ export const WATCH: Service = {
 class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
   readonly client: Client;
   readonly outlet: StreamOutlet<Draft<'WatchResponse'>>;
-  readonly #watches = new Map<number, KeyWatch>();
-  #nextId = 0;
+  readonly #watches = new Map<bigint, KeyWatch>();
+  #nextId = 0n;
   /** Progress requests that wait for an answer, which tells this revision or a later one. */
   #requests = 0;
   #wanted = 0;
@@ -49,14 +49,14 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
     this.#tellProgress();
   }
 
-  ended(id: number): void {
+  ended(id: bigint): void {
     this.#watches.delete(id);
     this.#tellProgress();
   }
 
   /** Resolves once the watch has begun or was refused, so that answers keep their order. */
   async #create(request: Message<'WatchCreateRequest'>): Promise<void> {
-    const isChosen = request.watch_id !== 0;
+    const isChosen = request.watch_id !== 0n;
     const id = isChosen ? request.watch_id : this.#freeId();
     if (this.#watches.has(id)) {
       return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
@@ -70,7 +70,7 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
   }
 
   /** Stays free until a watch has it. */
-  #freeId(): number {
+  #freeId(): bigint {
     while (this.#watches.has(this.#nextId)) this.#nextId++;
     return this.#nextId;
   }
@@ -85,7 +85,7 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
     });
   }
 
-  #cancel(id: number): void {
+  #cancel(id: bigint): void {
     const watch = this.#watches.get(id);
     if (watch === undefined) return;
     watch.cancel();
@@ -101,12 +101,17 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
 
   /**
    * Answers once all watches are as far as the one that is ahead. Clients take the revision for
-   * their place in all of them, so none may have been sent later events.
+   * their place in all of them, so none may have been sent later events, or begin later.
    */
   #tellProgress(): void {
     if (this.#requests === 0) return;
     const watches = [...this.#watches.values()];
     const ahead = watches.reduce((most, { toldUpTo }) => Math.max(most, toldUpTo), this.#wanted);
+    if (ahead > this.client.node.revision()) {
+      // A watch has resumed beyond this node. Its next mark shows that the node has caught up.
+      watches.find(({ toldUpTo }) => toldUpTo === ahead)?.askProgress(ahead + 1);
+      return;
+    }
     const behind = watches.filter(({ sentUpTo }) => sentUpTo < ahead);
     for (const watch of behind) watch.askProgress(ahead);
     if (behind.length > 0) return;

@@ -26,6 +26,8 @@ const MAX_GRANTS = 100;
 const MAX_USERS = 10_000;
 /** Users make logins of their own without an admin. */
 const MAX_LOGINS = 100;
+/** A password, a certificate and a token. */
+const MAX_WAYS = 3;
 const MAX_QUOTAS = 1_000;
 /**
  * From level 4 on, all permissions together may take so many bytes, or this share of the
@@ -103,9 +105,9 @@ function changeOf(act: Act, command: RightsCommand): Change | RegistryRefusal {
     case 'putRole':
       return putRole(act, command);
     case 'putUser':
-      return putUser(act, command);
+      return putUserWithWays(act, command);
     case 'putLogin':
-      return putLogin(act, command);
+      return putLogin(act, records, command.login);
     case 'dropRole':
       return dropRole(records, command.id);
     case 'dropUser':
@@ -152,16 +154,33 @@ function putUser({ state, index }: Act, { user }: CommandOf<'putUser'>): Change 
   return { id, records: { users: new Map(users).set(id, { ...user, id }) } };
 }
 
+function putUserWithWays(act: Act, command: CommandOf<'putUser'>): Change | RegistryRefusal {
+  const { ways = [] } = command;
+  const user = checkCount(ways.length, MAX_WAYS, 'logins of a new user') ?? putUser(act, command);
+  if ('code' in user) return user;
+  const before = act.state.rights.records;
+  let records = { ...user.records, lastId: Math.max(before.lastId, user.id) };
+  for (const way of ways) {
+    const login = putLogin(
+      act,
+      { ...before, ...records },
+      { id: 0, user: user.id, endsAt: 0, way },
+    );
+    if ('code' in login) return login;
+    records = { ...records, ...login.records, lastId: login.id };
+  }
+  return { id: user.id, records };
+}
+
 function checkColon({ name }: User): RegistryRefusal | undefined {
   if (!name.includes(':')) return undefined;
   return refuse('invalid-argument', `a user's name has no colon, unlike ${show(name)}`);
 }
 
 /** A changed password is a new login, so whoever came in by the old one has to log in again. */
-function putLogin(act: Act, command: CommandOf<'putLogin'>): Change | RegistryRefusal {
-  const login = withTerms(act, command.login);
-  const { rights } = act.state;
-  const { logins, users } = rights.records;
+function putLogin(act: Act, records: RightsRecords, given: Login): Change | RegistryRefusal {
+  const login = withTerms(act, given);
+  const { logins, users } = records;
   if (!users.has(login.user)) return unknown('user', login.user);
   const { way } = login;
   const fault = checkWay(way);
@@ -186,7 +205,7 @@ function putLogin(act: Act, command: CommandOf<'putLogin'>): Change | RegistryRe
   if (first !== undefined) changed.delete(first.id);
   const refusal = first ? undefined : checkCount(own.length + 1, MAX_LOGINS, 'logins of one user');
   if (refusal !== undefined) return refusal;
-  const id = newId(rights.records, act.index);
+  const id = newId(records, act.index);
   const left = withoutOrphans(changed.set(id, { ...login, id }));
   if (left.has(id)) return { id, records: { logins: left } };
   return refuse('invalid-argument', 'a token cannot replace a login with which it would end');

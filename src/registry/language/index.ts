@@ -13,7 +13,7 @@ export {
   type SessionMetadata,
 } from './client-info.ts';
 export * from './clock-steps.ts';
-export { leaseWith, NO_LEASE } from './lease-id.ts';
+export { derivedLease, leaseWith, NO_LEASE } from './lease-id.ts';
 export { checkNamedLimits, defaultLimits, limitsAt, resolveLimits } from './limits.ts';
 export type { RegistryLimits } from './limit-types.ts';
 export * from './machine-kinds.ts';

@@ -172,3 +172,17 @@ export interface SessionOwner {
   /** '' for these, and once the user was removed. */
   readonly name: ByteString;
 }
+
+/** A watch from a compacted revision. */
+export interface OutdatedWatch extends KeyRange {
+  readonly from: number;
+  readonly wantsPuts: boolean;
+}
+
+/** How a watch from a compacted revision goes on without a loss. */
+export interface Resumption {
+  /** The encoded events of the watch's first revision, if it has any. */
+  readonly payload: Uint8Array | undefined;
+  /** The watched keys have no other change before this revision. */
+  readonly next: number;
+}

@@ -124,7 +124,8 @@ export type RightsCommand = { readonly at: Revision } & (
   | { readonly type: 'putRole'; readonly role: Role }
   /** Also takes the role from all who have it. */
   | { readonly type: 'dropRole'; readonly id: number }
-  | { readonly type: 'putUser'; readonly user: User }
+  /** `ways` become logins of the user, without an end. They need level 4. */
+  | { readonly type: 'putUser'; readonly user: User; readonly ways?: readonly LoginWay[] }
   /** Also ends the user's logins. */
   | { readonly type: 'dropUser'; readonly id: number }
   /** Always makes a new login. One that it replaces, by its id, ends. */

@@ -169,7 +169,15 @@ export type RegistryCommand =
   | { readonly type: 'setMemoryLimit'; readonly limit: MemoryLimit | undefined }
   /** An operator's change of some limits; the others stay. Needs the second level. */
   | { readonly type: 'changeLimits'; readonly limits: Partial<RegistryLimits> }
-  | { readonly type: 'compact'; readonly revision: Revision }
+  | {
+      readonly type: 'compact';
+      readonly revision: Revision;
+      /**
+       * The client manages history, as those of etcd do: the changes of `revision` stay, and the
+       * limits of history pause for an hour. Needs level 4.
+       */
+      readonly takesOver?: true;
+    }
   /**
    * Commands that a client sent together, each encoded with its own header. They are carried out
    * one after another, and none depends on the success of another. Needs the third level.

@@ -2,9 +2,11 @@ import type { HistoryPin } from '../store/compaction.ts';
 import { countAtRevision } from './counts.ts';
 import { checkRevision, dueTimeOf } from './moments.ts';
 import { firstRecords } from './ranges.ts';
+import { findResumption } from './resumption.ts';
 import { ScanBudget } from './scan.ts';
 import type { RegistryState } from '../state.ts';
 import type { Steps } from '../steps.ts';
+import type { OutdatedWatch, Resumption } from '../language/past-types.ts';
 import type { RangeQuery } from '../language/types.ts';
 import type { KeyRecord, Revision } from '../language/basics.ts';
 
@@ -62,6 +64,11 @@ export class RangeReader {
 
   *count(query: RangeQuery): Steps<number> {
     return (yield* countAtRevision(this.#state, ...this.#fixed(query))).count;
+  }
+
+  /** For a reader that was opened at the compact revision. */
+  resume(watch: OutdatedWatch): Steps<Resumption | undefined> {
+    return findResumption(this.#state, watch, this.#oldest);
   }
 
   close(): void {

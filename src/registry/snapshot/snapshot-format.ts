@@ -59,4 +59,6 @@ export const ItemTag = {
   machine: 9,
   /** From version 8 on: a session, its lease id, and the revision that took its last key. */
   endedLease: 10,
+  /** From version 8 on, right behind `meta`: the last takeover, and the compacted deletes. */
+  compaction: 11,
 } as const;

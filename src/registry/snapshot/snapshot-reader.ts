@@ -21,6 +21,7 @@ import { Session } from '../store/session-table.ts';
 import { BLOCK_HEADER_BYTES, BLOCK_MARK, ItemTag, SnapshotVersion } from './snapshot-format.ts';
 import { LEASES_LEVEL, readLease } from '../language/lease-id.ts';
 import type { Guest } from '../guest.ts';
+import { readCompaction } from './compaction-item.ts';
 import { GuestPartsReader, readMachines, readMarks } from './guest-parts.ts';
 import { RegistryState } from '../state.ts';
 import type {
@@ -40,6 +41,7 @@ class DamagedBlockError extends MalformedBytesError {}
 const MAX_BLOCK_BYTES = 2 ** 30;
 /** Items come in the order of their tags, except for these, which were added later. */
 const PLACES = new Map<number, number>([
+  [ItemTag.compaction, ItemTag.session - 0.5],
   [ItemTag.endedLease, ItemTag.key - 0.5],
   [ItemTag.machine, ItemTag.end - 0.5],
 ]);
@@ -146,6 +148,9 @@ export class SnapshotReader {
         return;
       case ItemTag.answer:
         this.#readAnswer(reader, state);
+        return;
+      case ItemTag.compaction:
+        readCompaction(reader, state.compaction);
         return;
       case ItemTag.endedLease:
         state.store.sessions.endedLeases.add({

@@ -28,6 +28,8 @@ import {
 } from './snapshot-format.ts';
 import type { GuestParts } from '../guest.ts';
 import { CALENDAR_LEVEL } from '../language/timer-record.ts';
+import { TAKEOVER_LEVEL } from '../language/codec/compact.ts';
+import { type CompactionCut, cutCompaction, writeCompaction } from './compaction-item.ts';
 import { type MachineMarks, marksOf, writeMarks } from './guest-parts.ts';
 import { MACHINES_LEVEL } from '../language/codec/machine.ts';
 import { LEASES_LEVEL, writeLease } from '../language/lease-id.ts';
@@ -61,6 +63,7 @@ interface SessionCut {
 export class SnapshotCut {
   readonly revision: Revision;
   readonly compactRevision: Revision;
+  readonly compaction: CompactionCut;
   readonly time: number;
   readonly limits: RegistryLimits;
   readonly configuredLimits: RegistryLimits;
@@ -83,6 +86,7 @@ export class SnapshotCut {
     this.state = state;
     this.revision = state.store.revision;
     this.compactRevision = state.compaction.compactRevision;
+    this.compaction = cutCompaction(state.compaction);
     this.time = state.store.time;
     this.limits = state.limits;
     this.configuredLimits = state.configuredLimits;
@@ -146,6 +150,7 @@ export function* writeInPlace(cut: SnapshotCut): Generator<Uint8Array, void, und
 /** Yields whenever there are enough items for a block, or when it took long to find any. */
 function* writeItems(cut: SnapshotCut, items: ByteWriter): Generator<undefined> {
   writeMeta(items, cut);
+  if (cut.level >= TAKEOVER_LEVEL) writeCompaction(items.u8(ItemTag.compaction), cut.compaction);
   for (const one of cut.sessions) {
     const { window } = one;
     writeSession(items, one, cut.level);

@@ -1,8 +1,10 @@
 import { invariant } from '../../base/index.ts';
+import { CompactedDeletes } from './compacted-deletes.ts';
 import { changeAt, changeCount, type Changes } from './history.ts';
 import type { KeyVersion } from './key-version.ts';
 import type { MvccStore } from './mvcc-store.ts';
 import type { RegistryLimits } from '../language/limit-types.ts';
+import { isReserved } from '../language/reserved-keys.ts';
 import type { Revision } from '../language/basics.ts';
 
 /**
@@ -19,6 +21,14 @@ const CHANGE_OVERHEAD_BYTES = 256;
 
 /** A time that was not noted, below all others. */
 const UNKNOWN = -Infinity;
+
+/** The last compaction of a client that manages history itself. */
+export interface Takeover {
+  /** The oldest revision that the client keeps; 0 if there was no such compaction. */
+  readonly revision: number;
+  /** Until this cluster time in ms, the limits of history pause while memory is spare. */
+  readonly until: number;
+}
 
 /** A reader of an old revision. Cleaning stops before the revision that it reads. */
 export interface HistoryPin {
@@ -38,6 +48,11 @@ export class Compaction {
    * of a read that was just answered. True from the second level on.
    */
   keepsNewest = false;
+  /** Whether `deletes` follows the compaction. True from level 4 on. */
+  notesDeletes = false;
+  /** Part of the replicated state, as is `takeover`. */
+  deletes: CompactedDeletes;
+  takeover: Takeover = { revision: 0, until: 0 };
   #compactRevision: Revision;
   #compactTime = UNKNOWN;
   /** See `historyBytes`. */
@@ -59,6 +74,7 @@ export class Compaction {
     this.#store = store;
     this.#compactRevision = store.revision;
     this.#taken = store.revision;
+    this.deletes = new CompactedDeletes(store.revision);
   }
 
   get compactRevision(): Revision {
@@ -125,12 +141,13 @@ export class Compaction {
    */
   enforceLimits(
     { historyRevisions, historyMs, historyBytes }: RegistryLimits,
-    memory: { readonly hasExcessHistory: boolean },
+    memory: { readonly hasExcessHistory: boolean; readonly hasSpareMemory: boolean },
   ): boolean {
     const { history, time } = this.#store;
     const end = history.last - (this.keepsNewest ? 1 : 0);
     const pauseAt = this.#compactRevision + REVISIONS_PER_STEP;
     while (this.#compactRevision < end) {
+      if (time < this.takeover.until && memory.hasSpareMemory) return true;
       if (this.#compactRevision === pauseAt) return false;
       const isTooMuch =
         history.last - this.#compactRevision > historyRevisions ||
@@ -207,8 +224,13 @@ export class Compaction {
     invariant(changes !== undefined, 'compaction stays within history', next);
     this.#bytes -= bytesOf(changes);
     for (let i = changeCount(changes) - 1; i >= 0; i--) {
-      this.#store.memory.compacted(changeAt(changes, i));
+      const change = changeAt(changes, i);
+      this.#store.memory.compacted(change);
+      if (change.deleted && this.notesDeletes && !isReserved(change.key)) {
+        this.deletes.add(change.key, next);
+      }
     }
+    if (!this.notesDeletes) this.deletes.forgetUpTo(next);
     if (next <= this.#heldThrough) this.#heldBytes -= heldBytesOf(changes);
     this.#compactRevision = next;
   }

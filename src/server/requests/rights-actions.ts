@@ -4,6 +4,7 @@ import {
   ROOT,
   type ByteString,
   type Grant,
+  type LoginWay,
   type Rights,
   type RightsCommand,
   type Role,
@@ -20,15 +21,14 @@ export function rightsAction(command: RightsCommand, rights: Rights): string {
       return roleAction(command.role);
     case 'dropRole':
       return `remove ${named('role', command.id, rights.role(command.id))}`;
-    case 'putUser':
-      return userAction(command.user, rights);
+    case 'putUser': {
+      const ways = command.ways?.map(wayText).join(' or ') ?? '';
+      return userAction(command.user, rights) + (ways === '' ? '' : `, who logs in by ${ways}`);
+    }
     case 'dropUser':
       return `remove ${userOf(command.id)}`;
-    case 'putLogin': {
-      const { user, way } = command.login;
-      const name = way.type === 'certificate' ? ` ${shownBytes(way.name)}` : '';
-      return `let ${userOf(user)} log in by ${way.type}${name}`;
-    }
+    case 'putLogin':
+      return `let ${userOf(command.login.user)} log in by ${wayText(command.login.way)}`;
     case 'dropLogin': {
       const login = logins.get(command.id);
       const whose = login === undefined ? '' : ` of ${userOf(login.user)} by ${login.way.type}`;
@@ -45,6 +45,10 @@ export function rightsAction(command: RightsCommand, rights: Rights): string {
     default:
       return unreachable(command);
   }
+}
+
+function wayText(way: LoginWay): string {
+  return way.type === 'certificate' ? `certificate ${shownBytes(way.name)}` : way.type;
 }
 
 /** A new record has no id yet. A known one is replaced, so rights may also have been taken. */

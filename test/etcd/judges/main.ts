@@ -19,11 +19,12 @@ import { HTTP2 } from './http2.ts';
 import { runLoudly, type Judge } from './judge.ts';
 import { LOCKS } from './locks.ts';
 import { PATRONI } from './patroni.ts';
-import { RANDOM_CALLS } from './random-calls.ts';
+import { DISTURBED_CALLS, RANDOM_CALLS } from './random-calls.ts';
 
 const JUDGES: readonly Judge[] = [
   HTTP2,
   RANDOM_CALLS,
+  DISTURBED_CALLS,
   LOCKS,
   FAILOVER,
   PATRONI,

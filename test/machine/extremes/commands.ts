@@ -113,7 +113,7 @@ const GENERATORS: Generators = {
   setMemoryLimit: (s) => ({
     limit: s.maybe(() => ({ heapBytes: s.whole(1e9), totalBytes: s.whole(1e9) })),
   }),
-  compact: (s) => ({ revision: revision(s) }),
+  compact: (s) => ({ revision: revision(s), ...(s.flag() ? { takesOver: true } : {}) }),
   joined: (s) => ({ commands: parts(s) }),
   txn,
   machine,
@@ -160,7 +160,8 @@ const GENERATORS: Generators = {
   },
   putUser: (s) => {
     const rates = { maxSessions: s.whole(0), writesPerSecond: s.whole(0) };
-    return { at: at(s), user: { id: newId(s), name: newName(s), roles: roles(s), ...rates } };
+    const user = { id: newId(s), name: newName(s), roles: roles(s), ...rates };
+    return { at: at(s), user, ...(s.flag() ? { ways: s.list(3, 2, () => way(s)) } : {}) };
   },
   putLogin: (s) => ({
     at: at(s),

@@ -7,11 +7,12 @@ import {
   type ByteReader,
 } from '../../../base/index.ts';
 import type { CommandHeader, FencingToken, RegistryCommand, SessionRequest } from '../types.ts';
-import type { ByteString, Revision, SessionId } from '../basics.ts';
+import type { ByteString, SessionId } from '../basics.ts';
 import { LEASES_LEVEL, readLease, writeLease } from '../lease-id.ts';
 import type { RegistryLimits } from '../limit-types.ts';
 import { claimSessionsForm } from './claims.ts';
 import { bareForm, type CommandForm, type CommandForms } from './command-form.ts';
+import { compactForm } from './compact.ts';
 import {
   FIRST_VERSION,
   openReader,
@@ -183,13 +184,7 @@ const forms: CommandForms<RegistryCommand> = {
     read: (reader) => ({ type: 'expireSessions', sessions: readNumbers(reader) as SessionId[] }),
   },
   tick: { ...bareForm(10, 'tick'), leaderOnly: true },
-  compact: {
-    number: 11,
-    write(writer, { revision }) {
-      writer.varint(revision);
-    },
-    read: (reader) => ({ type: 'compact', revision: reader.varint() as Revision }),
-  },
+  compact: compactForm,
   txn: {
     number: 12,
     mayJoin: true,

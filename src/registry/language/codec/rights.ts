@@ -22,6 +22,8 @@ import { readCount, readNumbers, readOptional, writeNumbers, writeOptional } fro
 export const RIGHTS_LEVEL = 3;
 /** The level from which on logins have an end date and a parent. */
 export const LOGIN_TERMS_LEVEL = 4;
+/** The level from which on one command adds a user with its logins. */
+export const USER_WAYS_LEVEL = 4;
 /** This number goes on the wire and into snapshots. */
 export const RightsResultTag = { rights: 14 } as const;
 /** The number of a query, and of its answer. */
@@ -52,8 +54,18 @@ export const rightsForms: CommandForms<RightsCommand> = {
   putUser: {
     ...common,
     number: 34,
-    write: (writer, { at, user }) => writeUser(writer.varint(at), user),
-    read: (reader) => ({ type: 'putUser', at: readAt(reader), user: readUser(reader) }),
+    levelOf: ({ ways }) => (ways === undefined ? RIGHTS_LEVEL : USER_WAYS_LEVEL),
+    write(writer, { at, user, ways }) {
+      writeUser(writer.varint(at), user);
+      if (ways !== undefined) writer.varint(ways.length);
+      for (const way of ways ?? []) writeWay(writer, way);
+    },
+    read(reader, level) {
+      const command = { type: 'putUser', at: readAt(reader), user: readUser(reader) } as const;
+      if (level < USER_WAYS_LEVEL || reader.remaining === 0) return command;
+      const ways = Array.from({ length: readCount(reader, 2) }, () => readWay(reader));
+      return { ...command, ways };
+    },
   },
   dropUser: dropForm(35, 'dropUser'),
   putLogin: {
@@ -140,7 +152,11 @@ function readUser(reader: ByteReader): User {
 }
 
 function writeLogin(writer: ByteWriter, { id, user, endsAt, way }: Login): void {
-  writer.varint(id).varint(user).varint(endsAt).u8(WAYS.indexOf(way.type));
+  writeWay(writer.varint(id).varint(user).varint(endsAt), way);
+}
+
+function writeWay(writer: ByteWriter, way: LoginWay): void {
+  writer.u8(WAYS.indexOf(way.type));
   if (way.type === 'certificate') {
     writer.byteString(way.name);
     return;
@@ -155,10 +171,11 @@ function readLogin(reader: ByteReader): Login {
   const id = reader.varint();
   const user = reader.varint();
   const endsAt = reader.varint();
-  return { id, user, endsAt, way: readWay(reader, oneOf(WAYS, reader.u8())) };
+  return { id, user, endsAt, way: readWay(reader) };
 }
 
-function readWay(reader: ByteReader, type: LoginWay['type']): LoginWay {
+function readWay(reader: ByteReader): LoginWay {
+  const type = oneOf(WAYS, reader.u8());
   if (type === 'certificate') return { type, name: reader.byteString() };
   if (type === 'token') return { type, stored: readCopy(reader), server: readCopy(reader) };
   const salt = readCopy(reader);

@@ -10,6 +10,7 @@ const POLL_MS = 50;
 /** The events of watches are compared after so many calls. */
 const COMPARE_EVERY = 500;
 const ALL = new Uint8Array(1);
+const LOCAL: ReadonlySet<string> = new Set(['Watch', 'LeaseKeepAlive', 'LeaseTimeToLive']);
 
 /** @throws Error with the first call whose answers differ */
 export async function compareWithEtcd(
@@ -17,47 +18,63 @@ export async function compareWithEtcd(
   seed: number,
   count: number,
 ): Promise<void> {
-  const clients = [new EtcdClient(addresses.etcd), new EtcdClient(addresses.node)];
+  const [etcd, node] = [new EtcdClient(addresses.etcd), new EtcdClient(addresses.node)];
   try {
     // A server that has only begun refuses the streams of watches, too.
-    await Promise.all(clients.map(ready));
-    await compareCalls(clients, seed, count);
-  } finally {
-    for (const client of clients) client.close();
-  }
-}
-
-async function compareCalls(
-  clients: readonly EtcdClient[],
-  seed: number,
-  count: number,
-): Promise<void> {
-  const calls = new RandomCalls(seed);
-  let compacted = 0;
-  const withoutLost = (value: unknown): unknown => plain(value, compacted);
-  const watches = new ComparedWatches(clients, withoutLost, (what, etcd, node) =>
-    demandSame(() => `seed ${seed}, revision ${calls.revision}, ${what}`, etcd, node),
-  );
-  for (let i = 0; i < count; i++) {
-    const call = calls.next();
-    const isCompaction = call.name === 'Compact';
-    // Afterwards, a watch that lags behind would miss events or their previous values.
-    if (isCompaction || i % COMPARE_EVERY === 0) await watches.compare();
-    if (call.name === 'Watch') {
-      await watches.open(call.request.create_request!);
-      continue;
+    await Promise.all([etcd, node].map(ready));
+    const comparison = new Comparison(etcd, node, seed);
+    for (let i = 1; i <= count; i++) {
+      await comparison.call(comparison.calls.next());
+      if (i % COMPARE_EVERY === 0) await comparison.watches.compare();
     }
-    const [etcd, node] = await Promise.all(clients.map((client) => answerOf(client, call)));
-    // Of several faults in one transaction, etcd may find another one first.
-    if (call.name === 'Txn' && typeof etcd === 'string' && typeof node === 'string') continue;
-    demandSame(() => `call ${i} of seed ${seed}: ${inspect(call, { depth: 9 })}`, etcd, node);
-    calls.revision = Math.max(calls.revision, revisionIn(etcd));
-    if (isCompaction && typeof etcd !== 'string') compacted = call.request.revision ?? 0;
+    await comparison.watches.compare();
+  } finally {
+    for (const client of [etcd, node]) client.close();
   }
-  await watches.compare();
 }
 
-async function ready(client: EtcdClient): Promise<void> {
+export class Comparison {
+  readonly calls: RandomCalls;
+  readonly watches: ComparedWatches;
+  readonly #seed: number;
+  #clients: readonly [etcd: EtcdClient, node: EtcdClient];
+  #made = 0;
+  /** The node may be behind its leader. */
+  mayLag = false;
+
+  constructor(etcd: EtcdClient, node: EtcdClient, seed: number) {
+    this.#clients = [etcd, node];
+    this.#seed = seed;
+    this.calls = new RandomCalls(seed);
+    this.watches = new ComparedWatches(this.#clients, plain, (what, expected, found) =>
+      demandSame(() => `seed ${seed}, revision ${this.calls.revision}, ${what}`, expected, found),
+    );
+  }
+
+  /** Further calls go to this node, and the paused watches resume there. */
+  async moveTo(node: EtcdClient): Promise<void> {
+    this.#clients = [this.#clients[0], node];
+    await this.watches.resume(this.#clients, this.calls.revision);
+  }
+
+  async call(call: AnyCall): Promise<void> {
+    const number = this.#made++;
+    // Afterwards, a watch that lags behind would miss events or their previous values.
+    if (call.name === 'Compact') await this.watches.compare();
+    // A watch begins at the revision of its node, and some lease calls report that revision.
+    if (this.mayLag && LOCAL.has(call.name)) await this.#clients[1].call('Range', { key: ALL });
+    if (call.name === 'Watch') return this.watches.open(call.request.create_request!);
+    const [etcd, node] = await Promise.all(this.#clients.map((client) => answerOf(client, call)));
+    // Of several faults in one transaction, etcd may find another one first.
+    if (call.name === 'Txn' && typeof etcd === 'string' && typeof node === 'string') return;
+    const what = (): string =>
+      `call ${number} of seed ${this.#seed}: ${inspect(call, { depth: 9 })}`;
+    demandSame(what, etcd, node);
+    this.calls.revision = Math.max(this.calls.revision, revisionIn(etcd));
+  }
+}
+
+export async function ready(client: EtcdClient): Promise<void> {
   const works = (): Promise<boolean> =>
     client.call('Range', { key: ALL }).then(
       () => true,
@@ -79,7 +96,7 @@ async function answerOf(client: EtcdClient, { name, request }: AnyCall): Promise
   try {
     const answer = await client.call(name, request);
     // The time left differs by a moment.
-    return plain(name === 'LeaseTimeToLive' ? { ...answer, TTL: undefined } : answer, 0);
+    return plain(name === 'LeaseTimeToLive' ? { ...answer, TTL: undefined } : answer);
   } catch (error) {
     return String(error);
   }
@@ -89,20 +106,15 @@ const MAY_DIFFER = new Set(['cluster_id', 'member_id', 'raft_term']);
 /** Lists that have no order in etcd. */
 const SETS = new Set(['keys', 'leases']);
 
-/**
- * @param compacted at this revision, only the registry may still know what was there before
- */
-function plain(value: unknown, compacted: number): unknown {
-  if (Array.isArray(value)) return value.map((one) => plain(one, compacted));
+function plain(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(plain);
   if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1');
   if (typeof value === 'bigint') return String(value);
   if (typeof value !== 'object' || value === null) return value;
-  const { kv } = value as { readonly kv?: { readonly mod_revision: number } };
-  const isFirst = kv !== undefined && kv.mod_revision === compacted;
   const fields: [string, unknown][] = [];
   for (const [name, one] of Object.entries(value)) {
-    if (MAY_DIFFER.has(name) || (isFirst && name === 'prev_kv')) continue;
-    const simple = plain(one, compacted);
+    if (MAY_DIFFER.has(name)) continue;
+    const simple = plain(one);
     fields.push([name, SETS.has(name) ? sorted(simple as unknown[]) : simple]);
   }
   return Object.fromEntries(fields);

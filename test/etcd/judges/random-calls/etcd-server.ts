@@ -4,9 +4,14 @@ import { freePorts } from '../../../../jepsen-lite/real/process-cluster.ts';
 import type { Guard } from '../../../../jepsen-lite/real/guard.ts';
 
 /** Resolves to the address of its clients once it has started. */
-export async function startEtcd(directory: string, guard: Guard): Promise<string> {
+export async function startEtcd(
+  directory: string,
+  guard: Guard,
+  flags: Readonly<Record<string, number>> = {},
+): Promise<string> {
   const [own, peers] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
   const given = {
+    ...flags,
     'data-dir': directory,
     'listen-client-urls': own,
     'advertise-client-urls': own,

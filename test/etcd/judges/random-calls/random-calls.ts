@@ -5,7 +5,7 @@ import type { AnyCall } from '../../support/client.ts';
 const KEYS = ['a', 'b', 'b\0', 'ba', 'bb', 'c', 'd/1', 'd/2', 'd/3', 'é', '\xff'];
 const ENDS = ['', '', '\0', 'b', 'bb', 'c', 'd0', '\xff'];
 const CLOSED_ENDS = ENDS.filter((end) => end !== '\0');
-const LEASES = [0n, 0n, 0n, 5_000_000_000_000_000_001n, -2n, 9n];
+const LEASES = [0n, 0n, 0n, 5_000_000_000_000_000_001n, -2n, 9n, 30n];
 /** In seconds: none that ends meanwhile. */
 const TTLS = [1_000, 1_000, 100_000, 300_000_000, 9_000_000_001];
 /** Of nested transactions. */

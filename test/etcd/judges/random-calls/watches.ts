@@ -24,6 +24,8 @@ class Listener {
   readonly #told = new Map<number, unknown[]>();
   #answers = 0;
   #fault: unknown = undefined;
+  /** The revisions in the responses to progress requests. */
+  readonly progress: number[] = [];
 
   constructor(client: EtcdClient, plain: Plain) {
     this.#plain = plain;
@@ -62,17 +64,20 @@ class Listener {
   }
 
   #take(message: Message<'WatchResponse'>): void {
-    const { watch_id: id, created, canceled, compact_revision, cancel_reason, events } = message;
+    const { created, canceled, compact_revision, cancel_reason, events } = message;
+    const id = Number(message.watch_id);
     const told = this.#told.get(id) ?? [];
     this.#told.set(id, told);
     if (created) this.#answers += 1;
+    else if (id === NONE) this.progress.push(message.header!.revision);
     if (created || canceled) told.push({ created, canceled, compact_revision, cancel_reason });
     told.push(...events.map(this.#plain));
   }
 }
 
 export class ComparedWatches {
-  readonly #listeners: readonly Listener[];
+  #listeners: readonly Listener[];
+  readonly #plain: Plain;
   readonly #demandSame: (what: string, etcd: unknown, node: unknown) => void;
   readonly #open: { readonly id: number; readonly create: Create }[] = [];
   #asked = 0;
@@ -86,6 +91,7 @@ export class ComparedWatches {
   ) {
     this.#listeners = clients.map((client) => new Listener(client, plain));
     this.#demandSame = demandSame;
+    this.#plain = plain;
   }
 
   /** Resolves when both servers have answered. The oldest watch makes room. */
@@ -94,7 +100,7 @@ export class ComparedWatches {
     const id = this.#nextId++;
     // Within the event of an answer, Node.js 20 keeps what is written to another stream.
     await nextTurn();
-    this.#send({ create_request: { ...create, watch_id: id } });
+    this.#send({ create_request: { ...create, watch_id: BigInt(id) } });
     this.#asked += 1;
     await this.#until(() => this.#listeners.every(({ answers }) => answers === this.#asked));
     this.#open.push({ id, create });
@@ -115,14 +121,36 @@ export class ComparedWatches {
     }
   }
 
-  close(): void {
+  /** Ends both streams, as a lost connection does. */
+  async pause(): Promise<void> {
+    await this.compare();
     for (const listener of this.#listeners) listener.close();
+  }
+
+  /** Opens the paused watches again, behind the revision that they have seen. */
+  async resume(clients: readonly EtcdClient[], seen: number): Promise<void> {
+    await nextTurn();
+    this.#listeners = clients.map((client) => new Listener(client, this.#plain));
+    this.#asked = 0;
+    for (const { create } of this.#open.splice(0)) {
+      await this.open({
+        ...create,
+        start_revision: Math.max(create.start_revision ?? 0, seen + 1),
+      });
+    }
+  }
+
+  /** Asks the node for its progress. The returned list gets the revisions that it sends. */
+  askProgress(): readonly number[] {
+    const node = this.#listeners[1]!;
+    node.send({ progress_request: {} });
+    return node.progress;
   }
 
   async #cancel(): Promise<void> {
     await this.compare();
     const { id } = this.#open.shift()!;
-    this.#send({ cancel_request: { watch_id: id } });
+    this.#send({ cancel_request: { watch_id: BigInt(id) } });
   }
 
   #send(request: Draft<'WatchRequest'>): void {

@@ -1,0 +1,47 @@
+/** One watch of etcd's API at a simulated node, from its creation to a progress notice. */
+import { codec, etcdError, protobufFormat, type Draft } from '../../src/etcd/api/index.ts';
+import { StatusError } from '../../src/etcd/grpc/index.ts';
+import type { Client } from '../../src/etcd/node/index.ts';
+import type { StreamMethod } from '../../src/etcd/services/index.ts';
+import { WATCH } from '../../src/etcd/watches/watch.ts';
+
+type Response = Draft<'WatchResponse'>;
+export type SetTimer = (delayMs: number, callback: () => void) => () => void;
+
+/** The watch gets live events for this share of its time, and then asks for the notice. */
+const LIVE_SHARE = 0.2;
+const ALL_WATCHES = -1n;
+
+export function watchOnce(
+  client: Client,
+  create: object,
+  timeoutMs: number,
+  setTimer: SetTimer,
+): Promise<Response> {
+  return new Promise((resolve, reject) => {
+    const events: Draft<'Event'>[] = [];
+    const end = (outcome: Response | Error): void => {
+      for (const cancel of timers) cancel();
+      inlet.closed();
+      if (outcome instanceof Error) reject(outcome);
+      else resolve({ ...outcome, events });
+    };
+    const inlet = (WATCH['Watch'] as StreamMethod).open(client, {
+      format: protobufFormat,
+      part: (fields) => codec.encode('WatchResponse', fields),
+      send: (response: Response) => {
+        if (response.canceled === true || response.watch_id === ALL_WATCHES) end(response);
+      },
+      share: (pieces, _own, sent) => {
+        events.push(...codec.decode('WatchResponse', Buffer.concat(pieces)).events);
+        sent?.();
+      },
+      end: ({ code, message }) => end(new StatusError(code, message)),
+    });
+    const timers = [
+      setTimer(LIVE_SHARE * timeoutMs, () => void inlet.message({ progress_request: {} })),
+      setTimer(timeoutMs, () => end(etcdError('timeout'))),
+    ];
+    void inlet.message({ create_request: create });
+  });
+}

@@ -1,0 +1,138 @@
+/**
+ * Clients of etcd that put keys with leases of small ids, and resume their watches at any node. One
+ * prefix is so quiet that the positions of its watches are compacted.
+ */
+import type { Message } from '../../src/etcd/api/index.ts';
+import { etcdWatch, type SeenChange } from '../checkers/etcd-watch.ts';
+import { bytesOf } from '../etcd/keys.ts';
+import { below, pick } from './chance.ts';
+import type { CreateWorkload, WorkloadContext } from './workload.ts';
+
+const [BUSY, QUIET] = ['etcd-watch/busy/', 'etcd-watch/quiet/'];
+const QUIET_SHARE = 0.02;
+const KEYS = 3;
+const TTL_S = 2;
+const MAX_PAUSE_MS = 20;
+
+/** Numbers the values and the leases of all clients. */
+type Next = () => number;
+
+export const etcdWatchWorkload: CreateWorkload = () => {
+  let last = 0;
+  const next: Next = () => ++last;
+  return {
+    name: 'etcd-watch',
+    promise: etcdWatch.promise,
+    speaksEtcd: true,
+    checkers: [etcdWatch],
+    async run(context) {
+      const goesOn = (): boolean => !context.stopped();
+      const watches = [BUSY, QUIET].map((prefix) => follow(context, prefix, goesOn));
+      await Promise.all([...watches, writeAll(context, next)]);
+    },
+    async finish(context) {
+      await leaseRound(context, next);
+      let left = 3;
+      await follow(context, BUSY, () => left-- > 0);
+    },
+  };
+};
+
+async function writeAll(context: WorkloadContext, next: Next): Promise<void> {
+  while (!context.stopped()) {
+    await leaseRound(context, next);
+    await context.pause(context.random() * MAX_PAUSE_MS);
+  }
+}
+
+/** Leases have even ids. Some are revoked, and the others expire. */
+async function leaseRound(context: WorkloadContext, next: Next): Promise<void> {
+  const etcd = context.etcd!;
+  const lease = 2 * next();
+  const ID = BigInt(lease);
+  const grant = (): Promise<unknown> => etcd.call('LeaseGrant', { ID, TTL: TTL_S });
+  if ((await context.invoke('grant', { value: lease }, grant)) === undefined) return;
+  for (let left = 1 + below(context, 8); left > 0; left--) {
+    await write(context, next(), pick(context, [0, lease]));
+    await context.pause(context.random() * MAX_PAUSE_MS);
+  }
+  if (context.random() < 0.3) return;
+  const revoke = (): Promise<unknown> => etcd.call('LeaseRevoke', { ID });
+  if ((await context.invoke('revoke', { value: lease }, revoke)) === undefined) return;
+  await askForEnded(context, lease);
+  if (context.random() < 0.8) return;
+  const session = await context.invoke('open', {}, () => context.registry.openSession());
+  if (session === undefined) return;
+  if (session.id % 2 === 1) await askForEnded(context, session.id);
+  await context.invoke('close', {}, () => session.close());
+}
+
+async function askForEnded(context: WorkloadContext, lease: number): Promise<void> {
+  await context.invoke(
+    'no-lease',
+    { value: lease },
+    () => context.etcd!.call('LeaseTimeToLive', { ID: BigInt(lease) }),
+    ({ TTL }) => ({ output: TTL }),
+  );
+}
+
+/** A value names the lease that it is put with. The same transaction reads it back. */
+async function write(context: WorkloadContext, number: number, lease: number): Promise<void> {
+  const etcd = context.etcd!;
+  const name = `${context.random() < QUIET_SHARE ? QUIET : BUSY}${below(context, KEYS)}`;
+  const key = bytesOf(name);
+  if (context.random() < 0.25) {
+    await context.invoke(
+      'change',
+      { key: name },
+      () => etcd.call('DeleteRange', { key }),
+      ({ deleted, header }) => {
+        const change = { revision: header!.revision, key: name, value: null, lease: 0 };
+        return { output: deleted === 0 ? [] : [change] };
+      },
+    );
+    return;
+  }
+  const value = `${number}@${lease}`;
+  const put = { key, value: bytesOf(value), lease: BigInt(lease) };
+  await context.invoke(
+    'change',
+    { key: name, value },
+    () => etcd.call('Txn', { success: [{ request_put: put }, { request_range: { key } }] }),
+    ({ responses }) => ({ output: responses[1]!.response_range!.kvs.map(changeOf) }),
+  );
+}
+
+/** Only watches of the busy prefix take their position from progress notices. */
+async function follow(
+  context: WorkloadContext,
+  prefix: string,
+  goesOn: () => boolean,
+): Promise<void> {
+  const range = { key: bytesOf(prefix), range_end: bytesOf(`${prefix.slice(0, -1)}0`) };
+  for (let from = 1; goesOn(); await context.pause(MAX_PAUSE_MS)) {
+    const request = { ...range, start_revision: from };
+    const response = await context.invoke(
+      'watch',
+      { key: prefix, value: from },
+      () => context.etcd!.call('Watch', request),
+      ({ events, canceled, header }) => {
+        const changes = events.map(({ kv }) => changeOf(kv!));
+        return { output: { changes, progress: canceled ? null : header!.revision } };
+      },
+    );
+    if (response === undefined) continue;
+    const { events, canceled, compact_revision: compacted, header } = response;
+    const progress = canceled || prefix === QUIET ? 0 : header!.revision;
+    from = Math.max(from, compacted, progress + 1, (events.at(-1)?.kv?.mod_revision ?? 0) + 1);
+  }
+}
+
+function changeOf(kv: Message<'KeyValue'>): SeenChange {
+  return {
+    revision: kv.mod_revision,
+    key: Buffer.from(kv.key).toString(),
+    value: kv.version === 0 ? null : Buffer.from(kv.value).toString(),
+    lease: Number(kv.lease),
+  };
+}

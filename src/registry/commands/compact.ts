@@ -1,0 +1,35 @@
+import type { Act, CommandOf } from '../act.ts';
+import type { Revision } from '../language/basics.ts';
+import { refuse } from '../refusal.ts';
+import { after, type Progress, type Steps } from '../steps.ts';
+import type { Compaction } from '../store/compaction.ts';
+
+/** Kubernetes compacts every five minutes. After a single compaction the limits return. */
+const TAKEOVER_MS = 3_600_000;
+
+export function compact({ state, node }: Act, command: CommandOf<'compact'>): Progress {
+  const { store, compaction } = state;
+  const { revision, takesOver = false } = command;
+  if (revision > store.revision) {
+    return refuse(
+      'invalid-argument',
+      `revision ${revision} is yet to come: the latest is ${store.revision}`,
+    );
+  }
+  // A client that takes over does not notice how far the cluster has compacted by itself.
+  const reached = takesOver ? compaction.takeover.revision : compaction.compactRevision;
+  if (revision <= reached) {
+    return refuse('compacted', `history is compacted to revision ${reached} already`);
+  }
+  if (takesOver) compaction.takeover = { revision, until: store.time + TAKEOVER_MS };
+  const last = (takesOver ? revision - 1 : revision) as Revision;
+  return after(compactTo(compaction, last), () => {
+    // The leader's own commands name no node. Only its compactions are hidden from quiet watches.
+    if (node !== '') compaction.deletes.forgetUpTo(last);
+    return { type: 'done', revision: store.revision };
+  });
+}
+
+function* compactTo(compaction: Compaction, revision: Revision): Steps<void> {
+  while (!compaction.compactTo(revision)) yield;
+}

@@ -1,0 +1,102 @@
+import type { ByteString } from '../language/basics.ts';
+import type { KeyRange } from '../language/types.ts';
+
+/** Some keys from `first` to `last`, both included, were deleted up to `revision`. */
+export interface DeletedSpan {
+  readonly first: ByteString;
+  readonly last: ByteString;
+  readonly revision: number;
+}
+
+/** With so many spans, the more similar half of all neighbours is merged. */
+const MAX_SPANS = 2048;
+/** Only the beginning of a longer key is kept. */
+const MAX_KEY_BYTES = 128;
+
+/**
+ * A bounded summary of the deletes in compacted history. It may report a delete in a range that had
+ * none, but never misses one. A put needs no summary, because its key shows its revision.
+ */
+export class CompactedDeletes {
+  /** In key order, without overlaps. */
+  #spans: DeletedSpan[];
+  #knownAfter: number;
+
+  constructor(knownAfter: number, spans: DeletedSpan[] = []) {
+    this.#knownAfter = knownAfter;
+    this.#spans = spans;
+  }
+
+  /** Nothing is known about the revisions up to this one. */
+  get knownAfter(): number {
+    return this.#knownAfter;
+  }
+
+  get spans(): readonly DeletedSpan[] {
+    return this.#spans;
+  }
+
+  /** Deletes are added in the order of their revisions. */
+  add(key: ByteString, revision: number): void {
+    const short = shortened(key);
+    const at = this.#firstReaching(short);
+    const span = this.#spans[at];
+    if (span !== undefined && span.first <= short) this.#spans[at] = { ...span, revision };
+    else this.#spans.splice(at, 0, { first: short, last: short, revision });
+    if (this.#spans.length >= MAX_SPANS) this.#spans = merged(this.#spans);
+  }
+
+  forgetUpTo(revision: number): void {
+    if (revision <= this.#knownAfter) return;
+    this.#knownAfter = revision;
+    if (this.#spans.length > 0) this.#spans = this.#spans.filter((one) => one.revision > revision);
+  }
+
+  /** Whether a key of the range may have been deleted at revision `from` or later. */
+  mayHave({ start, end }: KeyRange, from: number): boolean {
+    if (from <= this.#knownAfter) return true;
+    for (let at = this.#firstReaching(shortened(start)); at < this.#spans.length; at++) {
+      const { first, revision } = this.#spans[at]!;
+      if (end !== undefined && first >= end) return false;
+      if (revision >= from) return true;
+    }
+    return false;
+  }
+
+  /** The index of the first span that ends at `key` or behind it. */
+  #firstReaching(key: ByteString): number {
+    let low = 0;
+    for (let high = this.#spans.length; low < high;) {
+      const middle = (low + high) >>> 1;
+      if (this.#spans[middle]!.last < key) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}
+
+/** Copies the beginning, because a slice would keep the whole key in memory. */
+function shortened(key: ByteString): ByteString {
+  return key.length <= MAX_KEY_BYTES ? key : key.slice(0, MAX_KEY_BYTES).split('').join('');
+}
+
+/** Closes the gaps with the longest common prefix, so that other prefixes stay uncovered. */
+function merged(spans: readonly DeletedSpan[]): DeletedSpan[] {
+  const shared = spans.map(({ first }, i) =>
+    i === 0 ? -1 : sharedBytes(spans[i - 1]!.last, first),
+  );
+  const closest = [...shared.keys()].toSorted((a, b) => shared[b]! - shared[a]! || a - b);
+  const closed = new Set(closest.slice(0, spans.length / 2));
+  const left: DeletedSpan[] = [];
+  for (const [i, span] of spans.entries()) {
+    const { first, revision } = closed.has(i) ? left.pop()! : span;
+    left.push({ first, last: span.last, revision: Math.max(revision, span.revision) });
+  }
+  return left;
+}
+
+function sharedBytes(one: ByteString, other: ByteString): number {
+  let count = 0;
+  while (count < one.length && one.charCodeAt(count) === other.charCodeAt(count)) count++;
+  return count;
+}

@@ -1,0 +1,77 @@
+/** What the registry keeps about compacted history, and who decides on compaction. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import * as fc from 'fast-check';
+import { finish, MIB } from '../../src/base/index.ts';
+import type { Revision } from '../../src/registry/index.ts';
+import { CompactedDeletes } from '../../src/registry/store/compacted-deletes.ts';
+import { refused, Rig } from './rig.ts';
+
+const HOUR_MS = 3_600_000;
+
+test('[ETCD-762] the summary of deletes is bounded, and misses none', () => {
+  const deletes = new CompactedDeletes(0);
+  const random = fc.sample(fc.nat(1e6), { seed: 1, numRuns: 6_000 });
+  const keys = random.map((n) => `${n % 2 === 0 ? 'a' : 'z'}/${n}`.padEnd(n % 200, '.'));
+  for (const [i, key] of keys.entries()) deletes.add(key, i + 1);
+  assert.ok(deletes.spans.length < 2_048);
+  assert.ok(keys.every((key, i) => deletes.mayHave({ start: key, end: `${key}\0` }, i + 1)));
+  assert.equal(deletes.mayHave({ start: 'm/', end: 'm0' }, 1), false, 'other prefixes stay free');
+  assert.equal(deletes.mayHave({ start: '', end: undefined }, keys.length + 1), false);
+});
+
+function resumes({ machine }: Rig, start: string, from: number, wantsPuts = true): boolean {
+  const reader = machine.openReader([machine.compactRevision])!;
+  const resumption = finish(reader.resume({ start, end: `${start}\0`, from, wantsPuts }));
+  reader.close();
+  return resumption !== undefined;
+}
+
+test('[ETCD-762] snapshots carry the compacted deletes, which are noted from level 4 on', () => {
+  const rig = new Rig({ historyRevisions: 1 });
+  for (let i = 0; i < 3; i++) rig.put('busy', '');
+  rig.raise();
+  rig.put('gone', '');
+  const from = rig.machine.revision + 1;
+  rig.delete('gone');
+  for (let i = 0; i < 3; i++) rig.put('busy', '');
+  const copy = rig.restored(rig.snapshot());
+  const found = [
+    resumes(copy, 'quiet', 1),
+    resumes(copy, 'quiet', from),
+    resumes(copy, 'gone', from),
+  ];
+  assert.deepEqual(found, [false, true, false]);
+  assert.deepEqual(
+    [resumes(copy, 'busy', from), resumes(copy, 'busy', from, false)],
+    [false, true],
+  );
+});
+
+function takenOver(): Rig {
+  const rig = new Rig({ historyRevisions: 2 });
+  rig.raise();
+  rig.do({ type: 'setMemoryLimit', limit: { heapBytes: MIB, totalBytes: MIB } });
+  rig.do({ type: 'compact', revision: rig.machine.revision, takesOver: true });
+  return rig;
+}
+
+test('[ETCD-763] the limits of history pause for an hour after a takeover', () => {
+  const first = takenOver();
+  const rig = first.restored(first.snapshot());
+  const { compactRevision } = rig.machine;
+  for (let i = 0; i < 10; i++) rig.put('k', '');
+  assert.equal(rig.machine.compactRevision, compactRevision);
+  const revision = (compactRevision + 1) as Revision;
+  refused(rig.do({ type: 'compact', revision, takesOver: true }), 'compacted');
+  rig.time += HOUR_MS;
+  rig.put('k', '');
+  assert.ok(rig.machine.compactRevision >= rig.machine.revision - 2);
+});
+
+test('[ETCD-763] the memory limit holds after a takeover', () => {
+  const rig = takenOver();
+  for (let i = 0; i < 50; i++) assert.equal(rig.put('k', 'x'.repeat(50_000)).type, 'key');
+  const kept = rig.machine.revision - rig.machine.compactRevision;
+  assert.ok(kept > 2 && kept < 25, `${kept} revisions`);
+});
