@@ -91,9 +91,8 @@ const LEAST: Readonly<Record<string, MachineKind>> = {
 /** Pairs of slices scatter by more than the cost of digests, so their median needs many. */
 const DIGEST_TIMES = { warmUpMs: 10_000, measureMs: 20_000 };
 
-async function measureDigest({ options }: Bench, clients: number): Promise<Figures> {
-  const { warmUpMs, measureMs } = options.quick ? options : DIGEST_TIMES;
-  const spec: InProcessSpec = { kind: 'client command', clients, warmUpMs, measureMs };
+async function measureDigest(clients: number): Promise<Figures> {
+  const spec: InProcessSpec = { kind: 'client command', clients, ...DIGEST_TIMES };
   return { ...(await runProgram<DigestCost>(DIGEST_PROGRAM, spec, { onOneCore: true })) };
 }
 
@@ -115,9 +114,7 @@ export const stateMachines: Family = {
         measure(bench, { kind, isDurable }, clients),
       ),
     );
-    const digest = stateless<MachinePoint>('digest', ({ clients }) =>
-      measureDigest(bench, clients),
-    );
+    const digest = stateless<MachinePoint>('digest', ({ clients }) => measureDigest(clients));
     await contest(bench, 'state-machines', points.slice(0, 1), [digest]);
     await contest(bench, 'state-machines', points, entrants);
   },
