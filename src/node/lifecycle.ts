@@ -27,6 +27,7 @@ import { Engine } from './engine.ts';
 import { Founding } from './founding/founding.ts';
 import type { FoundingOutcome } from './founding/founding.ts';
 import { storedAgreement, withoutAgreement } from './founding/founding-agreement.ts';
+import { LoopStalls } from './runtime/loop-stalls.ts';
 import { Loop } from './runtime/loop.ts';
 import { OwnIdentity } from './members/own-identity.ts';
 import { PeerAdmission } from './members/peer-admission.ts';
@@ -77,7 +78,9 @@ export class Lifecycle {
     this.#options = options;
     const { id, environment, settings, stateMachine } = options;
     const instruments = new Instruments();
+    const stalls = new LoopStalls(environment);
     this.#loop = new Loop(environment, instruments.delays, {
+      late: (lateMs) => stalls.late(lateMs),
       turn: () => this.#turn?.run(),
       nextTurnAt: () => this.#turn?.nextTurnAt ?? Infinity,
       failed: (error) => this.#die(fatalError(error)),
@@ -90,6 +93,7 @@ export class Lifecycle {
       id,
       environment,
       instruments,
+      stalls,
       clock,
       get settings() {
         return followed.present;

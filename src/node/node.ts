@@ -269,6 +269,7 @@ class HoldfastNode implements RaftNode {
     const machines = engine.machines.status();
     const droppedMachines = engine.machines.dropped();
     const { slowDisk, unhealthy } = engine.health;
+    const blockedLoop = engine.context.runtime.stalls?.recent;
     const missing = engine.presence.missing ?? engine.presence.fault;
     const fault = leader === undefined ? engine.ownMembership.fault : undefined;
     const trouble =
@@ -300,6 +301,7 @@ class HoldfastNode implements RaftNode {
       pendingCommands: engine.calls.pendingCommands,
       level: engine.level.status(),
       ...(slowDisk === undefined ? {} : { slowDisk }),
+      ...(blockedLoop === undefined ? {} : { blockedLoop }),
       ...(catchUp === undefined ? {} : { catchingUp: catchUp }),
       ...(state === undefined ? {} : { state }),
       ...(machine === undefined ? {} : { machine }),

@@ -298,6 +298,8 @@ export interface StatusReport {
   readonly state?: StateReport;
   /** What a slow disk costs; absent while it is quick, and from a release that does not tell it. */
   readonly slowDisk?: string;
+  /** Present for a minute after the node's event loop was blocked for 500 ms or longer. */
+  readonly blockedLoop?: string;
   /**
    * A warning that the node's certificate or its authority ends soon, or has ended; absent
    * otherwise, and from a release that does not tell it.

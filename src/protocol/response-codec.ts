@@ -252,6 +252,7 @@ function writeNews(writer: ByteWriter, status: StatusReport): void {
   }
   writer.boolean(status.replica !== undefined);
   if (status.replica !== undefined) writeReplicaStatus(writer, status.replica);
+  writer.text(status.blockedLoop ?? '');
 }
 
 function writeMachine(writer: ByteWriter, machine: MachineReport): void {
@@ -315,6 +316,7 @@ function readStatus(reader: ByteReader, version: number): StatusReport {
   const skippedEntries = readList(reader, line);
   const machines = listed.map((machine) => withHealth(reader, machine));
   const replica = reader.remaining > 0 && reader.boolean() && readReplicaStatus(reader);
+  const blockedLoop = reader.remaining === 0 ? '' : line(reader);
   return {
     ...status,
     ...(open === '' ? {} : { open }),
@@ -331,6 +333,7 @@ function readStatus(reader: ByteReader, version: number): StatusReport {
     ...(dropped.length === 0 ? {} : { droppedMachines: dropped }),
     ...(skippedEntries.length === 0 ? {} : { skippedEntries }),
     ...(replica && { replica }),
+    ...(blockedLoop === '' ? {} : { blockedLoop }),
   };
 }
 

@@ -50,3 +50,22 @@ function forget(signal: Abortable, fire: () => void): void {
   listening.delete(signal);
   signal.removeEventListener('abort', fire);
 }
+
+/**
+ * Has the signal call `check` before `aborted`, `reason` or `throwIfAborted` is used, so that
+ * `check` can abort it first. After a blocked event loop, the timer that does so has not fired yet.
+ */
+export function checkOnRead(signal: AbortSignal, check: () => void): AbortSignal {
+  const read = (name: 'aborted' | 'reason'): unknown => {
+    if (!Reflect.get(AbortSignal.prototype, 'aborted', signal)) check();
+    return Reflect.get(AbortSignal.prototype, name, signal);
+  };
+  const throwIfAborted = (): void => {
+    if (signal.aborted) throw signal.reason;
+  };
+  return Object.defineProperties(signal, {
+    aborted: { get: () => read('aborted'), configurable: true },
+    reason: { get: () => read('reason'), configurable: true },
+    throwIfAborted: { value: throwIfAborted, configurable: true, writable: true },
+  });
+}

@@ -24,6 +24,8 @@ export class Alarms {
   readonly #listeners = new Set<() => void>();
   #lookout: NodeJS.Timeout | undefined = undefined;
   #lookedAtMs = 0;
+  /** The last time that a look was late by more than its period. */
+  #stall = { endMs: -Infinity, lengthMs: 0 };
 
   constructor(clock: Pick<MachineClock, 'now' | 'leaptAtMs'>) {
     this.#clock = clock;
@@ -66,6 +68,20 @@ export class Alarms {
     return () => this.#listeners.delete(listener);
   };
 
+  /**
+   * Returns for how long the event loop last stood still, if that ended after `sinceMs`, and
+   * otherwise 0. It is measured only while an alarm or a listener waits.
+   */
+  readonly stallSince = (sinceMs: number): number => {
+    if (this.#lookout !== undefined) this.#noteStall(this.#clock.now());
+    return this.#stall.endMs > sinceMs ? this.#stall.lengthMs : 0;
+  };
+
+  #noteStall(nowMs: number): void {
+    const lengthMs = nowMs - this.#lookedAtMs - LOOK_MS;
+    if (lengthMs > LOOK_MS) this.#stall = { endMs: nowMs, lengthMs };
+  }
+
   #lookOut(): void {
     if (this.#lookout !== undefined) return;
     this.#lookedAtMs = this.#clock.now();
@@ -77,6 +93,7 @@ export class Alarms {
   #look(): void {
     const nowMs = this.#clock.now();
     const lastMs = this.#lookedAtMs;
+    this.#noteStall(nowMs);
     this.#lookedAtMs = nowMs;
     if (this.#pending.size === 0 && this.#listeners.size === 0) {
       clearInterval(this.#lookout);

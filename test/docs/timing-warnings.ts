@@ -1,6 +1,6 @@
 /** Warnings that say that the machine is busy, which a test cannot rule out. */
-const TIMING =
-  /^holdfast: warn: node \S+ (?:slow disk: |a durable write took |the state machine took )/;
+const CAUSES = 'slow disk:|a durable write took|the state machine took|the event loop was blocked';
+const TIMING = new RegExp(`^holdfast: warn: (?:node \\S+ )?(?:${CAUSES}) `);
 const HINT = /^holdfast: the option `log` /;
 
 /** What a program wrote to standard error, without those warnings. */

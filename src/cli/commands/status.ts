@@ -57,6 +57,7 @@ function noteOf({ status, error, loginError }: EndpointStatus): string | null {
           status.unhealthy,
           status.missing,
           status.slowDisk,
+          status.blockedLoop,
           status.certificate,
           roomNote(status.state),
           ...(status.nearLimits ?? []),

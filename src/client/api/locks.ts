@@ -105,7 +105,9 @@ export interface Lock extends AsyncDisposable {
   readonly mode: LockMode;
   /**
    * Aborts when the lock is lost: its session has ended or may have, an operator broke the lock, or
-   * another caller of the same session released it. Not after `unlock`.
+   * another caller of the same session released it. Not after `unlock`. `aborted`, `reason` and
+   * `throwIfAborted` read the clock, so they are right at once after a blocked event loop. Those of
+   * a derived signal, such as one of `AbortSignal.any`, wait for the next timer.
    */
   readonly signal: AbortSignal;
   /** Releases the lock. Can be called repeatedly, also after a failure. */

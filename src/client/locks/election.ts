@@ -5,6 +5,7 @@ import {
   HoldfastError,
   type Outcome,
 } from '../../base/index.ts';
+import { checkOnRead } from '../../system/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { MAX_LABEL_LENGTH } from '../sessions/session-choice.ts';
 import { compare } from '../transactions/compares.ts';
@@ -187,8 +188,8 @@ class LeadershipHandle implements Leadership {
     this.name = lock.name;
     this.session = lock.session;
     this.token = lock.token;
-    this.signal = this.#controller.signal;
     const { signal } = lock;
+    this.signal = checkOnRead(this.#controller.signal, () => signal.aborted);
     const lost = (): void => this.#lost(signal.reason as HoldfastError);
     if (signal.aborted) lost();
     else signal.addEventListener('abort', lost);

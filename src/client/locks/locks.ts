@@ -379,11 +379,14 @@ export class HeldLockHandle implements Lock {
 
   #watch(): LossSignal {
     this.#cancelWatch?.();
-    this.#loss ??= new LossSignal((lost) =>
-      this.#locks.watchOver(this, this.#acting, (error) => {
-        if (error.code === 'not-held') this.#claim.gone();
-        lost(error);
-      }),
+    const acting = this.#acting;
+    this.#loss ??= new LossSignal(
+      (lost) =>
+        this.#locks.watchOver(this, acting, (error) => {
+          if (error.code === 'not-held') this.#claim.gone();
+          lost(error);
+        }),
+      () => acting instanceof ClientSession && acting.signal.aborted,
     );
     return this.#loss;
   }

@@ -1,4 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
+import { checkOnRead } from '../../system/index.ts';
 import type { WaitEnd } from '../time/waiting.ts';
 
 /** Starts to watch over a lock, and calls `lost` once it is lost. */
@@ -13,9 +14,11 @@ export class LossSignal {
   readonly #watchOver: WatchOver;
   #watching: WaitEnd | undefined = undefined;
 
-  constructor(watchOver: WatchOver) {
+  /** `check` ends the lock's session if its deadline has passed. */
+  constructor(watchOver: WatchOver, check: () => void) {
     this.#watchOver = watchOver;
     this.#begin();
+    checkOnRead(this.signal, check);
   }
 
   get signal(): AbortSignal {

@@ -1,4 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
+import { checkOnRead } from '../../system/index.ts';
 import { isGone } from '../sessions/client-session.ts';
 import { encodeMapKey, type MapChange, recordChange } from './map-changes.ts';
 import { MapFollower } from './map-follower.ts';
@@ -45,6 +46,7 @@ export class MapHandle<Out, In> implements RegistryMap<Out, In> {
     this.#replica = new MapReplica(onInvalid);
     const decode = (bytes: Uint8Array) => values.decode(bytes);
     this.#follower = new MapFollower(opening.access, this.#replica, decode, controller.signal);
+    checkOnRead(controller.signal, () => opening.check());
   }
 
   /** Loads all entries, then starts to follow the map. */

@@ -53,6 +53,12 @@ export class MapOpening {
     this.#guard(acting);
   }
 
+  /** Closes the map if the deadline of a session that the user gave has passed. */
+  check(): void {
+    const isOfUser = this.#wanted.session !== undefined;
+    if (isOfUser && this.#acting instanceof ClientSession) this.#acting.check();
+  }
+
   detach(options: CallOptions | undefined): Promise<void> {
     const left = this.access.detach(this.#acting, this.access.calls.deadline(options));
     this.#wanted.leaving(left);

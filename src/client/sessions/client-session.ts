@@ -1,5 +1,6 @@
 import { HoldfastError } from '../../base/index.ts';
 import type { RegistryCommand, SessionId } from '../../registry/language/index.ts';
+import { checkOnRead } from '../../system/index.ts';
 import { Sequencer } from '../calls/sequencer.ts';
 import type { Lease, SessionClock } from '../time/session-clock.ts';
 import { sharedController } from '../time/waiting.ts';
@@ -59,6 +60,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   readonly #keepsAlive: boolean;
   readonly #trapsExits: boolean;
   readonly #controller = sharedController();
+  #hasEnded = false;
   #renewedAtMs: number;
   #cancelRenewal: (() => void) | undefined = undefined;
   /** The last request to renew the session, until it is answered. */
@@ -84,6 +86,10 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.#renewedAtMs = opened.sentAtMs;
     this.deadlineMs = opened.sentAtMs;
     this.#confirmed(opened.sentAtMs);
+    checkOnRead(this.signal, () => {
+      // The clock's own check does nothing within a listener of another session that it expires.
+      if (calls.environment.now() >= this.deadlineMs) this.expire();
+    });
   }
 
   get session(): SessionId {
@@ -97,7 +103,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   /** Whether the session has certainly not expired on the cluster yet. */
   get isLive(): boolean {
     this.check();
-    return !this.signal.aborted;
+    return !this.#hasEnded;
   }
 
   /** Ends the session if its deadline has passed but the timer has not fired yet. */
@@ -137,9 +143,19 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
 
   /** Ends the session because its deadline has passed. */
   expire(): void {
-    if (this.hasLockDelay && !this.signal.aborted) this.#clock.leaveToCluster(this.id);
+    if (this.hasLockDelay && !this.#hasEnded) this.#clock.leaveToCluster(this.id);
     const message = `session ${this.id} was not renewed within its TTL of ${this.ttlMs} ms`;
-    this.#lose(new HoldfastError('session-expired', message));
+    this.#lose(new HoldfastError('session-expired', message + this.#stallNote()));
+  }
+
+  /** Names a blocked event loop if it took a large part of the TTL. */
+  #stallNote(): string {
+    const stallMs = this.#calls.environment.stallSince?.(this.#renewedAtMs) ?? 0;
+    if (stallMs < this.ttlMs / RENEWALS_PER_TTL) return '';
+    return (
+      `: the event loop of this process was blocked for ${Math.round(stallMs)} ms. ` +
+      'Split long synchronous work, move it to a worker, or choose a longer ttl'
+    );
   }
 
   /** Renews the session at once. Its user renews it where `keepAlive` is false. */
@@ -243,7 +259,8 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   }
 
   #lose(error: HoldfastError): void {
-    if (this.signal.aborted) return;
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
     this.#clock.forget(this);
     this.#cancelRenewal?.();
     this.#cancelDeadline?.();

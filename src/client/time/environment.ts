@@ -17,6 +17,11 @@ export interface ClientEnvironment {
    * ends that. Absent: the machine never sleeps.
    */
   onWake?(listener: () => void): () => void;
+  /**
+   * Returns for how many ms the event loop was last blocked, if that ended after `sinceMs`, and
+   * otherwise 0. Absent: it is never blocked.
+   */
+  stallSince?(sinceMs: number): number;
   /** Returns a random number, uniform in [0, 1). */
   random(): number;
   /** Tells the programmer of a probable mistake. Absent: nothing is told. */
@@ -43,6 +48,7 @@ export const systemClientEnvironment: ClientEnvironment = {
   warn: (text) => process.emitWarning(text, 'HoldfastWarning'),
   setTimer: alarms.set,
   onWake: alarms.onWake,
+  stallSince: alarms.stallSince,
   program: {
     name: basename(process.argv[1] ?? process.execPath),
     host: hostname(),

@@ -93,7 +93,12 @@ export class DiskWriter {
 
   /** How long the present write has taken so far; 0 when there is none. */
   waitedMs(now: number): number {
-    return this.#inFlight.length === 0 ? 0 : now - this.#startedAt;
+    return this.#inFlight.length === 0 ? 0 : this.#withoutStalls(now) - this.#startedAt;
+  }
+
+  /** While the event loop is blocked, a finished write goes unnoticed. The disk is not at fault. */
+  #withoutStalls(now: number): number {
+    return now - (this.#runtime.stalls?.totalMs ?? 0);
   }
 
   /** Sends `messages` when this write and all before it are durable: at once, if there are none. */
@@ -127,7 +132,7 @@ export class DiskWriter {
   }
 
   #issue(batch: WriteBatch): void {
-    this.#startedAt = this.#runtime.environment.now();
+    this.#startedAt = this.#withoutStalls(this.#runtime.environment.now());
     this.#durable = durableIn(this.#store);
     const writing = this.#store.write(batch);
     const written = (): void => this.#written();
@@ -143,7 +148,7 @@ export class DiskWriter {
     const wasFailing = this.#failure !== undefined;
     this.#failure = undefined;
     this.#retryMs = FIRST_RETRY_MS;
-    const tookMs = this.#runtime.environment.now() - this.#startedAt;
+    const tookMs = this.#withoutStalls(this.#runtime.environment.now()) - this.#startedAt;
     // The disk works while the rest of this turn runs.
     this.#next();
     this.#handlers.durable(done.at(-1)!.request.token, tookMs);

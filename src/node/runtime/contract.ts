@@ -338,6 +338,8 @@ export interface NodeStatus {
   readonly catchingUp?: string;
   /** What a slow disk costs, though this node may still lead; absent while the disk is quick. */
   readonly slowDisk?: string;
+  /** Present for a minute after the node's event loop was blocked for 500 ms or longer. */
+  readonly blockedLoop?: string;
   readonly pendingCommands: number;
   /** Absent until this node takes part. */
   readonly level?: LevelStatus;

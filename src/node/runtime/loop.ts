@@ -9,6 +9,8 @@ export interface LoopHooks {
   readonly turn: () => void;
   /** When the next turn must run if nothing arrives before; Infinity if that is not known yet. */
   readonly nextTurnAt: () => number;
+  /** Called before each turn with the time since it was due, which is negative if it is early. */
+  readonly late?: (lateMs: number) => void;
   /** Called once, when a turn throws. No turn follows. */
   readonly failed: (error: unknown) => void;
 }
@@ -25,6 +27,8 @@ export class Loop {
   #cancelTimer: (() => void) | undefined;
   /** When the timer is due; Infinity without one. */
   #timerDueAt = Infinity;
+  /** When the next turn is due at the latest. The time that a turn takes does not make it late. */
+  #turnDueAt = Infinity;
 
   constructor(environment: Environment, delays: Histogram, hooks: LoopHooks) {
     this.#environment = environment;
@@ -86,9 +90,11 @@ export class Loop {
     if (this.#running || this.#stopped) return;
     this.#running = true;
     try {
+      this.#hooks.late?.(this.#environment.now() - this.#turnDueAt);
       this.#hooks.turn();
       if (this.#completions.length > 0) this.schedule();
       this.#setTimer();
+      this.#turnDueAt = Math.max(this.#timerDueAt, this.#environment.now());
     } catch (error) {
       this.stop();
       this.#hooks.failed(error);

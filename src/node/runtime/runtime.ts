@@ -5,6 +5,7 @@ import type { NodeId } from '../../raft/index.ts';
 import type { CallClock } from './call-clock.ts';
 import type { Environment, NodeSettings } from './contract.ts';
 import type { Instruments } from './instruments.ts';
+import type { LoopStalls } from './loop-stalls.ts';
 import type { StateMachine } from './state-machine.ts';
 
 export interface Runtime {
@@ -14,6 +15,8 @@ export interface Runtime {
   readonly instruments: Instruments;
   /** Notes the stages of calls. */
   readonly clock: CallClock;
+  /** Absent where no loop runs the turns. */
+  readonly stalls?: LoopStalls;
   /** See `StateMachine`. */
   readonly joinedIn?: StateMachine['joinedIn'];
   readonly sentAs?: StateMachine['sentAs'];

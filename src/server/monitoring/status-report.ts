@@ -67,6 +67,7 @@ export function reportOf(status: NodeStatus, around: Surroundings): StatusReport
     ...(status.droppedMachines && { droppedMachines: status.droppedMachines }),
     ...(status.state === undefined ? {} : { state: status.state }),
     ...(status.slowDisk === undefined ? {} : { slowDisk: status.slowDisk }),
+    ...(status.blockedLoop === undefined ? {} : { blockedLoop: status.blockedLoop }),
     ...(certificate === undefined ? {} : { certificate }),
   };
 }

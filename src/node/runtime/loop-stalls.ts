@@ -1,0 +1,48 @@
+/** Counts and reports the time in which other code of the process kept the node from running. */
+import type { Environment } from './contract.ts';
+
+/** A turn that is late by less was only delayed by ordinary load. */
+const STALL_MS = 50;
+/** The log and the status report a stall from this length on. */
+const LONG_MS = 500;
+const REPEAT_MS = 10_000;
+/** The status shows a stall for this long. */
+const RECENT_MS = 60_000;
+const REMEDY =
+  'If your program does long synchronous work, run the node on its own thread (the option ' +
+  '`thread`). Otherwise look for a paused process, or a lack of CPU time or memory';
+
+export class LoopStalls {
+  readonly #environment: Environment;
+  #totalMs = 0;
+  #lastMs = 0;
+  #endedAt = -Infinity;
+  #warnedAt = -Infinity;
+
+  constructor(environment: Environment) {
+    this.#environment = environment;
+  }
+
+  /** The length of all stalls so far. Durations of I/O are measured without it. */
+  get totalMs(): number {
+    return this.#totalMs;
+  }
+
+  /** The last long stall with its remedy, in one line; undefined if none is recent. */
+  get recent(): string | undefined {
+    if (this.#environment.now() - this.#endedAt > RECENT_MS) return undefined;
+    return `the event loop was blocked for ${Math.round(this.#lastMs)} ms. ${REMEDY}`;
+  }
+
+  /** A turn begins `lateMs` after it was due. */
+  late(lateMs: number): void {
+    if (lateMs < STALL_MS) return;
+    this.#totalMs += lateMs;
+    if (lateMs < LONG_MS) return;
+    this.#lastMs = lateMs;
+    this.#endedAt = this.#environment.now();
+    if (this.#endedAt - this.#warnedAt < REPEAT_MS) return;
+    this.#warnedAt = this.#endedAt;
+    this.#environment.log('warn', this.recent!);
+  }
+}
