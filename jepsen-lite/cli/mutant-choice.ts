@@ -2,7 +2,7 @@
 import { usageError } from '../../src/cli/exit.ts';
 import { mutants as known } from '../mutants/index.ts';
 import { MutantFileError, parseMutants } from '../mutants/mutant-file.ts';
-import type { Mutant } from '../mutants/mutant.ts';
+import { REPLICAS, type Mutant } from '../mutants/mutant.ts';
 import { plant, PlantingError } from '../mutants/planting.ts';
 import { simulatedWorkloads } from '../workloads/index.ts';
 import { oneOf, readText } from './options.ts';
@@ -32,7 +32,8 @@ async function mutantsOf(file: string | undefined): Promise<readonly Mutant[]> {
   try {
     const mutants = parseMutants(text);
     for (const { workload } of mutants) {
-      if (workload !== undefined) oneOf(`${file}: workload`, workload, simulatedWorkloads);
+      if (workload !== undefined && workload !== REPLICAS)
+        oneOf(`${file}: workload`, workload, simulatedWorkloads);
     }
     return mutants;
   } catch (error) {

@@ -7,6 +7,7 @@ type Add = (program: Command) => void;
 const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   simulate: async () => (await import('./commands/simulate.ts')).addSimulateCommand,
   replay: async () => (await import('./commands/replay.ts')).addReplayCommand,
+  replicas: async () => (await import('./commands/replicas.ts')).addReplicasCommand,
   real: async () => (await import('./commands/real.ts')).addRealCommand,
   run: async () => (await import('./commands/run.ts')).addRunCommand,
   'crash-images': async () => (await import('./commands/crash-images.ts')).addCrashImagesCommand,

@@ -9,6 +9,7 @@ import { jobMutants } from './job-mutants.ts';
 import { levelMutants } from './level-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { registryMutants } from './registry-mutants.ts';
+import { replicaMutants } from './replica-mutants.ts';
 import { replicationMutants } from './replication-mutants.ts';
 import { rightsMutants } from './rights-mutants.ts';
 import { serviceMutants } from './service-mutants.ts';
@@ -25,6 +26,7 @@ const numbered = [
   ...etcdMutants,
   ...extremeMutants,
   ...jobMutants,
+  ...replicaMutants,
 ].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 
 /** First the bugs in the tested code, then faults of the simulation that do nothing. */

@@ -6,6 +6,9 @@
 import type { Plan } from '../exploration/budget.ts';
 import type { Extra } from '../faults/extras.ts';
 
+/** As the workload of a bug, this chooses the runs of `jepsen-lite replicas`. */
+export const REPLICAS = 'replicas';
+
 /** One change of one file of the build. */
 export interface Edit {
   /** Path within the build, with `/`: `src/raft/quorum.js`. */

@@ -2,7 +2,7 @@
 import type { Wishes } from '../simulation/configuration.ts';
 import { optionsText, settingOf } from '../exploration/budget.ts';
 import { explore } from '../exploration/explorer.ts';
-import type { Mutant } from './mutant.ts';
+import { REPLICAS, type Mutant } from './mutant.ts';
 import type { Exploration, FoundBy, Kill, MutantResult, Outcome, Survival } from './outcome.ts';
 import { plant, type PlantedSources } from './planting.ts';
 import { Soundness } from './soundness.ts';
@@ -156,7 +156,8 @@ class Search {
 
   async #shrunk(): Promise<FoundBy['small'] | undefined> {
     const { shrinkMs } = this.#options;
-    if (shrinkMs === 0 || this.#trial === undefined) return undefined;
+    const canShrink = this.#mutant.workload !== REPLICAS;
+    if (!canShrink || shrinkMs === 0 || this.#trial === undefined) return undefined;
     try {
       // On a busy machine, CPU time passes more slowly than real time.
       const limitMs = SHRINK_SLOWNESS * shrinkMs + LONGEST_RUN_MS;

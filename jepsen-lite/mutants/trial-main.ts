@@ -4,6 +4,7 @@
  */
 import type { SimulationResult } from '../simulation/run.ts';
 import type { Wishes } from '../simulation/configuration.ts';
+import { REPLICAS } from './mutant.ts';
 import { loadPlanted } from './planted-modules.ts';
 import type { FromTrial, ToTrial } from './trial-messages.ts';
 
@@ -23,7 +24,7 @@ async function handle(message: ToTrial): Promise<void> {
       tell({ type: 'ready' });
       return;
     case 'run':
-      tell(await run(message.seed));
+      tell(await (wishes.workload === REPLICAS ? runOfReplicas : run)(message.seed));
       return;
     case 'shrink':
       tell(await makeSmall(message.forMs));
@@ -54,6 +55,17 @@ async function run(seed: number): Promise<FromTrial> {
     sometimes: record.sometimes,
     violation: violation && { check: violation.check, message: violation.message },
   };
+}
+
+async function runOfReplicas(seed: number): Promise<FromTrial> {
+  const { runReplicas } = await import('../replicas/run.ts');
+  const before = process.cpuUsage();
+  const { nodes, faults, operations, durationMs, situations, violation } = await runReplicas({
+    seed,
+  });
+  const cost = { simulatedMs: durationMs, cpuMs: cpuMsSince(before) };
+  const size = { workload: REPLICAS, nodes, faults, operations };
+  return { type: 'ran', seed, ...size, ...cost, sometimes: situations, violation };
 }
 
 function cpuMsSince(before: NodeJS.CpuUsage): number {

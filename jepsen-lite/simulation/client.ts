@@ -1,5 +1,6 @@
 /** A client of a simulated cluster: the real network client, on virtual time. */
 import { ClusterLink } from '../../src/client/link/cluster-link.ts';
+import { Endpoints } from '../../src/client/link/endpoints.ts';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
 import { MemberCalls } from '../../src/client/link/member-calls.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
@@ -10,7 +11,7 @@ import type { Life } from './life.ts';
 export interface ClientParts {
   readonly life: Life;
   /** The addresses of the nodes. If there is only one, the client expects it to forward calls. */
-  readonly endpoints: readonly string[];
+  readonly endpoints: readonly string[] | Endpoints;
   readonly open: OpenEndpoint;
   readonly options: RegistryOptions;
   readonly connectTimeoutMs: number;
@@ -26,7 +27,7 @@ export function simulatedRegistry(parts: ClientParts): RegistryClient {
     endpoints,
     open,
     environment: life,
-    followLeader: endpoints.length > 1,
+    followLeader: endpoints instanceof Endpoints || endpoints.length > 1,
     maxInFlight: settings.maxInFlight,
     connectTimeoutMs,
     silenceMs,

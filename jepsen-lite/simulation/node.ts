@@ -4,7 +4,7 @@ import type { EtcdNode } from '../../src/etcd/index.ts';
 import { Leaderships } from '../../src/embed/leaderships.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import { createNode, defaultSettings } from '../../src/node/index.ts';
-import type { NodeSettings, RaftNode } from '../../src/node/index.ts';
+import type { NodeOptions, NodeSettings, RaftNode } from '../../src/node/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import type { StateBudget } from '../../src/transport/index.ts';
 import { CLUSTER_NAME } from './application.ts';
@@ -26,6 +26,8 @@ export interface NodeParts {
   readonly holdsLevel: boolean;
   /** The founding nodes; empty to join a cluster. */
   readonly peers: ReadonlyMap<NodeId, string>;
+  /** Present if it is the node of a replica. */
+  readonly replica?: Pick<NodeOptions, 'autopilot' | 'joins'>;
   /** Undefined if the cluster needs no certificates. */
   readonly certificate: CertificateFile | undefined;
   readonly world: World;
@@ -99,6 +101,7 @@ export class SimulatedNode {
       clusterName: CLUSTER_NAME,
       address,
       peers,
+      ...parts.replica,
       store,
       transport: this.#transport,
       stateMachine: new ObservedMachine(application, parts.machine, newestLevel),
@@ -145,6 +148,12 @@ export class SimulatedNode {
   /** Its place in the network belongs to another process now. Clients stay connected. */
   leaveNetwork(): void {
     this.#transport.end(true);
+  }
+
+  /** Stops the node in a process that goes on. */
+  async stop(): Promise<void> {
+    await this.raft.stop();
+    this.#service?.end();
   }
 
   /** Ends the process. With `silently`, its peers are not told. */

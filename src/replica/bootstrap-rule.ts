@@ -18,7 +18,7 @@ export interface BootstrapView {
   readonly address: string;
   /** The option `create` allows it now. */
   readonly mayCreate: boolean;
-  /** The last result of discovery, or why there is none. */
+  /** The addresses that discovery has listed lately, or why its last call has no result. */
   readonly discovered: readonly string[] | { readonly reason: string };
   readonly neighbors: readonly Neighbor[];
   readonly nowMs: number;

@@ -14,6 +14,11 @@ const DISCOVER_MS = 1_000;
 /** A leader looks this often for other clusters among the discovered addresses. */
 const LOOK_AROUND_MS = 10_000;
 const DISCOVERY_TIMEOUT_MS = 10_000;
+/**
+ * A name service may list a few random replicas each time, so a result counts for this long. That
+ * is less than the time for which the other addresses of that result are remembered.
+ */
+const LISTED_MS = 15_000;
 
 export interface SearchHooks {
   readonly offer: () => Offer;
@@ -28,6 +33,8 @@ export class Search {
   leader: string | undefined;
   readonly #host: ReplicaHost;
   readonly #hooks: SearchHooks;
+  /** When discovery last listed each address. */
+  readonly #listedAt = new Map<string, number>();
   #ledAtMs = -Infinity;
   #discoveredAtMs = -Infinity;
   /** The number of the call of `discover` that is awaited; 0 for none. */
@@ -44,6 +51,8 @@ export class Search {
   offer(members: readonly string[]): void {
     const nowMs = this.#host.environment.now();
     for (const address of members) this.neighbors.heard(address, nowMs);
+    // An address that times out is asked again at once, so it can only be forgotten before that.
+    this.neighbors.forgetSilent(nowMs);
     const leader = this.leader === undefined ? undefined : this.neighbors.get(this.leader);
     if (leader !== undefined) {
       this.#ask(leader);
@@ -54,7 +63,6 @@ export class Search {
       const pauseMs = Math.max(ASK_MS, ASK_MS_PER_ADDRESS * this.neighbors.all().length);
       this.#askEach(() => true, pauseMs);
     }
-    this.neighbors.forgetSilent(nowMs);
   }
 
   /** On the leader: asks the discovered addresses from which it has no offers. */
@@ -93,6 +101,19 @@ export class Search {
     });
   }
 
+  /** Takes a result of discovery, and returns the addresses of all recent ones. */
+  #listed(addresses: readonly string[]): string[] {
+    const nowMs = this.#host.environment.now();
+    for (const address of addresses) {
+      this.neighbors.heard(address, nowMs);
+      this.#listedAt.set(address, nowMs);
+    }
+    for (const [address, atMs] of this.#listedAt) {
+      if (nowMs - atMs > LISTED_MS) this.#listedAt.delete(address);
+    }
+    return [...this.#listedAt.keys()];
+  }
+
   #discover(everyMs: number): void {
     const { environment } = this.#host;
     const sinceMs = environment.now() - this.#discoveredAtMs;
@@ -105,9 +126,7 @@ export class Search {
     const settle = (discovered: Search['discovered']): void => {
       if (this.#awaited !== call) return;
       this.#awaited = 0;
-      this.discovered = discovered;
-      if ('reason' in discovered) return;
-      for (const address of discovered) this.neighbors.heard(address, environment.now());
+      this.discovered = 'reason' in discovered ? discovered : this.#listed(discovered);
     };
     this.#host.discover().then(settle, (error: unknown) => settle({ reason: messageOf(error) }));
   }

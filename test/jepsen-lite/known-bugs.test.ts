@@ -76,6 +76,7 @@ test('[KIT-410] each group of promises has a row, and what the rows name exists'
     ...Object.keys(simulatedWorkloads),
     ...EXTRAS,
     'simulate',
+    'replicas',
     'real --machine',
     'crash-images',
   ]);

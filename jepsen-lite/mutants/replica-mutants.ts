@@ -1,0 +1,92 @@
+/** Bugs of identical replicas: in the bootstrap rule, the policy and the hand-over. */
+import { REPLICAS, type Mutant } from './mutant.ts';
+
+const RULE = 'src/replica/bootstrap-rule.js';
+const REPLICA = 'src/replica/replica.js';
+const PLAN = 'src/node/autopilot/plan.js';
+const AUTOPILOT = 'src/node/autopilot/autopilot.js';
+
+const bugs: readonly Mutant[] = [
+  {
+    id: 'bootstrap-silent',
+    breaks: 'a replica bootstraps a cluster though another one does not respond',
+    file: RULE,
+    text: 'if (silent.length > 0)',
+    replacement: 'if (false)',
+  },
+  {
+    id: 'bootstrap-survivor',
+    breaks: 'a replica bootstraps a cluster beside the survivors of a lost majority',
+    file: RULE,
+    text: 'if (members.length > 0)',
+    replacement: 'if (false)',
+  },
+  {
+    id: 'bootstrap-unlisted',
+    breaks: 'a replica bootstraps a cluster though discovery does not list it',
+    file: RULE,
+    text: 'if (!own.some((one) => discovered.includes(one)))',
+    replacement: 'if (false)',
+  },
+  {
+    id: 'bootstrap-lowest',
+    breaks: 'a replica bootstraps a cluster though another one has a lower address',
+    file: RULE,
+    text: 'lowest !== undefined && lowest < address',
+    replacement: 'false',
+  },
+  {
+    id: 'bootstrap-term',
+    breaks: 'the terms of a new cluster begin at 1 again',
+    file: 'src/node/founding/begin-cluster.js',
+    text: 'Math.floor(snapshot.index / INDEXES_PER_TERM)',
+    replacement: 'NO_TERM',
+  },
+  {
+    id: 'plan-one-copy',
+    breaks: 'a deploy goes on before two of its replicas hold the data',
+    file: PLAN,
+    text: 'fillTo(wanted.length + NEW_COPIES - copies, newest);',
+    replacement: '',
+  },
+  {
+    id: 'plan-zones',
+    breaks: 'votes are not spread over zones',
+    file: PLAN,
+    text: 'inZone(a) - inZone(b) ||',
+    replacement: '',
+  },
+  {
+    id: 'plan-restless',
+    breaks: 'spares are preferred to members, so the membership never comes to rest',
+    file: PLAN,
+    text: 'ROLE_ORDER.indexOf(a.role) - ROLE_ORDER.indexOf(b.role)',
+    replacement: 'ROLE_ORDER.indexOf(b.role) - ROLE_ORDER.indexOf(a.role)',
+  },
+  {
+    id: 'hand-over-skipped',
+    breaks: 'a replica that leaves ends before its removal',
+    file: REPLICA,
+    text: 'const limitMs = hasData ? forMs',
+    replacement: 'const limitMs = hasData ? 0',
+  },
+  {
+    id: 'hand-over-early',
+    breaks: 'a replica is told of its removal before that is committed',
+    file: AUTOPILOT,
+    text: '=== undefined && membershipIndex <= commitIndex',
+    replacement: '=== undefined',
+  },
+  {
+    id: 'ready-early',
+    breaks: 'a replica is ready before the members hold the data',
+    file: AUTOPILOT,
+    text: "return pending.length === 0 ? ''",
+    replacement: "return true ? ''",
+  },
+];
+
+export const replicaMutants: readonly Mutant[] = bugs.map((bug) => ({
+  ...bug,
+  workload: REPLICAS,
+}));

@@ -1,0 +1,47 @@
+/** A name service whose results are stale, partial, empty or missing. */
+import type { Life } from '../simulation/life.ts';
+import type { Fleet } from './fleet.ts';
+
+export type DiscoveryTrouble = 'empty' | 'fails' | 'hangs';
+
+export class Discovery {
+  trouble: DiscoveryTrouble | undefined = undefined;
+  readonly #fleet: Fleet;
+  readonly #lists: { readonly atMs: number; readonly addresses: readonly string[] }[] = [];
+
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet;
+  }
+
+  /** These addresses are listed from now on, the oldest first. */
+  publish(addresses: readonly string[]): void {
+    this.#lists.push({ atMs: this.#fleet.world.now, addresses });
+  }
+
+  lookUp(asker: Life): Promise<readonly string[]> {
+    const { world, network } = this.#fleet;
+    const { trouble } = this;
+    return new Promise((resolve, reject) => {
+      const respond = (): void => {
+        world.wake();
+        if (trouble === 'fails') reject(new Error('the name service fails'));
+        else if (trouble !== 'hangs') resolve(trouble === 'empty' ? [] : this.#result());
+      };
+      world.after(network.latencyMs(world.random), () => asker.run(respond));
+    });
+  }
+
+  /**
+   * A partial result keeps the assumption of the bootstrap rule: it has the oldest replica, which
+   * all candidates then reach, and one that knows the cluster.
+   */
+  #result(): readonly string[] {
+    const { world, dice, scenario } = this.#fleet;
+    const atMs = world.now - scenario.staleMs * dice.random();
+    const listed = this.#lists.findLast((list) => list.atMs <= atMs)?.addresses ?? [];
+    if (scenario.omitted === 0) return listed;
+    const running = this.#fleet.all();
+    const kept = [listed[0], running[0]?.address, running.find((one) => one.hasCluster)?.address];
+    return listed.filter((address) => kept.includes(address) || !dice.chance(scenario.omitted));
+  }
+}

@@ -1,0 +1,87 @@
+/** Faults of network, disks, processes, clocks and discovery, for replicas that come and go. */
+import { linksOf } from '../faults/partition-links.ts';
+import type { DiskTrouble } from '../simulation/disk.ts';
+import type { Fleet } from './fleet.ts';
+import type { Orchestrator, Pod } from './orchestrator.ts';
+import type { SimulatedReplica } from './process.ts';
+
+/** Begins a fault, and returns what ends it, if anything has to. */
+type Fault = (victim: SimulatedReplica, forMs: number, pod: Pod) => (() => void) | void;
+
+const SHAPES = ['pair', 'halves', 'oneWay', 'bridge'] as const;
+const DISK_TROUBLES: readonly DiskTrouble[] = [
+  { type: 'slow', latencyMs: 400 },
+  { type: 'stuck' },
+  { type: 'full' },
+  { type: 'error', written: false },
+];
+
+/** Faults begin within `forMs`, and all have ended after it. Returns their number. */
+export function injectFaults(fleet: Fleet, orchestrator: Orchestrator, forMs: number): number {
+  const { world, dice, safety } = fleet;
+  const endMs = world.now + forMs;
+  const faults = Object.entries(faultsOf(fleet, orchestrator));
+  const inject = (): void => {
+    const pods = orchestrator.pods.filter(({ process }) => process !== undefined);
+    if (pods.length === 0) return;
+    const leading = pods.find(({ process }) => process === safety.cluster.leader);
+    const pod = leading !== undefined && dice.chance(0.4) ? leading : dice.pick(pods);
+    const [name, begin] = dice.pick(faults);
+    const lastsMs = Math.min(dice.magnitude(300, 15_000), endMs - world.now);
+    fleet.note(`fault: ${name} at ${pod.process!.id} for ${Math.round(lastsMs)} ms`);
+    fleet.met(name);
+    const end = begin(pod.process!, lastsMs, pod);
+    if (end !== undefined) world.after(lastsMs, end);
+  };
+  const count = 1 + dice.below(forMs / 1_500);
+  for (let i = 0; i < count; i++) world.after(forMs * dice.random(), inject);
+  return count;
+}
+
+function faultsOf(fleet: Fleet, orchestrator: Orchestrator): Record<string, Fault> {
+  const { world, dice, network, discovery } = fleet;
+  return {
+    partition: (victim) => partition(fleet, victim),
+    isolation: (victim) => partition(fleet, victim, 'one'),
+    weather: () => {
+      const [loss, duplicate] = [dice.between(0, 0.3), dice.between(0, 0.2)];
+      network.weather = { loss, duplicate, delayMs: dice.between(0, 300), corrupt: 0.01 };
+      return () => (network.weather = undefined);
+    },
+    lateResponses: () => {
+      fleet.responseDelayMs = 1_200;
+      return () => (fleet.responseDelayMs = 0);
+    },
+    discovery: () => {
+      discovery.trouble = dice.pick(['empty', 'fails', 'hangs']);
+      return () => (discovery.trouble = undefined);
+    },
+    pause: ({ life }, forMs) => life.pause(world.now + forMs, dice.chance(0.2)),
+    clock: ({ life: { clock } }) => {
+      if (dice.chance(0.3)) clock.jump(dice.magnitude(100, 20_000));
+      clock.rate = dice.between(0.6, 1.6);
+      return () => (clock.rate = 1);
+    },
+    disk: (_victim, _forMs, { disk }) => {
+      disk.set(dice.pick(DISK_TROUBLES));
+      return () => disk.set(undefined);
+    },
+    crash: (victim, _forMs, pod) => {
+      pod.moves = dice.chance(0.5);
+      victim.kill(dice.chance(0.5));
+    },
+    lostPod: (_victim, _forMs, pod) => orchestrator.destroy(pod, dice.chance(0.5)),
+    eviction: (_victim, _forMs, pod) => orchestrator.delete(pod),
+  };
+}
+
+function partition(fleet: Fleet, victim: SimulatedReplica, shape?: 'one'): () => void {
+  const { dice, network } = fleet;
+  const others = dice.shuffled(fleet.all().filter((one) => one !== victim));
+  const ids = [victim, ...others].map(({ id }) => id);
+  const links = linksOf(shape ?? dice.pick(SHAPES), ids);
+  for (const [from, to] of links) network.cut(from, to);
+  return () => {
+    for (const [from, to] of links) network.heal(from, to);
+  };
+}

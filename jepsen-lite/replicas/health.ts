@@ -1,0 +1,55 @@
+/** Judges the state of a service from outside: its members, its copies and its majority. */
+import { memberOf, type Membership, type NodeId } from '../../src/raft/index.ts';
+import type { Fleet } from './fleet.ts';
+import type { SimulatedReplica } from './process.ts';
+
+/** The running replicas that have the store with which this membership names them. */
+function presentIn(fleet: Fleet, membership: Membership): SimulatedReplica[] {
+  return fleet.all().filter(({ id, view }) => {
+    return view.storeId !== '' && memberOf(membership, id as NodeId)?.storeId === view.storeId;
+  });
+}
+
+/** What keeps the committed membership from being the wanted one; undefined if nothing does. */
+export function membershipFault(fleet: Fleet): string | undefined {
+  const { membership } = fleet.safety.cluster;
+  if (membership === undefined) return 'there is no cluster';
+  if (membership.outgoing.length > 0) return 'the membership is joint';
+  const all = fleet.all();
+  const members = presentIn(fleet, membership);
+  const voters = members.filter(({ id }) => membership.voters.includes(id as NodeId));
+  const seats = fleet.scenario.voters;
+  if (voters.length !== Math.min(seats, all.length)) return `${voters.length} voters run`;
+  if (members.length < Math.min(seats + 1, all.length)) return 'the standby is missing';
+  if (members.length - voters.length < membership.learners.length) return 'a standby is gone';
+  const spare = all.find((one) => !members.includes(one) && one.node !== undefined);
+  if (spare !== undefined) return `${spare.id} is no member, and runs a node`;
+  const isSpread = zonesOf(voters) >= Math.min(voters.length, zonesOf(all));
+  return isSpread ? undefined : 'a zone has no voter';
+}
+
+function zonesOf(replicas: readonly SimulatedReplica[]): number {
+  return new Set(replicas.map(({ setup }) => setup.zone)).size;
+}
+
+/** How many running replicas have the log up to this index on their disks. */
+export function copiesOf(fleet: Fleet, index: number): number {
+  return fleet.all().filter(({ view }) => view.lastIndex >= index).length;
+}
+
+/**
+ * Whether the stores of a majority are gone, in the committed membership or in a later one. A
+ * replica with a later one that is not committed grants no vote to the others.
+ */
+export function hasLostMajority(fleet: Fleet): boolean {
+  const committed = fleet.safety.cluster.memberships.at(-1);
+  const logged = fleet.all().flatMap(({ view }) => view.memberships.at(-1) ?? []);
+  const later = logged.filter(({ index }) => index >= (committed?.index ?? 0));
+  return [...(committed ? [committed] : []), ...later].some(({ membership }) => {
+    const present = presentIn(fleet, membership);
+    return [membership.voters, membership.outgoing].some((ids) => {
+      const count = present.filter(({ id }) => ids.includes(id as NodeId)).length;
+      return ids.length > 0 && 2 * count <= ids.length;
+    });
+  });
+}

@@ -1,0 +1,216 @@
+/** One process of the service: the real `Replica` and its real nodes, in simulated surroundings. */
+import { HoldfastError, RELEASE } from '../../src/base/index.ts';
+import type { LogStore } from '../../src/log-store/index.ts';
+import type { NodeId } from '../../src/raft/index.ts';
+import { plantEmptySeed, readStoredMember, Replica } from '../../src/replica/index.ts';
+import type { HostedNode, NodeStart } from '../../src/replica/index.ts';
+import type { Offer, OfferResponse } from '../../src/transport/index.ts';
+import { CLUSTER_NAME, registryApplication } from '../simulation/application.ts';
+import type { SimulatedDisk } from '../simulation/disk.ts';
+import { Clock, Life } from '../simulation/life.ts';
+import { SimulatedNode } from '../simulation/node.ts';
+import { ObservedStore } from '../simulation/observed-store.ts';
+import { simulatedStore } from '../simulation/stores.ts';
+import { ignore } from '../simulation/unobserved.ts';
+import type { Fleet } from './fleet.ts';
+import { BALLAST } from './scenario.ts';
+import { StoreView } from './store-view.ts';
+
+/** The default of the option `handOver`. */
+export const HAND_OVER_MS = 20_000;
+
+interface ProcessSetup {
+  /** The id, unless the store has one. */
+  readonly name: string;
+  readonly address: string;
+  readonly zone: string;
+  readonly newestLevel: number;
+  readonly disk: SimulatedDisk;
+}
+
+export class SimulatedReplica {
+  readonly setup: ProcessSetup;
+  readonly address: string;
+  readonly life: Life;
+  readonly view: StoreView = new StoreView();
+  readonly startedAtMs: number;
+  id: string;
+  node: SimulatedNode | undefined = undefined;
+  isReady = false;
+  isLeaving = false;
+  /** It has started on a store with data. */
+  hasResumed = false;
+  readonly #fleet: Fleet;
+  readonly #store: LogStore;
+  readonly #exited: (why: unknown) => void;
+  #replica: Replica | undefined = undefined;
+
+  /** `exited` is called once, with the error that has ended the process, if any. */
+  constructor(fleet: Fleet, setup: ProcessSetup, exited: (why: unknown) => void) {
+    const { world, dice } = fleet;
+    this.#fleet = fleet;
+    this.#exited = exited;
+    this.setup = setup;
+    this.id = setup.name;
+    this.address = setup.address;
+    this.startedAtMs = world.now;
+    const life = new Life(world, setup.name, { clock: new Clock(world, 1e6 * dice.random()) });
+    this.life = life;
+    const store = simulatedStore(setup.disk, life, world);
+    this.#store = new ObservedStore(store, { world, life, real: undefined, observer: this.view });
+    this.#run().then(
+      (why) => this.#exit(why, false),
+      (error: unknown) => this.#exit(error, false),
+    );
+  }
+
+  /** It would make a replica that asks it wait for its cluster, however long that takes. */
+  get hasCluster(): boolean {
+    return this.isReady || this.hasResumed || (this.node !== undefined && this.view.lastIndex > 0);
+  }
+
+  get waitsFor(): string {
+    return this.#replica?.status().waitsFor ?? 'it opens its store';
+  }
+
+  respond(offer: Offer): OfferResponse {
+    const response = this.#replica!.respond(offer);
+    if ((response.placement?.removedAt ?? 0) > 0) this.#fleet.safety.observe(this);
+    return response;
+  }
+
+  /** SIGTERM. */
+  terminate(): void {
+    this.isLeaving = true;
+    this.life.run(() => {
+      if (this.#replica === undefined) this.kill(false);
+      else this.#replica.leave(HAND_OVER_MS);
+    });
+  }
+
+  /** SIGKILL, or with `power` the end of its machine. */
+  kill(power: boolean): void {
+    this.#exit(undefined, power);
+  }
+
+  #exit(why: unknown, power: boolean): void {
+    if (this.life.over) return;
+    const fleet = this.#fleet;
+    fleet.safety.observe(this);
+    this.life.end();
+    this.node?.end(power);
+    this.setup.disk.crash(power);
+    fleet.running.delete(this.address);
+    if (power) fleet.dark.add(this.address);
+    else fleet.onReset(this.address);
+    this.#exited(why);
+  }
+
+  async #run(): Promise<HoldfastError | undefined> {
+    const { life, address } = this;
+    const fleet = this.#fleet;
+    const { zone, newestLevel } = this.setup;
+    const stored = await readStoredMember(this.#store, life);
+    if (life.over) return undefined;
+    this.id = stored.id ?? this.id;
+    this.hasResumed = stored.clusterId !== '';
+    if (this.hasResumed) fleet.met('resumed');
+    const versions = { release: RELEASE, newestLevel, holdsLevel: false, machines: [] };
+    const shared = { voters: fleet.scenario.voters, createUntil: Infinity };
+    const replica = new Replica(
+      { id: this.id, address, zone, versions, storedClusterId: stored.clusterId, ...shared },
+      {
+        environment: life,
+        discover: () => fleet.discovery.lookUp(life),
+        send: (to, offer, done) => fleet.send(this, to, offer, done),
+        startNode: (start) => this.#startNode(start, replica),
+        emptyStore: () => this.#emptyStore(),
+      },
+    );
+    this.#replica = replica;
+    this.#listen();
+    replica.start();
+    replica.ready.then(() => (this.isReady = true), ignore);
+    return await replica.ended;
+  }
+
+  #listen(): void {
+    const { running, dark, network, scenario } = this.#fleet;
+    const bytesPerMs = (BALLAST.keys * BALLAST.bytes) / scenario.fillMs;
+    for (const { id } of running.values()) {
+      network.narrow(id, this.id, bytesPerMs);
+      network.narrow(this.id, id, bytesPerMs);
+    }
+    running.set(this.address, this);
+    dark.delete(this.address);
+  }
+
+  async #emptyStore(): Promise<void> {
+    if (!this.life.over) this.#fleet.safety.empties(this);
+    await this.#store.destroy();
+    this.view.emptied();
+  }
+
+  #startNode(start: NodeStart, replica: Replica): HostedNode {
+    let node: SimulatedNode | undefined;
+    let isStopped = false;
+    const failed = (error: unknown): void => void (isStopped || replica.fail(error));
+    const create = async (): Promise<void> => {
+      if (start.type === 'bootstrap') await this.#plantSeed();
+      if (isStopped || this.life.over) return;
+      this.node = node = this.#createNode(start, failed);
+    };
+    const created = create().catch(failed);
+    return {
+      get raft() {
+        return node?.raft;
+      },
+      stop: async (isRemoved) => {
+        isStopped = true;
+        this.#fleet.world.wakeFully();
+        await created;
+        if (!isRemoved) await node?.raft.saveForRestart();
+        await node?.stop();
+        this.#fleet.safety.observe(this);
+        this.node = undefined;
+        if (!this.life.over) this.#fleet.onReset(this.address);
+      },
+    };
+  }
+
+  async #plantSeed(): Promise<void> {
+    this.#fleet.safety.bootstraps(this);
+    const state = registryApplication({}).stateMachine.snapshot();
+    await plantEmptySeed(this.#store, { id: this.id, clusterName: CLUSTER_NAME }, state, this.life);
+  }
+
+  #createNode(start: NodeStart, failed: (error: unknown) => void): SimulatedNode {
+    const { world, network, scenario, safety } = this.#fleet;
+    const { address, life } = this;
+    const id = this.id as NodeId;
+    return new SimulatedNode({
+      id,
+      address,
+      newestLevel: this.setup.newestLevel,
+      holdsLevel: false,
+      peers: new Map(start.type === 'bootstrap' ? [[id, address]] : []),
+      replica: {
+        autopilot: { voters: scenario.voters },
+        joins: start.type === 'join' ? start.cluster : undefined,
+      },
+      certificate: undefined,
+      world,
+      life,
+      network,
+      store: this.#store,
+      settings: scenario.settings,
+      application: registryApplication({}),
+      machine: safety.machineOf(this),
+      traffic: network.options.observer,
+      watching: (raft) => raft,
+      beginAnew: () => failed(new HoldfastError('internal', 'no operator has asked to reinstall')),
+      leaderChanged: () => (this.view.mayLead = true),
+      failed,
+    });
+  }
+}

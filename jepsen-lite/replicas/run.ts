@@ -1,0 +1,253 @@
+/** A simulated run of identical replicas, which an orchestrator changes under faults. */
+import { messageOf, unreachable } from '../../src/base/index.ts';
+import type { Violation } from '../simulation/run-record.ts';
+import { Clients } from './clients.ts';
+import { injectFaults } from './faults.ts';
+import { Fleet } from './fleet.ts';
+import { copiesOf, hasLostMajority, membershipFault } from './health.ts';
+import { isAvailable, Orchestrator, templateOf } from './orchestrator.ts';
+import { drawScenario, type Change, type Deploy, type Scenario, type Step } from './scenario.ts';
+
+const LOOK_MS = 200;
+/** A step may take this long for each replica, and for two more. */
+const STEP_MS = 40_000;
+/** The membership is at rest if it has not changed for this long. */
+const REST_MS = 2_000;
+/** The standbys of a deploy give way within this time. */
+const IDLE_MS = 65_000;
+
+export interface ReplicaRunOptions {
+  readonly seed: number;
+  /** Replaces parts of the scenario that the seed draws. */
+  readonly scenario?: Partial<Scenario>;
+  /** Receives the events of the run, and the log lines of all replicas. */
+  readonly print?: ((line: string) => void) | undefined;
+}
+
+export interface ReplicaRunResult {
+  readonly seed: number;
+  readonly violation: Violation | undefined;
+  readonly situations: Readonly<Record<string, number>>;
+  /** The number of replicas at first. */
+  readonly nodes: number;
+  readonly faults: number;
+  readonly operations: number;
+  readonly durationMs: number;
+  readonly traceHash: string;
+}
+
+/** Does not reject for failures in the run, which are in the result. */
+export async function runReplicas(options: ReplicaRunOptions): Promise<ReplicaRunResult> {
+  const { seed, print } = options;
+  const fleet = new Fleet(seed, { ...drawScenario(seed), ...options.scenario }, print);
+  const run = new ReplicaRun(fleet);
+  await run.run().catch((error: unknown) => {
+    const text = error instanceof Error ? error.stack : String(error);
+    fleet.violations.report('harness', `the run was aborted: ${text}`);
+  });
+  const { violations, situations, world, trace } = fleet;
+  const { faults, operations } = run;
+  const traceHash = trace.text();
+  const result = { situations, faults, operations, durationMs: world.now, traceHash };
+  return { seed, violation: violations.first, nodes: fleet.scenario.size, ...result };
+}
+
+class ReplicaRun {
+  faults = 0;
+  operations = 0;
+  readonly #fleet: Fleet;
+  readonly #orchestrator: Orchestrator;
+  #clients: Clients | undefined = undefined;
+  /** The highest fencing token so far, in any cluster. */
+  #token = 0;
+  /** A fault or a crash of this step may cost the majority. */
+  #mayLose = false;
+  /** Two replicas must hold the log up to this index; undefined if that is not promised now. */
+  #copiedIndex: number | undefined = undefined;
+
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet;
+    this.#orchestrator = new Orchestrator(fleet);
+    fleet.safety.onBootstrap = () => {
+      if (this.#clients !== undefined && !this.#mayLose) {
+        fleet.violations.report('no-loss', 'the cluster is lost in a step without crashes');
+      }
+      this.#endClients();
+    };
+  }
+
+  get #isOver(): boolean {
+    return this.#fleet.violations.isOver || this.#fleet.safety.isBeyondAssumption;
+  }
+
+  async run(): Promise<void> {
+    const { steps, ...service } = this.#fleet.scenario;
+    this.#fleet.note(JSON.stringify(service));
+    for (const step of steps) if (!this.#isOver) await this.#step(step);
+    if (this.#fleet.safety.isBeyondAssumption) this.#fleet.met('beyondAssumption');
+    this.#endClients();
+  }
+
+  #endClients(): void {
+    this.operations += this.#clients?.history().length ?? 0;
+    this.#clients?.end();
+    this.#clients = undefined;
+  }
+
+  /** Lets time pass until the condition holds. Returns false if it does not within that time. */
+  async #until(isMet: () => boolean, withinMs: number): Promise<boolean> {
+    const fleet = this.#fleet;
+    const { world, safety, violations } = fleet;
+    for (const endMs = world.now + withinMs; world.now < endMs && !this.#isOver;) {
+      this.#orchestrator.reconcile();
+      await world.run(LOOK_MS);
+      safety.observeAll();
+      if (this.#copiedIndex !== undefined && copiesOf(fleet, this.#copiedIndex) < 2) {
+        violations.report('two-copies', 'fewer than two replicas hold the data in a deploy');
+      }
+      if (isMet()) return true;
+    }
+    return false;
+  }
+
+  async #pass(ms: number): Promise<void> {
+    await this.#until(() => false, ms);
+  }
+
+  async #step({ change, faultsMs }: Step): Promise<void> {
+    const fleet = this.#fleet;
+    const orchestrator = this.#orchestrator;
+    const healedAtMs = fleet.world.now + faultsMs;
+    fleet.note(`step: ${JSON.stringify(change)}, faults for ${faultsMs} ms`);
+    fleet.met(change.type);
+    this.#mayLose = orchestrator.expectsFailures = faultsMs > 0;
+    if (faultsMs > 0) this.faults += injectFaults(fleet, orchestrator, faultsMs);
+    await this.#change(change);
+    await this.#pass(healedAtMs - fleet.world.now);
+    await this.#settle();
+    this.#copiedIndex = undefined;
+    if (!this.#isOver) await this.#probe();
+  }
+
+  async #change(change: Change): Promise<void> {
+    const { scenario, safety, dice } = this.#fleet;
+    const orchestrator = this.#orchestrator;
+    const { pods } = orchestrator;
+    switch (change.type) {
+      case 'create':
+        orchestrator.size = scenario.size;
+        return;
+      case 'scale':
+        orchestrator.size = change.size;
+        return;
+      case 'deploy':
+        return await this.#deploy(change);
+      case 'restart':
+        return await this.#restart(change.how);
+      case 'killLeader': {
+        this.#mayLose ||= pods.length < 3;
+        const pod = pods.find(({ process }) => process === safety.cluster.leader);
+        return pod && orchestrator.destroy(pod, dice.chance(0.5));
+      }
+      case 'disaster':
+        this.#mayLose = true;
+        for (const pod of pods.slice(change.survivors)) orchestrator.destroy(pod, dice.chance(0.5));
+        return;
+      case 'idle':
+        return await this.#idle();
+      default:
+        return unreachable(change);
+    }
+  }
+
+  async #deploy({ surge, isOlder, rollbackMs }: Deploy): Promise<void> {
+    const orchestrator = this.#orchestrator;
+    const { template: before, size } = orchestrator;
+    // Without surge one replica is missing at a time, and the only one would take the data along.
+    orchestrator.surge = size === 1 ? 1 : surge;
+    orchestrator.template = templateOf(isOlder);
+    const keepsTwo = size - (orchestrator.surge === 0 ? 1 : 0) >= 2;
+    if (keepsTwo && !this.#mayLose) this.#copiedIndex = this.#fleet.safety.cluster.commitIndex;
+    if (rollbackMs === undefined) return;
+    await this.#pass(rollbackMs);
+    this.#fleet.met('rollback');
+    this.#fleet.note('the deploy is rolled back');
+    orchestrator.template = before;
+  }
+
+  async #restart(how: Extract<Change, { type: 'restart' }>['how']): Promise<void> {
+    const orchestrator = this.#orchestrator;
+    for (const pod of orchestrator.pods) {
+      const { process } = pod;
+      pod.moves = this.#fleet.dice.chance(0.7);
+      if (how === 'powerLoss') process?.kill(true);
+      else orchestrator.terminate(pod);
+      const isBack = (): boolean => pod.isDeleted || (pod.process !== process && isAvailable(pod));
+      if (how === 'rolling' && !(await this.#until(isBack, STEP_MS))) return;
+    }
+  }
+
+  async #idle(): Promise<void> {
+    const { safety, violations, world } = this.#fleet;
+    await this.#pass(IDLE_MS);
+    const sinceMs = world.now;
+    await this.#pass(5 * REST_MS);
+    const standbys = safety.cluster.membership?.learners.length ?? 0;
+    if (safety.cluster.changedAtMs > sinceMs || standbys > 1) {
+      violations.report('at-rest', `an idle cluster changes its members, or has two standbys`);
+    }
+  }
+
+  /** Waits until the orchestrator is done, and the membership is the wanted one and at rest. */
+  async #settle(): Promise<void> {
+    const fleet = this.#fleet;
+    const { world, safety, violations } = fleet;
+    const orchestrator = this.#orchestrator;
+    let wholeAtMs = world.now;
+    const isBlocked = (): boolean => world.now - wholeAtMs >= fleet.scenario.patienceMs;
+    const isSettled = (): boolean => {
+      if (orchestrator.isRejected) orchestrator.template = templateOf(false);
+      orchestrator.isRejected = false;
+      if (!this.#mayLose || !hasLostMajority(fleet)) wholeAtMs = world.now;
+      const isAtRest = world.now - safety.cluster.changedAtMs >= REST_MS;
+      return isBlocked() || (orchestrator.isDone && isAtRest && !membershipFault(fleet));
+    };
+    const isInTime = await this.#until(isSettled, STEP_MS * (orchestrator.size + 2));
+    if (isBlocked() && !this.#isOver) return await this.#replaceAll();
+    if (isInTime || this.#isOver) return;
+    if (orchestrator.isDone) {
+      violations.report('at-rest', membershipFault(fleet) ?? 'the membership keeps changing');
+    } else {
+      const waiting = fleet
+        .all()
+        .flatMap(({ id, waitsFor }) => (waitsFor ? `${id}: ${waitsFor}` : []));
+      violations.report('deploy-ends', `the step does not end. ${waiting.join('; ')}`);
+    }
+  }
+
+  /** Does what an operator does after the loss of a majority. */
+  async #replaceAll(): Promise<void> {
+    this.#fleet.met('majorityLost');
+    this.#fleet.note('the majority is lost: all replicas are replaced');
+    for (const pod of this.#orchestrator.pods) this.#orchestrator.destroy(pod, false);
+    this.#fleet.safety.forget();
+    await this.#settle();
+  }
+
+  async #probe(): Promise<void> {
+    const { violations } = this.#fleet;
+    this.#clients ??= new Clients(this.#fleet);
+    let token: number | undefined;
+    this.#clients.probe().then(
+      (given) => (token = given),
+      (error: unknown) => violations.report('liveness', `a call fails: ${messageOf(error)}`),
+    );
+    await this.#until(() => token !== undefined, STEP_MS);
+    if (this.#isOver) return;
+    if (token === undefined) return violations.report('liveness', 'the cluster does not serve');
+    if (token <= this.#token) {
+      violations.report('tokens-grow', `the token ${token} follows the token ${this.#token}`);
+    }
+    this.#token = token;
+  }
+}

@@ -1,0 +1,157 @@
+/** The checks that hold at every moment, whatever the faults are. */
+import { isMember, isVoter, type Membership, type NodeId } from '../../src/raft/index.ts';
+import type { MachineObserver } from '../simulation/observed-machine.ts';
+import { StateSafety } from '../simulation/state-safety.ts';
+import { unobserved } from '../simulation/unobserved.ts';
+import type { Fleet } from './fleet.ts';
+import type { SimulatedReplica } from './process.ts';
+import type { LoggedMembership } from './store-view.ts';
+
+/** A replica that restarts at a new address is found within this time, beyond stale results. */
+const FOUND_MS = 3_000;
+const NO_RESULT = new Uint8Array(0);
+
+interface EmptiedStore {
+  readonly id: string;
+  readonly storeId: string;
+  /** The log was committed up to this index then. */
+  readonly index: number;
+  /** It may have had another id before. */
+  readonly hasResumed: boolean;
+}
+
+/** What is known of one cluster, from its bootstrap on. */
+class ClusterRecord {
+  readonly state: StateSafety;
+  /** The committed memberships, complete up to `knownIndex`. */
+  readonly memberships: LoggedMembership[] = [];
+  /** The emptied stores that are not checked yet. */
+  emptied: EmptiedStore[] = [];
+  knownIndex = 0;
+  commitIndex = 0;
+  term = 0;
+  changedAtMs = 0;
+  /** The leader of the highest term. */
+  leader: SimulatedReplica | undefined = undefined;
+
+  constructor({ violations }: Fleet) {
+    this.state = new StateSafety(violations);
+  }
+
+  get membership(): Membership | undefined {
+    return this.memberships.at(-1)?.membership;
+  }
+}
+
+export class ReplicaSafety {
+  cluster: ClusterRecord;
+  /** Two clusters run, since discovery could not show the first one. Nothing is promised then. */
+  isBeyondAssumption = false;
+  /** Called when a cluster is bootstrapped. */
+  onBootstrap: () => void = () => {};
+  readonly #fleet: Fleet;
+  /** The highest term of all earlier clusters. */
+  #earlierTerm = 0;
+  #founder: SimulatedReplica | undefined = undefined;
+
+  constructor(fleet: Fleet) {
+    this.#fleet = fleet;
+    this.cluster = new ClusterRecord(fleet);
+  }
+
+  bootstraps(founder: SimulatedReplica): void {
+    const { world, violations, scenario } = this.#fleet;
+    const members = this.#fleet.all().filter((one) => one.hasCluster || one === this.#founder);
+    const listedByMs = world.now - scenario.staleMs - FOUND_MS;
+    const listed = members.find((one) => !one.hasResumed || one.startedAtMs < listedByMs);
+    if (listed !== undefined) {
+      const text = `${founder.id} bootstraps a cluster, though ${listed.id} belongs to one`;
+      violations.report('one-cluster', text, [founder.id, listed.id]);
+    }
+    this.#fleet.met(this.#founder === undefined ? 'bootstrapped' : 'bootstrappedAgain');
+    this.#founder = founder;
+    this.forget();
+    this.isBeyondAssumption ||= members.length > 0;
+    this.onBootstrap();
+  }
+
+  /** The cluster is gone. */
+  forget(): void {
+    this.#earlierTerm = Math.max(this.#earlierTerm, this.cluster.term);
+    this.cluster = new ClusterRecord(this.#fleet);
+  }
+
+  empties({ id, view, hasResumed }: SimulatedReplica): void {
+    this.#fleet.met('storeEmptied');
+    this.observeAll();
+    const { emptied, commitIndex: index } = this.cluster;
+    emptied.push({ id, storeId: view.storeId, index, hasResumed });
+  }
+
+  observeAll(): void {
+    for (const replica of this.#fleet.running.values()) this.observe(replica);
+  }
+
+  /** Learns from a leader what is committed. */
+  observe(replica: SimulatedReplica): void {
+    const { view, node, id } = replica;
+    if (!view.mayLead || node === undefined) return;
+    const { role, term, commitIndex } = node.raft.status();
+    view.mayLead = role === 'leader';
+    if (!view.mayLead) return;
+    const { cluster } = this;
+    if (term <= this.#earlierTerm) {
+      const text = `${id} leads in term ${term}, and an earlier cluster had ${this.#earlierTerm}`;
+      this.#fleet.violations.report('tokens-grow', text, [id]);
+    }
+    if (term >= cluster.term) Object.assign(cluster, { term, leader: replica });
+    else this.#fleet.met('deposedLeader');
+    cluster.commitIndex = Math.max(cluster.commitIndex, commitIndex);
+    const knownIndex = Math.min(commitIndex, view.askedIndex);
+    for (const logged of view.memberships) {
+      if (logged.index > cluster.knownIndex && logged.index <= knownIndex) this.#committed(logged);
+    }
+    cluster.knownIndex = Math.max(cluster.knownIndex, knownIndex);
+    cluster.emptied = cluster.emptied.filter((one) => !this.#checkEmptied(one));
+  }
+
+  #committed(logged: LoggedMembership): void {
+    const { voters, outgoing, learners } = logged.membership;
+    const before = this.cluster.membership;
+    this.cluster.memberships.push(logged);
+    if (JSON.stringify(before) === JSON.stringify(logged.membership)) return;
+    this.cluster.changedAtMs = this.#fleet.world.now;
+    const joint = outgoing.length === 0 ? '' : ` and ${outgoing.join()}`;
+    this.#fleet.note(`committed: voters ${voters.join()}${joint}; standbys ${learners.join()}`);
+  }
+
+  /**
+   * Returns false if it is not known yet. A standby may be added again while the response that
+   * reports its removal is under way. It then counts as one that has lost its disk.
+   */
+  #checkEmptied({ id, storeId, index, hasResumed }: EmptiedStore): boolean {
+    const { memberships, knownIndex } = this.cluster;
+    if (index > knownIndex) return false;
+    const until = memberships.flatMap((one) => (one.index <= index ? [one.membership] : []));
+    const names = (one: Membership): boolean => isMember(one, id as NodeId);
+    if (storeId === '' || until.at(-1)?.members[id as NodeId]?.storeId !== storeId) return true;
+    const added = until.findLastIndex((one) => !names(one)) + 1;
+    const isAddedAgain = until.slice(0, added).some(names) || hasResumed;
+    if (isAddedAgain && !until.slice(added).some((one) => isVoter(one, id as NodeId))) return true;
+    const text = `${id} has emptied its store, which the committed membership names`;
+    this.#fleet.violations.report('store-kept', text, [id]);
+    return true;
+  }
+
+  /** Compares what the node that starts now applies with what the others do. */
+  machineOf({ id, view }: SimulatedReplica): MachineObserver {
+    const { state } = this.cluster;
+    state.begun(id);
+    return {
+      ...unobserved().machine,
+      applied: (command, { index }, result) => void state.applied(id, index, command, result),
+      noted: (note, index) => void state.applied(id, index, note, NO_RESULT),
+      restored: () => state.restored(id, view.readIndex),
+    };
+  }
+}

@@ -1,0 +1,111 @@
+/** What a seed draws for a run of identical replicas: the service, and the steps that it takes. */
+import type { NodeSettings } from '../../src/node/index.ts';
+import { Dice, randomFor } from '../simulation/random.ts';
+
+/** The data that make the fill of a new member slow. */
+export const BALLAST = { keys: 20, bytes: 4_000 } as const;
+
+export type Change =
+  /** The first replicas start. */
+  | { readonly type: 'create' }
+  | Deploy
+  | { readonly type: 'scale'; readonly size: number }
+  /** Each replica is stopped, and started on its store: one after another, or all at once. */
+  | { readonly type: 'restart'; readonly how: 'rolling' | 'together' | 'powerLoss' }
+  /** The leader gets SIGKILL, and a replica with an empty store follows it. */
+  | { readonly type: 'killLeader' }
+  /** So many replicas survive, and the others are replaced by replicas with empty stores. */
+  | { readonly type: 'disaster'; readonly survivors: number }
+  /** Nothing changes for longer than a deploy is thought to last. */
+  | { readonly type: 'idle' };
+
+export interface Deploy {
+  readonly type: 'deploy';
+  /** How many replicas may run beyond the size, as a share of it. With 0, one stops first. */
+  readonly surge: number;
+  /** The new replicas run the release before this one, which lacks the newest level. */
+  readonly isOlder: boolean;
+  /** The deploy is rolled back after this time. */
+  readonly rollbackMs?: number;
+}
+
+export interface Step {
+  readonly change: Change;
+  /** For how long faults occur from its start on; 0 for none. */
+  readonly faultsMs: number;
+}
+
+/** Plain JSON. */
+export interface Scenario {
+  readonly size: number;
+  readonly voters: number;
+  readonly zones: number;
+  /** The first replicas run the release before this one. */
+  readonly isOlder: boolean;
+  /** A new replica gets the lowest free address, not one that was never used. */
+  readonly reusesAddresses: boolean;
+  /** A process starts within this time after the orchestrator has decided so. */
+  readonly startMs: number;
+  /** Discovery reports the state of up to this long ago. */
+  readonly staleMs: number;
+  /** The share of replicas that a result of discovery omits. */
+  readonly omitted: number;
+  /** The least time that it takes to send the data to a new member; 0 for no limit. */
+  readonly fillMs: number;
+  /** An operator replaces all replicas this long after the loss of a majority. */
+  readonly patienceMs: number;
+  readonly maxLatencyMs: number;
+  readonly workload: 'register' | 'set';
+  readonly settings: Partial<NodeSettings>;
+  readonly steps: readonly Step[];
+}
+
+export function drawScenario(seed: number): Scenario {
+  const dice = new Dice(randomFor(seed, 'replicas'));
+  const hasFaults = dice.chance(0.65);
+  const step = (change: Change, share: number): Step => {
+    const isFaulty = hasFaults && change.type !== 'idle' && dice.chance(share);
+    return { change, faultsMs: isFaulty ? Math.round(dice.between(4_000, 16_000)) : 0 };
+  };
+  const later = Array.from({ length: dice.pick([1, 1, 2, 3]) }, () => step(drawChange(dice), 0.7));
+  const electionTimeoutMs = dice.pick([400, 1_000, 1_000, 1_000]);
+  return {
+    size: dice.pick([1, 2, 3, 3, 3, 3, 4, 4, 5, 6]),
+    voters: dice.pick([3, 3, 3, 3, 5]),
+    zones: dice.pick([1, 1, 2, 3]),
+    isOlder: dice.chance(0.25),
+    reusesAddresses: dice.chance(0.5),
+    startMs: dice.pick([50, 1_000, 5_000]),
+    staleMs: dice.pick([0, 500, 5_000]),
+    omitted: dice.pick([0, 0, 0.5, 0.9]),
+    fillMs: dice.pick([0, 0, 0, 0, 0, 2_000, 6_000, 18_000]),
+    patienceMs: dice.pick([10_000, 10_000, 45_000]),
+    maxLatencyMs: dice.magnitude(0.3, 15),
+    workload: dice.pick(['register', 'set']),
+    settings: {
+      electionTimeoutMs,
+      tickMs: electionTimeoutMs / 6,
+      heartbeatMs: electionTimeoutMs / 3,
+      snapshotEveryEntries: dice.pick([40, 100_000]),
+      trailingEntries: 200,
+      snapshotChunkBytes: 4_096,
+      maxAppendBytes: 4_096,
+      levelDelayMs: dice.pick([1_000, 8_000]),
+    },
+    steps: [step({ type: 'create' }, 0.4), ...later],
+  };
+}
+
+function drawChange(dice: Dice): Change {
+  const kind = dice.random();
+  if (kind < 0.45) {
+    const surge = dice.pick([0, 0.25, 0.25, 1, 1]);
+    const rollback = dice.chance(0.2) && { rollbackMs: Math.round(dice.between(500, 8_000)) };
+    return { type: 'deploy', surge, isOlder: dice.chance(0.2), ...rollback };
+  }
+  if (kind < 0.62) return { type: 'scale', size: dice.pick([1, 2, 3, 4, 5, 8]) };
+  if (kind < 0.8) return { type: 'restart', how: dice.pick(['rolling', 'together', 'powerLoss']) };
+  if (kind < 0.9) return { type: 'killLeader' };
+  if (kind < 0.97) return { type: 'disaster', survivors: dice.pick([0, 0, 1]) };
+  return { type: 'idle' };
+}

@@ -1,0 +1,76 @@
+/** Identical replicas in the simulator: random runs, and the situations that have shown bugs. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { runReplicas, type ReplicaRunResult } from '../../jepsen-lite/replicas/run.ts';
+import type { Change, Scenario } from '../../jepsen-lite/replicas/scenario.ts';
+import { runJepsenLite } from './support/run-jepsen-lite.ts';
+
+const isLong = process.env['HOLDFAST_LONG'] !== undefined;
+const skip = !isLong;
+
+const PLAIN: Partial<Scenario> = {
+  size: 3,
+  voters: 3,
+  zones: 1,
+  isOlder: false,
+  reusesAddresses: false,
+  startMs: 1_000,
+  staleMs: 500,
+  omitted: 0,
+  fillMs: 0,
+};
+
+async function passes(seed: number, scenario: Partial<Scenario> = {}): Promise<ReplicaRunResult> {
+  const result = await runReplicas({ seed, scenario });
+  assert.equal(result.violation, undefined, `seed ${seed}: ${result.violation?.message}`);
+  return result;
+}
+
+/** A service of three replicas is created, and then changed, without faults. */
+function calm(changes: readonly Change[], more: Partial<Scenario> = {}): Partial<Scenario> {
+  const steps = [{ type: 'create' } as const, ...changes].map((change) => ({
+    change,
+    faultsMs: 0,
+  }));
+  return { ...PLAIN, steps, ...more };
+}
+
+test('[KIT-430] random runs of replicas pass, and meet the situations that matter', async () => {
+  const met = new Set<string>();
+  for (let seed = 1; seed <= (isLong ? 50 : 2); seed++) {
+    const { situations, operations } = await passes(seed);
+    assert.ok(operations > 0);
+    for (const name of Object.keys(situations)) met.add(name);
+  }
+  const rare = [
+    'addressReused',
+    'bootstrappedAgain',
+    'majorityLost',
+    'releaseRejected',
+    'rollback',
+  ];
+  const wanted = isLong ? [...rare, 'resumed', 'storeEmptied', 'partition'] : ['bootstrapped'];
+  const missing = wanted.filter((name) => !met.has(name));
+  assert.deepEqual(missing, []);
+});
+
+test('[KIT-430] a seed of replicas gives the same run each time', { skip }, async () => {
+  for (const seed of [3, 4, 5]) assert.deepEqual(await passes(seed), await passes(seed));
+});
+
+test('[KIT-430] the command replicas replays a seed with its log', { skip }, async () => {
+  const { code, stdout } = await runJepsenLite('replicas', '--seeds', '1', '--log');
+  assert.match(stdout, /-- committed: voters r\d/);
+  assert.match(stdout, /^1 run, 0 violations, \d+ s simulated$/m);
+  assert.equal(code, 0);
+});
+
+test('[REPLICA-1] replicas bootstrap though each result lists a random few', async () => {
+  await passes(1, calm([], { size: 4, omitted: 0.9 }));
+});
+
+test('[REPLICA-1] an address that times out is forgotten once discovery drops it', async () => {
+  const lost = calm([{ type: 'disaster', survivors: 0 }], { staleMs: 5_000, patienceMs: 60_000 });
+  const { situations } = await passes(1, lost);
+  assert.equal(situations['bootstrappedAgain'], 1);
+});

@@ -1,0 +1,51 @@
+/** When a replica without a cluster may bootstrap one. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { bootstrapObstacle, type BootstrapView } from '../../src/replica/bootstrap-rule.ts';
+import type { Neighbor } from '../../src/replica/neighbors.ts';
+import type { OfferResponse } from '../../src/transport/index.ts';
+
+const NOW_MS = 100_000;
+
+function neighbor(address: string, more: Partial<OfferResponse> = {}): Neighbor {
+  const result = { id: address, address, hasCluster: false, clusterId: '', known: [], ...more };
+  const times = { heardAtMs: NOW_MS, resultAtMs: NOW_MS, askedAtMs: NOW_MS };
+  return { address, result, isAsked: false, ...times };
+}
+
+/** The replica `own` is at `b:1`. Returns 'none' without an obstacle. */
+function obstacle(more: Partial<BootstrapView>, ...neighbors: Neighbor[]): string {
+  const own = { id: 'own', address: 'b:1', mayCreate: true, discovered: ['b:1'] };
+  return bootstrapObstacle({ ...own, neighbors, nowMs: NOW_MS, ...more }) ?? 'none';
+}
+
+test('[REPLICA-1] the lowest address bootstraps, if `create` allows it', () => {
+  assert.equal(obstacle({}), 'none');
+  assert.equal(obstacle({}, neighbor('c:1')), 'none');
+  assert.match(obstacle({}, neighbor('c:1'), neighbor('a:1')), /^a:1 is to bootstrap/);
+  assert.match(obstacle({ mayCreate: false }), /`create` does not allow/);
+});
+
+test('[REPLICA-1] discovery must list the replica, under any of its names', () => {
+  assert.match(obstacle({ discovered: [] }), /does not list b:1.*publishNotReadyAddresses/);
+  assert.match(obstacle({ discovered: ['c:1'] }, neighbor('c:1')), /does not list b:1/);
+  assert.equal(obstacle({ discovered: { reason: 'ENOTFOUND' } }), 'discovery fails: ENOTFOUND');
+  const alias = neighbor('a-name:1', { id: 'own', address: 'b:1' });
+  assert.equal(obstacle({ discovered: ['a-name:1'] }, alias), 'none');
+  assert.match(obstacle({}, neighbor('c:1', { address: 'b:1' })), /has the address b:1, too/);
+});
+
+test('[REPLICA-1] every known address must have responded, and lately', () => {
+  const other = neighbor('c:1');
+  assert.match(obstacle({}, { ...other, result: undefined }), /may exist at c:1, which/);
+  const result = { reason: 'ECONNREFUSED', isRejected: false };
+  assert.match(obstacle({}, { ...other, result }), /may exist at c:1 \(ECONNREFUSED\)/);
+  assert.equal(obstacle({}, { ...other, resultAtMs: NOW_MS - 2_500 }), 'none');
+  assert.match(obstacle({}, { ...other, resultAtMs: NOW_MS - 2_501 }), /may exist at c:1/);
+});
+
+test('[REPLICA-5] a survivor prevents a new cluster, and the first three are named', () => {
+  const survivors = ['g:1', 'c:1', 'e:1', 'd:1'].map((one) => neighbor(one, { hasCluster: true }));
+  assert.match(obstacle({}, ...survivors), /^a cluster exists at c:1, d:1, e:1 and 1 more, but/);
+  assert.match(obstacle({ mayCreate: false }, survivors[0]!), /^a cluster exists at g:1,/);
+});

@@ -1,0 +1,72 @@
+/** When a replica stops its node and empties its store. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setImmediate as settled } from 'node:timers/promises';
+import type { RaftNode } from '../../src/node/index.ts';
+import type { ReplicaHost } from '../../src/replica/index.ts';
+import { NodeSlot } from '../../src/replica/node-slot.ts';
+
+/** A slot with a running node whose log ends at 10. */
+function running(emptyStore = (): Promise<void> => Promise.resolve()) {
+  const calls: string[] = [];
+  const status = { storeId: 'store', lastIndex: 10 };
+  const raft = { status: () => status } as RaftNode;
+  const host: Pick<ReplicaHost, 'startNode' | 'emptyStore'> = {
+    startNode: ({ type }) => {
+      calls.push(type);
+      return { raft, stop: () => Promise.resolve(void calls.push('stop')) };
+    },
+    emptyStore: () => {
+      calls.push('empty');
+      return emptyStore();
+    },
+  };
+  const slot = new NodeSlot(host as ReplicaHost, (error) => calls.push(String(error)));
+  slot.start({ type: 'resume' });
+  calls.length = 0;
+  return { slot, status, calls };
+}
+
+test('[REPLICA-4] a removed node is stopped and emptied, and none starts meanwhile', async () => {
+  const { slot, calls } = running();
+  slot.drop(10);
+  slot.drop(10);
+  slot.start({ type: 'bootstrap' });
+  assert.equal(slot.isEmpty, false);
+  await settled();
+  assert.deepEqual(calls, ['stop', 'empty']);
+  assert.equal(slot.isEmpty, true);
+});
+
+test('[REPLICA-4] a node stays if its log goes beyond the removal, or is unknown', async () => {
+  const { slot, status, calls } = running();
+  slot.drop(9);
+  Object.assign(status, { storeId: '', lastIndex: 0 });
+  slot.drop(10);
+  await settled();
+  assert.deepEqual(calls, []);
+});
+
+test('[REPLICA-4] a node that gets entries while it stops resumes on its store', async () => {
+  const { slot, status, calls } = running();
+  slot.drop(10);
+  status.lastIndex = 11;
+  await settled();
+  assert.deepEqual(calls, ['stop', 'resume']);
+});
+
+test('[REPLICA-4] a slot that is closed during a removal starts no node', async () => {
+  const { slot, status, calls } = running();
+  slot.drop(10);
+  status.lastIndex = 11;
+  await slot.close(false);
+  assert.deepEqual(calls, ['stop']);
+});
+
+test('[REPLICA-4] a store that cannot be emptied ends the replica, and stays unused', async () => {
+  const { slot, calls } = running(() => Promise.reject(new Error('EIO')));
+  slot.drop(10);
+  await settled();
+  slot.start({ type: 'bootstrap' });
+  assert.deepEqual(calls, ['stop', 'empty', 'Error: EIO']);
+});
