@@ -1,0 +1,120 @@
+/**
+ * `npm run test:replicas`: deploys a service of real processes under load, with DNS, TLS, closed
+ * access and empty disks, while an outside client holds a lock. `-- --long` makes twenty deploys in
+ * place of two. It bounds how long calls wait, so it needs a machine that does little else.
+ * It takes Linux, where all of 127.0.0.0/8 is loopback.
+ */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from '../../dist/src/index.js';
+import { callSteadily, shared, tally, trust } from './common.mjs';
+import { startDns } from './dns.mjs';
+import { Orchestrator } from './orchestrator.mjs';
+
+const DEPLOYS = process.argv.includes('--long') ? 20 : 2;
+const MAX_WAIT_MS = 1_500;
+const MAX_STEP_MS = 120_000;
+const KEYS = 200_000;
+const VALUE = 'v'.repeat(256);
+
+const directory = mkdtempSync(join(tmpdir(), 'holdfast-replicas-'));
+const faults = [];
+/** The number of acknowledged writes of each caller. */
+const acknowledged = new Map();
+let slowestMs = 0;
+/** A replica that has applied the log up to here counts as a copy of the data. */
+let dataIndex = 1;
+
+function noteCall({ caller, count, ms, fault }) {
+  if (fault !== undefined) faults.push(`${caller}: ${fault}`);
+  if (count === undefined) return;
+  acknowledged.set(caller, count);
+  slowestMs = Math.max(slowestMs, ms);
+}
+
+const service = new Orchestrator(directory, noteCall);
+const dns = await startDns(() => service.hosts());
+service.discover = Orchestrator.nameAt(dns.address);
+
+const statuses = () => [...service.pods].flatMap(({ status }) => status ?? []);
+const copies = () => statuses().filter(({ appliedIndex }) => appliedIndex >= dataIndex).length;
+
+async function step(name, work) {
+  const began = performance.now();
+  slowestMs = 0;
+  let fewest = copies();
+  const counting = setInterval(() => (fewest = Math.min(fewest, copies())), 20);
+  const late = sleep(MAX_STEP_MS, undefined, { ref: false }).then(() => assert.fail(`${name} hangs`));
+  await Promise.race([work(), late]).finally(() => clearInterval(counting));
+  const seconds = ((performance.now() - began) / 1000).toFixed(1);
+  console.log(`${name}: ${seconds} s, slowest call ${slowestMs | 0} ms, fewest copies ${fewest}`);
+  if (slowestMs > MAX_WAIT_MS) faults.push(`${name}: a call waited ${slowestMs | 0} ms`);
+  if (fewest < 2) faults.push(`${name}: only ${fewest} replicas held the data`);
+}
+
+async function killLeader() {
+  const leader = () => service.staying.find(({ status }) => status?.isLeader);
+  while (leader() === undefined) await sleep(50);
+  await service.stop(leader(), 'SIGKILL');
+  await service.start();
+}
+
+async function load({ registry }) {
+  let next = 0;
+  const write = async () => {
+    while (next < KEYS) await registry.put(`key/${next++}`, VALUE);
+  };
+  await Promise.all(Array.from({ length: 200 }, write));
+  dataIndex = Math.min(...statuses().map(({ appliedIndex }) => appliedIndex || Infinity));
+}
+
+async function run() {
+  await service.scaleTo(4);
+  const { discover } = service;
+  const admin = await connect({ discover, tls: shared });
+  await admin.registry.access.addUser('ops', { roles: ['root'], password: 'secret' });
+  await admin.registry.access.close();
+  await admin.close();
+  const outside = await connect({ discover, tls: trust, user: 'ops', password: 'secret' });
+  const lock = await outside.registry.lock('held');
+  const stopping = new AbortController();
+  const calling = callSteadily(outside, 'outside', stopping.signal, noteCall);
+
+  for (let deploy = 1; deploy <= DEPLOYS; deploy++) {
+    const surge = deploy % 2 === 0 ? 1 : 0.25;
+    await step(`deploy ${deploy}, surge ${100 * surge}%`, () => service.deploy(surge));
+  }
+  for (const count of [3, 12, 3]) await step(`scale to ${count}`, () => service.scaleTo(count));
+  await step('the leader is killed', killLeader);
+  await load(outside);
+  await step(`deploy with ${KEYS} keys, surge 100%`, () => service.deploy(1));
+
+  stopping.abort();
+  await calling;
+  const before = new Map(acknowledged);
+  const counted = await outside.machine(tally).query();
+  for (const [caller, count] of before) assert.ok(counted[caller] >= count, `${caller} lost writes`);
+  assert.equal(await outside.registry.count({ prefix: 'key/' }), KEYS);
+  assert.equal(lock.signal.aborted, false, 'the lock was lost');
+  await lock.unlock();
+  await outside.close();
+  assert.deepEqual(faults, []);
+  assert.equal(service.log.filter((line) => line.includes('has bootstrapped')).length, 1);
+  const writes = [...before.values()].reduce((sum, count) => sum + count);
+  console.log(`ok: ${writes} writes of ${before.size} callers, none lost and none failed`);
+}
+
+try {
+  await run();
+  await service.killAll();
+  rmSync(directory, { recursive: true });
+} catch (error) {
+  writeFileSync(join(directory, 'log'), service.log.join('\n'));
+  console.error(error, faults, `\nThe replicas' log is in ${join(directory, 'log')}`);
+  await service.killAll();
+  process.exit(1);
+}
+dns.close();
