@@ -8,6 +8,12 @@ import { Neighbors, type Neighbor } from './neighbors.ts';
 /** Without a leader, each address is asked this often, and less often if there are many. */
 const ASK_MS = 250;
 const ASK_MS_PER_ADDRESS = 10;
+/**
+ * So many connections are opened at once; one that takes longer than `DIAL_MS` no longer counts.
+ * Nine replicas that dialed eleven others at once on busy cores never finished a TLS handshake.
+ */
+const MAX_DIALS = 3;
+const DIAL_MS = 1_000;
 /** After the leader is lost, only the members are asked for this long. */
 const MEMBERS_FIRST_MS = 2_000;
 const DISCOVER_MS = 1_000;
@@ -76,8 +82,17 @@ export class Search {
 
   #askEach(isWanted: (neighbor: Neighbor) => boolean, pauseMs: number): void {
     const nowMs = this.#host.environment.now();
-    for (const neighbor of this.neighbors.all()) {
-      if (nowMs - neighbor.askedAtMs >= pauseMs && isWanted(neighbor)) this.#ask(neighbor);
+    const all = this.neighbors.all();
+    const members = new Set(all.flatMap(membersNamedBy));
+    const isMember = ({ address }: Neighbor): number => Number(members.has(address));
+    const waitedMs = ({ askedAtMs }: Neighbor): number => nowMs - Math.max(askedAtMs, 0);
+    // Members are asked first, since one of them leads.
+    const due = all
+      .filter((one) => !one.isAsked && nowMs - one.askedAtMs >= pauseMs && isWanted(one))
+      .toSorted((a, b) => isMember(b) - isMember(a) || waitedMs(b) - waitedMs(a));
+    let dials = all.filter((one) => isDialing(one, nowMs)).length;
+    for (const neighbor of due) {
+      if (hasResponded(neighbor) || ++dials <= MAX_DIALS) this.#ask(neighbor);
     }
   }
 
@@ -130,4 +145,17 @@ export class Search {
     };
     this.#host.discover().then(settle, (error: unknown) => settle({ reason: messageOf(error) }));
   }
+}
+
+function hasResponded({ result }: Neighbor): boolean {
+  return result !== undefined && 'id' in result;
+}
+
+function isDialing(neighbor: Neighbor, nowMs: number): boolean {
+  return neighbor.isAsked && !hasResponded(neighbor) && nowMs - neighbor.askedAtMs < DIAL_MS;
+}
+
+function membersNamedBy({ result }: Neighbor): string[] {
+  if (result === undefined || 'reason' in result || !result.hasCluster) return [];
+  return result.known.map(({ address }) => address);
 }
