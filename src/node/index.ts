@@ -6,7 +6,14 @@ export { SKIP_TOKEN } from './disk/skip-token.ts';
 export { isToBeEmptied } from './members/member-upkeep.ts';
 export { KeptLog } from './runtime/kept-log.ts';
 export { createNode } from './node.ts';
-export { isBlank, isSeed, leadOf, plantSeed, type Seed } from './founding/seed.ts';
+export {
+  EMPTY_SEED_INDEX,
+  isBlank,
+  isSeed,
+  leadOf,
+  plantSeed,
+  type Seed,
+} from './founding/seed.ts';
 export { CallClock, type CallStages } from './runtime/call-clock.ts';
 export { MachinePace } from './runtime/machine-pace.ts';
 export * from './runtime/state-machine.ts';

@@ -248,8 +248,9 @@ export class Lifecycle {
       this.#peers!.announce();
       const missing = this.#founding.missing();
       if (missing.length > 0) environment.log('info', `waiting for ${missing.join(', ')}`);
-      const { id, address, peers } = this.#options;
-      if (peers.size === 0) environment.log('info', `waits to be added as ${id}=${address}`);
+      const { id, address, peers, joins } = this.#options;
+      if (peers.size === 0 && !joins)
+        environment.log('info', `waits to be added as ${id}=${address}`);
       this.#founding.begin();
     });
     if (outcome.type === 'refused') throw outcome.error;

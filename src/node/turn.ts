@@ -97,6 +97,7 @@ export class Turn {
     this.#hearPeers();
     this.#submitCalls(now);
     this.#carryOutAndApply();
+    this.#failCallsIfRemoved();
     this.#engine.calls.forwardReceiver.flush();
     this.#engine.context.options.transport.flush();
     this.#runChecks();
@@ -138,6 +139,14 @@ export class Turn {
     for (const part of this.#engine.parts) part.expire?.(now);
   }
 
+  /** A removed node gets no further entries, so its calls fail at once and move to a member. */
+  #failCallsIfRemoved(): void {
+    const { raft, applier, ownMembership, parts } = this.#engine;
+    if (raft.leader !== undefined || applier.index < raft.commitIndex) return;
+    if (ownMembership.fault?.code !== 'removed-node') return;
+    for (const part of parts) part.expire?.(Infinity);
+  }
+
   /**
    * While this process stood still, it could hear nobody: messages may wait in its sockets. So that
    * time does not count as silence of connected peers, while leases count it like any other.
@@ -157,6 +166,8 @@ export class Turn {
       this.#engine.raft.peerUnreachable(id);
       this.#engine.calls.forwardSender.lost(id);
     }
+    // A node that was removed is no longer dialed: another may get its address.
+    if (lost.length > 0) this.#engine.peers.announce();
   }
 
   #hear(message: PeerMessage, peer: PeerIdentity): void {

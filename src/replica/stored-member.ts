@@ -2,8 +2,15 @@
 import { createHash } from 'node:crypto';
 import { HoldfastError } from '../base/index.ts';
 import type { LogStore, RecoveredLog } from '../log-store/index.ts';
-import { isBlank, isSeed, plantSeed, type Environment, type NodeId } from '../node/index.ts';
-import { decodeMembership, givenUp, type LogIndex, type Membership } from '../raft/index.ts';
+import {
+  EMPTY_SEED_INDEX,
+  isBlank,
+  isSeed,
+  plantSeed,
+  type Environment,
+  type NodeId,
+} from '../node/index.ts';
+import { decodeMembership, givenUp, type Membership } from '../raft/index.ts';
 
 /** The address in a seed that a replica plants by itself. It marks the seed as one to discard. */
 export const OWN_SEED_ADDRESS = 'bootstrap.invalid:1';
@@ -66,7 +73,7 @@ export function plantEmptySeed(
     clusterName,
     id: id as NodeId,
     peers: new Map([[id as NodeId, OWN_SEED_ADDRESS]]),
-    index: 1 as LogIndex,
+    index: EMPTY_SEED_INDEX,
     time: 0,
   };
   return plantSeed(store, seed, state, { newStoreId: environment.newId() });

@@ -322,6 +322,22 @@ test('[NODE-36] a removed follower and a removed leader learn that they were rem
   await cluster.leader(rest.map((one) => one.id));
 });
 
+test('[NODE-36] calls on a removed leader fail at once, so that clients move on', async () => {
+  const cluster = new Cluster(['a', 'b', 'c']);
+  const leader = await cluster.startAll();
+  assert.equal(await change(cluster, leader, { type: 'remove', id: leader.id }), 'done');
+  await cluster.world.run(200);
+  const codes: unknown[] = [];
+  leader.node.propose(Buffer.from('x'), (got) =>
+    codes.push(got.type === 'error' && got.error.code),
+  );
+  leader.node.readBarrier('linearizable', (error) => codes.push(error?.code));
+  await cluster.world.run(1);
+  leader.node.readBarrier('local', (error) => codes.push(error?.code));
+  await cluster.world.run(1);
+  assert.deepEqual(codes, ['removed-node', 'removed-node', undefined]);
+});
+
 test('[NODE-36] a node that was away when it was removed learns of it later', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const leader = await cluster.startAll();

@@ -4,7 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { defineStateMachine, StateMap } from '../../dist/src/index.js';
 
 const CALL_EVERY_MS = 50;
-const pem = (name) => readFileSync(new URL(`../transport/fixtures/${name}`, import.meta.url), 'utf8');
+const pem = (name) =>
+  readFileSync(new URL(`../transport/fixtures/${name}`, import.meta.url), 'utf8');
 
 export const trust = { ca: pem('cluster-ca.pem'), serverName: 'localhost' };
 export const shared = { ...trust, cert: pem('cluster.pem'), key: pem('cluster.key') };
@@ -23,10 +24,6 @@ export const tally = defineStateMachine({
 /** Writes and reads until the signal aborts. `report` gets each write, with its time or fault. */
 export async function callSteadily(node, caller, signal, report) {
   const machine = node.machine(tally);
-  const timed = async (call) => {
-    const began = performance.now();
-    return { value: await call(), ms: performance.now() - began };
-  };
   for (let count = 1; !signal.aborted; count++) {
     try {
       const write = await timed(() => machine.propose(caller));
@@ -40,4 +37,9 @@ export async function callSteadily(node, caller, signal, report) {
     }
     await sleep(CALL_EVERY_MS);
   }
+}
+
+async function timed(call) {
+  const began = performance.now();
+  return { value: await call(), ms: performance.now() - began };
 }

@@ -47,7 +47,9 @@ async function step(name, work) {
   slowestMs = 0;
   let fewest = copies();
   const counting = setInterval(() => (fewest = Math.min(fewest, copies())), 20);
-  const late = sleep(MAX_STEP_MS, undefined, { ref: false }).then(() => assert.fail(`${name} hangs`));
+  const late = sleep(MAX_STEP_MS, undefined, { ref: false }).then(() =>
+    assert.fail(`${name} hangs`),
+  );
   await Promise.race([work(), late]).finally(() => clearInterval(counting));
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
   console.log(`${name}: ${seconds} s, slowest call ${slowestMs | 0} ms, fewest copies ${fewest}`);
@@ -96,7 +98,8 @@ async function run() {
   await calling;
   const before = new Map(acknowledged);
   const counted = await outside.machine(tally).query();
-  for (const [caller, count] of before) assert.ok(counted[caller] >= count, `${caller} lost writes`);
+  for (const [caller, count] of before)
+    assert.ok(counted[caller] >= count, `${caller} lost writes`);
   assert.equal(await outside.registry.count({ prefix: 'key/' }), KEYS);
   assert.equal(lock.signal.aborted, false, 'the lock was lost');
   await lock.unlock();

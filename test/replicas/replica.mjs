@@ -27,10 +27,11 @@ setInterval(reportStatus, REPORT_MS);
 
 const stopping = new AbortController();
 const calling = callSteadily(node, node.id, stopping.signal, (call) => send({ call }));
-process.once('SIGTERM', async () => {
+async function stop() {
   stopping.abort();
   await calling;
   await node.stop();
   process.disconnect();
-});
+}
+process.once('SIGTERM', () => void stop());
 void node.stopped.then((why) => why && send({ call: { caller: node.id, fault: why.message } }));

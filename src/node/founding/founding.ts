@@ -17,7 +17,7 @@ import {
   type FoundingAgreement,
 } from './founding-agreement.ts';
 import { foundingTerms, newClusterId, shownDigest } from './founding-terms.ts';
-import { foundingIndex, type Seed } from './seed.ts';
+import { EMPTY_SEED_INDEX, foundingIndex, type Seed } from './seed.ts';
 
 const DISAGREEMENT_MS = 1_000;
 /**
@@ -250,7 +250,9 @@ export class Founding {
     const { seed } = this.#self;
     const record = foundingRecord(clusterName, peers, agreed, seed);
     const beginning =
-      seed === undefined ? '' : `, from the restored backup ${shownDigest(seed.digest)}`;
+      seed === undefined || seed.index === EMPTY_SEED_INDEX
+        ? ''
+        : `, from the restored backup ${shownDigest(seed.digest)}`;
     const how = `founded with ${record.membership.voters.join(', ')}${beginning}`;
     this.#end({ type: 'record', record, how });
   }

@@ -23,6 +23,9 @@ const INDEXES_PER_MS = 100;
 /** Lua's JSON library rounds numbers from here on. */
 const FIRST_LONG_NUMBER = 1e14;
 
+/** The index of a seed that holds no data. That of a backup is far higher. */
+export const EMPTY_SEED_INDEX: LogIndex = 1 as LogIndex;
+
 /** The seed in a node's store. */
 export interface Seed {
   /** SHA-256 of the seed's state and ancestors, in hex. */
