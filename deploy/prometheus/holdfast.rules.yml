@@ -2,6 +2,8 @@
 #
 # The rules tell clusters apart by the label `job`, as in prometheus.yml beside this file. `critical` means that
 # writes fail now, or soon will. `warning` means that the cluster works, but will not survive the next fault, or is slow.
+#
+# A job with `holdfast_replica_ready` is one of replicas (docs/replicas.md). Its targets come and go, and most do not vote.
 groups:
   - name: holdfast
     rules:
@@ -21,12 +23,18 @@ groups:
       - alert: HoldfastNoQuorum
         expr: >-
           sum by (job) (up{job=~"holdfast.*"}) < floor(count by (job) (up{job=~"holdfast.*"}) / 2) + 1
+          unless on (job) max_over_time(holdfast_replica_ready[1h])
+          or (
+            sum by (job) (up{job=~"holdfast.*"})
+            and on (job) max_over_time(holdfast_replica_ready[1h])
+            unless on (job) holdfast_has_leader == 1
+          )
         for: 30s
         labels:
           severity: critical
         annotations:
           runbook: docs/runbooks.md#holdfastnoquorum
-          summary: 'Only {{ $value }} nodes of {{ $labels.job }} answer, which is no majority'
+          summary: '{{ $value }} nodes of {{ $labels.job }} answer, and they are no majority of the voters'
           description: >-
             Nothing can be written. Start the missing nodes, or repair the network between them and Prometheus. Their data
             are safe as long as a majority of the disks is.
@@ -45,7 +53,7 @@ groups:
             the cluster may lose its majority with the next fault.
 
       - alert: HoldfastNodeDown
-        expr: up{job=~"holdfast.*"} == 0
+        expr: up{job=~"holdfast.*"} == 0 unless on (job) max_over_time(holdfast_replica_ready[1h])
         for: 1m
         labels:
           severity: warning
@@ -79,6 +87,39 @@ groups:
           description: >-
             It cannot take over at once if the leader fails. Compare the disk latency and the CPU time of that machine with
             the others. A member that was away for long receives a snapshot first and then catches up by itself.
+
+      - alert: HoldfastTwoClusters
+        expr: max by (job) (holdfast_replica_other_cluster) == 1
+        labels:
+          severity: critical
+        annotations:
+          runbook: docs/runbooks.md#holdfasttwoclusters
+          summary: 'The replicas of {{ $labels.job }} have found another cluster'
+          description: >-
+            The two share neither data nor locks, so a lock can have two holders. `holdfast status -w json` shows the cluster
+            of each replica. Stop all replicas of one cluster, and delete their stores.
+
+      - alert: HoldfastFewVoters
+        expr: max by (job) (holdfast_replicas{role="voter"}) < max by (job) (holdfast_replica_wanted_voters)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/runbooks.md#holdfastfewvoters
+          summary: 'Only {{ $value }} replicas of {{ $labels.job }} vote, which is fewer than wanted'
+          description: >-
+            The cluster survives fewer faults than it should. Start more replicas: they take the free seats by themselves.
+
+      - alert: HoldfastReplicaNotReady
+        expr: holdfast_replica_ready == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/runbooks.md#holdfastreplicanotready
+          summary: '{{ $labels.instance }} has not become ready for 5 minutes'
+          description: >-
+            Its deploy stands still. Its log, its `/readyz` and `holdfast status` name what it waits for.
 
       - alert: HoldfastSlowDisk
         expr: >-
@@ -242,7 +283,10 @@ groups:
             state machine of your own threw an error in `snapshot`.
 
       - alert: HoldfastManyElections
-        expr: max by (job) (increase(holdfast_leader_changes_total[15m])) > 3
+        # A deploy of replicas passes leadership on several times.
+        expr: >-
+          max by (job) (increase(holdfast_leader_changes_total[15m])) > 3
+          unless on (job) (holdfast_replica_ready and time() - holdfast_process_start_time_seconds < 20 * 60)
         labels:
           severity: warning
         annotations:

@@ -416,3 +416,84 @@ tests:
         eval_time: 6m
         exp_samples:
           [{ labels: '{alertname="HoldfastEventLoopBlocked",instance="sick"}', value: 1 }]
+
+  - name: HoldfastTwoClusters
+    interval: 15s
+    input_series:
+      - { series: 'holdfast_replica_other_cluster{job="holdfast",instance="well"}', values: '0x8' }
+      - {
+          series: 'holdfast_replica_other_cluster{job="holdfast",instance="sick"}',
+          values: '0x3 1x4',
+        }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 30s
+        exp_samples: []
+      - expr: *firing
+        eval_time: 90s
+        exp_samples: [{ labels: '{alertname="HoldfastTwoClusters"}', value: 1 }]
+
+  - name: HoldfastFewVoters waits for a deploy to end
+    interval: 15s
+    input_series:
+      - {
+          series: 'holdfast_replicas{job="holdfast",instance="a",role="voter"}',
+          values: '2x12 3x3 2x30',
+        }
+      - { series: 'holdfast_replicas{job="holdfast",instance="a",role="spare"}', values: '0x50' }
+      - { series: 'holdfast_replica_wanted_voters{job="holdfast",instance="a"}', values: '3x50' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 11m
+        exp_samples: [{ labels: '{alertname="HoldfastFewVoters"}', value: 1 }]
+
+  - name: HoldfastReplicaNotReady
+    interval: 15s
+    input_series:
+      - { series: 'holdfast_replica_ready{job="holdfast",instance="well"}', values: '0x8 1x30' }
+      - { series: 'holdfast_replica_ready{job="holdfast",instance="sick"}', values: '0x40' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{ labels: '{alertname="HoldfastReplicaNotReady",instance="sick"}', value: 1 }]
+
+  - name: HoldfastNoQuorum of replicas looks for a leader, and ignores spares and replicas that start
+    interval: 15s
+    input_series:
+      - { series: 'up{job="holdfast",instance="voter"}', values: '1x12 0x8' }
+      - { series: 'holdfast_replica_ready{job="holdfast",instance="voter"}', values: '1x12 stale' }
+      - { series: 'holdfast_has_leader{job="holdfast",instance="voter"}', values: '1x12 stale' }
+      - { series: 'up{job="holdfast",instance="spare"}', values: '1x20' }
+      - { series: 'holdfast_replica_ready{job="holdfast",instance="spare"}', values: '1x20' }
+      - { series: 'up{job="holdfast",instance="new-1"}', values: '0x20' }
+      - { series: 'up{job="holdfast",instance="new-2"}', values: '0x20' }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 3m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="HoldfastNoQuorum"}', value: 1 }]
+
+  - name: HoldfastManyElections is quiet while replicas are deployed
+    interval: 15s
+    input_series:
+      - { series: 'holdfast_leader_changes_total{job="holdfast",instance="a"}', values: '0+1x100' }
+      - { series: 'holdfast_replica_ready{job="holdfast",instance="a"}', values: '1x100' }
+      - {
+          series: 'holdfast_process_start_time_seconds{job="holdfast",instance="a"}',
+          values: '0x100',
+        }
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 10m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 22m
+        exp_samples: [{ labels: '{alertname="HoldfastManyElections"}', value: 1 }]

@@ -1,5 +1,5 @@
 /**
- * Checks the objects in `deploy/kubernetes` against the types of Kubernetes' API. The compiler also
+ * Checks the objects in `deploy/kubernetes*` against the types of Kubernetes' API. The compiler also
  * finds misspelt fields, which a check by schema lets pass.
  */
 import assert from 'node:assert/strict';
@@ -10,6 +10,7 @@ import { parse, parseAllDocuments } from 'yaml';
 import { run } from './image.mjs';
 
 const FROM = 'deploy/kubernetes';
+const EMBEDDED = 'deploy/kubernetes-embedded';
 const PACKAGES = ['kubernetes-models@4.5.1', '@kubernetes-models/cert-manager@4.4.4'];
 /** Modules of groups that are not part of Kubernetes itself. */
 const OTHERS = { 'cert-manager.io/v1': '@kubernetes-models/cert-manager/cert-manager.io/v1' };
@@ -28,7 +29,7 @@ export function checkKubernetes(directory) {
   mkdirSync(folder);
   writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n');
   run('npm', ['install', '--no-audit', '--no-fund', ...PACKAGES], { cwd: folder });
-  const objects = objectsOf(FROM);
+  const objects = [FROM, EMBEDDED].flatMap(objectsOf);
   writeFileSync(join(folder, 'objects.ts'), PART + objects.map(declaration).join('\n'));
   const tsc = resolve('node_modules/typescript/bin/tsc');
   const options = ['--noEmit', '--strict', '--skipLibCheck', '--module', 'nodenext', '--types', ''];
@@ -76,7 +77,7 @@ function render(folder) {
   cpSync(FROM, copy, { recursive: true });
   const path = join(copy, 'kustomization.yaml');
   writeFileSync(path, readFileSync(path, 'utf8').replaceAll(/^( +)# - /gm, '$1- '));
-  for (const one of [FROM, copy])
+  for (const one of [FROM, copy, EMBEDDED])
     run('kubectl', ['kustomize', one], { stdio: ['ignore', 'ignore', 'inherit'] });
   console.log('kubectl puts the kustomization together, with and without its components');
 }

@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { replicaMetrics } from '../../src/embed/replica/replica-metrics.ts';
 import {
   connect,
   Holdfast,
@@ -106,7 +107,8 @@ test('[METRIC-7] metrics.md lists each metric of a node as the node describes it
   await using node = await Holdfast.start({ ...ALONE, store: new MemoryLogStore(), audit });
   await node.registry.put('x', '1');
   rmSync(directory, { recursive: true });
-  const present = node.metrics();
+  const replica = { zone: '', waitsFor: '', otherCluster: '', wantedVoters: 3, replicas: [] };
+  const present = [...node.metrics(), ...replicaMetrics({ ...replica, role: 'voter' }, true)];
   assert.deepEqual(linesOf(listed), linesOf(present));
   for (const { name, type, samples } of present) {
     const [sample] = samples;

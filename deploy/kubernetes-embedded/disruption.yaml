@@ -1,0 +1,9 @@
+# Drains of machines evict one pod at a time, and wait until its successor is ready.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: app
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: { app.kubernetes.io/name: app }
