@@ -1,9 +1,5 @@
-import type {
-  ConnectOptions,
-  EndpointStatus,
-  HoldfastClient,
-  StatusReport,
-} from '../client/index.ts';
+import type { ReplicaSummary } from '../base/index.ts';
+import type { ConnectOptions, EndpointStatus, StatusReport } from '../client/index.ts';
 import { EXIT, ExitError, refused } from './exit.ts';
 
 /** The level that a node reports. Nodes of release 0.1.0 report none, and work at level 1. */
@@ -15,12 +11,37 @@ export function levelIn({ level }: StatusReport): number {
  * The status of the node that reports the highest level; the other nodes may not have applied it
  * yet.
  */
-export async function newestStatus(client: HoldfastClient): Promise<StatusReport> {
-  const endpoints = await client.status();
+export async function newestStatus(target: ConnectOptions): Promise<StatusReport> {
+  const endpoints = await nodeStatuses(withoutLogin(target));
   const statuses = endpoints.flatMap(({ status }) => (status === undefined ? [] : [status]));
   const [newest] = statuses.toSorted((a, b) => levelIn(b) - levelIn(a));
   if (newest !== undefined) return newest;
   throw refused('connection-lost', 'no endpoint answered');
+}
+
+/** A spare has no node, so it knows neither level nor machines, and cannot be examined. */
+export function isSpare({ status }: Pick<EndpointStatus, 'status'>): boolean {
+  return status?.role === 'spare';
+}
+
+/** The statuses of the endpoints. If spares are among them, those of the members instead. */
+export async function nodeStatuses(target: ConnectOptions): Promise<readonly EndpointStatus[]> {
+  const { statusOf } = await import('../client/index.ts');
+  const statuses = await statusOf(target);
+  const spare = statuses.find(isSpare)?.status;
+  if (spare === undefined) return statuses;
+  const endpoints = membersIn(statuses).map(({ endpoint }) => endpoint);
+  if (endpoints.length > 0) return await statusOf({ ...target, endpoints });
+  throw refused('no-leader', `${spare.id} is a replica that holds no data: ${spare.unhealthy}`);
+}
+
+/** The replicas as the leader sees them. Without a leader, only the members are known. */
+export function replicasIn(statuses: readonly EndpointStatus[]): readonly ReplicaSummary[] {
+  const reports = statuses.flatMap(({ status }) => (status?.replica === undefined ? [] : status));
+  const [newest] = reports.toSorted(
+    (a, b) => b.term - a.term || Number(b.role === 'leader') - Number(a.role === 'leader'),
+  );
+  return newest?.replica?.replicas ?? [];
 }
 
 /** A node with the endpoint at which it can be asked by itself. */
@@ -35,7 +56,10 @@ export interface KnownNode {
  */
 export function membersIn(statuses: readonly EndpointStatus[]): readonly KnownNode[] {
   const reached = statuses.flatMap(({ status }) => status ?? []);
-  const [newest] = reached.toSorted((a, b) => b.term - a.term || b.commitIndex - a.commitIndex);
+  const [newest] = reached.toSorted(
+    (a, b) =>
+      b.term - a.term || b.commitIndex - a.commitIndex || b.members.length - a.members.length,
+  );
   return (newest?.members ?? []).map(({ id, address }) => {
     const answered = statuses.find(({ status }) => status?.id === id);
     return { id, endpoint: answered?.endpoint ?? address };

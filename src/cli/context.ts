@@ -1,12 +1,13 @@
 /** The common part of all client commands: the global options, and a connected client. */
 import type { Command } from 'commander';
 import { parseDuration, parseTtl } from '../client/values/arguments.ts';
-import type { ConnectOptions, HoldfastClient } from '../client/index.ts';
+import type { ConnectOptions, Discover, HoldfastClient } from '../client/index.ts';
 import { withoutLogin } from './cluster-status.ts';
 import { usageError } from './exit.ts';
 import { readLogin, withLoginOptions } from './login.ts';
 import { type Format, parseFormat } from './output.ts';
 import { pathInVariable } from './paths.ts';
+import { parseAddresses, parseDiscover } from './peers.ts';
 import { readText } from './text-file.ts';
 
 const DEFAULT_ENDPOINTS = '127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402';
@@ -19,7 +20,9 @@ export interface TlsFlags {
 }
 
 export interface GlobalOptions {
+  /** With `discover`, the addresses that it listed at the start. */
   readonly endpoints: readonly string[];
+  readonly discover?: Discover;
   readonly format: Format;
   readonly timeoutMs: number;
 }
@@ -32,6 +35,10 @@ export function withGlobalOptions(program: Command): Command {
       'nodes of the cluster to connect to (host:port,...); or set HOLDFAST_ENDPOINTS',
       process.env['HOLDFAST_ENDPOINTS'] ?? DEFAULT_ENDPOINTS,
     )
+    .option(
+      '--discover <where>',
+      'find replicas at dns:NAME:PORT or srv:NAME instead; or set HOLDFAST_DISCOVER',
+    )
     .option('-w, --write-out <format>', 'simple, json or table', 'simple')
     .option('--timeout <duration>', 'how long to wait for an answer', '5s')
     .option(
@@ -42,7 +49,11 @@ export function withGlobalOptions(program: Command): Command {
       '--tls-cert <file>',
       'client certificate (PEM), for a cluster that requires one; or set HOLDFAST_TLS_CERT',
     )
-    .option('--tls-key <file>', 'private key (PEM) of --tls-cert; or set HOLDFAST_TLS_KEY');
+    .option('--tls-key <file>', 'private key (PEM) of --tls-cert; or set HOLDFAST_TLS_KEY')
+    .option(
+      '--tls-server-name <name>',
+      "name in the nodes' certificates, if not their host; or set HOLDFAST_TLS_SERVER_NAME",
+    );
   return withLoginOptions(options);
 }
 
@@ -51,22 +62,41 @@ export function globalFormat(command: Command): Format {
   return parseFormat(command.optsWithGlobals<{ writeOut: string }>().writeOut);
 }
 
-function globalOptions(command: Command): GlobalOptions {
-  const options = command.optsWithGlobals<{
-    endpoints: string;
-    writeOut: string;
-    timeout: string;
-  }>();
-  const endpoints = options.endpoints
-    .split(',')
-    .map((endpoint) => endpoint.trim())
-    .filter((endpoint) => endpoint !== '');
+interface GlobalFlags extends TlsFlags {
+  readonly endpoints: string;
+  readonly discover?: string;
+  readonly tlsServerName?: string;
+  readonly writeOut: string;
+  readonly timeout: string;
+}
+
+/**
+ * Where to find replicas; undefined if the endpoints count. Flags win over variables. Of the two
+ * variables HOLDFAST_ENDPOINTS wins, since the other one may be meant for `serve`.
+ */
+function discoverOf(command: Command, { discover }: GlobalFlags): Discover | undefined {
+  const hasEndpoints = command.getOptionValueSourceWithGlobals('endpoints') === 'cli';
+  if (discover !== undefined) {
+    if (!hasEndpoints) return parseDiscover(discover);
+    throw usageError('--endpoints and --discover are two ways to find nodes: give one of them');
+  }
+  const variable = process.env['HOLDFAST_DISCOVER'];
+  const isOverridden = hasEndpoints || process.env['HOLDFAST_ENDPOINTS'] !== undefined;
+  return isOverridden || !variable ? undefined : parseDiscover(variable);
+}
+
+async function globalOptions(command: Command, flags: GlobalFlags): Promise<GlobalOptions> {
+  const discover = discoverOf(command, flags);
+  const format = parseFormat(flags.writeOut);
+  const timeoutMs = durationOption('--timeout', flags.timeout);
+  if (discover !== undefined) {
+    const { discoverEndpoints } = await import('../client/connect.ts');
+    const endpoints = await discoverEndpoints({ discover, requestTimeout: timeoutMs });
+    return { endpoints, discover, format, timeoutMs };
+  }
+  const endpoints = parseAddresses(flags.endpoints);
   if (endpoints.length === 0) throw usageError('--endpoints names no node: give host:port,...');
-  return {
-    endpoints,
-    format: parseFormat(options.writeOut),
-    timeoutMs: durationOption('--timeout', options.timeout),
-  };
+  return { endpoints, format, timeoutMs };
 }
 
 /** A duration from the command line, in ms, with the option's name in the error. */
@@ -145,6 +175,8 @@ export function sessionFlag({ session }: SessionFlag): { session?: number } {
 export interface ClientContext {
   readonly client: HoldfastClient;
   readonly options: GlobalOptions;
+  /** For connections of its own to single nodes. */
+  readonly target: ConnectOptions;
 }
 
 export interface ClientNeeds {
@@ -163,10 +195,13 @@ export async function withClient<T>(
   const { options, target } = await loginTarget(command);
   // Loading the client takes most of the start-up time, and help or usage errors do not need it.
   const { connect } = await import('../client/index.ts');
-  const endpoints = needs.leader === true ? await leaderOr(target) : target.endpoints;
-  const client = await connect({ ...target, endpoints, exactlyOnce: needs.exactlyOnce ?? false });
+  const { discover } = options;
+  // A command that runs for long asks discovery again when its nodes are gone.
+  const where =
+    needs.leader === true ? { endpoints: await leaderOr(target) } : discover && { discover };
+  const client = await connect({ ...target, ...where, exactlyOnce: needs.exactlyOnce ?? false });
   try {
-    return await body({ client, options });
+    return await body({ client, options, target });
   } finally {
     await client.close();
   }
@@ -199,8 +234,11 @@ export async function loginTarget(command: Command): ReturnType<typeof clientTar
 export async function clientTarget(
   command: Command,
 ): Promise<{ readonly options: GlobalOptions; readonly target: ConnectOptions }> {
-  const options = globalOptions(command);
-  const tls = await readTls(clientFiles(command.optsWithGlobals<TlsFlags>()));
+  const flags = command.optsWithGlobals<GlobalFlags>();
+  const options = await globalOptions(command, flags);
+  const texts = await readTls(clientFiles(flags));
+  const serverName = flags.tlsServerName ?? process.env['HOLDFAST_TLS_SERVER_NAME'];
+  const tls = serverName ? { ...texts, serverName } : texts;
   const { endpoints, timeoutMs: requestTimeout } = options;
   const name = nameOf(command);
   const target = { endpoints, requestTimeout, name, ...(tls === undefined ? {} : { tls }) };

@@ -11,11 +11,14 @@ export interface NodeLogOptions {
 }
 
 export class NodeLog {
+  /** A replica has its id only once it has started. */
+  node: string;
   readonly #options: NodeLogOptions;
   readonly #least: number;
   readonly #output: LogOutput;
 
   constructor(stream: NodeJS.WriteStream, options: NodeLogOptions) {
+    this.node = options.node;
     this.#options = options;
     this.#least = LOG_LEVELS.indexOf(options.level);
     const note = (missing: string): string => this.#json('warn', missing);
@@ -35,7 +38,7 @@ export class NodeLog {
   };
 
   #json(level: LogLevel, message: string): string {
-    const { node } = this.#options;
+    const { node } = this;
     const time = new Date().toISOString();
     return printableJson(JSON.stringify({ time, level, node, message }));
   }

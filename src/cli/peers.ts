@@ -1,4 +1,4 @@
-/** The syntax of `--peers` and `--route`. */
+/** The syntax of `--peers`, `--route` and `--discover`. */
 import { usageError } from './exit.ts';
 
 /** What YAML makes of `a:host:port` in a table of peers: one text. */
@@ -19,4 +19,16 @@ export function parsePeers(text: string, option = '--peers'): Record<string, str
     peers[id] = address;
   }
   return peers;
+}
+
+/** A DNS name as it is, or `host:port,host:port` as a list. A host may be called `dns` or `srv`. */
+export function parseDiscover(text: string): string | readonly string[] {
+  return /^(?:dns|srv):(?!\d+(?:,|$))/.test(text) ? text : parseAddresses(text);
+}
+
+export function parseAddresses(text: string): readonly string[] {
+  return text
+    .split(',')
+    .map((address) => address.trim())
+    .filter((address) => address !== '');
 }

@@ -1,12 +1,25 @@
 /** Collects the rows of the command `status`, and waits until they show a ready cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { ReplicaSummary } from '../base/index.ts';
 import type { ConnectOptions, EndpointStatus } from '../client/index.ts';
-import { membersIn, withoutLogin, type KnownNode } from './cluster-status.ts';
+import { membersIn, replicasIn, withoutLogin, type KnownNode } from './cluster-status.ts';
 import { refused } from './exit.ts';
 
 export interface StatusRow extends EndpointStatus {
   /** For a node that does not respond, the id that other nodes list for its endpoint, if any. */
   readonly id: string | undefined;
+  /** What the leader reports about this replica. */
+  readonly listed?: ReplicaSummary | undefined;
+}
+
+/** A replica is not ready before its start is over. Nodes of earlier releases do not report it. */
+export function isReady({ status }: EndpointStatus): boolean | undefined {
+  return status === undefined || status.replica?.waitsFor ? false : status.ready;
+}
+
+/** The cluster does not miss a spare. */
+function isLostSpare({ status, listed }: StatusRow): boolean {
+  return status === undefined && listed?.role === 'spare';
 }
 
 /** How long `status` waits for the first leader of a cluster that has just started. */
@@ -32,8 +45,7 @@ export async function readyRows(
   noteOf: (row: StatusRow) => string | null,
 ): Promise<readonly StatusRow[]> {
   const obstaclesIn = (rows: readonly StatusRow[]): readonly string[] => {
-    // A node of an earlier release does not report whether it is ready.
-    const late = rows.filter(({ status }) => status === undefined || status.ready === false);
+    const late = rows.filter((row) => isReady(row) === false && !(all && isLostSpare(row)));
     if (late.length > 0) {
       return late.map((row) => `${row.id ?? row.endpoint}: ${noteOf(row) ?? 'no leader'}`);
     }
@@ -54,12 +66,14 @@ export function hasLeader(rows: readonly StatusRow[]): boolean {
 /** The members that do not take part, each with the reason. */
 export function missingIn(rows: readonly StatusRow[]): string[] {
   const reported = rows.flatMap(({ status }) => status?.missing ?? []);
-  const silent = rows.flatMap(({ id, endpoint, status, error }) => {
-    // The leader names the same member.
-    const isReported = reported.some((text) => text.includes(`at ${endpoint} `));
-    const name = id === undefined ? endpoint : `${id} at ${endpoint}`;
-    return status !== undefined || isReported ? [] : [`${name} does not answer: ${error}`];
-  });
+  const silent = rows
+    .filter((row) => !isLostSpare(row))
+    .flatMap(({ id, endpoint, status, error }) => {
+      // The leader names the same member.
+      const isReported = reported.some((text) => text.includes(`at ${endpoint} `));
+      const name = id === undefined ? endpoint : `${id} at ${endpoint}`;
+      return status !== undefined || isReported ? [] : [`${name} does not answer: ${error}`];
+    });
   return [...reported, ...silent];
 }
 
@@ -92,26 +106,62 @@ async function pollRows(
 
 /** With `all` it looks for the members each time, since the named nodes may have been down. */
 async function rowsOf(target: ConnectOptions, all: boolean): Promise<readonly StatusRow[]> {
-  const { statusOf } = await import('../client/index.ts');
-  const named = await statusOf(target);
+  const named = await withStatusesOf(target.endpoints, [], target);
   const members = membersIn(named);
-  if (!all || members.length === 0) return named.map((one) => rowOf(one, members));
-  const endpoints = members
-    .map(({ endpoint }) => endpoint)
-    .filter((endpoint) => !target.endpoints.includes(endpoint));
-  const statuses = [
-    ...named,
-    ...(endpoints.length === 0 ? [] : await statusOf({ ...target, endpoints })),
-  ];
-  return members.map(({ endpoint }) =>
+  if (!all || members.length === 0)
+    return named.map((one) => rowOf(one, members, replicasIn(named)));
+  const ofMembers = await withStatusesOf(
+    members.map(({ endpoint }) => endpoint),
+    named,
+    target,
+  );
+  const replicas = replicasIn(ofMembers);
+  const nodes = [...members, ...otherReplicas(ofMembers, members)];
+  const statuses = await withStatusesOf(
+    nodes.map(({ endpoint }) => endpoint),
+    ofMembers,
+    target,
+  );
+  return nodes.map(({ endpoint }) =>
     rowOf(
       statuses.find((one) => one.endpoint === endpoint)!,
       members,
+      replicas,
     ),
   );
 }
 
-function rowOf(one: EndpointStatus, members: readonly KnownNode[]): StatusRow {
+/** Adds the statuses of the endpoints that were not asked yet. */
+async function withStatusesOf(
+  wanted: readonly string[],
+  known: readonly EndpointStatus[],
+  target: ConnectOptions,
+): Promise<readonly EndpointStatus[]> {
+  const { statusOf } = await import('../client/index.ts');
+  const endpoints = wanted.filter((one) => !known.some(({ endpoint }) => endpoint === one));
+  return endpoints.length === 0 ? known : [...known, ...(await statusOf({ ...target, endpoints }))];
+}
+
+/** The spares, and replicas that the leader does not know, such as those of another cluster. */
+function otherReplicas(
+  statuses: readonly EndpointStatus[],
+  members: readonly KnownNode[],
+): KnownNode[] {
+  const endpoints = new Map(replicasIn(statuses).map(({ id, address }) => [id, address]));
+  for (const { endpoint, status } of statuses) {
+    if (status?.replica !== undefined) endpoints.set(status.id, endpoint);
+  }
+  for (const { id } of members) endpoints.delete(id);
+  return Array.from(endpoints, ([id, endpoint]) => ({ id, endpoint }));
+}
+
+function rowOf(
+  one: EndpointStatus,
+  members: readonly KnownNode[],
+  replicas: readonly ReplicaSummary[],
+): StatusRow {
   const member = members.find(({ endpoint }) => endpoint === one.endpoint);
-  return { ...one, id: one.status?.id ?? member?.id };
+  const listed = replicas.find(({ address }) => address === one.endpoint);
+  const id = one.status?.id ?? member?.id ?? listed?.id;
+  return { ...one, id, listed: replicas.find((replica) => replica.id === id) };
 }

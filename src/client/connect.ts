@@ -146,6 +146,11 @@ async function withDiscovered(settings: ConnectSettings): Promise<ConnectSetting
   throw new HoldfastError('connection-lost', `discover: ${found.discoveryFault}`);
 }
 
+/** The addresses that `discover` lists now. Rejects with `connection-lost` if there is none. */
+export async function discoverEndpoints(options: DiscoverOptions): Promise<readonly string[]> {
+  return (await withDiscovered(connectSettings(options))).endpoints;
+}
+
 /**
  * Returns the status of every endpoint. Asks each one separately, and does not fail when some or
  * all of them cannot be reached.

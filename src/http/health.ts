@@ -36,7 +36,8 @@ export function readyz({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply 
  */
 export function health({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply {
   const excluded = query.get('serializable') === 'true' ? OF_THE_CLUSTER : [];
-  const checks = checksOf(asked).filter(({ name }) => !excluded.includes(name));
+  const all = asked.node?.health?.() ?? checksOf(asked);
+  const checks = all.filter(({ name }) => !excluded.includes(name));
   const reason = checks.find((check) => check.fault !== undefined)?.fault;
   if (reason === undefined) return json({ health: 'true', reason: '' });
   return json({ health: 'false', reason }, 503);

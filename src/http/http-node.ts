@@ -87,15 +87,22 @@ export interface PageRegistry extends Registry {
 export interface HttpNode {
   /** The conditions under which the node can serve clients. */
   readiness(): readonly Check[];
+  /** The conditions of `/health`, if they differ: a replica stays ready without a leader. */
+  health?(): readonly Check[];
+  /**
+   * Present on a replica that runs no node. It cannot check logins, so it shows nothing of a
+   * cluster whose access may be closed.
+   */
+  readonly spare?: { readonly mayBeClosed: boolean };
   /** The cluster's level. */
   level(): number;
   metrics(): readonly Metric[];
   status(): StatusReport;
   /** The status of all members, this node first. */
   members(): Promise<readonly MemberReport[]>;
-  /** Absent on a node with a state machine of its own. */
+  /** Absent on a spare, and on a node with a state machine of its own. */
   readonly registry?: Registry;
-  /** Absent on a node with a state machine of its own, like the next two. */
+  /** Absent where `registry` is, like the next two. */
   readonly logins?: HttpLogins;
   /** The registry with the rights of this user, who is named in the log and the audit file. */
   registryOf?(user: PageUser): PageRegistry;

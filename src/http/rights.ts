@@ -50,6 +50,11 @@ export function strangerError(): HttpError {
   return new HttpError(403, `${rule} certificate of the cluster's authority: ${remedy}`);
 }
 
+export function spareError(): HttpError {
+  const remedy = 'open the page of a voter, which `holdfast member list` names';
+  return new HttpError(403, `this replica is a spare, with neither data nor users: ${remedy}`);
+}
+
 /** Browsers send at least the first of these with each POST that a page makes. */
 function isOfPage({ headers }: HttpRequest): boolean {
   return headers.origin !== undefined || headers['sec-fetch-site'] !== undefined;

@@ -8,8 +8,9 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { DiskShim, setTrouble } from '../../jepsen-lite/real/disk-shim/shim.ts';
-import { ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
+import { freePorts, ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect, type Registry } from '../../src/client/index.ts';
+import { Holdfast, MemoryLogStore } from '../../src/index.ts';
 import { browser, shows } from './browser.ts';
 
 const NIGHTLY = fileURLToPath(new URL('nightly.js', import.meta.url));
@@ -127,5 +128,29 @@ test('[NODE-403] the live page names the node whose disk is slow, and what it co
     await client.close();
     await cluster.stop();
     rmSync(directory, { recursive: true, force: true });
+  }
+});
+
+test('[REPLICA-54] the page of a spare leads to a member, which lists all replicas', async () => {
+  const discover = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+  const common = { discover, create: true, voters: 1, http: true, log: () => undefined };
+  const nodes = await Promise.all(
+    discover.map((listen, i) =>
+      Holdfast.start({ ...common, listen, zone: `zone-${i}`, store: new MemoryLogStore() }),
+    ),
+  );
+  const page = await browser.newPage();
+  try {
+    const spare = nodes.find((node) => node.status().role === 'spare')!;
+    await page.goto(`http://${spare.address}/`);
+    await shows(page, '#title', `${spare.id} is a spare`);
+    assert.equal(await page.locator('#tabs').isVisible(), false);
+    await page.locator('#replica-rows a').first().click();
+    await shows(page, '#title', 'All 2 nodes work');
+    await shows(page, '#replica-rows tr', new RegExp(`${spare.id}.*spare.*zone-\\d`));
+    assert.equal(await page.locator('#tabs').isVisible(), true);
+  } finally {
+    await page.close();
+    await Promise.all(nodes.map((node) => node.stop({ handOver: 0 })));
   }
 });

@@ -126,6 +126,40 @@ test('[CONF-4] the file is YAML or JSON, as editors and Windows save it', async 
   }
 });
 
+test('[REPLICA-50] the settings of a replica come from flags, variables and the file', async () => {
+  const file = inFile('discover: [h:1, srv:2]\ncreate: 2030-01-31T18:00+01:00\nvoters: 5\nid:');
+  const environment = variables({
+    HOLDFAST_ZONE: 'z',
+    HOLDFAST_HAND_OVER: '0',
+    HOLDFAST_RESTORE: 'b',
+  });
+  const options: Record<string, unknown> = {
+    ...startOptions(checkConfig([environment, file]).values),
+  };
+  const names = ['discover', 'create', 'voters', 'zone', 'handOver', 'restore', 'id', 'peers'];
+  assert.deepEqual(
+    names.map((name) => options[name]),
+    [['h:1', 'srv:2'], new Date('2030-01-31T17:00Z'), 5, 'z', 0, 'b', undefined, undefined],
+  );
+  const replica = ['--discover', 'dns:app:7400', '--store', 'memory'];
+  const right = [...replica, '--create', 'true'];
+  // Flags move a node over whose file still has its fixed peers.
+  const shown = await config([...right, '--config', save('fixed.yaml', SAMPLE)]);
+  assert.match(shown.stdout, /^id\t-\t.*^discover\tdns:app:7400\t--discover$.*^voters\t3\t/ms);
+  await refused(/serve needs --create.*begins empty/, replica);
+  await refused(/--create: it must be true, false, or a date/, [
+    ...replica,
+    '--create',
+    '2030-02-30',
+  ]);
+  await refused(/--create: it must be/, [...replica, '--create', '2030-01-31T18:00']);
+  await refused(/--discover: it must be dns:NAME:PORT/, [...right, '--discover', 'dns:app']);
+  await refused(/--voters: it must be 1, 3, 5 or 7/, [...right, '--voters', '4']);
+  await refused(/--hand-over: it must be 0 or a duration/, [...right, '--hand-over', 'soon']);
+  await refused(/--discover and --id exclude each other/, [...right, '--id', 'a']);
+  await refused(/--zone: zone is for replicas/, [...OWN, '--zone', 'x']);
+});
+
 test('[CONF-4] the example of the manual works as it stands', async () => {
   const page = readFileSync('docs/reference/configuration.md', 'utf8');
   const [, example = ''] = /^```yaml\n([^]*?)^```/m.exec(page) ?? [];

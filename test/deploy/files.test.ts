@@ -69,6 +69,31 @@ test('serve takes the settings of the pods', () => {
   }
 });
 
+const objectsIn = (name: string) =>
+  parseAllDocuments(readFileSync(`deploy/kubernetes-embedded/${name}.yaml`, 'utf8')).map((one) =>
+    one.toJS(),
+  );
+
+test('[REPLICA-56] the Deployment finds pods that are not ready, and lets them hand over', () => {
+  const [{ spec }] = objectsIn('deployment');
+  const { containers, terminationGracePeriodSeconds } = spec.template.spec;
+  const [{ env, lifecycle }] = containers;
+  const variables: Variables = Object.fromEntries(
+    env.map(({ name, value = 'x' }: Variables) => [name, value]),
+  );
+  check(variables);
+  const headless = objectsIn('services').find((one) => one.spec.clusterIP === 'None');
+  const { metadata, spec: service } = headless;
+  assert.equal(variables['HOLDFAST_DISCOVER'], `dns:${metadata.name}:${service.ports[0].port}`);
+  assert.equal(service.publishNotReadyAddresses, true);
+  assert.deepEqual(service.selector, spec.template.metadata.labels);
+  assert.deepEqual(objectsIn('certificate')[0].spec.dnsNames, [
+    variables['HOLDFAST_TLS_SERVER_NAME'],
+  ]);
+  assert.equal(spec.strategy.rollingUpdate.maxUnavailable, 0);
+  assert.ok(terminationGracePeriodSeconds > lifecycle.preStop.sleep.seconds + 20);
+});
+
 test('each alert names its section of the runbooks', () => {
   const headings = readFileSync('docs/runbooks.md', 'utf8').matchAll(/^### (\w+)$/gm);
   const sections = new Set([...headings].map(([, title = '']) => title));

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { THEME as REPORT_THEME } from '../../jepsen-lite/report/theme.ts';
 import { addressOf, readAddress } from '../../src/http/page/address.ts';
 import type { ClusterView, LockView, NodeView, PlaceView } from '../../src/http/page/data.ts';
+import type { ReplicasView } from '../../src/http/page/data.ts';
 import { editable, valueOf } from '../../src/http/page/editing.ts';
 import { headlineOf, problemOf } from '../../src/http/page/health.ts';
 import { readMoment } from '../../src/http/page/moment.ts';
@@ -82,6 +83,24 @@ test('[PAGE-2] a lock says which session holds it, since when, and when that end
   assert.equal(holderText({ ...lock, holders: [] }, 0), 'Free');
   // A healthy client renews after a third of the TTL.
   assert.equal(isLate({ ...holder, ttlMs: 9000, remainingMs: 5500 }), false);
+});
+
+test('[REPLICA-54] the headline names another cluster, a spare, and a lack of voters', () => {
+  const voter = { id: 'a', address: '', zone: '', role: 'voter', state: 'up' } as const;
+  const well = { all: [voter], wantedVoters: 1, waitsFor: '', otherCluster: '' };
+  const title = (replicas: Partial<ReplicasView>, more: Partial<ClusterView> = {}): string => {
+    const headline = headlineOf({
+      ...view('a', node('a')),
+      replicas: { ...well, ...replicas },
+      ...more,
+    });
+    return `${headline.lamp}: ${headline.title}`;
+  };
+  assert.equal(title({}), 'good: The node works');
+  assert.equal(title({ wantedVoters: 3 }), 'warn: Only 1 of 3 voters');
+  assert.equal(title({ otherCluster: 'x' }), 'bad: Two clusters');
+  assert.equal(title({ waitsFor: 'x' }), 'warn: a is not ready');
+  assert.equal(title({}, { isSpare: true, nodes: [] }), 'good: a is a spare');
 });
 
 test('[PAGE-2] each session in a queue says why it waits', () => {

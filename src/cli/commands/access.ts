@@ -2,6 +2,7 @@
 import type { Command } from 'commander';
 import type { ClientContext } from '../context.ts';
 import type { Identity, Registry, SessionDetails } from '../../client/index.ts';
+import { nodeStatuses } from '../cluster-status.ts';
 import { withClient } from '../context.ts';
 import { refused } from '../exit.ts';
 import { examples } from '../help.ts';
@@ -13,8 +14,8 @@ const NO_CERTIFICATES =
   'nodes need no certificate: whoever reaches their ports can act as one, and do everything';
 
 /** Why a stranger could act as a node; undefined where certificates name nodes. */
-async function nodeWarning({ client }: ClientContext): Promise<string | undefined> {
-  const found = await client.status();
+async function nodeWarning({ target }: ClientContext): Promise<string | undefined> {
+  const found = await nodeStatuses(target);
   const statuses = found.flatMap(({ status }) => status ?? []);
   if (statuses.some(({ plainNodes }) => plainNodes === true)) return NO_CERTIFICATES;
   return statuses.find(({ open }) => open !== undefined)?.open;

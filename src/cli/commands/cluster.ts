@@ -5,6 +5,7 @@ import type { HoldfastClient } from '../../client/index.ts';
 import { withClient } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
+import { listReplicas } from '../replica-list.ts';
 import { addMemberToken } from './member-token.ts';
 import { type Format, printJson, printLine, printResult, printText, table } from '../output.ts';
 
@@ -15,11 +16,12 @@ function addMembers(program: Command): void {
 
   member
     .command('list')
-    .description('list voters and learners with their addresses')
+    .description('list voters and learners with their addresses, or replicas with their roles')
     .addHelpText('after', examples('holdfast member list -w table'))
     .action(async (_flags: object, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, target, options: { format } }) => {
         const members = await client.members();
+        if (await listReplicas(target, members, format)) return;
         if (format === 'json') printJson(members);
         else if (format === 'table') {
           const rows = members.map((one) => {

@@ -1,8 +1,8 @@
 /** The command export: prints many keys, for `import` or for a spreadsheet. */
 import type { Command } from 'commander';
-import type { HoldfastClient } from '../../client/index.ts';
+import type { ConnectOptions } from '../../client/index.ts';
 import { levelIn, newestStatus } from '../cluster-status.ts';
-import { withClient } from '../context.ts';
+import { withClient, type ClientContext } from '../context.ts';
 import { usageError } from '../exit.ts';
 import type { ExportFormat } from '../export-lines.ts';
 import { examples } from '../help.ts';
@@ -17,17 +17,17 @@ const LOCK_QUEUE_KEY = /\/[0-9a-f]{16}$/;
  * Returns a check for keys of lock queues. It asks for the cluster's level once, at the first such
  * key.
  */
-function isPlaceIn(client: HoldfastClient): (key: string) => Promise<boolean> {
+function isPlaceIn(target: ConnectOptions): (key: string) => Promise<boolean> {
   let level: number | undefined;
   return async (key) => {
     if (!LOCK_QUEUE_KEY.test(key)) return false;
-    level ??= levelIn(await newestStatus(client));
+    level ??= levelIn(await newestStatus(target));
     return level === 1;
   };
 }
 
 async function writeExport(
-  client: HoldfastClient,
+  { client, target }: ClientContext,
   prefix: string,
   format: ExportFormat,
 ): Promise<number> {
@@ -36,7 +36,7 @@ async function writeExport(
   let count = 0;
   let expiring = 0;
   const range = prefix === '' ? {} : { prefix };
-  const isPlace = isPlaceIn(client);
+  const isPlace = isPlaceIn(target);
   await writeOut(exportHead(format));
   for await (const record of client.registry.records(range)) {
     if (await isPlace(record.key)) continue;
@@ -78,8 +78,8 @@ ${examples(
       if (format === undefined) {
         throw usageError(`--format takes ${EXPORT_FORMATS.join(', ')}, not '${flags.format}'`);
       }
-      await withClient(command, async ({ client }) => {
-        const count = await writeExport(client, prefix ?? '', format);
+      await withClient(command, async (context) => {
+        const count = await writeExport(context, prefix ?? '', format);
         if (process.stderr.isTTY) process.stderr.write(`${count} keys\n`);
       });
     });

@@ -45,9 +45,9 @@ previous release cannot read.
 ${examples('holdfast level', 'holdfast level --raise')}`,
     )
     .action(async ({ raise }: { raise?: boolean }, command: Command) => {
-      await withClient(command, async ({ client, options: { format } }) => {
+      await withClient(command, async ({ client, target, options: { format } }) => {
         if (raise === true) await client.raiseLevel();
-        printLevel(format, await newestStatus(client));
+        printLevel(format, await newestStatus(target));
       });
     });
 }

@@ -1,7 +1,9 @@
 /** The command log-level: shows and changes what running nodes log. */
 import { Argument, type Command } from 'commander';
 import { LOG_LEVELS, messageOf, type LogLevel } from '../../base/index.ts';
-import { nodesIn, reachedStatuses, refuseMissing, type KnownNode } from '../cluster-status.ts';
+import type { EndpointStatus } from '../../client/index.ts';
+import { isSpare, nodesIn, reachedStatuses, refuseMissing } from '../cluster-status.ts';
+import type { KnownNode } from '../cluster-status.ts';
 import { loginTarget } from '../context.ts';
 import { refused, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
@@ -29,7 +31,7 @@ ${examples('holdfast log-level', 'holdfast log-level debug --node b', 'holdfast 
     )
     .action(async (level: LogLevel | undefined, { node }: { node?: string }, command: Command) => {
       const { options, target } = await loginTarget(command);
-      const known = chosen(nodesIn(await reachedStatuses(target)), node);
+      const known = chosen(await reachedStatuses(target), node);
       const { examineNode } = await import('../../client/connect.ts');
       const levels = await Promise.all(
         known.map(async (one): Promise<NodeLevel> => {
@@ -51,7 +53,13 @@ ${examples('holdfast log-level', 'holdfast log-level debug --node b', 'holdfast 
     });
 }
 
-function chosen(nodes: readonly KnownNode[], id: string | undefined): readonly KnownNode[] {
+function chosen(statuses: readonly EndpointStatus[], id: string | undefined): readonly KnownNode[] {
+  const spares = statuses.filter(isSpare).map(({ status }) => status?.id);
+  const nodes = nodesIn(statuses).filter((one) => !spares.includes(one.id));
+  if (spares.includes(id) || nodes.length === 0) {
+    const remedy = 'it cannot check logins, so its log level is that of its configuration';
+    throw refused('failed', `${id ?? spares[0]} is a replica that holds no data: ${remedy}`);
+  }
   const found = nodes.filter((one) => id === undefined || one.id === id);
   if (found.length > 0) return found;
   throw usageError(

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { ConnectOptions, StatusReport } from '../../client/index.ts';
-import { membersIn, refuseMissing, refuseSilence } from '../cluster-status.ts';
+import { membersIn, nodeStatuses, refuseMissing, refuseSilence } from '../cluster-status.ts';
 import { clientTarget, withClient } from '../context.ts';
 import { refused } from '../exit.ts';
 import { examples } from '../help.ts';
@@ -28,8 +28,7 @@ const ASK_AGAIN_MS = 100;
 
 /** The statuses of the nodes that respond. The first is that of the node that has applied most. */
 async function statusesOf(target: ConnectOptions): Promise<readonly StatusReport[]> {
-  const { statusOf } = await import('../../client/index.ts');
-  const statuses = await statusOf(target);
+  const statuses = await nodeStatuses(target);
   refuseSilence(statuses);
   const reached = statuses.flatMap(({ status }) => status ?? []);
   return reached.toSorted((a, b) => b.appliedIndex - a.appliedIndex);

@@ -1,4 +1,5 @@
 /** The command serve: one node in this process, until it is asked to stop. */
+import { hostname } from 'node:os';
 import type { Command } from 'commander';
 import { HoldfastError } from '../../base/index.ts';
 import type { HoldfastNode } from '../../index.ts';
@@ -11,8 +12,8 @@ import { whileLocked } from '../data-lock.ts';
 import { EXIT, exitCodeOf, withExitCode } from '../exit.ts';
 import { examples } from '../help.ts';
 import { loadMachines, startMachines } from '../machines-file.ts';
-import { ignoresHangUp } from '../nohup.ts';
 import { NodeLog } from '../node-log.ts';
+import { listenForStop, type StopRequest } from '../stop-request.ts';
 import { createStore, refuseWithoutData } from '../store-choice.ts';
 import { tuneCollector, tuneCompiler } from '../v8-options.ts';
 
@@ -27,6 +28,10 @@ SQLite if better-sqlite3 is installed, and otherwise in files, which need no dri
 
 Without --peers and --join the node is a cluster of its own. The first start of a cluster waits
 until all its founding nodes have met; afterwards a majority is enough.
+
+With --discover and --create, in place of --id and --peers, the process is one of many identical
+replicas, which decide by themselves who votes and who holds the data: see docs/replicas.md. At
+SIGTERM a replica hands its data over, for --hand-over at most. A second signal stops it at once.
 
 The file of --machines has \`export const machines = { orders }\`, with what defineStateMachine
 returned. If it exports a function \`start\`, that is called with the running node, to give it the
@@ -45,6 +50,8 @@ ${examples(
   'holdfast serve --id a --listen 127.0.0.1:7400 --peers $P --data data/a',
   'holdfast serve --id b --listen 127.0.0.1:7401 --peers $P --data data/b',
   'holdfast serve --id c --listen 127.0.0.1:7402 --peers $P --data data/c',
+  '# the same line in every replica:',
+  'holdfast serve --discover dns:holdfast.prod.svc:7400 --create true --data /data',
 )}`;
 
 export function addServeCommand(program: Command): void {
@@ -58,22 +65,51 @@ export function addServeCommand(program: Command): void {
         // Loaded here, since it loads the node.
         const { loadConfig } = await import('../config/load.ts');
         const config = await loadConfig(command);
-        const { id, 'log-format': format, 'log-level': level } = config.values;
+        const {
+          id = hostname(),
+          discover,
+          'log-format': format,
+          'log-level': level,
+        } = config.values;
         // Containers write stderr into the same log.
         if (format === 'json') program.setOptionValue('writeOut', 'json');
         const log = new NodeLog(process.stdout, { node: id, format, level });
-        const node = await Promise.race([startNode(config, log), stopRequest.asked]);
+        const node = await (discover === undefined
+          ? Promise.race([startNode(config, log), stopRequest.asked])
+          : startReplica(config, log, stopRequest));
         // A node that is still waiting for its peers has no work to finish, so it exits at once.
         if (typeof node === 'string') process.exit(EXIT.ok);
-        await stopWhen(stopRequest.asked, node);
+        await stopWhen(stopRequest, node);
       } finally {
         stopRequest.end();
       }
     });
 }
 
-async function startNode({ values, given, notices }: Config, log: NodeLog): Promise<HoldfastNode> {
-  const { id, listen, data, store: kind } = values;
+/** A replica may hold data before it is ready, so it hands them over if it is stopped then. */
+async function startReplica(
+  config: Config,
+  log: NodeLog,
+  stopRequest: StopRequest,
+): Promise<HoldfastNode | string> {
+  const askedAgain = stopRequest.askedAgain();
+  const { signal } = stopRequest;
+  try {
+    const node = await Promise.race([startNode(config, log, signal), askedAgain]);
+    if (typeof node !== 'string') void askedAgain.then(() => node.stop({ handOver: 0 }));
+    return node;
+  } catch (error) {
+    if (error instanceof HoldfastError && error.code === 'aborted') return await stopRequest.asked;
+    throw error;
+  }
+}
+
+async function startNode(
+  { values, given, notices }: Config,
+  log: NodeLog,
+  signal?: AbortSignal,
+): Promise<HoldfastNode> {
+  const { data, store: kind } = values;
   for (const notice of notices) log.note('warn', notice);
   refuseWithoutData(values);
   const { checkOptions, startOptions, tlsFiles, tlsOptions } =
@@ -94,50 +130,23 @@ async function startNode({ values, given, notices }: Config, log: NodeLog): Prom
       store,
       log: log.write,
       logLevel: values['log-level'],
+      ...(signal && { signal }),
     });
   };
   // A command that changes the kind of store must not begin before the store is locked.
   if (data !== undefined && kind !== 'memory') makeDirectory(data);
   const node =
     data === undefined || kind === 'memory' ? await start() : await whileLocked(data, start);
-  node.log('info', `${id} serves ${listen} from ${kind}`);
+  log.node = node.id;
+  node.log('info', `${node.id} serves ${values.listen ?? node.address} from ${kind}`);
   if (options.tls !== undefined) watchCertificates(node, tlsFiles(values), options.tls);
   if (admin !== undefined) void restoreAdmin(node, admin);
   if (file !== undefined) void startMachines(file, node);
   return node;
 }
 
-interface StopRequest {
-  /** Resolves to the reason to stop: a signal, or the end of the parent process. */
-  readonly asked: Promise<string>;
-  /** Restores the default handling of signals. */
-  end(): void;
-}
-
-function listenForStop(): StopRequest {
-  const abort = new AbortController();
-  const stop = (why: string): void => abort.abort(why);
-  const disconnected = (): void => stop('its parent is gone');
-  // After `nohup` the end of the terminal is no reason to stop.
-  const hangUp = ignoresHangUp() ? (): void => undefined : stop;
-  const signals = ['SIGTERM', 'SIGINT'] as const;
-  for (const signal of signals) process.once(signal, stop);
-  process.on('SIGHUP', hangUp);
-  if (process.connected) process.once('disconnect', disconnected);
-  return {
-    asked: new Promise((resolve) => {
-      abort.signal.addEventListener('abort', () => resolve(String(abort.signal.reason)));
-    }),
-    end: () => {
-      for (const signal of signals) process.off(signal, stop);
-      process.off('SIGHUP', hangUp);
-      process.off('disconnect', disconnected);
-    },
-  };
-}
-
 /** Stops the node cleanly when asked to; rejects with the error if the node stops by itself. */
-async function stopWhen(asked: Promise<string>, node: HoldfastNode): Promise<void> {
+async function stopWhen({ asked }: StopRequest, node: HoldfastNode): Promise<void> {
   const why = await Promise.race([asked, node.stopped]);
   if (typeof why === 'string') {
     node.log('info', `${node.id} stops: ${why}`);

@@ -1,14 +1,15 @@
 /** The command status: whether a cluster is well, and what is wrong with which node. */
 import type { Command } from 'commander';
 import { messageOf, oneLine } from '../../base/index.ts';
-import type { EndpointStatus } from '../../client/index.ts';
-import { refuseMissing, refuseSilence } from '../cluster-status.ts';
+import type { EndpointStatus, StatusReport } from '../../client/index.ts';
+import { isSpare, refuseMissing, refuseSilence } from '../cluster-status.ts';
 import { clientTarget, durationOption, loginTarget } from '../context.ts';
 import { refused } from '../exit.ts';
 import { examples } from '../help.ts';
 import { machineNote } from '../machine-notes.ts';
 import { printJson, printText, table } from '../output.ts';
-import { hasLeader, missingIn, readyRows, settledRows, type StatusRow } from '../status-rows.ts';
+import { hasLeader, isReady, missingIn, readyRows, settledRows } from '../status-rows.ts';
+import type { StatusRow } from '../status-rows.ts';
 
 interface StatusFlags {
   readonly all?: boolean;
@@ -18,6 +19,7 @@ interface StatusFlags {
 /** One row of `status -w json`; fields that an unreachable node cannot report are null. */
 function statusJson(endpoint: StatusRow): Record<string, unknown> {
   const { status } = endpoint;
+  const replica = replicaOf(endpoint);
   return {
     id: endpoint.id ?? null,
     endpoint: endpoint.endpoint,
@@ -34,7 +36,7 @@ function statusJson(endpoint: StatusRow): Record<string, unknown> {
     level: status?.level?.level ?? null,
     stateBytes: status?.state?.usedBytes ?? null,
     stateLimitBytes: status?.state?.limitBytes ?? null,
-    ready: status === undefined ? false : (status.ready ?? null),
+    ready: isReady(endpoint) ?? null,
     note: noteOf(endpoint),
     clusterId: status === undefined || status.clusterId === '' ? null : status.clusterId,
     machines: (status?.machines ?? []).map(({ waitsFor, ...machine }) => {
@@ -42,7 +44,43 @@ function statusJson(endpoint: StatusRow): Record<string, unknown> {
     }),
     electionTimeoutMs: status?.electionTimeoutMs ?? null,
     skippedEntries: status?.skippedEntries ?? [],
+    ...(replica && { replica }),
   };
+}
+
+interface ReplicaFields {
+  readonly role: string;
+  readonly zone: string | null;
+  /** As the leader sees it. */
+  readonly state: string | null;
+  readonly waitsFor: string | null;
+  readonly otherCluster: string | null;
+}
+
+/** Undefined for a node with fixed peers. The leader knows a replica that does not respond. */
+function replicaOf({ status, listed }: StatusRow): ReplicaFields | undefined {
+  const { role, zone } = status?.replica ?? listed ?? {};
+  if (role === undefined) return undefined;
+  return {
+    role,
+    zone: zone || null,
+    state: listed?.state ?? null,
+    waitsFor: status?.replica?.waitsFor || null,
+    otherCluster: status?.replica?.otherCluster || null,
+  };
+}
+
+/** Such as `voter` or `standby, filling`. */
+function replicaCells(row: StatusRow): (string | null)[] {
+  const { role = null, zone = null, state = null } = replicaOf(row) ?? {};
+  return [state === 'filling' || state === 'leaving' ? `${role}, ${state}` : role, zone];
+}
+
+/** Only the leader says that voters are lacking, so that the note stands in one row. */
+function votersNote({ role, replica, members }: StatusReport): string {
+  const voters = members.filter((member) => member.role === 'voter').length;
+  if (role !== 'leader' || replica === undefined || voters >= replica.wantedVoters) return '';
+  return `${voters} of ${replica.wantedVoters} voters: start more replicas`;
 }
 
 /**
@@ -54,7 +92,10 @@ function noteOf({ status, error, loginError }: EndpointStatus): string | null {
     status === undefined
       ? [error]
       : [
+          status.replica?.otherCluster,
+          status.replica?.waitsFor,
           status.unhealthy,
+          votersNote(status),
           status.missing,
           status.slowDisk,
           status.blockedLoop,
@@ -66,7 +107,7 @@ function noteOf({ status, error, loginError }: EndpointStatus): string | null {
           loginError === undefined ? '' : `not logged in: ${loginError}`,
           status.open,
         ];
-  const said = notes.filter((note) => note !== undefined && note !== '');
+  const said = [...new Set(notes)].filter((note) => note !== undefined && note !== '');
   return said.length === 0 ? null : said.join('; ');
 }
 
@@ -113,7 +154,9 @@ function machinesText(machines: readonly MachineReport[] = []): string | null {
 }
 
 function statusTable(endpoints: readonly StatusRow[]): string {
-  const first = ['id', 'endpoint', 'role', 'term', 'leader', 'commit', 'applied', 'snapshot'];
+  const hasReplicas = endpoints.some((row) => replicaOf(row) !== undefined);
+  const roles = hasReplicas ? ['role', 'replica', 'zone'] : ['role'];
+  const first = ['id', 'endpoint', ...roles, 'term', 'leader', 'commit', 'applied', 'snapshot'];
   // Most clusters have none.
   const hasMachines = endpoints.some(({ status }) => machinesText(status?.machines) !== null);
   const machines = hasMachines ? ['machines'] : [];
@@ -122,13 +165,16 @@ function statusTable(endpoints: readonly StatusRow[]): string {
   const rows = endpoints.map((one) => {
     const { endpoint, status } = one;
     const note = noteOf(one);
-    const unknown = Array.from({ length: header.length - 4 }, () => null);
-    return status === undefined
-      ? [one.id ?? null, endpoint, 'unreachable', ...unknown, note]
+    const role = status?.role ?? 'unreachable';
+    const named = [one.id ?? null, endpoint, role, ...(hasReplicas ? replicaCells(one) : [])];
+    const unknown = (count: number): null[] =>
+      Array.from({ length: header.length - named.length - count }, () => null);
+    if (status === undefined) return [...named, ...unknown(1), note];
+    const ready = readyText(isReady(one));
+    return isSpare(one)
+      ? [...named, null, status.leader || null, ...unknown(4), ready, note]
       : [
-          status.id,
-          endpoint,
-          status.role,
+          ...named,
           status.term,
           status.leader === '' ? null : status.leader,
           status.commitIndex,
@@ -140,11 +186,20 @@ function statusTable(endpoints: readonly StatusRow[]): string {
           status.level?.level ?? null,
           stateText(status.state),
           ...machines.map(() => machinesText(status.machines)),
-          readyText(status.ready),
+          ready,
           note,
         ];
   });
   return table(header, rows);
+}
+
+/** The table cuts notes off, and the reasons of replicas end with their remedies. */
+function printTable(rows: readonly StatusRow[]): void {
+  printText(statusTable(rows));
+  for (const { status } of rows) {
+    const text = status?.replica?.otherCluster || status?.replica?.waitsFor;
+    if (text) process.stderr.write(`warning: ${oneLine(`${status.id}: ${text}`)}\n`);
+  }
 }
 
 /** A login adds to the status. One that cannot be read must not fail a health check. */
@@ -161,7 +216,7 @@ async function statusTarget(command: Command): ReturnType<typeof clientTarget> {
 export function addStatusCommand(program: Command): void {
   program
     .command('status')
-    .option('--all', 'show every member, whichever nodes --endpoints names')
+    .option('--all', 'show every member and spare, whichever nodes --endpoints names')
     .option('--wait <duration>', 'wait until each node is ready; exit 1 if that takes longer')
     .description('show the status of each node of --endpoints, or of --all')
     .addHelpText(
@@ -172,6 +227,9 @@ cluster works, 1 when no node knows a leader; with --all also 4 when a member is
 
 A node is ready when it may lead and has applied what is committed. Wait for that before you stop
 the next node. With --wait the exit code is 0 or 1.
+
+Replicas also show their zone, whether they are a voter, a standby or a spare, and what they wait
+for before they are ready.
 ${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
     )
     .action(async ({ all = false, wait }: StatusFlags, command: Command) => {
@@ -181,7 +239,7 @@ ${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
           ? await settledRows(target, all)
           : await readyRows(target, all, durationOption('--wait', wait), noteOf);
       if (options.format === 'json') printJson(statuses.map(statusJson));
-      else printText(statusTable(statuses));
+      else printTable(statuses);
       refuseSilence(statuses);
       if (!hasLeader(statuses)) {
         throw refused(

@@ -18,6 +18,12 @@ export type FlagName =
   | 'listen'
   | 'peers'
   | 'join'
+  | 'discover'
+  | 'create'
+  | 'voters'
+  | 'zone'
+  | 'hand-over'
+  | 'restore'
   | 'store'
   | 'data'
   | 'cluster'
@@ -29,6 +35,7 @@ export type FlagName =
   | 'tls-ca'
   | 'tls-cert'
   | 'tls-key'
+  | 'tls-server-name'
   | 'peer-certificates'
   | 'client-certificates'
   | 'admin-file'
@@ -54,6 +61,27 @@ const FLAGS: Readonly<Record<FlagName, Flag>> = {
   join: {
     flag: '--join',
     help: 'wait to be added to a cluster that exists (`holdfast member add`)',
+  },
+  discover: {
+    flag: '--discover <where>',
+    help: 'be one of many identical replicas, found at dns:NAME:PORT, srv:NAME or host:port,...',
+  },
+  create: {
+    flag: '--create <when>',
+    help: 'whether replicas may bootstrap a new cluster: true, false, or until a date',
+  },
+  voters: { flag: '--voters <count>', help: 'how many replicas vote: 3 or 5 (default: 3)' },
+  zone: {
+    flag: '--zone <name>',
+    help: 'zone or host of this replica; voters are spread over them',
+  },
+  'hand-over': {
+    flag: '--hand-over <duration>',
+    help: 'how long a stopping replica waits for others to take its data (default: "20s")',
+  },
+  restore: {
+    flag: '--restore <file>',
+    help: 'backup with which a new cluster of replicas begins, in place of an empty state',
   },
   store: { flag: '--store <kind>', help: 'sqlite, level, file or memory (default: see below)' },
   data: {
@@ -93,6 +121,10 @@ const FLAGS: Readonly<Record<FlagName, Flag>> = {
     help: 'certificate (PEM); with it, peers and clients speak TLS',
   },
   'tls-key': { flag: '--tls-key <file>', help: 'private key (PEM) of --tls-cert' },
+  'tls-server-name': {
+    flag: '--tls-server-name <name>',
+    help: 'name that the certificates of peers must have, in place of the host of their address',
+  },
   'peer-certificates': {
     flag: '--peer-certificates <rule>',
     help: 'certificates that may join as a node: id, address or any; see below',

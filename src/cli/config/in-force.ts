@@ -8,6 +8,8 @@ import { checkOptions, startOptions } from './start-options.ts';
 
 type Value = string | number | boolean | Readonly<Record<string, string>>;
 
+const REPLICA_DEFAULTS = { voters: 3, 'hand-over': '20s' } as const;
+
 export interface SettingInForce {
   readonly name: string;
   /** Null for a setting that is not in use. */
@@ -31,9 +33,9 @@ export function settingsInForce(
     ...checked.serviceLimits,
     ...defaultLimits,
     ...checked.settings,
-    advertise: checked.address,
-    peers: options.peers ?? {},
-    join: false,
+    ...('discover' in options
+      ? REPLICA_DEFAULTS
+      : { advertise: checked.address, peers: options.peers ?? {}, join: false }),
     ...Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)),
   };
   // `verbose` is shown as the log level that it stands for.

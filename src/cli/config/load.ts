@@ -62,12 +62,7 @@ export function checkConfig(
   if (verbose !== undefined && !isOff(verbose)) {
     given.set('log-level', { ...verbose, value: 'debug' });
   }
-  for (const name of ['id', 'listen']) {
-    if (!given.has(name)) {
-      const others = `or set ${variableOf(name)}, or '${name}' in the configuration file`;
-      throw usageError(`serve needs --${name}: give the flag, ${others}`);
-    }
-  }
+  checkNeeded(given);
   for (const name of PATH_NAMES) {
     const one = given.get(name);
     if (typeof one?.value !== 'string') continue;
@@ -86,9 +81,33 @@ export function checkConfig(
   throw usageError(faults.join('; '));
 }
 
+const OF_REPLICAS = ['create', 'voters', 'zone', 'hand-over', 'restore'] as const;
+const CREATE_ADVICE =
+  '. With true, a service that has lost all its stores begins empty. For data that matter, give ' +
+  'a date shortly after the first deploy';
+
+/** A replica needs other settings than a node with fixed peers. */
+function checkNeeded(given: Settings): void {
+  const isReplica = given.has('discover');
+  for (const name of isReplica ? ['create'] : ['id', 'listen']) {
+    if (given.has(name)) continue;
+    const others = `or set ${variableOf(name)}, or '${name}' in the configuration file`;
+    const advice = isReplica ? CREATE_ADVICE : '';
+    throw usageError(`serve needs --${name}: give the flag, ${others}${advice}`);
+  }
+  const stray = isReplica ? undefined : OF_REPLICAS.find((name) => given.has(name));
+  if (stray === undefined) return;
+  const rule = 'it goes with --discover, in place of --id and --peers';
+  throw usageError(`${given.get(stray)!.place}: ${stray} is for replicas: ${rule}`);
+}
+
 /** Settings of which the stronger source decides, with the reason why they exclude each other. */
 const EXCLUSIVE = [
   ['join', 'peers', '--peers names the founding nodes'],
+  ['discover', 'id', 'replicas get their ids by themselves'],
+  ['discover', 'peers', 'replicas find each other'],
+  ['discover', 'join', 'replicas join by themselves'],
+  ['discover', 'route', 'replicas have no fixed ids'],
   ['token', 'token-file', 'a node has one join token'],
   ['verbose', 'log-level', '--verbose means --log-level debug'],
 ] as const;

@@ -12,7 +12,9 @@ import {
   type RegistryLimits,
   type ServiceLimits,
 } from '../../index.ts';
-import { LOG_LEVELS } from '../../base/index.ts';
+import { LOG_LEVELS, messageOf } from '../../base/index.ts';
+import { discoveryOf } from '../../client/link/discovery.ts';
+import { parseDuration } from '../../client/values/arguments.ts';
 import {
   addressSchema,
   ETCD_VERSION,
@@ -20,6 +22,7 @@ import {
   nodeIdSchema,
 } from '../../protocol/index.ts';
 import { doubtAboutNumber } from '../node-settings.ts';
+import { parseDiscover } from '../peers.ts';
 import { STORE_KINDS, type StoreKind } from '../store-choice.ts';
 import type { FlagName } from './flags.ts';
 
@@ -54,11 +57,47 @@ function oneOf<const Values extends readonly string[]>(values: Values): z.ZodTyp
 
 const addresses = z.record(nodeIdSchema, addressSchema);
 
+const discover = text.superRefine((typed, context) => {
+  try {
+    discoveryOf(parseDiscover(typed));
+  } catch (error) {
+    const rule = 'it must be dns:NAME:PORT, srv:NAME or host:port,...';
+    context.addIssue(`${rule} (${messageOf(error)})`);
+  }
+});
+
+/** A time has a zone, so that it means the same in every replica. A day begins in UTC. */
+const DATE = z.union([z.iso.date(), z.iso.datetime({ offset: true })]);
+
+const create = text.transform((typed, context) => {
+  const lower = typed.toLowerCase();
+  if (ON.has(lower) || OFF.has(lower)) return ON.has(lower);
+  const withSeconds = typed.replace(/(T\d\d:\d\d)(?=[Z+-])/, '$1:00');
+  if (DATE.safeParse(withSeconds).success) return new Date(withSeconds).toISOString();
+  const date = 'a date such as 2030-01-31 or 2030-01-31T18:00Z';
+  context.addIssue(`it must be true, false, or ${date}, not '${typed}'`);
+  return z.NEVER;
+});
+
+const handOver = text.superRefine((typed, context) => {
+  try {
+    if (typed !== '0') parseDuration(typed);
+  } catch {
+    context.addIssue(`it must be 0 or a duration such as 20s, not '${typed}'`);
+  }
+});
+
 const ofFlags = {
-  id: nodeIdSchema,
-  listen: addressSchema,
+  id: nodeIdSchema.optional(),
+  listen: addressSchema.optional(),
   peers: addresses.optional(),
   join: yesOrNo.optional(),
+  discover: discover.optional(),
+  create: create.optional(),
+  voters: oneOf(['1', '3', '5', '7']).transform(Number).optional(),
+  zone: text.optional(),
+  'hand-over': handOver.optional(),
+  restore: text.optional(),
   store: oneOf(STORE_KINDS),
   data: text.optional(),
   cluster: text.default('holdfast'),
@@ -70,6 +109,7 @@ const ofFlags = {
   'tls-ca': text.optional(),
   'tls-cert': text.optional(),
   'tls-key': text.optional(),
+  'tls-server-name': text.optional(),
   'peer-certificates': oneOf(['id', 'address', 'any']).optional(),
   'client-certificates': oneOf(['required', 'optional']).optional(),
   'admin-file': text.optional(),
@@ -97,10 +137,18 @@ const ofFlags = {
 
 /** Each setting with its value, as `serve` uses it. */
 export interface ConfigValues extends NumberValues {
-  readonly id: string;
-  readonly listen: string;
+  /** Only a replica lacks these two. */
+  readonly id?: string | undefined;
+  readonly listen?: string | undefined;
   readonly peers?: Readonly<Record<string, string>> | undefined;
   readonly join?: boolean | undefined;
+  readonly discover?: string | undefined;
+  /** A text is a date in ISO 8601. */
+  readonly create?: boolean | string | undefined;
+  readonly voters?: number | undefined;
+  readonly zone?: string | undefined;
+  readonly 'hand-over'?: string | undefined;
+  readonly restore?: string | undefined;
   readonly store: StoreKind;
   readonly data?: string | undefined;
   readonly cluster: string;
@@ -112,6 +160,7 @@ export interface ConfigValues extends NumberValues {
   readonly 'tls-ca'?: string | undefined;
   readonly 'tls-cert'?: string | undefined;
   readonly 'tls-key'?: string | undefined;
+  readonly 'tls-server-name'?: string | undefined;
   readonly 'peer-certificates'?: 'id' | 'address' | 'any' | undefined;
   readonly 'client-certificates'?: 'required' | 'optional' | undefined;
   readonly 'admin-file'?: string | undefined;

@@ -6,27 +6,26 @@ import {
   type CheckedOptions,
   type HttpOptions,
   type RegistryNodeOptions,
+  type ReplicaOptions,
   type ServerTls,
 } from '../../index.ts';
 import { readTls, type TlsFlags } from '../context.ts';
 import { usageError } from '../exit.ts';
+import { parseDiscover } from '../peers.ts';
 import { readText } from '../text-file.ts';
 import { GROUPS, type ConfigValues } from './schema.ts';
 import type { Given } from './sources.ts';
 
 /** All options but the store and what serves the process itself. */
-export type OptionsOfConfig = Omit<RegistryNodeOptions, 'store'>;
+export type OptionsOfConfig = Omit<RegistryNodeOptions, 'store'> | Omit<ReplicaOptions, 'store'>;
 
 /** Files are not read here: see `tlsOptions`. */
 export function startOptions(values: ConfigValues): OptionsOfConfig {
-  const { id, listen, join, peers, advertise, route, 'skip-entry': skipped } = values;
+  const { discover, advertise, 'skip-entry': skipped } = values;
   return {
-    id,
-    listen,
+    ...(discover === undefined ? ofFixedNode(values) : ofReplica(values, discover)),
     clusterName: values.cluster,
-    peers: join === true ? {} : (peers ?? { [id]: advertise ?? listen }),
     ...(advertise === undefined ? {} : { advertise }),
-    ...(route === undefined ? {} : { routes: route }),
     settings: pick(values, GROUPS.settings),
     limits: pick(values, GROUPS.limits),
     serviceLimits: pick(values, GROUPS.serviceLimits),
@@ -36,6 +35,31 @@ export function startOptions(values: ConfigValues): OptionsOfConfig {
     http: httpOf(values),
     etcd: values.etcd,
     etcdVersion: values['etcd-version'],
+  };
+}
+
+function ofFixedNode(
+  values: ConfigValues,
+): Pick<RegistryNodeOptions, 'id' | 'listen' | 'peers' | 'routes'> {
+  const { id = '', listen = '', join, peers, advertise, route } = values;
+  return {
+    id,
+    listen,
+    peers: join === true ? {} : (peers ?? { [id]: advertise ?? listen }),
+    ...(route === undefined ? {} : { routes: route }),
+  };
+}
+
+function ofReplica(values: ConfigValues, discover: string): Omit<ReplicaOptions, 'store'> {
+  const { listen, create = false, voters, zone, 'hand-over': handOver, restore } = values;
+  return {
+    discover: parseDiscover(discover),
+    create: typeof create === 'string' ? new Date(create) : create,
+    zone,
+    restore,
+    ...(listen === undefined ? {} : { listen }),
+    ...(voters === undefined ? {} : { voters }),
+    ...(handOver === undefined ? {} : { handOver: handOver === '0' ? 0 : handOver }),
   };
 }
 
@@ -69,7 +93,7 @@ export function tlsFiles(values: ConfigValues): TlsFlags {
 /** One setting for peers and clients: either the whole port uses TLS, or none of it. */
 export async function tlsOptions(values: ConfigValues): Promise<{ tls?: ServerTls }> {
   const { 'peer-certificates': peerCertificates, 'token-file': tokenFile } = values;
-  const { 'client-certificates': clientCertificates } = values;
+  const { 'client-certificates': clientCertificates, 'tls-server-name': serverName } = values;
   const tls = await readTls(tlsFiles(values));
   if (tls?.ca === undefined) {
     if ((peerCertificates ?? values.token ?? tokenFile) !== undefined) {
@@ -79,7 +103,10 @@ export async function tlsOptions(values: ConfigValues): Promise<{ tls?: ServerTl
       throw usageError('--client-certificates goes with --tls-ca');
     }
   }
-  if (tls === undefined) return {};
+  if (tls === undefined) {
+    if (serverName !== undefined) throw usageError('--tls-server-name goes with --tls-cert');
+    return {};
+  }
   const { ca, cert, key } = tls;
   if (cert === undefined || key === undefined) {
     throw usageError('a node with --tls-ca needs --tls-cert and --tls-key as well');
@@ -91,6 +118,7 @@ export async function tlsOptions(values: ConfigValues): Promise<{ tls?: ServerTl
       cert,
       key,
       ...(ca === undefined ? {} : { ca }),
+      ...(serverName === undefined ? {} : { serverName }),
       ...(peerCertificates === undefined ? {} : { peerCertificates }),
       ...(clientCertificates === undefined ? {} : { clientCertificates }),
       ...(joinToken === undefined ? {} : { joinToken }),

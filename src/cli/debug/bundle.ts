@@ -2,7 +2,7 @@
 import { messageOf, RELEASE } from '../../base/index.ts';
 import type { ConnectOptions, EndpointStatus } from '../../client/index.ts';
 import type { Examination } from '../../protocol/index.ts';
-import { nodesIn, type KnownNode } from '../cluster-status.ts';
+import { isSpare, nodesIn, type KnownNode } from '../cluster-status.ts';
 import type { PackedFile } from './archive.ts';
 
 export interface BundledNode extends KnownNode {
@@ -31,6 +31,7 @@ export async function collectBundle(
         return { node: { ...node, problem }, files: [] };
       }
       const status = { name: 'status.json', content: pretty(now.status) };
+      if (isSpare(now)) return { node: { ...node, problem: '' }, files: [status] };
       const { files, problems } = await examined(here, durationMs);
       return { node: { ...node, problem: problems.join('; ') }, files: [status, ...files] };
     }),
@@ -85,7 +86,7 @@ function readme(nodes: readonly BundledNode[]): string {
 Nodes:
 ${lines.join('\n')}
 
-Each node has a folder:
+Each node has a folder. That of a spare, which is a replica without data, has only the status:
   status.json           what \`holdfast status\` shows, and more
   configuration.json    options of the node, without keys, certificates and tokens
   process.json          memory, garbage collection and delays of the event loop

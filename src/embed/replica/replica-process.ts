@@ -1,6 +1,5 @@
 /** The real surroundings of a `Replica`: its port, its store, and the nodes that it starts. */
-import { NEWEST_LEVEL, RELEASE } from '../../base/index.ts';
-import type { HttpNode } from '../../http/index.ts';
+import { NEWEST_LEVEL, RELEASE, type ReplicaStatus } from '../../base/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Environment, NodeStatus, RaftNode } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
@@ -22,6 +21,7 @@ import type { ServedRegistry } from '../registry-node.ts';
 import { restoreBackup } from '../restore-backup.ts';
 import type { ResolvedDiscovery } from './options.ts';
 import { replicaMetrics } from './replica-metrics.ts';
+import { memberView, spareView } from './replica-views.ts';
 
 export interface ReplicaProcessOptions {
   /** The options of each node that this replica starts. */
@@ -155,24 +155,15 @@ export class ReplicaProcess {
     return reportOf(this.status(), { revision: 0, clusterName, certificate });
   }
 
-  /** HTTP shows the node while there is one. Readiness is always that of the replica. */
+  /** HTTP shows the node while there is one. */
   #show(served: ServedRegistry | undefined): void {
     this.#served = served;
-    const readiness: HttpNode['readiness'] = () => {
-      return [{ name: 'replica', fault: this.replica.status().waitsFor || undefined }];
-    };
-    if (served !== undefined) {
-      this.#options.fronts.front.started(Object.assign(served.view, { readiness }));
-      return;
-    }
-    const { id, address } = this.resolved;
-    this.#options.fronts.front.started({
-      readiness,
-      level: () => NEWEST_LEVEL,
-      metrics: () => this.metrics(),
-      status: () => this.#spareReport(),
-      members: () => Promise.resolve([{ id, address, status: this.#spareReport() }]),
-    });
+    const { front, tls } = this.#options.fronts;
+    const replica = (): ReplicaStatus => this.replica.status();
+    if (served !== undefined) return front.started(memberView(served.view, replica));
+    const spare = { metrics: () => this.metrics(), status: () => this.#spareReport() };
+    // Only replicas with an authority can close access.
+    front.started(spareView(spare, replica, tls?.ca !== undefined));
   }
 
   #startNode(start: NodeStart): HostedNode {

@@ -5,7 +5,7 @@ import type { Registry } from '../../client/index.ts';
 import { namesShownBy, readLoginToken } from '../../wire/index.ts';
 import type { HttpLogins, HttpNode, LoginAccess, PageUser } from '../http-node.ts';
 import { HttpError, json, type Reply } from '../reply.ts';
-import { strangerError, type Trust } from '../rights.ts';
+import { spareError, strangerError, type Trust } from '../rights.ts';
 import { isLocalCookie, LOCAL_SECONDS, LocalLogins } from './local-logins.ts';
 import { PageTokens } from './page-tokens.ts';
 import { cookieFor, cookieIn, cookieName, loginBy, secretIn } from './secrets.ts';
@@ -44,7 +44,8 @@ export class Visitors {
 
   /** @throws HttpError, HoldfastError `not-logged-in`, `overloaded` */
   async of(request: HttpRequest, trust: Trust): Promise<Visitor> {
-    const { logins } = this.#node;
+    const { logins, spare } = this.#node;
+    if (spare?.mayBeClosed === true) throw spareError();
     const { socket, headers } = request;
     if (logins === undefined) {
       if (trust === 'stranger') throw strangerError();
@@ -106,7 +107,8 @@ export class Visitors {
     if (typeof name !== 'string' || typeof password !== 'string') {
       throw new HttpError(400, 'the body has user and password, both text');
     }
-    const { logins } = this.#node;
+    const { logins, spare } = this.#node;
+    if (spare !== undefined) throw spareError();
     if (logins === undefined) throw new HttpError(404, 'this node has no users');
     const host = hostOf(request);
     const login = await logins.bySecret({ way: 'password', name, password }, host);

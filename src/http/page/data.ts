@@ -39,12 +39,32 @@ export interface ClusterView {
   readonly machines?: readonly MachineView[];
   /** The nodes have a state machine of their own, and no keys, locks or sessions. */
   readonly hasOwnMachine?: true;
+  /** Present in a cluster of identical replicas. */
+  readonly replicas?: ReplicasView;
+  /** The responding replica holds no data. It has no `nodes`, keys, locks or sessions. */
+  readonly isSpare?: true;
   /** The answering node was removed from the cluster. */
   readonly removed?: true;
   /** Present while nearly all sessions that may be open are open. */
   readonly sessionUse?: SessionUse;
   /** Quotas and users that have taken at least 90% of a limit; absent for who may not see them. */
   readonly nearLimits?: readonly string[];
+}
+
+export interface ReplicasView {
+  /** A spare knows only the members and itself. */
+  readonly all: readonly ReplicaView[];
+  readonly wantedVoters: number;
+  /** Why the responding replica is not ready; '' if it is. */
+  readonly waitsFor: string;
+  /** Names another cluster among the discovered addresses; '' if there is none. */
+  readonly otherCluster: string;
+}
+
+export interface ReplicaView extends Pick<NodeView, 'id' | 'address' | 'pageUrl'> {
+  readonly role: 'voter' | 'standby' | 'spare';
+  readonly zone: string;
+  readonly state: 'up' | 'filling' | 'unreachable' | 'leaving';
 }
 
 export interface UserView {

@@ -45,6 +45,12 @@ const NODE_COLUMNS: readonly (readonly [name: string, className: string])[] = [
   ['State', 'number wide'],
   ['Store', 'wide'],
 ];
+const REPLICA_COLUMNS: typeof NODE_COLUMNS = [
+  ['Replica', ''],
+  ['Role', ''],
+  ['Zone', ''],
+  ['State', ''],
+];
 const MACHINE_COLUMNS: typeof NODE_COLUMNS = [
   ['State machine', ''],
   ['Version', 'number'],
@@ -82,11 +88,13 @@ export const BODY: string = `
     This page is drawn by a script, which this browser does not run.</p></noscript>
   <div class="overview">
     <section class="panel nodes" aria-label="Nodes">
-      <table>${headOf(NODE_COLUMNS)}<tbody id="nodes"></tbody></table>
+      <table id="members">${headOf(NODE_COLUMNS)}<tbody id="nodes"></tbody></table>
+      <table id="replicas" hidden>${headOf(REPLICA_COLUMNS)}
+        <tbody id="replica-rows"></tbody></table>
       <table id="machines" hidden>${headOf(MACHINE_COLUMNS)}
         <tbody id="machine-rows"></tbody></table>
     </section>
-    <section class="panel" aria-label="Figures of the last ten minutes">
+    <section id="pulse" class="panel" aria-label="Figures of the last ten minutes">
       <dl id="figures" class="figures"></dl>
     </section>
   </div>

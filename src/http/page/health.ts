@@ -16,6 +16,34 @@ const NEARLY_FULL = 0.85;
 const FAR_BEHIND = 10_000;
 
 export function headlineOf(view: ClusterView): Headline {
+  const { replicas } = view;
+  if (replicas === undefined) return nodesHeadline(view);
+  const { all, wantedVoters, waitsFor, otherCluster } = replicas;
+  const node = lineText(view.node);
+  if (otherCluster !== '') {
+    const harm = 'The two share neither data nor locks: stop all replicas of one of them.';
+    return { lamp: 'bad', title: 'Two clusters', sentence: `${lineText(otherCluster)}. ${harm}` };
+  }
+  if (waitsFor !== '') {
+    return {
+      lamp: 'warn',
+      title: `${node} is not ready`,
+      sentence: `It waits: ${lineText(waitsFor)}.`,
+    };
+  }
+  if (view.isSpare === true) {
+    const sentence = 'It holds no data. The page of a voter shows keys, locks and sessions.';
+    if (view.leader !== undefined) return { lamp: 'good', title: `${node} is a spare`, sentence };
+    return { lamp: 'bad', title: `${node} is a spare, and knows no leader`, sentence };
+  }
+  const headline = nodesHeadline(view);
+  const voters = all.filter(({ role }) => role === 'voter').length;
+  if (headline.lamp !== 'good' || voters >= wantedVoters) return headline;
+  const title = `Only ${voters} of ${wantedVoters} voters`;
+  return { lamp: 'warn', title, sentence: `${headline.sentence} Start more replicas.` };
+}
+
+function nodesHeadline(view: ClusterView): Headline {
   const voters = view.nodes.filter(({ role }) => role !== 'learner');
   const lost = view.nodes.filter(({ reachable }) => !reachable);
   const answering = voters.filter(({ reachable }) => reachable).length;

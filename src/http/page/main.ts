@@ -27,16 +27,21 @@ function pause(ms: number): () => number {
   return () => (model.isCut || model.refusal !== '' ? CUT_MS : ms);
 }
 
+function hasRegistry(): boolean {
+  return model.cluster?.hasOwnMachine !== true && model.cluster?.isSpare !== true;
+}
+
 /** Skips work that needs keys, locks or sessions where there are none to see. */
 function ofRegistry(work: () => Promise<void>): () => Promise<void> {
   return async () => {
-    if (model.cluster?.hasOwnMachine !== true && !model.needsLogin) await work();
+    if (hasRegistry() && !model.needsLogin) await work();
   };
 }
 
 repeat(async () => {
   await model.followCluster();
-  document.body.classList.toggle('own-machine', model.cluster?.hasOwnMachine === true);
+  document.body.classList.toggle('no-registry', !hasRegistry());
+  document.body.classList.toggle('spare', model.cluster?.isSpare === true);
   drawOverview(model);
   drawMachinesTab();
   login.draw(model);

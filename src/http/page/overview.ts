@@ -1,6 +1,6 @@
 /** The top of the page: headline, what needs attention, nodes, and figures of the last minutes. */
 import { addressOf, addressOfEntry } from './address.ts';
-import type { LockView, MachineView, NodeView, PulsePoint } from './data.ts';
+import type { LockView, MachineView, NodeView, PulsePoint, ReplicaView } from './data.ts';
 import { entriesBehind, headlineOf, problemOf, type Headline } from './health.ts';
 import type { Model } from './model.ts';
 import { plot, type Series } from './plot.ts';
@@ -45,7 +45,9 @@ export function drawOverview(model: Model): void {
   );
   draw(find('notes'), ...notesOf(model));
   draw(find('nodes'), ...cluster.nodes.map((node) => nodeRow(model, node)));
-  const { machines = [] } = cluster;
+  const { machines = [], replicas } = cluster;
+  find('replicas').hidden = replicas === undefined;
+  draw(find('replica-rows'), ...(replicas?.all ?? []).map((one) => replicaRow(model, one)));
   find('machines').hidden = machines.length === 0;
   draw(find('machine-rows'), ...machines.map(machineRow));
   drawFigures(model);
@@ -71,7 +73,7 @@ function currentHeadline(model: Model): Headline {
 /** Links to the same view on other nodes, for when this one does not answer. */
 function otherPages({ cluster, isCut, place }: Model): Child[] {
   if (!isCut || cluster === undefined) return [];
-  return cluster.nodes
+  return (cluster.replicas?.all ?? cluster.nodes)
     .filter(({ id, pageUrl }) => id !== cluster.node && /^https?:\/\//.test(pageUrl ?? ''))
     .flatMap(({ id, pageUrl }, i) => [
       i === 0 ? ' The same view from ' : ', ',
@@ -140,6 +142,23 @@ function nodeRow(model: Model, node: NodeView): Tree {
       isUnknown ? '–' : node.store,
       h('span', { class: 'more' }, isUnknown ? '' : `${node.release}, level ${node.level}`),
     ),
+  );
+}
+
+/** The name of another member leads to the same view on its page. */
+function replicaRow({ cluster, place }: Model, replica: ReplicaView): Tree {
+  const { id, address, role, zone, state, pageUrl = '' } = replica;
+  const isOwn = id === cluster?.node;
+  const name = h('b', {}, lineText(id));
+  const isLinked = !isOwn && role !== 'spare' && /^https?:\/\//.test(pageUrl);
+  const title = isLinked ? h('a', { href: `${pageUrl}${addressOf(place)}` }, name) : name;
+  return h(
+    'tr',
+    { class: state === 'unreachable' ? 'ill' : '' },
+    h('th', { scope: 'row' }, title, h('span', { class: 'more' }, lineText(address))),
+    h('td', { class: 'role' }, role, h('span', { class: 'more' }, isOwn ? 'this page' : '')),
+    h('td', {}, zone === '' ? '–' : lineText(zone)),
+    h('td', {}, state),
   );
 }
 

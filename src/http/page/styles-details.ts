@@ -153,8 +153,10 @@ kbd {
   white-space: nowrap;
 }
 
-.own-machine .bar,
-.own-machine .workbench {
+.no-registry .bar,
+.no-registry .workbench,
+.spare #pulse,
+.spare #members {
   display: none;
 }
 

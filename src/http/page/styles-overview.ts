@@ -199,7 +199,8 @@ h1 {
 .refused main {
   display: none;
 }
-.notes a {
+.notes a,
+.nodes a {
   text-decoration: underline;
   text-underline-offset: 3px;
 }

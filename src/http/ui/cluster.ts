@@ -6,7 +6,7 @@ import { partsOf } from './allowed.ts';
 import { NearlyFull } from './nearly-full.ts';
 import { textOf } from './parameters.ts';
 import type { StatusReport } from '../../protocol/index.ts';
-import type { ClusterView, MachineView, NodeRole, NodeView } from '../page/data.ts';
+import type { ClusterView, MachineView, NodeRole, NodeView, ReplicasView } from '../page/data.ts';
 
 /** The page names so many of the folders that a user may read. */
 const MOST_PARTS = 5;
@@ -26,6 +26,10 @@ export class ClusterWatch {
   async view(socket: Socket, visitor: Visitor): Promise<ClusterView> {
     const own = this.#node.status();
     const reports = await this.#node.members();
+    for (const id of this.#known.keys()) {
+      if (!reports.some((report) => report.id === id)) this.#known.delete(id);
+    }
+    const isSpare = this.#node.spare !== undefined;
     const use = await this.#nearlyFull.sessions();
     const sessionUse =
       use === undefined || visitor.seesSessions ? use : { open: use.open, limit: use.limit };
@@ -37,7 +41,9 @@ export class ClusterWatch {
       clusterName: own.clusterName,
       clusterId: own.clusterId,
       ...userOf(visitor),
-      ...(this.#node.registry === undefined ? { hasOwnMachine: true } : {}),
+      ...(this.#node.registry === undefined && !isSpare ? { hasOwnMachine: true } : {}),
+      ...(isSpare && { isSpare }),
+      ...replicasOf(own, reports, socket),
       ...(own.leader === '' ? {} : { leader: own.leader }),
       ...(own.removed === true ? { removed: true } : {}),
       ...(sessionUse === undefined ? {} : { sessionUse }),
@@ -102,6 +108,24 @@ export class ClusterWatch {
     this.#known.set(id, view);
     return view;
   }
+}
+
+/** Only the leader knows the spares, and it is the first to learn of another cluster. */
+function replicasOf(
+  own: StatusReport,
+  reports: readonly MemberReport[],
+  socket: Socket,
+): { readonly replicas?: ReplicasView } {
+  if (own.replica === undefined) return {};
+  const leader = reports.find(({ id }) => id === own.leader)?.status?.replica ?? own.replica;
+  const { waitsFor, role, zone } = own.replica;
+  const isListed = leader.replicas.some(({ id }) => id === own.id);
+  const self = { id: own.id, address: own.address, role, zone, state: 'up' } as const;
+  const all = [...leader.replicas, ...(isListed ? [] : [self])].map((one) => {
+    return { ...one, ...pageOf(one.address, own.address, socket) };
+  });
+  const otherCluster = own.replica.otherCluster || leader.otherCluster;
+  return { replicas: { all, wantedVoters: leader.wantedVoters, waitsFor, otherCluster } };
 }
 
 function userOf({ user, reads, hasCookie }: Visitor): Pick<ClusterView, 'user'> {

@@ -2,6 +2,7 @@ import type { Registry } from '../../client/index.ts';
 import type { HttpNode, PageRegistry } from '../http-node.ts';
 import { Visitors, type Visitor } from '../logins/visitor.ts';
 import { HttpError } from '../reply.ts';
+import { spareError } from '../rights.ts';
 import { ClusterWatch } from './cluster.ts';
 import { momentIn, type Moment } from './moment.ts';
 import { Pulse } from './pulse.ts';
@@ -26,11 +27,12 @@ export class LiveData {
   /**
    * The registry with the rights of this visitor.
    *
-   * @throws HttpError on a node with a state machine of its own
+   * @throws HttpError on a spare, and on a node with a state machine of its own
    */
   registryOf(visitor: Visitor): PageRegistry {
     const registry = this.#node.registryOf?.(visitor);
     if (registry !== undefined) return registry;
+    if (this.#node.spare !== undefined) throw spareError();
     const text = 'this node has a state machine of its own: no keys, locks or sessions';
     throw new HttpError(404, text);
   }

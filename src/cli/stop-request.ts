@@ -1,0 +1,51 @@
+/** The signals, and the end of the parent process, that ask `serve` to stop. */
+import { ignoresHangUp } from './nohup.ts';
+
+const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
+/** One signal to a process group arrives twice if a parent such as npx forwards it. */
+const SAME_REQUEST_MS = 250;
+
+export interface StopRequest {
+  /** Resolves to the reason to stop: a signal, or the end of the parent process. */
+  readonly asked: Promise<string>;
+  /** Is aborted at the same moment. */
+  readonly signal: AbortSignal;
+  /** Resolves at a second signal. Unless this is called, that signal kills the process. */
+  askedAgain(): Promise<string>;
+  /** Restores the default handling of signals. */
+  end(): void;
+}
+
+export function listenForStop(): StopRequest {
+  const abort = new AbortController();
+  let askedAtMs = Infinity;
+  const stop = (why: string): void => {
+    askedAtMs = Math.min(askedAtMs, performance.now());
+    abort.abort(why);
+  };
+  let resolveAgain: ((why: string) => void) | undefined;
+  const repeated = (why: string): void => {
+    if (performance.now() - askedAtMs > SAME_REQUEST_MS) resolveAgain?.(why);
+  };
+  const disconnected = (): void => stop('its parent is gone');
+  // After `nohup` the end of the terminal is no reason to stop.
+  const hangUp = ignoresHangUp() ? (): void => undefined : stop;
+  for (const signal of SIGNALS) process.once(signal, stop);
+  process.on('SIGHUP', hangUp);
+  if (process.connected) process.once('disconnect', disconnected);
+  return {
+    asked: new Promise((resolve) => {
+      abort.signal.addEventListener('abort', () => resolve(String(abort.signal.reason)));
+    }),
+    signal: abort.signal,
+    askedAgain: () => {
+      for (const signal of SIGNALS) process.on(signal, repeated);
+      return new Promise((resolve) => (resolveAgain = resolve));
+    },
+    end: () => {
+      for (const signal of SIGNALS) process.off(signal, stop).off(signal, repeated);
+      process.off('SIGHUP', hangUp);
+      process.off('disconnect', disconnected);
+    },
+  };
+}

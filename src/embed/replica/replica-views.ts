@@ -1,0 +1,35 @@
+/** What HTTP shows of a replica, with a node and without one. */
+import { NEWEST_LEVEL, type ReplicaStatus } from '../../base/index.ts';
+import type { Check, HttpNode } from '../../http/index.ts';
+
+/** Readiness is always that of the replica, which lasts when the leader is lost. */
+function readinessOf({ waitsFor }: ReplicaStatus): Check[] {
+  return [{ name: 'replica', fault: waitsFor || undefined }];
+}
+
+export function memberView(node: HttpNode, replica: () => ReplicaStatus): HttpNode {
+  // The node's view has getters, which a copy would freeze.
+  return Object.assign(Object.create(node) as HttpNode, {
+    readiness: () => readinessOf(replica()),
+    health: () => [...readinessOf(replica()), ...node.readiness()],
+  });
+}
+
+export function spareView(
+  { metrics, status }: Pick<HttpNode, 'metrics' | 'status'>,
+  replica: () => ReplicaStatus,
+  mayBeClosed: boolean,
+): HttpNode {
+  return {
+    spare: { mayBeClosed },
+    readiness: () => readinessOf(replica()),
+    health: () => [
+      ...readinessOf(replica()),
+      { name: 'leader', fault: status().leader === '' ? 'it knows no leader' : undefined },
+    ],
+    level: () => NEWEST_LEVEL,
+    metrics,
+    status,
+    members: () => Promise.resolve([]),
+  };
+}
