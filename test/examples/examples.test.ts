@@ -23,6 +23,14 @@ const EXAMPLES: Readonly<Record<string, Expectation>> = {
       /^b works alone, with fencing token \d+; still ours: true$/,
     ],
   },
+  replicas: {
+    args: ['3'],
+    lines: [
+      /^3 replicas are ready: voter, /,
+      ...[1, 2, 3].map((i) => new RegExp(`^replaced ${i} of 3: voter, `)),
+      /^sent (\d+) requests, and the service counted \1$/,
+    ],
+  },
   'trace-a-call': {
     args: [],
     lines: ['put', 'closeSession'].flatMap((operation) => [
@@ -209,6 +217,7 @@ const LONG = new Set([
   'fault-injection-state-machine',
   'fault-injection-store',
   'failover-tour',
+  'replicas',
 ]);
 const skipsLong = process.env['HOLDFAST_LONG'] === undefined;
 

@@ -60,12 +60,13 @@ test('no code is thrown that errors.md says is never returned', () => {
 
 const OPTIONS: Readonly<Record<string, readonly string[]>> = {
   'Node options': ['StartOptions', 'RegistryNodeOptions', 'StateMachineNodeOptions'],
+  'Options of replicas': ['DiscoveryOptions'],
   'Settings of a node': ['NodeSettings'],
   'Limits of the cluster': ['RegistryLimits'],
   'Limits for the clients of a node': ['ServiceLimits'],
   'TLS of a node': ['ServerTls'],
   'Registry options': ['RegistryOptions'],
-  'Client options': ['ConnectOptions', 'LoginOptions'],
+  'Client options': ['ConnectOptions', 'DiscoverOptions', 'LoginOptions'],
   'TLS of a client': ['ClientTls'],
   'SQLite store': ['SqliteLogStoreOptions'],
   'LevelDB store': ['LevelLogStoreOptions'],

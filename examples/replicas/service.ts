@@ -1,0 +1,34 @@
+/** A small web service that counts its visits. Every replica runs these same lines. */
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+
+const { LISTEN = '', DIRECTORY = '' } = process.env;
+
+const node = await Holdfast.start({
+  // A file stands in for DNS. In Kubernetes this is 'dns:app-replicas:7400', without `listen`.
+  discover: async () => (await readFile(DIRECTORY, 'utf8')).split('\n'),
+  listen: LISTEN,
+  create: true,
+  store: new MemoryLogStore(),
+  log: (level, line) => level === 'error' && console.error(line),
+});
+
+const server = createServer((request, response) => {
+  response.setHeader('connection', 'close');
+  if (request.url === '/role') {
+    response.end(node.status().replica?.role);
+    return;
+  }
+  node.registry.increment('visits').then(
+    (visits) => response.end(String(visits)),
+    (error: unknown) => response.writeHead(503).end(String(error)),
+  );
+});
+await once(server.listen(0, '127.0.0.1'), 'listening');
+// The orchestrator sends requests from now on, and may stop an older replica.
+process.send?.(server.address()!);
+
+process.once('SIGTERM', () => server.close(() => void node.stop().then(() => process.exit())));
+process.once('disconnect', () => process.exit());

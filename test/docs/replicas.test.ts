@@ -1,0 +1,41 @@
+/** The first program of the page "Replicas" runs its job once, also after a replica has stopped. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { test } from 'node:test';
+import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { inPackage } from './compile.ts';
+import { blocksOf } from './pages.ts';
+
+const APP = 'const app = { close: async () => {} };\n';
+
+test('ten lines give a service a job that runs once', { timeout: 60_000 }, async (context) => {
+  const [jobs = '', server = ''] = blocksOf('docs/replicas.md').map(({ text }) => text);
+  const lines = `${jobs}${server}`.split('\n').filter((line) => /^(?!\/\/)./.test(line));
+  assert.ok(lines.length <= 10);
+  const ports = await freePorts(3);
+  const quick = jobs
+    .replaceAll(/:752(\d)/g, (_, i: string) => `:${ports[Number(i) - 1]}`)
+    .replace("'*/10 * * * * *'", "'* * * * * *'");
+  await inPackage(async (directory) => {
+    writeFileSync(join(directory, 'jobs.mjs'), quick);
+    writeFileSync(join(directory, 'server.mjs'), APP + server);
+    const children = ports.map(() => spawn(process.execPath, ['server.mjs'], { cwd: directory }));
+    context.after(() => children.forEach((child) => child.kill('SIGKILL')));
+    const runs: string[] = [];
+    const outputs = children.map(({ stdout }) => createInterface({ input: stdout }));
+    for (const output of outputs) output.on('line', (line) => runs.push(line));
+    const nextRunner = () =>
+      Promise.race(outputs.map((output, i) => once(output, 'line').then(() => children[i]!)));
+    await nextRunner();
+    const first = await nextRunner();
+    first.kill('SIGTERM');
+    assert.deepEqual(await once(first, 'close'), [0, null]);
+    assert.notEqual(await nextRunner(), first);
+    assert.match(runs[0]!, /^runs report \S+$/);
+    assert.deepEqual(runs, [...new Set(runs)]);
+  });
+});
