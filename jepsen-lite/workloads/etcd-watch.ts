@@ -13,6 +13,8 @@ const QUIET_SHARE = 0.02;
 const KEYS = 3;
 const TTL_S = 2;
 const MAX_PAUSE_MS = 20;
+/** Watches of the quiet prefix stay away so long that they miss changes which are compacted. */
+const MAX_AWAY_MS = 4_000;
 
 /** Numbers the values and the leases of all clients. */
 type Next = () => number;
@@ -110,7 +112,8 @@ async function follow(
   goesOn: () => boolean,
 ): Promise<void> {
   const range = { key: bytesOf(prefix), range_end: bytesOf(`${prefix.slice(0, -1)}0`) };
-  for (let from = 1; goesOn(); await context.pause(MAX_PAUSE_MS)) {
+  const awayMs = prefix === QUIET ? MAX_AWAY_MS : MAX_PAUSE_MS;
+  for (let from = 1; goesOn(); await context.pause(context.random() * awayMs)) {
     const request = { ...range, start_revision: from };
     const response = await context.invoke(
       'watch',

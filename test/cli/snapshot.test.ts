@@ -161,7 +161,7 @@ test('[CLI-124] nodes restored into both stores serve the backup as one new clus
     const list = await runCli(['list', ...endpoints]);
     assert.equal(list.stdout, 'k1\tv1\nk2\tv2\n', list.stderr);
     const lock = await runCli(['lock', 'job', '--try', '--ttl', '1m', ...endpoints]);
-    assert.match(lock.stdout, /token=\d{16}\n/, lock.stderr);
+    assert.match(lock.stdout, /token=\d{13,14}\n/, lock.stderr);
   } finally {
     for (const server of servers) server.kill('SIGTERM');
     await Promise.all(servers.map((server) => server.result));
