@@ -52,6 +52,7 @@ const LONG = [
   'test/embed/return-with-certificates.test.ts',
   'test/embed/save-for-restart.test.ts',
   'test/embed/state-limit.test.ts',
+  'test/embed/thread.test.ts',
   'test/etcd/availability.test.ts',
   'test/etcd/credentials/ends.test.ts',
   'test/etcd/json-mapping.test.ts',

@@ -8,6 +8,8 @@ import { resolveOptions, type ResolvedOptions } from '../server/life/server-opti
 import { startStateMachineNode, type StateMachineNode } from './state-machine-node.ts';
 import { resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
 import { startReplica } from './replica/replica-node.ts';
+import { serveNode } from './thread/serve-thread.ts';
+import { startThreadNode, type ThreadOptions } from './thread/thread-node.ts';
 import type { NodeSettings, StateMachine } from '../node/index.ts';
 
 /** The options of every node. */
@@ -52,6 +54,10 @@ export interface ReplicaOptions
 
 const NOT_FOR_REPLICAS = ['id', 'peers', 'routes', 'environment', 'stateMachine'] as const;
 type NotForReplicas = (typeof NOT_FOR_REPLICAS)[number];
+
+/** The options of a node on its own thread. `registry` goes to `Holdfast.start`. */
+export type ServeThreadOptions =
+  Omit<NodeOptions<undefined>, 'registry' | 'stateMachine'> | Omit<ReplicaOptions, 'registry'>;
 
 /** A node with your own state machine. */
 export interface StateMachineNodeOptions extends StartOptions {
@@ -127,6 +133,12 @@ const REPLICA_NAMES = optionNames<ReplicaOptions>({
   ...ofAll,
   ...ofRegistry,
 });
+const THREAD_NAMES = optionNames<ThreadOptions>({
+  thread: true,
+  registry: true,
+  log: true,
+  signal: true,
+});
 const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
   ...ofStart,
   registry: true,
@@ -140,6 +152,8 @@ const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
  * With `discover` it starts a replica, and resolves when an orchestrator may stop another one. It
  * rejects with `wrong-version` if the cluster uses a level or machine version that this code lacks.
  *
+ * With `thread` the node runs in that Worker: see `Holdfast.serveThread`.
+ *
  * @throws HoldfastError `invalid-argument` for options that break a rule, `address-in-use`,
  * `data-directory`, `data-in-use`, `corrupt-data`, `configuration-mismatch` when peers or the
  * stored membership disagree with the options, `aborted` when `signal` ended the start.
@@ -152,15 +166,56 @@ const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
  * await node.registry.put('config/rate', '100', { ttl: '10m' });
  */
 function start<Machine extends StateMachine | undefined = undefined>(
-  options: NodeOptions<Machine> | ReplicaOptions,
+  options: NodeOptions<Machine> | ReplicaOptions | ThreadOptions,
 ): Promise<NodeWith<Machine>>;
 async function start(
-  options: AnyOptions | ReplicaOptions,
+  options: AnyOptions | ReplicaOptions | ThreadOptions,
 ): Promise<HoldfastNode | StateMachineNode> {
+  if (hasThread(options)) return startThreadNode(options);
   if (isReplica('Holdfast.start', options)) return startReplica(options);
   const named = namedOptions('Holdfast.start', options);
-  if (named.stateMachine === undefined) return startRegistryNode(named);
+  if (named.stateMachine === undefined) return (await startRegistryNode(named)).node;
   return startStateMachineNode(named);
+}
+
+/**
+ * Runs a node in this Worker, so that a blocked event loop of your program does not disturb the
+ * cluster. The node starts when the program gives the Worker to `Holdfast.start`, which also
+ * reports every mistake in these options.
+ *
+ * @throws HoldfastError `invalid-argument` on the main thread, or when it is called twice
+ * @example
+ * // node.js
+ * Holdfast.serveThread({ discover, create: true, store: new FileLogStore({ path }) });
+ * // main.js
+ * const node = await Holdfast.start({ thread: new Worker(new URL('node.js', import.meta.url)) });
+ */
+function serveThread(given: ServeThreadOptions): void {
+  const what = 'Holdfast.serveThread';
+  serveNode(given, async (replaced) => {
+    const options: AnyOptions | ReplicaOptions = { ...given, ...replaced };
+    if (options.registry !== undefined) {
+      throw new HoldfastError('invalid-argument', `${what}: give registry to Holdfast.start`);
+    }
+    if (isReplica(what, options)) {
+      const { handOverMs } = resolveDiscovery(options);
+      return { node: await startReplica(options), handOverMs };
+    }
+    const named = namedOptions(what, options);
+    if (named.stateMachine === undefined) return await startRegistryNode(named);
+    const rule = 'a node on its own thread has the registry. Name state machines in machines';
+    throw new HoldfastError('invalid-argument', `stateMachine: ${rule}`);
+  });
+}
+
+/** Whether the options have `thread`. If so, their names are checked. */
+function hasThread(options: object): options is ThreadOptions {
+  const given: Readonly<Record<string, unknown>> = Object(options);
+  if (given['thread'] === undefined) return false;
+  const other = Object.keys(given).find((name) => !THREAD_NAMES.has(name));
+  if (other === undefined) return true;
+  const rule = 'only registry, log and signal go with it. Give the others to Holdfast.serveThread';
+  throw new HoldfastError('invalid-argument', `${other} with thread: ${rule}`);
 }
 
 /** Whether the options have `discover`. If so, their names are checked. */
@@ -248,7 +303,8 @@ function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
 }
 
 /** Starts nodes in your process: see `Holdfast.start`. */
-export const Holdfast: { readonly start: typeof start; readonly check: typeof check } = {
-  start,
-  check,
-};
+export const Holdfast: {
+  readonly start: typeof start;
+  readonly serveThread: typeof serveThread;
+  readonly check: typeof check;
+} = { start, serveThread, check };

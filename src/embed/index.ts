@@ -4,6 +4,7 @@ export {
   type CheckedOptions,
   type RegistryNodeOptions,
   type ReplicaOptions,
+  type ServeThreadOptions,
   type StartOptions,
   type StateMachineNodeOptions,
 } from './holdfast.ts';
@@ -14,7 +15,8 @@ export type { EtcdImport } from './restore-source.ts';
 export type { CertificateTexts } from '../transport/index.ts';
 export type { HttpOptions } from '../http/index.ts';
 export type { NodeLeadership, LeadershipOptions } from './leaderships.ts';
-export type { LocalDefinition, LocalMachine } from './local-machines.ts';
+export type { EffectLimits, LocalDefinition, LocalMachine, NodeThread } from './local-machines.ts';
 export type { HoldfastNode, StopOptions } from './registry-node.ts';
 export type { DiscoveryOptions } from './replica/options.ts';
+export type { ThreadOptions } from './thread/thread-node.ts';
 export type { QueryOptions, StateMachineNode, StateVerifyOptions } from './state-machine-node.ts';

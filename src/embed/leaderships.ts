@@ -1,7 +1,7 @@
 /** Tells the user's program when this node leads: see `EmbeddedNode.leaderships`. */
 import { setMaxListeners } from 'node:events';
 import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
-import { addAbortListener, removeAbortListener } from '../system/index.ts';
+import { addAbortListener, checkOnRead, removeAbortListener } from '../system/index.ts';
 
 /** One leadership of a node. */
 export interface NodeLeadership {
@@ -40,18 +40,22 @@ export class Leaderships {
     this.#id = id;
   }
 
-  /** The node leads this term from now on; undefined: it does not lead. */
-  changed(term: number | undefined): void {
+  /**
+   * The node leads this term from now on; undefined: it does not lead. `hasEnded` is for a node on
+   * another thread, whose reports may wait for a blocked event loop.
+   */
+  changed(term: number | undefined, hasEnded?: () => boolean): void {
     const before = this.#present;
     this.#present = undefined;
     if (before !== undefined) {
       const text = `${this.#id} no longer leads term ${before.leadership.term}`;
       before.ended.abort(new HoldfastError('not-leader', text));
     }
-    if (term === undefined || this.#isOver) return;
+    if (term === undefined || this.#isOver || hasEnded?.() === true) return;
     const ended = new AbortController();
     // Programs pass the signal to any number of requests.
     setMaxListeners(0, ended.signal);
+    if (hasEnded) checkOnRead(ended.signal, () => hasEnded() && this.changed(undefined));
     this.#present = { leadership: { term, signal: ended.signal }, ended };
     for (const reader of this.#readers) reader.offer(this.#present.leadership);
   }

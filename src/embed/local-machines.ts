@@ -1,4 +1,5 @@
 /** The state machines of users within a node, for calls that only its own process can serve. */
+import type { MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../base/index.ts';
 import type { NamedMachine, RawMachine } from '../client/index.ts';
 import { clearTimeout, setTimeout, systemTimers, type TimerSource } from '../system/index.ts';
@@ -20,6 +21,26 @@ export interface LocalMachine {
   /** Writes a warning about this machine into the node's log. */
   readonly warn: (text: string) => void;
   readonly timers: TimerSource;
+  /** Present if the node runs on another thread. `guest` and `isServed` then know nothing. */
+  readonly thread?: NodeThread | undefined;
+}
+
+/** The options of `effects` that the node's thread enforces. */
+export interface EffectLimits {
+  readonly concurrency: number;
+  readonly timeoutMs: number | undefined;
+  readonly attempts: number;
+}
+
+/** A node on another thread, as the handlers of effects see it. */
+export interface NodeThread {
+  readonly leads: () => boolean;
+  /** Has the node send the effects of a machine to the port. Resolves like `effects`. */
+  readonly handleEffects: (
+    machine: string,
+    port: MessagePort,
+    limits: EffectLimits,
+  ) => Promise<void>;
 }
 
 /** A state machine that nodes call by its name, as `defineStateMachine` returns it. */
@@ -42,6 +63,7 @@ export class LocalMachines {
   readonly #registry: () => HostRegistry;
   readonly #leaderships: Leaderships;
   readonly #warn: (text: string) => void;
+  readonly #thread: NodeThread | undefined;
   readonly #stopping = new AbortController();
   readonly #finishing = new Set<() => Promise<void>>();
   readonly #machines = new Map<string, LocalMachine>();
@@ -50,7 +72,9 @@ export class LocalMachines {
     registry: () => HostRegistry,
     leaderships: Leaderships,
     warn: (text: string) => void,
+    thread?: NodeThread,
   ) {
+    this.#thread = thread;
     this.#warn = warn;
     this.#registry = registry;
     this.#leaderships = leaderships;
@@ -97,6 +121,7 @@ export class LocalMachines {
       },
       warn: (text) => this.#warn(`machine ${name}: ${text}`),
       timers: systemTimers,
+      thread: this.#thread,
       beforeStop: (finish) => {
         this.#finishing.add(finish);
         return () => this.#finishing.delete(finish);

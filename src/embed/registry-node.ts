@@ -107,20 +107,20 @@ export async function openFronts(options: RegistryNodeSetup, log: KeptLog): Prom
   return { tls: renewableTls(options.tls), log, front, etcd };
 }
 
-export async function startRegistryNode(given: RegistryNodeSetup): Promise<HoldfastNode> {
+export async function startRegistryNode(given: RegistryNodeSetup): Promise<ServedRegistry> {
   const tls = renewableTls(given.tls);
   const log = new KeptLog(given);
   const options = { ...given, ...(tls && { tls }) };
   registrySettings(options.registry ?? {});
   const fronts = await openFronts(options, log);
   const { front } = fronts;
-  const { node, server, view } = await serveRegistry(options, fronts).catch((error: unknown) => {
+  const served = await serveRegistry(options, fronts).catch((error: unknown) => {
     front.close();
     throw error;
   });
-  void server.stopped.then(() => front.close());
-  front.started(view);
-  return node;
+  void served.server.stopped.then(() => front.close());
+  front.started(served.view);
+  return served;
 }
 
 /** Starts a node, and lets its clients in. The caller shows `view` over HTTP. */

@@ -1,8 +1,10 @@
 /** The calls of a state machine beside the registry, in the process of a node. */
+import type { MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../base/index.ts';
 import type { RawMachine } from '../client/index.ts';
-import type { LocalMachine } from '../embed/index.ts';
+import type { EffectLimits, LocalMachine } from '../embed/index.ts';
 import type { EffectFailure, ListedEffect } from './effects/effect.ts';
+import { handleForThread, handlingOver, type Handling } from './effects/handler-thread.ts';
 import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
 import { effectSettings, type EffectHandler, type EffectOptions } from './effects/options.ts';
 import { DefinedGuest } from './guest.ts';
@@ -47,18 +49,28 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
   }
 
   async effects(handler: EffectHandler<E>, options: EffectOptions<E> = {}): Promise<void> {
-    const settings = effectSettings(handler, options);
+    const handling = { handler, options, settings: effectSettings(handler, options) };
+    const { thread, beforeStop } = this.#local;
+    const { name = '' } = this.#definition;
+    if (thread === undefined) await this.#handle(handling);
+    else await handleForThread(thread, { name, beforeStop }, handling);
+  }
+
+  /** On the node's own thread: hands the effects to a handler behind the port. */
+  forwardEffects(port: MessagePort, limits: EffectLimits): Promise<void> {
+    return this.#handle(handlingOver(port, limits));
+  }
+
+  async #handle(handling: Handling<E>): Promise<void> {
     this.#guest();
     const { leaderships, beforeStop, warn, isServed, timers } = this.#local;
     await handleOnce(this.#local, {
-      handler,
-      options,
-      settings,
       leaderships,
       beforeStop,
       warn,
       isServed,
       timers,
+      ...handling,
       source: () => this.#guest().stored,
       acknowledge: (ids) => this.acknowledge(ids),
       reportFailures: (failures) => this.#reportFailures(failures),

@@ -49,9 +49,19 @@ export async function judgeProjects(run, directory, tarball) {
     await run(project, 'npx', 'esbuild', 'service.ts', ...settings, `--outfile=${bundle}`);
     await prints(`esbuild, format ${format}`, 'node', bundle);
   }
+  await judgeThread(run, prints, project, join(directory, 'bundles'));
   await run(project, 'npx', 'vitest', 'run', '--globals');
   console.log('projects: works with Vitest');
   const jest = ['node_modules/jest/bin/jest.js', '--testMatch', '**/*.test.mjs'];
   await run(project, 'node', '--experimental-vm-modules', ...jest);
   console.log('projects: works with Jest');
+}
+
+/** A node on its own thread, with a state machine whose effect the program handles. */
+async function judgeThread(run, prints, project, bundles) {
+  await prints('a thread under tsx', 'node_modules/.bin/tsx', 'thread/main.ts', 'tsx.mjs');
+  const settings = ['--bundle', '--platform=node', '--format=esm', '--log-level=error'];
+  const output = [`--outdir=${bundles}`, '--out-extension:.js=.mjs'];
+  await run(project, 'npx', 'esbuild', 'thread/main.ts', 'thread/node.ts', ...settings, ...output);
+  await prints('a thread under esbuild', 'node', join(bundles, 'main.mjs'), 'node.mjs');
 }

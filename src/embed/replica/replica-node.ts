@@ -1,40 +1,30 @@
 /** `Holdfast.start` with `discover`: the same calls in every role. */
 import { hostname } from 'node:os';
 import { HoldfastError } from '../../base/index.ts';
-import { connectWith } from '../../client/connect.ts';
-import type {
-  BackupOptions,
-  CallOptions,
-  HoldfastClient,
-  MemberStatus,
+import {
+  systemClientEnvironment,
+  type BackupOptions,
+  type HoldfastClient,
 } from '../../client/index.ts';
-import type { NewMember, Registry, Verification, VerifyOptions } from '../../client/index.ts';
-import { systemClientEnvironment } from '../../client/index.ts';
 import { pause } from '../../client/time/waiting.ts';
 import { registrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
 import { KeptLog, systemEnvironment } from '../../node/index.ts';
 import type { Environment, LogLevel, NodeStatus } from '../../node/index.ts';
 import { readStoredMember } from '../../replica/index.ts';
-import { membersOf } from '../../server/index.ts';
 import { refuseAborted, startError } from '../../server/life/start-server.ts';
 import { addAbortListener, removeAbortListener } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
+import { ClientNode } from '../client-node.ts';
 import {
   callOptions,
   renewableTls,
   renewCertificates,
   type WaitOptions,
 } from '../embedded-node.ts';
-import type { LeadershipOptions, NodeLeadership } from '../leaderships.ts';
-import { LocalMachines, type LocalDefinition } from '../local-machines.ts';
-import { openFronts, type Fronts, type HoldfastNode, type StopOptions } from '../registry-node.ts';
-import {
-  handOverMs,
-  resolveDiscovery,
-  type ReplicaSetup,
-  type ResolvedDiscovery,
-} from './options.ts';
+import { LocalMachines } from '../local-machines.ts';
+import { openFronts, type Fronts, type HoldfastNode } from '../registry-node.ts';
+import { resolveDiscovery, type ReplicaSetup, type ResolvedDiscovery } from './options.ts';
 import { openAtOwnAddress } from './own-address.ts';
 import { ReplicaProcess } from './replica-process.ts';
 
@@ -88,18 +78,12 @@ function newId(environment: Environment): string {
   return `${name.slice(0, MAX_HOST_CHARS)}-${environment.newId().slice(0, RANDOM_CHARS)}`;
 }
 
-class ReplicaNode implements HoldfastNode {
-  readonly id: string;
-  readonly address: string;
+class ReplicaNode extends ClientNode {
   readonly stopped: Promise<HoldfastError | undefined>;
   readonly #process: ReplicaProcess;
   readonly #fronts: Fronts;
   readonly #discovery: ResolvedDiscovery;
   readonly #setup: ReplicaSetup;
-  readonly #machines: LocalMachines;
-  /** A client over the network, so that sessions outlive changes of role. Set by `becomeReady`. */
-  #client!: HoldfastClient;
-  #finishing: Promise<void> | undefined;
 
   constructor(
     process: ReplicaProcess,
@@ -107,20 +91,21 @@ class ReplicaNode implements HoldfastNode {
     discovery: ResolvedDiscovery,
     setup: ReplicaSetup,
   ) {
-    this.id = process.resolved.id;
-    this.address = process.resolved.address;
+    const { leaderships, resolved } = process;
+    const machines = new LocalMachines(
+      () => process.served?.server.registry ?? process.emptyRegistry,
+      leaderships,
+      (text) => fronts.log.write('warn', text),
+    );
+    const { id, address } = resolved;
+    super({ id, address, leaderships, machines, handOverMs: discovery.handOverMs });
     this.#process = process;
     this.#fronts = fronts;
     this.#discovery = discovery;
     this.#setup = setup;
-    this.#machines = new LocalMachines(
-      () => process.served?.server.registry ?? process.emptyRegistry,
-      process.leaderships,
-      (text) => fronts.log.write('warn', text),
-    );
     this.stopped = process.replica.ended.then(async (why) => {
       await process.close();
-      await this.#finish();
+      await this.finish();
       return why;
     });
   }
@@ -128,37 +113,23 @@ class ReplicaNode implements HoldfastNode {
   async becomeReady(): Promise<void> {
     const { replica, resolved } = this.#process;
     await replica.ready;
-    if (this.#finishing !== undefined) throw new HoldfastError('stopped', 'it was stopped');
-    this.#client = connectWith({
-      endpoints: [],
-      discovery: () => {
-        const members = replica.members.map(({ address }) => address);
-        return Promise.resolve([...new Set([this.address, ...members])]);
-      },
+    if (this.isFinishing) throw new HoldfastError('stopped', 'it was stopped');
+    const client = this.connect(() => replica.members, {
       clusterName: resolved.clusterName,
       clusterId: replica.clusterId,
       tls: this.#fronts.tls,
-      login: {},
       registry: registrySettings(this.#setup.registry ?? {}),
     });
-    await this.#checkAccess();
+    await this.#checkAccess(client);
   }
 
   /** Without certificates the replica's own registry is a guest, and anybody can join. */
-  async #checkAccess(): Promise<void> {
+  async #checkAccess(client: HoldfastClient): Promise<void> {
     if (this.#fronts.tls?.ca !== undefined) return;
-    const statuses = await this.#client.status();
+    const statuses = await client.status();
     if (!statuses.some(({ status }) => status?.open !== undefined)) return;
     const rule = 'access to this cluster is closed, so its replicas need a shared certificate';
     throw new HoldfastError('configuration-mismatch', `${rule}: give all of them tls with ca`);
-  }
-
-  get registry(): Registry {
-    return this.#client.registry;
-  }
-
-  machine<Calls>(definition: LocalDefinition<Calls>): Calls {
-    return this.#client.machine(this.#machines.withLocal(definition));
   }
 
   status(): NodeStatus {
@@ -181,52 +152,8 @@ class ReplicaNode implements HoldfastNode {
     this.#fronts.log.write(level, line);
   }
 
-  members(): readonly MemberStatus[] {
-    return membersOf(this.status());
-  }
-
-  addMember(member: NewMember, options?: WaitOptions): Promise<void> {
-    return this.#client.addMember(member, options);
-  }
-
-  promote(id: string, options?: WaitOptions): Promise<void> {
-    return this.#client.promote(id, options);
-  }
-
-  demote(id: string, options?: WaitOptions): Promise<void> {
-    return this.#client.demote(id, options);
-  }
-
-  removeMember(id: string, options?: WaitOptions): Promise<void> {
-    return this.#client.removeMember(id, options);
-  }
-
-  raiseLevel(options?: WaitOptions): Promise<void> {
-    return this.#client.raiseLevel(options);
-  }
-
-  transfer(to?: string, options?: WaitOptions): Promise<void> {
-    return this.#client.transfer(to, options);
-  }
-
-  backup(options?: BackupOptions): AsyncIterable<Uint8Array> {
-    return (this.#process.served?.node ?? this.#client).backup(options);
-  }
-
-  verify(options?: VerifyOptions): Promise<Verification> {
-    return this.#client.verify(options);
-  }
-
-  quarantine(id: string, options?: CallOptions): Promise<void> {
-    return this.#client.quarantine(id, options);
-  }
-
-  endQuarantine(id: string, options?: CallOptions): Promise<void> {
-    return this.#client.endQuarantine(id, options);
-  }
-
-  reinstall(id: string, options?: CallOptions): Promise<void> {
-    return this.#client.reinstall(id, options);
+  override backup(options?: BackupOptions): AsyncIterable<Uint8Array> {
+    return (this.#process.served?.node ?? this.client).backup(options);
   }
 
   async waitForLeader(options?: WaitOptions): Promise<string> {
@@ -244,10 +171,6 @@ class ReplicaNode implements HoldfastNode {
     }
   }
 
-  leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership> {
-    return this.#process.leaderships.read(options);
-  }
-
   async saveSnapshot(): Promise<number> {
     const node = this.#process.served?.node;
     if (node !== undefined) return await node.saveSnapshot();
@@ -262,28 +185,7 @@ class ReplicaNode implements HoldfastNode {
     renewCertificates(this.#fronts.tls, tls, this);
   }
 
-  async stop(options?: StopOptions): Promise<void> {
-    const given = options?.handOver;
-    const forMs = given === undefined ? this.#discovery.handOverMs : handOverMs(given);
-    const untilMs = systemClientEnvironment.now() + forMs;
-    await this.#finish();
-    // The orchestrator's grace period has begun with this call.
-    this.#process.replica.leave(Math.max(0, Math.ceil(untilMs - systemClientEnvironment.now())));
-    await this.stopped;
-  }
-
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.stop();
-  }
-
-  /** Finishes the effects that run, and gives the locks back. */
-  #finish(): Promise<void> {
-    this.#finishing ??= (async (): Promise<void> => {
-      const effects = this.#machines.stop();
-      if (effects !== undefined) await effects;
-      this.#process.leaderships.end();
-      await (this.#client as HoldfastClient | undefined)?.close();
-    })();
-    return this.#finishing;
+  protected leave(handOverMs: number): void {
+    this.#process.replica.leave(handOverMs);
   }
 }

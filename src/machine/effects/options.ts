@@ -2,6 +2,7 @@
 import { HoldfastError, optionNames, refuseUnknownOptions } from '../../base/index.ts';
 import type { Duration } from '../../client/index.ts';
 import { parseDuration } from '../../client/values/arguments.ts';
+import type { EffectLimits } from '../../embed/index.ts';
 import { callGuarded, MAX_TIMER_MS } from '../../system/index.ts';
 import type { PendingEffect } from './effect.ts';
 
@@ -46,11 +47,9 @@ export interface EffectOptions<E> {
 }
 
 /** The options with their defaults. */
-export interface EffectSettings {
-  readonly concurrency: number;
-  readonly timeoutMs: number | undefined;
-  readonly attempts: number;
-  readonly retryDelayMs: (attempts: number) => number;
+export interface EffectSettings extends EffectLimits {
+  /** Returns a promise if the user's function is on another thread. */
+  readonly retryDelayMs: (attempts: number) => number | Promise<number>;
 }
 
 const NAMES = optionNames<EffectOptions<unknown>>({

@@ -210,7 +210,9 @@ export class EffectRunner<E> {
     if (isLast || source.noteOf(pending.id) !== undefined) {
       failed?.add(pending.id, { id: pending.id, attempts, error, isLast });
     }
-    this.#queueLater(job, isLast ? REPORT_AGAIN_MS : settings.retryDelayMs(attempts));
+    const delayMs = isLast ? REPORT_AGAIN_MS : settings.retryDelayMs(attempts);
+    if (typeof delayMs === 'number') this.#queueLater(job, delayMs);
+    else void delayMs.then((ms) => this.#queueLater(job, ms));
   }
 
   #queueLater(job: Job<E>, ms: number): void {
@@ -230,7 +232,7 @@ export class EffectRunner<E> {
   }
 }
 
-function warnOfThird(error: unknown, { id, attempt }: EffectCall<unknown>): void {
+export function warnOfThird(error: unknown, { id, attempt }: EffectCall<unknown>): void {
   if (attempt !== WARNED_ATTEMPT) return;
   process.emitWarning(
     `the handler of effect ${id} has thrown ${attempt} times: ` +

@@ -1,0 +1,157 @@
+/** What replicas and nodes on their own thread share: the program reaches them by a client. */
+import type { HoldfastError } from '../base/index.ts';
+import { connectWith } from '../client/connect.ts';
+import { systemClientEnvironment } from '../client/index.ts';
+import type { BackupOptions, CallOptions, HoldfastClient, MemberStatus } from '../client/index.ts';
+import type { NewMember, Registry, Verification, VerifyOptions } from '../client/index.ts';
+import type { ConnectSettings } from '../client/values/settings.ts';
+import type { Metric } from '../metrics/index.ts';
+import type { LogLevel, NodeStatus } from '../node/index.ts';
+import { membersOf } from '../server/index.ts';
+import type { CertificateTexts } from '../transport/index.ts';
+import type { WaitOptions } from './embedded-node.ts';
+import type { LeadershipOptions, Leaderships, NodeLeadership } from './leaderships.ts';
+import type { LocalDefinition, LocalMachines } from './local-machines.ts';
+import type { HoldfastNode, StopOptions } from './registry-node.ts';
+import { handOverMs } from './replica/options.ts';
+
+export type NodeClient = Omit<HoldfastClient, 'status' | 'members' | keyof AsyncDisposable>;
+
+interface ClientNodeParts {
+  readonly id: string;
+  readonly address: string;
+  readonly leaderships: Leaderships;
+  readonly machines: LocalMachines;
+  /** The default of `stop`. */
+  readonly handOverMs: number;
+}
+
+export abstract class ClientNode implements HoldfastNode {
+  readonly id: string;
+  readonly address: string;
+  abstract readonly stopped: Promise<HoldfastError | undefined>;
+  abstract readonly certificateExpiresAt: number | undefined;
+  abstract logLevel: LogLevel;
+  /** It is set before the program gets the node. */
+  protected client!: NodeClient;
+  readonly #parts: ClientNodeParts;
+  #finishing: Promise<void> | undefined;
+
+  constructor(parts: ClientNodeParts) {
+    this.id = parts.id;
+    this.address = parts.address;
+    this.#parts = parts;
+  }
+
+  abstract status(): NodeStatus;
+  abstract metrics(): readonly Metric[];
+  abstract log(level: LogLevel, line: string): void;
+  abstract waitForLeader(options?: WaitOptions): Promise<string>;
+  abstract saveSnapshot(): Promise<number>;
+  abstract renewCertificates(tls: CertificateTexts): void;
+  /** Stops the node itself, after which `stopped` resolves. */
+  protected abstract leave(handOverMs: number): void;
+
+  get registry(): Registry {
+    return this.client.registry;
+  }
+
+  machine<Calls>(definition: LocalDefinition<Calls>): Calls {
+    return this.client.machine(this.#parts.machines.withLocal(definition));
+  }
+
+  members(): readonly MemberStatus[] {
+    return membersOf(this.status());
+  }
+
+  addMember(member: NewMember, options?: WaitOptions): Promise<void> {
+    return this.client.addMember(member, options);
+  }
+
+  promote(id: string, options?: WaitOptions): Promise<void> {
+    return this.client.promote(id, options);
+  }
+
+  demote(id: string, options?: WaitOptions): Promise<void> {
+    return this.client.demote(id, options);
+  }
+
+  removeMember(id: string, options?: WaitOptions): Promise<void> {
+    return this.client.removeMember(id, options);
+  }
+
+  raiseLevel(options?: WaitOptions): Promise<void> {
+    return this.client.raiseLevel(options);
+  }
+
+  transfer(to?: string, options?: WaitOptions): Promise<void> {
+    return this.client.transfer(to, options);
+  }
+
+  backup(options?: BackupOptions): AsyncIterable<Uint8Array> {
+    return this.client.backup(options);
+  }
+
+  verify(options?: VerifyOptions): Promise<Verification> {
+    return this.client.verify(options);
+  }
+
+  quarantine(id: string, options?: CallOptions): Promise<void> {
+    return this.client.quarantine(id, options);
+  }
+
+  endQuarantine(id: string, options?: CallOptions): Promise<void> {
+    return this.client.endQuarantine(id, options);
+  }
+
+  reinstall(id: string, options?: CallOptions): Promise<void> {
+    return this.client.reinstall(id, options);
+  }
+
+  leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership> {
+    return this.#parts.leaderships.read(options);
+  }
+
+  async stop(options?: StopOptions): Promise<void> {
+    const given = options?.handOver;
+    const forMs = given === undefined ? this.#parts.handOverMs : handOverMs(given);
+    const untilMs = systemClientEnvironment.now() + forMs;
+    await this.finish();
+    // The orchestrator's grace period has begun with this call.
+    this.leave(Math.max(0, Math.ceil(untilMs - systemClientEnvironment.now())));
+    await this.stopped;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  /** Gives a replica a client over the network, so that sessions outlive changes of its role. */
+  protected connect(
+    members: () => readonly { readonly address: string }[],
+    settings: Omit<ConnectSettings, 'endpoints' | 'discovery' | 'login'>,
+  ): HoldfastClient {
+    const discovery = (): Promise<string[]> => {
+      const addresses = members().map(({ address }) => address);
+      return Promise.resolve([...new Set([this.address, ...addresses])]);
+    };
+    const client = connectWith({ ...settings, endpoints: [], discovery, login: {} });
+    this.client = client;
+    return client;
+  }
+
+  protected get isFinishing(): boolean {
+    return this.#finishing !== undefined;
+  }
+
+  /** Finishes the effects that run, and gives the locks back. */
+  protected finish(): Promise<void> {
+    this.#finishing ??= (async (): Promise<void> => {
+      const effects = this.#parts.machines.stop();
+      if (effects !== undefined) await effects;
+      this.#parts.leaderships.end();
+      await (this.client as NodeClient | undefined)?.close();
+    })();
+    return this.#finishing;
+  }
+}

@@ -1,0 +1,85 @@
+/** What the program's thread and the node's thread ask of each other. */
+import type { MessagePort } from 'node:worker_threads';
+import type { Metric } from '../../metrics/index.ts';
+import type { LogLevel, NodeStatus } from '../../node/index.ts';
+import type { CertificateTexts } from '../../transport/index.ts';
+import type { LoginKeys } from '../../wire/index.ts';
+import type { EmbeddedNode } from '../embedded-node.ts';
+import type { EffectLimits } from '../local-machines.ts';
+import type { SentError } from './port-calls.ts';
+
+export const HELLO = 'holdfast:thread';
+
+/** The only message on the Worker's own port. */
+export interface Hello {
+  readonly type: typeof HELLO;
+  /** Carries `NodeCalls` and `ProgramCalls`. */
+  readonly calls: MessagePort;
+  /** Carries `NodeReads`. */
+  readonly reads: MessagePort;
+  /** Shared memory: the number of responses on `reads`. */
+  readonly responses: Int32Array;
+  /** Shared memory: the number of the node's present leadership, from 1; 0 without one. */
+  readonly leadership: Int32Array;
+  /** Whether the program takes the lines of the log. */
+  readonly hasLog: boolean;
+}
+
+/** What the program's client needs to know of a node that has started. */
+export interface StartedNode {
+  readonly id: string;
+  readonly address: string;
+  readonly status: NodeStatus;
+  readonly clusterName: string;
+  readonly tls: (CertificateTexts & { readonly serverName?: string }) | undefined;
+  /** The option `handOver` of a replica; undefined for a node with fixed peers. */
+  readonly handOverMs: number | undefined;
+}
+
+/** The methods of the node that the program calls as they are. */
+export type NodeMethods = Pick<
+  EmbeddedNode,
+  | 'addMember'
+  | 'promote'
+  | 'demote'
+  | 'removeMember'
+  | 'raiseLevel'
+  | 'transfer'
+  | 'waitForLeader'
+  | 'saveSnapshot'
+  | 'log'
+>;
+
+/** Served by the node's thread. */
+export interface NodeCalls {
+  start(): Promise<StartedNode>;
+  abortStart(): void;
+  /** Reports leaderships until the node has ended. Resolves to the error that stopped it. */
+  run(): Promise<SentError | undefined>;
+  invoke(method: keyof NodeMethods, ...args: unknown[]): unknown;
+  openChannel(port: MessagePort): void;
+  /** See `HandlerThread.handleEffects`. */
+  handleEffects(machine: string, port: MessagePort, limits: EffectLimits): Promise<void>;
+  stop(handOverMs: number): Promise<void>;
+}
+
+/** Served by the node's thread while the program's thread is blocked. */
+export interface NodeReads {
+  status(): NodeStatus;
+  metrics(): readonly Metric[];
+  logLevel(): LogLevel;
+  certificateExpiresAt(): number | undefined;
+  nodeKeys(): LoginKeys | undefined;
+  setLogLevel(level: LogLevel): void;
+  renewCertificates(tls: CertificateTexts): void;
+}
+
+/** Served by the program's thread. */
+export interface ProgramCalls {
+  /** The Worker has called `serveThread`. */
+  serving(): void;
+  log(level: LogLevel, line: string): void;
+  /** `term` is undefined when the leadership with this number has ended. */
+  leadership(term: number | undefined, number: number): void;
+  ping(): void;
+}

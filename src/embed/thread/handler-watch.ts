@@ -1,0 +1,49 @@
+/** Hands leadership over when the thread with the handlers of effects no longer responds. */
+import { machineClock, systemTimers } from '../../system/index.ts';
+import type { EmbeddedNode } from '../embedded-node.ts';
+
+const LOOK_MS = 500;
+/** Effects wait through a shorter stall, which costs less than a change of the leader. */
+const SILENT_MS = 5_000;
+/** Identical replicas often stall together, and must not pass leadership around. */
+const AGAIN_MS = 10_000;
+
+export class HandlerWatch {
+  readonly #node: EmbeddedNode;
+  readonly #ping: () => Promise<void>;
+  /** When the ping without a response was sent. */
+  #pingedAtMs: number | undefined;
+  #transferredAtMs = -Infinity;
+
+  constructor(node: EmbeddedNode, ping: () => Promise<void>) {
+    this.#node = node;
+    this.#ping = ping;
+  }
+
+  /** Watches for as long as the program handles the effects of one machine. */
+  async during(handling: Promise<void>): Promise<void> {
+    const look = (): void => {
+      cancel = systemTimers.setTimer(LOOK_MS, look);
+      this.#look(machineClock.now());
+    };
+    let cancel = systemTimers.setTimer(LOOK_MS, look);
+    await handling.finally(() => cancel());
+  }
+
+  #look(nowMs: number): void {
+    if (this.#pingedAtMs === undefined) {
+      this.#pingedAtMs = nowMs;
+      const responded = (): void => (this.#pingedAtMs = undefined);
+      this.#ping().then(responded, responded);
+      return;
+    }
+    if (nowMs - this.#pingedAtMs < SILENT_MS || nowMs - this.#transferredAtMs < AGAIN_MS) return;
+    const { role, membership } = this.#node.status();
+    if (role !== 'leader' || membership?.voters.length === 1) return;
+    this.#transferredAtMs = nowMs;
+    const what = `the event loop of the program has been blocked for ${SILENT_MS} ms`;
+    this.#node.log('warn', `${what}, so it handles no effects: handing leadership over`);
+    // After a failure the next attempt follows.
+    this.#node.transfer().catch(() => undefined);
+  }
+}

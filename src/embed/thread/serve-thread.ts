@@ -1,0 +1,141 @@
+/** `Holdfast.serveThread`: runs the node in a Worker, for the program on the other side. */
+import { parentPort, type MessagePort } from 'node:worker_threads';
+import { HoldfastError } from '../../base/index.ts';
+import type { LogLevel } from '../../node/index.ts';
+import type { RunningServer } from '../../server/index.ts';
+import { callGuarded } from '../../system/index.ts';
+import type { EffectLimits, LocalDefinition } from '../local-machines.ts';
+import type { HoldfastNode, RegistryNodeSetup } from '../registry-node.ts';
+import { HELLO, type Hello, type NodeCalls, type NodeMethods } from './contract.ts';
+import type { NodeReads, ProgramCalls, StartedNode } from './contract.ts';
+import { HandlerWatch } from './handler-watch.ts';
+import { PortCalls, sentError, type SentError } from './port-calls.ts';
+import { serveChannel } from './port-channel.ts';
+
+type Options = Pick<RegistryNodeSetup, 'log' | 'signal' | 'tls' | 'clusterName' | 'machines'>;
+
+/** A replica has `handOverMs`, and a node with fixed peers has `server`. */
+export interface ServedNode {
+  readonly node: HoldfastNode;
+  readonly server?: RunningServer;
+  readonly handOverMs?: number;
+}
+
+/** Starts the node with the user's options, of which `replaced` replaces some. */
+type Start = (replaced: Pick<Options, 'log' | 'signal'>) => Promise<ServedNode>;
+
+/** The calls of a state machine have this, beside their public ones. */
+interface ForwardsEffects {
+  forwardEffects(port: MessagePort, limits: EffectLimits): Promise<void>;
+}
+
+let isServing = false;
+
+export function serveNode(options: Options, start: Start): void {
+  const port = parentPort;
+  if (port === null || isServing) {
+    const rule = 'call it once, in the file of the Worker that Holdfast.start gets as `thread`';
+    throw new HoldfastError('invalid-argument', `Holdfast.serveThread: ${rule}`);
+  }
+  isServing = true;
+  const take = (message: Hello | undefined): void => {
+    if (message?.type !== HELLO) return;
+    // The Worker ends by itself once the program has closed the ports of the hello.
+    port.off('message', take);
+    new NodeHost(message, options, start).announce();
+  };
+  port.on('message', take);
+}
+
+class NodeHost implements NodeCalls {
+  readonly #hello: Hello;
+  readonly #options: Options;
+  readonly #start: Start;
+  readonly #program: PortCalls<ProgramCalls>;
+  readonly #aborted = new AbortController();
+  /** The program calls nothing but `abortStart` before `start` has set these. */
+  #served!: ServedNode;
+  #handlers!: HandlerWatch;
+
+  constructor(hello: Hello, options: Options, start: Start) {
+    this.#hello = hello;
+    this.#options = options;
+    this.#start = start;
+    this.#program = new PortCalls(hello.calls, this);
+  }
+
+  announce(): void {
+    this.#program.notify('serving');
+  }
+
+  async start(): Promise<StartedNode> {
+    const { log: own, signal: given, tls, clusterName = '' } = { ...this.#options };
+    const log = (level: LogLevel, line: string): void => {
+      this.#program.notify('log', level, line);
+      callGuarded('`log`', () => own?.(level, line));
+    };
+    const signal = AbortSignal.any([this.#aborted.signal, ...(given ? [given] : [])]);
+    this.#served = await this.#start({ signal, ...(this.#hello.hasLog && { log }) });
+    const { node, handOverMs } = this.#served;
+    this.#handlers = new HandlerWatch(node, () => this.#program.call('ping'));
+    void new PortCalls(this.#hello.reads, readsOf(this.#served), this.#hello.responses);
+    const { id, address } = node;
+    return { id, address, status: node.status(), clusterName, tls, handOverMs };
+  }
+
+  abortStart(): void {
+    this.#aborted.abort();
+  }
+
+  async run(): Promise<SentError | undefined> {
+    const { node } = this.#served;
+    let number = 0;
+    const report = (term: number | undefined): void => {
+      Atomics.store(this.#hello.leadership, 0, term === undefined ? 0 : ++number);
+      this.#program.notify('leadership', term, number);
+    };
+    for await (const { term, signal } of node.leaderships()) {
+      if (signal.aborted) continue;
+      report(term);
+      signal.addEventListener('abort', () => report(undefined));
+    }
+    const why = await node.stopped;
+    return why && sentError(why);
+  }
+
+  invoke(method: keyof NodeMethods, ...args: unknown[]): unknown {
+    const { node } = this.#served;
+    return Reflect.apply(node[method], node, args);
+  }
+
+  openChannel(port: MessagePort): void {
+    serveChannel(port, this.#served.server!.service.openChannel);
+  }
+
+  async handleEffects(name: string, port: MessagePort, limits: EffectLimits): Promise<void> {
+    const { machines = {} } = this.#options;
+    if (!Object.hasOwn(machines, name)) {
+      const remedy = 'give `Holdfast.serveThread` its definition in `machines`';
+      throw new HoldfastError('invalid-argument', `the node has no machine ${name}: ${remedy}`);
+    }
+    const definition = machines[name] as unknown as LocalDefinition<ForwardsEffects>;
+    const machine = this.#served.node.machine(definition);
+    await this.#handlers.during(machine.forwardEffects(port, limits));
+  }
+
+  stop(handOverMs: number): Promise<void> {
+    return this.#served.node.stop({ handOver: handOverMs });
+  }
+}
+
+function readsOf({ node, server }: ServedNode): NodeReads {
+  return {
+    status: () => node.status(),
+    metrics: () => node.metrics(),
+    logLevel: () => node.logLevel,
+    certificateExpiresAt: () => node.certificateExpiresAt,
+    nodeKeys: () => server?.service.nodeKeys,
+    setLogLevel: (level) => void (node.logLevel = level),
+    renewCertificates: (tls) => node.renewCertificates(tls),
+  };
+}

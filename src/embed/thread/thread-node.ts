@@ -1,0 +1,167 @@
+/** `Holdfast.start` with `thread`: the calls of a node that runs in a Worker. */
+import type { Worker } from 'node:worker_threads';
+import type { HoldfastError } from '../../base/index.ts';
+import { embeddedRegistry, type EmbeddedParts } from '../../client/embedded.ts';
+import { systemClientEnvironment, type RegistryOptions } from '../../client/index.ts';
+import { registrySettings, type RegistrySettings } from '../../client/values/settings.ts';
+import type { Metric } from '../../metrics/index.ts';
+import { KeptLog, type LogLevel, type NodeStatus } from '../../node/index.ts';
+import { refuseAborted } from '../../server/life/start-server.ts';
+import { refuseFakeTimers } from '../../system/index.ts';
+import type { CertificateTexts } from '../../transport/index.ts';
+import { ClientNode, type NodeClient } from '../client-node.ts';
+import type { WaitOptions } from '../embedded-node.ts';
+import { Leaderships } from '../leaderships.ts';
+import { LocalMachines } from '../local-machines.ts';
+import type { HoldfastNode } from '../registry-node.ts';
+import type { NodeMethods, StartedNode } from './contract.ts';
+import { channelsOverPorts } from './port-channel.ts';
+import { WorkerLink } from './worker-link.ts';
+
+/** A node on a thread of its own. All its other options go to `Holdfast.serveThread`. */
+export interface ThreadOptions {
+  /** A new Worker whose file calls `Holdfast.serveThread`. */
+  readonly thread: Worker;
+  /** Options for the node's `registry`. */
+  readonly registry?: RegistryOptions;
+  /** Receives the lines of the node's log. Absent: warnings and errors go to standard error. */
+  readonly log?: (level: LogLevel, line: string) => void;
+  /** Ends a start that still waits. */
+  readonly signal?: AbortSignal;
+}
+
+/** The state of the machines is on the other thread. */
+const NO_MACHINES = { machineOf: () => undefined, serves: () => false };
+
+export async function startThreadNode(options: ThreadOptions): Promise<HoldfastNode> {
+  const { thread, log, signal } = options;
+  refuseFakeTimers();
+  const settings = registrySettings(options.registry ?? {});
+  // The node's own log decides which lines are written.
+  const lines = new KeptLog({ ...(log && { log }), logLevel: 'debug' });
+  const link = new WorkerLink(thread, lines, log !== undefined);
+  const node = new ThreadNode(link, await link.start(signal), settings);
+  if (signal?.aborted === true) await node.stop();
+  refuseAborted(signal);
+  return node;
+}
+
+class ThreadNode extends ClientNode {
+  readonly stopped: Promise<HoldfastError | undefined>;
+  readonly #link: WorkerLink;
+  /** The client reads these for each connection, so a renewal changes them in place. */
+  readonly #tls: StartedNode['tls'];
+
+  constructor(link: WorkerLink, started: StartedNode, settings: RegistrySettings) {
+    const { id, address, handOverMs, tls, clusterName } = started;
+    const leaderships = new Leaderships(id);
+    const machines = new LocalMachines(
+      () => NO_MACHINES,
+      leaderships,
+      (text) => this.log('warn', text),
+      {
+        leads: () => link.leads,
+        handleEffects: (...args) => link.calls.call('handleEffects', ...args),
+      },
+    );
+    super({ id, address, leaderships, machines, handOverMs: handOverMs ?? 0 });
+    this.#link = link;
+    this.#tls = tls;
+    let parts: EmbeddedParts | undefined;
+    if (handOverMs === undefined) {
+      // As on one thread, the registry then has all rights, whatever the certificates are.
+      parts = embeddedRegistry({
+        openChannel: channelsOverPorts((port) => link.calls.notify('openChannel', port)),
+        nodeKeys: () => link.read('nodeKeys'),
+        environment: systemClientEnvironment,
+        nodeId: id,
+        clusterName,
+        settings,
+        tls,
+      });
+      this.client = this.#clientOf(parts);
+    } else {
+      const { clusterId } = started.status;
+      this.connect(() => this.members(), { clusterName, clusterId, tls, registry: settings });
+    }
+    this.stopped = link.run(leaderships).then(async (why) => {
+      if (why !== undefined) parts?.nodeFailed(why.message);
+      leaderships.end();
+      await this.finish();
+      return why;
+    });
+  }
+
+  status(): NodeStatus {
+    const status = this.#link.read('status')!;
+    if (!this.#link.isClosed) return status;
+    return {
+      ...status,
+      role: 'stopped',
+      ready: false,
+      leader: undefined,
+      leaderAddress: undefined,
+    };
+  }
+
+  metrics(): readonly Metric[] {
+    return this.#link.read('metrics') ?? [];
+  }
+
+  get logLevel(): LogLevel {
+    return this.#link.read('logLevel') ?? 'info';
+  }
+
+  set logLevel(level: LogLevel) {
+    this.#link.change('setLogLevel', level);
+  }
+
+  log(level: LogLevel, line: string): void {
+    this.#link.calls.notify('invoke', 'log', level, line);
+  }
+
+  waitForLeader(options?: WaitOptions): Promise<string> {
+    return this.#method('waitForLeader')(options);
+  }
+
+  saveSnapshot(): Promise<number> {
+    return this.#method('saveSnapshot')();
+  }
+
+  get certificateExpiresAt(): number | undefined {
+    return this.#link.read('certificateExpiresAt');
+  }
+
+  renewCertificates(tls: CertificateTexts): void {
+    this.#link.change('renewCertificates', tls);
+    Object.assign(this.#tls!, tls, { ca: tls.ca ?? this.#tls!.ca });
+  }
+
+  protected leave(handOverMs: number): void {
+    this.#link.calls.notify('stop', handOverMs);
+  }
+
+  #method<Name extends keyof NodeMethods>(name: Name): NodeMethods[Name] {
+    const invoke = (...args: unknown[]): unknown => this.#link.calls.call('invoke', name, ...args);
+    return invoke as NodeMethods[Name];
+  }
+
+  #clientOf({ registry, replicas, backup }: EmbeddedParts): NodeClient {
+    return {
+      registry,
+      backup,
+      machine: (definition) => registry.machine(definition),
+      close: () => registry.close(),
+      verify: (options) => replicas.verify(options),
+      quarantine: (id, options) => replicas.quarantine(id, options),
+      endQuarantine: (id, options) => replicas.endQuarantine(id, options),
+      reinstall: (id, options) => replicas.reinstall(id, options),
+      addMember: this.#method('addMember'),
+      promote: this.#method('promote'),
+      demote: this.#method('demote'),
+      removeMember: this.#method('removeMember'),
+      raiseLevel: this.#method('raiseLevel'),
+      transfer: this.#method('transfer'),
+    };
+  }
+}

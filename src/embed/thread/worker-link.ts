@@ -1,0 +1,161 @@
+/** The program's side of the Worker: its start, its end, and the calls in between. */
+import { MessageChannel, Worker } from 'node:worker_threads';
+import { HoldfastError, messageOf } from '../../base/index.ts';
+import type { KeptLog } from '../../node/index.ts';
+import { startError } from '../../server/life/start-server.ts';
+import { addAbortListener, removeAbortListener, systemTimers } from '../../system/index.ts';
+import type { Leaderships } from '../leaderships.ts';
+import { HELLO, type Hello, type NodeCalls, type NodeReads } from './contract.ts';
+import type { ProgramCalls, StartedNode } from './contract.ts';
+import { BlockingCalls, PortCalls, receivedError, threadEnded } from './port-calls.ts';
+
+/** A node that is busy for longer, as with a slow `apply`, must not block the program, too. */
+const READ_MS = 250;
+const CHANGE_MS = 10_000;
+const SERVING_MS = 10_000;
+const SERVE = 'The file of the Worker must call Holdfast.serveThread';
+
+type Change = 'setLogLevel' | 'renewCertificates';
+type Read = Exclude<keyof NodeReads, Change>;
+type Values = { [Name in Read]?: ReturnType<NodeReads[Name]> };
+
+/** A Worker serves one start. */
+const used = new WeakSet<Worker>();
+
+export class WorkerLink {
+  readonly calls: PortCalls<NodeCalls>;
+  readonly #worker: Worker;
+  readonly #log: KeptLog;
+  readonly #reads: BlockingCalls<NodeReads>;
+  readonly #leadership = sharedNumber();
+  /** Resolves to the reason when the Worker has exited. */
+  readonly #exited: Promise<HoldfastError>;
+  readonly #last: Values = {};
+  #leaderships: Leaderships | undefined;
+  #isServing = false;
+  #isClosed = false;
+
+  /** @throws HoldfastError `invalid-argument` */
+  constructor(worker: Worker, log: KeptLog, hasLog: boolean) {
+    if (!(worker instanceof Worker) || worker.threadId < 0 || used.has(worker)) {
+      const rule = "a new Worker is expected, like new Worker(new URL('node.js', import.meta.url))";
+      throw new HoldfastError('invalid-argument', `thread: ${rule}. ${SERVE}`);
+    }
+    used.add(worker);
+    this.#worker = worker;
+    this.#log = log;
+    const [calls, reads, responses] = [new MessageChannel(), new MessageChannel(), sharedNumber()];
+    this.calls = new PortCalls(calls.port1, this.#programCalls());
+    this.#reads = new BlockingCalls(reads.port1, responses);
+    this.#exited = new Promise((resolve) => {
+      let cause: unknown;
+      worker.once('error', (error) => (cause = error));
+      worker.once('exit', (code) => {
+        this.calls.close();
+        resolve(this.#exitError(code, cause));
+      });
+    });
+    const ports = { calls: calls.port2, reads: reads.port2 };
+    const hello: Hello = { type: HELLO, ...ports, responses, leadership: this.#leadership, hasLog };
+    worker.postMessage(hello, Object.values(ports));
+  }
+
+  /** Whether the node leads at this moment, whatever messages still wait for this thread. */
+  get leads(): boolean {
+    return Atomics.load(this.#leadership, 0) !== 0;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed || this.calls.isClosed;
+  }
+
+  async start(signal: AbortSignal | undefined): Promise<StartedNode> {
+    const abort = (): void => {
+      if (this.#isServing) this.calls.notify('abortStart');
+      else void this.#worker.terminate();
+    };
+    const cancel = systemTimers.setTimer(SERVING_MS, () => {
+      if (!this.#isServing) this.#log.write('warn', `the thread serves no node yet. ${SERVE}`);
+    });
+    addAbortListener(signal, abort);
+    try {
+      if (signal?.aborted === true) abort();
+      const started = await this.calls.call('start');
+      this.#last.status = started.status;
+      return started;
+    } catch (error) {
+      const why = this.calls.isClosed ? await this.#exited : error;
+      this.#close();
+      throw startError(why, signal);
+    } finally {
+      cancel();
+      removeAbortListener(signal, abort);
+    }
+  }
+
+  /** Feeds `leaderships` until the node has ended. Resolves to the error that stopped it. */
+  async run(leaderships: Leaderships): Promise<HoldfastError | undefined> {
+    this.#leaderships = leaderships;
+    try {
+      const why = await this.calls.call('run');
+      return why && (receivedError(why) as HoldfastError);
+    } catch {
+      const why = await this.#exited;
+      this.#log.write('error', why.message);
+      return why;
+    } finally {
+      Atomics.store(this.#leadership, 0, 0);
+      this.#close();
+    }
+  }
+
+  /** Returns the present value, or the last known one if the thread is busy or has ended. */
+  read<Name extends Read>(name: Name): Values[Name] {
+    if (this.isClosed || this.#reads.isBehind) return this.#last[name];
+    const response = this.#reads.call<Read>(READ_MS, name);
+    if (response !== undefined) this.#last[name] = response.value as Values[Name];
+    return this.#last[name];
+  }
+
+  /** @throws HoldfastError what the node throws, `stopped` or `timeout` */
+  change<Name extends Change>(name: Name, ...args: Parameters<NodeReads[Name]>): void {
+    if (this.isClosed) throw threadEnded();
+    if (this.#reads.call(CHANGE_MS, name, ...args) !== undefined) return;
+    const text = `the thread of the node did not respond within ${CHANGE_MS} ms`;
+    throw new HoldfastError('timeout', text, { outcome: 'unknown' });
+  }
+
+  #programCalls(): ProgramCalls {
+    return {
+      serving: () => void (this.#isServing = true),
+      log: this.#log.write,
+      leadership: (term, number) => {
+        this.#leaderships?.changed(term, () => Atomics.load(this.#leadership, 0) !== number);
+      },
+      ping: () => undefined,
+    };
+  }
+
+  #close(): void {
+    this.#isClosed = true;
+    this.calls.close();
+    this.#reads.close();
+  }
+
+  #exitError(exitCode: number, cause: unknown): HoldfastError {
+    if (!this.#isServing && cause === undefined) {
+      return new HoldfastError('invalid-argument', `thread: the Worker has exited. ${SERVE}`);
+    }
+    const isFull = (cause as NodeJS.ErrnoException | null)?.code === 'ERR_WORKER_OUT_OF_MEMORY';
+    const what = isFull
+      ? "ran out of memory: raise maxOldGenerationSizeMb in the Worker's resourceLimits"
+      : cause === undefined
+        ? `exited with code ${exitCode}`
+        : `failed: ${messageOf(cause)}`;
+    return new HoldfastError('internal', `the thread of the node ${what}`, { cause });
+  }
+}
+
+function sharedNumber(): Int32Array {
+  return new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+}

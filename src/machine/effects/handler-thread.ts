@@ -1,0 +1,154 @@
+/**
+ * Effects of a node on its own thread. The runner stays with the node, and calls the handler on
+ * the program's thread through a port.
+ */
+import { MessageChannel, type MessagePort } from 'node:worker_threads';
+import { HoldfastError } from '../../base/index.ts';
+import { sharedController } from '../../client/time/waiting.ts';
+import type { EffectLimits, LocalMachine, NodeThread } from '../../embed/index.ts';
+import { PortCalls, receivedError, sentError } from '../../embed/thread/port-calls.ts';
+import type { SentError } from '../../embed/thread/port-calls.ts';
+import { addAbortListener, callGuarded, checkOnRead } from '../../system/index.ts';
+import { removeAbortListener } from '../../system/index.ts';
+import { handlerCalled, handlerEnded } from './events.ts';
+import type { HandlingParts } from './handling.ts';
+import type { EffectCall } from './options.ts';
+import { warnOfThird } from './runner.ts';
+
+/** The parts that depend on where the handler runs. */
+export type Handling<E> = Pick<HandlingParts<E>, 'handler' | 'options' | 'settings' | 'beforeStop'>;
+
+/** Served by the program's thread. `number` identifies one call of the handler. */
+interface HandlerCalls<E> {
+  handle(number: number, call: Omit<EffectCall<E>, 'signal'>): Promise<void>;
+  abort(number: number, reason: SentError): void;
+  retryDelayMs(attempts: number): number | Promise<number>;
+}
+
+/** Served by the node's thread. */
+interface RunnerCalls {
+  /** The signal of the options has aborted. */
+  stop(): void;
+  /** The node is about to stop: see `beforeStop`. */
+  finish(): Promise<void> | undefined;
+}
+
+/** On the node's thread: returns the parts of a handling whose handler is behind the port. */
+export function handlingOver<E>(port: MessagePort, limits: EffectLimits): Handling<E> {
+  const stopped = new AbortController();
+  let finish: (() => Promise<void>) | undefined;
+  const own: RunnerCalls = { stop: () => stopped.abort(), finish: () => finish?.() };
+  const program = new PortCalls<HandlerCalls<E>>(port, own);
+  let lastNumber = 0;
+  return {
+    handler: async (_effect, { signal, ...call }) => {
+      const number = ++lastNumber;
+      const abort = (): void => program.notify('abort', number, sentError(signal.reason));
+      addAbortListener(signal, abort);
+      await program.call('handle', number, call).finally(() => removeAbortListener(signal, abort));
+    },
+    // The program's thread calls the user's `onError`, since it has the original error.
+    options: { signal: stopped.signal, onError: () => undefined },
+    settings: {
+      ...limits,
+      retryDelayMs: (attempts) => program.call('retryDelayMs', attempts).catch(() => 0),
+    },
+    beforeStop: (given) => {
+      finish = given;
+      return () => (finish = undefined);
+    },
+  };
+}
+
+/** On the program's thread: resolves like `handleEffects`. */
+export async function handleForThread<E>(
+  thread: NodeThread,
+  { name, beforeStop }: Pick<LocalMachine, 'beforeStop'> & { readonly name: string },
+  handling: Handling<E>,
+): Promise<void> {
+  const { port1, port2 } = new MessageChannel();
+  const handlers = new Handlers(thread, handling);
+  const runner = new PortCalls<RunnerCalls>(port1, handlers);
+  const { signal } = handling.options;
+  const stop = (): void => runner.notify('stop');
+  if (signal?.aborted === true) stop();
+  addAbortListener(signal, stop);
+  const forget = beforeStop(() => runner.call('finish').catch(() => undefined));
+  const { concurrency, timeoutMs, attempts } = handling.settings;
+  try {
+    await thread.handleEffects(name, port2, { concurrency, timeoutMs, attempts });
+  } catch (error) {
+    if (!(error instanceof HoldfastError) || error.code !== 'stopped') throw error;
+  } finally {
+    forget();
+    removeAbortListener(signal, stop);
+    runner.close();
+    await handlers.end();
+  }
+}
+
+interface Running {
+  readonly abort: (reason: unknown) => void;
+  readonly ended: Promise<void>;
+}
+
+class Handlers<E> implements HandlerCalls<E> {
+  readonly #thread: NodeThread;
+  readonly #handling: Handling<E>;
+  /** The calls that have neither ended nor timed out. */
+  readonly #running = new Map<number, Running>();
+
+  constructor(thread: NodeThread, handling: Handling<E>) {
+    this.#thread = thread;
+    this.#handling = handling;
+  }
+
+  async handle(number: number, sent: Omit<EffectCall<E>, 'signal'>): Promise<void> {
+    const { handler, options } = this.#handling;
+    const { onError = warnOfThird } = options;
+    const controller = sharedController();
+    const signal = checkOnRead(controller.signal, () => {
+      if (options.signal?.aborted === true) controller.abort();
+      else if (!this.#thread.leads()) controller.abort(notLeading());
+    });
+    // The call may have waited through a stall, in which another leader has handled the effect.
+    signal.throwIfAborted();
+    const call = { ...sent, signal };
+    const settle = (isDone: boolean, error?: unknown): void => {
+      if (!this.#running.delete(number)) return;
+      handlerEnded(call, isDone);
+      if (!isDone) callGuarded('`onError` of `effects`', () => onError(error, call));
+    };
+    const abort = (reason: unknown): void => {
+      controller.abort(reason);
+      if (reason instanceof HoldfastError && reason.code === 'timeout') settle(false, reason);
+    };
+    handlerCalled(call);
+    const handled = (async (): Promise<void> => void (await handler(call.effect, call)))();
+    const ended = handled.then(
+      () => settle(true),
+      (error: unknown) => settle(false, error),
+    );
+    this.#running.set(number, { abort, ended });
+    await handled;
+  }
+
+  abort(number: number, reason: SentError): void {
+    this.#running.get(number)?.abort(receivedError(reason));
+  }
+
+  retryDelayMs(attempts: number): number | Promise<number> {
+    return this.#handling.settings.retryDelayMs(attempts);
+  }
+
+  /** Aborts the calls that still run, and resolves when they have ended. */
+  async end(): Promise<void> {
+    const running = [...this.#running.values()];
+    for (const { abort } of running) abort(notLeading());
+    await Promise.all(running.map(({ ended }) => ended));
+  }
+}
+
+function notLeading(): HoldfastError {
+  return new HoldfastError('not-leader', 'this node no longer leads');
+}

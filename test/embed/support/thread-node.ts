@@ -1,0 +1,16 @@
+/** The file of a Worker that serves a node: see `nodeWorker`. */
+import { workerData, type MessagePort } from 'node:worker_threads';
+import { FileLogStore, Holdfast, MemoryLogStore } from '../../../src/index.ts';
+import { block, counter, type Fault } from './thread-parts.ts';
+
+const { path, ...options } = workerData.options;
+const store = path === undefined ? new MemoryLogStore() : new FileLogStore({ path });
+Holdfast.serveThread({ store, machines: { counter }, ...options });
+
+const faults: MessagePort = workerData.faults;
+faults.on('message', (fault: Fault) => {
+  if (fault === 'throw') throw new Error('a planted fault');
+  if (fault === 'block') return block(1_500);
+  for (const kept = []; ;) kept.push(Array.from({ length: 1_000 }, () => ({})));
+});
+faults.unref();
