@@ -10,6 +10,7 @@ import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { createStore } from '../../src/cli/store-choice.ts';
 import { FileLogStore, Holdfast, restoreBackup } from '../../src/index.ts';
+import { database, sealed } from '../etcd/support/bolt.ts';
 import { oneNode } from './one-node.ts';
 import { runCli, startCli } from './run-cli.ts';
 
@@ -88,6 +89,24 @@ test('[CLI-122] the place of damage in a backup is named, and nothing is restore
   await refused(1, /at byte \d+/, 'snapshot', 'restore', damaged, ...options);
   assert.equal(existsSync(data), false);
   assert.deepEqual(await readdir(join(directory, 'never')).catch(() => []), []);
+});
+
+test('[BACKUP-701] a restore from etcd names the users who need a password', async () => {
+  const [file, passwords] = [join(directory, 'etcd.db'), join(directory, 'passwords.json')];
+  // Each is a name and a password hash in protobuf.
+  const authUsers = ['ada', 'bob'].map((name) => [name, `\x0a\x03${name}\x12\x01#`] as const);
+  await writeFile(file, sealed(database({ authUsers, key: [], meta: [] })));
+  const place = ['--id', 'a', '--peers', 'a=127.0.0.1:7400', '--data', join(directory, 'moved')];
+  const options = [...place, '--passwords', passwords];
+  await writeFile(passwords, 'ada:hunter2');
+  await refused(2, /^(?!.*hunter2).*has to hold JSON/s, 'snapshot', 'restore', file, ...options);
+  await writeFile(passwords, '{"ada": "hunter2"}');
+  await refused(2, /keeps its passwords/, 'snapshot', 'restore', saved, ...options);
+  const { stdout } = await runCli(['snapshot', 'restore', file, ...options]);
+  assert.match(
+    stdout,
+    /\nfrom etcd at revision 1; users: 2; access is open\n.*password\): "bob"\n$/,
+  );
 });
 
 test('[CLI-123] restore refuses a directory in use and invalid options', async () => {

@@ -45,6 +45,7 @@ const PERMISSIONS = [
 const CLOSED = sealed(
   database({
     ...SMALL,
+    lease: [lease(5n, 60)],
     auth: [['authEnabled', Uint8Array.of(1)]],
     authUsers: [
       user('ada', 'hash', 'reader', 'deleted'),
@@ -158,6 +159,15 @@ test('[BACKUP-701] access stays closed, and users have the passwords that are gi
   const { token } = await etcd.call('Authenticate', { name: 'ada', password: 'a' });
   assert.equal((await etcd.call('Range', { key }, { token })).count, 1);
   await assert.rejects(etcd.call('Put', { key }, { token }), /permission denied/);
+  const ofRoot = await etcd.call('Authenticate', { name: 'root', password: 'r' });
+  for (const [login, ttl] of [
+    [token, 0],
+    [ofRoot.token, 60],
+  ] as const) {
+    const renewals = etcd.open('LeaseKeepAlive', { token: login });
+    renewals.send({ ID: 5n });
+    assert.equal((await renewals.next()).TTL, ttl);
+  }
   const asBob = etcd.call('Authenticate', { name: 'bob', password: 'hash' });
   await assert.rejects(asBob, /authentication failed/);
 });
