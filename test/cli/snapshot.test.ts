@@ -105,7 +105,7 @@ test('[BACKUP-701] a restore from etcd names the users who need a password', asy
   const { stdout } = await runCli(['snapshot', 'restore', file, ...options]);
   assert.match(
     stdout,
-    /\nfrom etcd at revision 1; users: 2; access is open\n.*password\): "bob"\n$/,
+    /; from etcd at revision 1; users: 2; access is open; .*password\): "bob"\n$/,
   );
 });
 

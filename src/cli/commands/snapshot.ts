@@ -202,7 +202,7 @@ function restoredLine(restored: RestoredBackup, flags: RestoreFlags): string {
     `${flags.data}: ${keys} keys at revision ${revision} for cluster '${clusterName}' ` +
     `(${digest.slice(0, 16)}); sessions ended: ${endedSessions}` +
     (leases === 0 ? '' : `; leases kept: ${leases}`) +
-    (restored.etcd === undefined ? '' : `\n${importedLine(restored.etcd)}`)
+    (restored.etcd === undefined ? '' : `; ${importedLine(restored.etcd)}`)
   );
 }
 
@@ -211,7 +211,7 @@ function importedLine({ revision, users, accessClosed, lostPasswords }: EtcdImpo
   const line = `from etcd at revision ${revision}; users: ${users}; access is ${access}`;
   if (lostPasswords.length === 0) return line;
   const names = lostPasswords.map((name) => JSON.stringify(name)).join(', ');
-  return `${line}\nthese users need a new password (holdfast user password): ${names}`;
+  return `${line}; these users need a new password (holdfast user password): ${names}`;
 }
 
 async function restoreInto(file: string, flags: RestoreFlags): Promise<RestoredBackup> {
