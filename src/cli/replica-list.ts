@@ -26,6 +26,9 @@ export async function listReplicas(
   const warning =
     otherCluster?.status?.replica?.otherCluster ?? (replicas[0] ? '' : own[0]?.waitsFor);
   if (warning) process.stderr.write(`warning: ${oneLine(warning)}\n`);
+  if (replicas.length > 0 && !statuses.some(({ status }) => status?.role === 'leader')) {
+    process.stderr.write('warning: no leader responds: these are the members as last reported\n');
+  }
   // No leader has reported the replicas yet, or it has fixed peers.
   if (replicas.length === 0) return false;
   const rows = replicas.map(({ id, address, role, zone, state }) => [

@@ -117,7 +117,19 @@ const schema = z
  * await restoreBackup({ file: 'monday.hfb', store, id: 'a', peers });
  * const node = await Holdfast.start({ id: 'a', listen: peers.a, peers, store });
  */
-export async function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
+export function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
+  return restore(options, leadOf);
+}
+
+/**
+ * The same for a replica. Its cluster always begins at the microseconds since 1970: an empty
+ * cluster, which begins there, may have run since the backup was taken.
+ */
+export function restoreForReplica(options: RestoreOptions): Promise<RestoredBackup> {
+  return restore(options, () => undefined);
+}
+
+async function restore(options: RestoreOptions, leadFor: typeof leadOf): Promise<RestoredBackup> {
   refuseUnknownOptions('restoreBackup', options, NAMES);
   const { file, store, passwords } = options;
   const parsed = schema.safeParse(options, plainRules);
@@ -139,7 +151,7 @@ export async function restoreBackup(options: RestoreOptions): Promise<RestoredBa
     peers: new Map(Object.entries(peers).map(([peer, at]) => [peer as NodeId, at])),
     index: index as Seed['index'],
     time: state.summary.time,
-    lead: leadOf(Math.max(index, state.summary.revision), source.savedAt),
+    lead: leadFor(Math.max(index, state.summary.revision), source.savedAt),
   };
   await plantSeed(store, seed, inTurns(state.chunks()), { newStoreId: randomUUID() });
   return {

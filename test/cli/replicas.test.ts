@@ -104,6 +104,8 @@ cases.set(
       assert.match(await fetched(node.address, '/health?serializable=true'), /^200/);
       assert.match(await fetched(node.address, '/readyz'), /^200/);
     }
+    const listed = await runCli(['member', 'list', '--endpoints', voter!.address]);
+    assert.match(listed.stderr, /no leader responds/);
   },
 );
 

@@ -132,6 +132,20 @@ cases.set(
   },
 );
 
+cases.set('[REPLICA-6] a backup of fixed peers is restored above an empty cluster', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-'));
+  const restore = join(directory, 'backup');
+  const store = new MemoryLogStore();
+  await using fixed = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store });
+  await saveBackup(fixed.backup(), restore);
+  await using empty = new Service();
+  const { token } = await (await empty.start()).registry.lock('l');
+  await using restored = new Service({ restore });
+  const { registry } = await restored.start();
+  rmSync(directory, { recursive: true });
+  assert.ok((await registry.lock('l')).token > token);
+});
+
 cases.set('[REPLICA-7] two clusters that find each other say so', async () => {
   await using one = new Service();
   await using other = new Service();

@@ -18,7 +18,7 @@ import { Leaderships } from '../leaderships.ts';
 import { processMetrics } from '../process-metrics.ts';
 import { serveRegistry, type Fronts, type RegistryNodeSetup } from '../registry-node.ts';
 import type { ServedRegistry } from '../registry-node.ts';
-import { restoreBackup } from '../restore-backup.ts';
+import { restoreForReplica } from '../restore-backup.ts';
 import type { ResolvedDiscovery } from './options.ts';
 import { replicaMetrics } from './replica-metrics.ts';
 import { memberView, spareView } from './replica-views.ts';
@@ -229,7 +229,7 @@ export class ReplicaProcess {
       const state = emptyRegistry({ ...this.resolved, machines: [] }).snapshot();
       await plantEmptySeed(store, this.resolved, state, environment);
     } else {
-      await restoreBackup({ file, store, id, clusterName, peers: { [id]: OWN_SEED_ADDRESS } });
+      await restoreForReplica({ file, store, id, clusterName, peers: { [id]: OWN_SEED_ADDRESS } });
     }
   }
 }
