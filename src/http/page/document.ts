@@ -87,15 +87,17 @@ export const BODY: string = `
   <noscript><p class="sentence">
     This page is drawn by a script, which this browser does not run.</p></noscript>
   <div class="overview">
-    <section class="panel nodes" aria-label="Nodes">
-      <table id="members">${headOf(NODE_COLUMNS)}<tbody id="nodes"></tbody></table>
-      <table id="replicas" hidden>${headOf(REPLICA_COLUMNS)}
-        <tbody id="replica-rows"></tbody></table>
+    <section id="members" class="panel nodes" aria-label="Nodes">
+      <table>${headOf(NODE_COLUMNS)}<tbody id="nodes"></tbody></table>
       <table id="machines" hidden>${headOf(MACHINE_COLUMNS)}
         <tbody id="machine-rows"></tbody></table>
     </section>
-    <section id="pulse" class="panel" aria-label="Figures of the last ten minutes">
+    <section class="panel" aria-label="Figures of the last ten minutes">
       <dl id="figures" class="figures"></dl>
+      <div id="replicas" class="nodes" tabindex="0" hidden>
+        <table aria-label="Replicas">${headOf(REPLICA_COLUMNS)}
+          <tbody id="replica-rows"></tbody></table>
+      </div>
     </section>
   </div>
   <div id="bar" class="bar">

@@ -132,7 +132,7 @@ function nodeRow(model: Model, node: NodeView): Tree {
       role,
       h('span', { class: 'more' }, node.id === answering ? 'this page' : ''),
     ),
-    h('td', { class: 'number wide' }, isUnknown ? '–' : countText(node.term)),
+    h('td', { class: 'number wide' }, isUnknown ? '–' : positionText(node.term)),
     h('td', { class: 'number' }, isUnknown ? '–' : positionText(node.appliedIndex)),
     h('td', { class: 'number behind' }, node.reachable ? countText(behind) : '–'),
     h('td', { class: 'number wide' }, state, h('span', { class: 'more' }, limit)),

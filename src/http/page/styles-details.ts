@@ -155,7 +155,7 @@ kbd {
 
 .no-registry .bar,
 .no-registry .workbench,
-.spare #pulse,
+.spare #figures,
 .spare #members {
   display: none;
 }

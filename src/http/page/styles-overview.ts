@@ -221,6 +221,11 @@ table {
 .nodes {
   overflow-x: auto;
 }
+body:not(.spare) #replicas {
+  margin-top: 16px;
+  max-height: 280px;
+  overflow-y: auto;
+}
 .nodes table + table {
   margin-top: 16px;
 }
