@@ -20,29 +20,42 @@ const DISK_TROUBLES: readonly DiskTrouble[] = [
 export function injectFaults(fleet: Fleet, orchestrator: Orchestrator, forMs: number): number {
   const { world, dice, safety } = fleet;
   const endMs = world.now + forMs;
-  const faults = Object.entries(faultsOf(fleet, orchestrator));
+  const wide = Object.entries(wideFaultsOf(fleet));
+  const faults = [...wide, ...Object.entries(faultsOf(fleet, orchestrator))];
+  const begin = (name: string, lastsMs: number, end: ReturnType<Fault>): void => {
+    fleet.note(`fault: ${name} for ${Math.round(lastsMs)} ms`);
+    if (end !== undefined) world.after(lastsMs, end);
+  };
   const inject = (): void => {
     const pods = orchestrator.pods.filter(({ process }) => process !== undefined);
     if (pods.length === 0) return;
     const leading = pods.find(({ process }) => process === safety.cluster.leader);
     const pod = leading !== undefined && dice.chance(0.4) ? leading : dice.pick(pods);
-    const [name, begin] = dice.pick(faults);
+    const victim = pod.process!;
+    const [name, fault] = dice.pick(faults);
     const lastsMs = Math.min(dice.magnitude(300, 15_000), endMs - world.now);
-    fleet.note(`fault: ${name} at ${pod.process!.id} for ${Math.round(lastsMs)} ms`);
     fleet.met(name);
-    const end = begin(pod.process!, lastsMs, pod);
-    if (end !== undefined) world.after(lastsMs, end);
+    begin(`${name} at ${victim.id}`, lastsMs, fault(victim, lastsMs, pod));
   };
+  if (dice.chance(0.6)) {
+    const [name, fault] = dice.pick(wide);
+    fleet.met(name);
+    begin(name, forMs * dice.between(0.5, 1), fault());
+  }
   const count = 1 + dice.below(forMs / 1_500);
   for (let i = 0; i < count; i++) world.after(forMs * dice.random(), inject);
   return count;
 }
 
-function faultsOf(fleet: Fleet, orchestrator: Orchestrator): Record<string, Fault> {
-  const { world, dice, network, discovery } = fleet;
+/** Faults without a victim, which also hit replicas that start later. */
+function wideFaultsOf(fleet: Fleet): Record<string, () => () => void> {
+  const { dice, network, discovery } = fleet;
   return {
-    partition: (victim) => partition(fleet, victim),
-    isolation: (victim) => partition(fleet, victim, 'one'),
+    split: () => {
+      const sides: Record<string, boolean> = {};
+      network.sideOf = (id) => (sides[id] ??= dice.chance(0.5));
+      return () => (network.sideOf = undefined);
+    },
     weather: () => {
       const [loss, duplicate] = [dice.between(0, 0.3), dice.between(0, 0.2)];
       network.weather = { loss, duplicate, delayMs: dice.between(0, 300), corrupt: 0.01 };
@@ -56,6 +69,14 @@ function faultsOf(fleet: Fleet, orchestrator: Orchestrator): Record<string, Faul
       discovery.trouble = dice.pick(['empty', 'fails', 'hangs']);
       return () => (discovery.trouble = undefined);
     },
+  };
+}
+
+function faultsOf(fleet: Fleet, orchestrator: Orchestrator): Record<string, Fault> {
+  const { world, dice } = fleet;
+  return {
+    partition: (victim) => partition(fleet, victim),
+    isolation: (victim) => partition(fleet, victim, 'one'),
     pause: ({ life }, forMs) => life.pause(world.now + forMs, dice.chance(0.2)),
     clock: ({ life: { clock } }) => {
       if (dice.chance(0.3)) clock.jump(dice.magnitude(100, 20_000));

@@ -11,8 +11,18 @@ import type { SimulatedReplica } from './process.ts';
 import { ReplicaSafety } from './safety.ts';
 import type { Scenario } from './scenario.ts';
 
-/** An offer fails after this time without a response, as over TCP. */
-const OFFER_TIMEOUT_MS = 1_000;
+/** An offer fails after this time without a response, or without a connection, as over TCP. */
+const RESPONSE_TIMEOUT_MS = 1_000;
+const CONNECT_TIMEOUT_MS = 3_000;
+
+class SplitNetwork extends SimulatedNetwork {
+  /** While the network is split: the side of a replica, even of one that starts later. */
+  sideOf: ((id: string) => boolean) | undefined = undefined;
+
+  override isCut(from: string, to: string): boolean {
+    return this.sideOf?.(from) !== this.sideOf?.(to) || super.isCut(from, to);
+  }
+}
 
 export class Fleet {
   readonly scenario: Scenario;
@@ -20,7 +30,7 @@ export class Fleet {
   readonly dice: Dice;
   readonly violations: Violations;
   readonly trace: TraceHash = new TraceHash();
-  readonly network: SimulatedNetwork;
+  readonly network: SplitNetwork;
   readonly discovery: Discovery;
   readonly safety: ReplicaSafety;
   /** The processes that listen, by address, the oldest first. */
@@ -42,7 +52,7 @@ export class Fleet {
     if (print !== undefined) this.world.logged = print;
     this.dice = new Dice(randomFor(seed, 'fleet'));
     this.violations = new Violations(() => this.world.now);
-    this.network = new SimulatedNetwork(this.world, {
+    this.network = new SplitNetwork(this.world, {
       minLatencyMs: scenario.maxLatencyMs / 4,
       maxLatencyMs: scenario.maxLatencyMs,
       randomOf: () => this.world.random,
@@ -91,7 +101,8 @@ export class Fleet {
       const delayMs = network.latencyMs(world.random) + this.responseDelayMs * world.random();
       world.after(delayMs, () => from.life.run(() => settle(result)));
     };
-    from.life.setTimer(OFFER_TIMEOUT_MS, () => settle({ reason: 'timeout', isRejected: false }));
+    const timeoutMs = this.dark.has(to) ? CONNECT_TIMEOUT_MS : RESPONSE_TIMEOUT_MS;
+    from.life.setTimer(timeoutMs, () => settle({ reason: 'timeout', isRejected: false }));
     world.after(network.latencyMs(world.random), () => {
       const target = this.running.get(to);
       if (target === undefined) {

@@ -44,6 +44,8 @@ export class SimulatedReplica {
   readonly #store: LogStore;
   readonly #exited: (why: unknown) => void;
   #replica: Replica | undefined = undefined;
+  /** When its time for the hand-over ends, on its own clock. */
+  #leavesAtMs = Infinity;
 
   /** `exited` is called once, with the error that has ended the process, if any. */
   constructor(fleet: Fleet, setup: ProcessSetup, exited: (why: unknown) => void) {
@@ -84,7 +86,8 @@ export class SimulatedReplica {
     this.isLeaving = true;
     this.life.run(() => {
       if (this.#replica === undefined) this.kill(false);
-      else this.#replica.leave(HAND_OVER_MS);
+      this.#leavesAtMs = Math.min(this.#leavesAtMs, this.life.now() + HAND_OVER_MS);
+      this.#replica?.leave(HAND_OVER_MS);
     });
   }
 
@@ -131,7 +134,10 @@ export class SimulatedReplica {
     this.#listen();
     replica.start();
     replica.ready.then(() => (this.isReady = true), ignore);
-    return await replica.ended;
+    const why = await replica.ended;
+    const isEarly = why === undefined && !life.over && life.now() < this.#leavesAtMs;
+    if (isEarly) fleet.safety.givesUp(this, 'ended');
+    return why;
   }
 
   #listen(): void {
@@ -146,7 +152,7 @@ export class SimulatedReplica {
   }
 
   async #emptyStore(): Promise<void> {
-    if (!this.life.over) this.#fleet.safety.empties(this);
+    if (!this.life.over) this.#fleet.safety.givesUp(this, 'emptied');
     await this.#store.destroy();
     this.view.emptied();
   }

@@ -122,10 +122,17 @@ class ReplicaRun {
     fleet.met(change.type);
     this.#mayLose = orchestrator.expectsFailures = faultsMs > 0;
     if (faultsMs > 0) this.faults += injectFaults(fleet, orchestrator, faultsMs);
+    const before = this.#clients?.history().length;
     await this.#change(change);
     await this.#pass(healedAtMs - fleet.world.now);
     await this.#settle();
     this.#copiedIndex = undefined;
+    const isSmooth = faultsMs === 0 && (change.type === 'deploy' || change.type === 'scale');
+    const calls = isSmooth ? (this.#clients?.history().slice(before) ?? []) : [];
+    const failed = calls.find(({ error }) => error !== undefined);
+    if (failed !== undefined) {
+      fleet.violations.report('calls-succeed', `a call fails with ${failed.error} without a fault`);
+    }
     if (!this.#isOver) await this.#probe();
   }
 

@@ -11,9 +11,11 @@ import type { LoggedMembership } from './store-view.ts';
 const FOUND_MS = 3_000;
 const NO_RESULT = new Uint8Array(0);
 
-interface EmptiedStore {
+interface GivenUpStore {
   readonly id: string;
   readonly storeId: string;
+  /** `ended`: its replica has ended before the time for the hand-over was over. */
+  readonly how: 'emptied' | 'ended';
   /** The log was committed up to this index then. */
   readonly index: number;
   /** It may have had another id before. */
@@ -25,8 +27,8 @@ class ClusterRecord {
   readonly state: StateSafety;
   /** The committed memberships, complete up to `knownIndex`. */
   readonly memberships: LoggedMembership[] = [];
-  /** The emptied stores that are not checked yet. */
-  emptied: EmptiedStore[] = [];
+  /** The stores that were given up, and are not checked yet. */
+  givenUp: GivenUpStore[] = [];
   knownIndex = 0;
   commitIndex = 0;
   term = 0;
@@ -81,11 +83,11 @@ export class ReplicaSafety {
     this.cluster = new ClusterRecord(this.#fleet);
   }
 
-  empties({ id, view, hasResumed }: SimulatedReplica): void {
-    this.#fleet.met('storeEmptied');
+  givesUp({ id, view, hasResumed }: SimulatedReplica, how: GivenUpStore['how']): void {
+    this.#fleet.met(how === 'emptied' ? 'storeEmptied' : 'handedOver');
     this.observeAll();
-    const { emptied, commitIndex: index } = this.cluster;
-    emptied.push({ id, storeId: view.storeId, index, hasResumed });
+    const { givenUp, commitIndex: index } = this.cluster;
+    givenUp.push({ id, how, storeId: view.storeId, index, hasResumed });
   }
 
   observeAll(): void {
@@ -112,7 +114,7 @@ export class ReplicaSafety {
       if (logged.index > cluster.knownIndex && logged.index <= knownIndex) this.#committed(logged);
     }
     cluster.knownIndex = Math.max(cluster.knownIndex, knownIndex);
-    cluster.emptied = cluster.emptied.filter((one) => !this.#checkEmptied(one));
+    cluster.givenUp = cluster.givenUp.filter((one) => !this.#checkGivenUp(one));
   }
 
   #committed(logged: LoggedMembership): void {
@@ -127,18 +129,19 @@ export class ReplicaSafety {
 
   /**
    * Returns false if it is not known yet. A standby may be added again while the response that
-   * reports its removal is under way. It then counts as one that has lost its disk.
+   * reports its removal is under way. It then counts as one that has lost its disk. A standby that
+   * has no data yet may also end at once.
    */
-  #checkEmptied({ id, storeId, index, hasResumed }: EmptiedStore): boolean {
+  #checkGivenUp({ id, how, storeId, index, hasResumed }: GivenUpStore): boolean {
     const { memberships, knownIndex } = this.cluster;
     if (index > knownIndex) return false;
     const until = memberships.flatMap((one) => (one.index <= index ? [one.membership] : []));
     const names = (one: Membership): boolean => isMember(one, id as NodeId);
     if (storeId === '' || until.at(-1)?.members[id as NodeId]?.storeId !== storeId) return true;
     const added = until.findLastIndex((one) => !names(one)) + 1;
-    const isAddedAgain = until.slice(0, added).some(names) || hasResumed;
-    if (isAddedAgain && !until.slice(added).some((one) => isVoter(one, id as NodeId))) return true;
-    const text = `${id} has emptied its store, which the committed membership names`;
+    const isExcused = how === 'ended' || hasResumed || until.slice(0, added).some(names);
+    if (isExcused && !until.slice(added).some((one) => isVoter(one, id as NodeId))) return true;
+    const text = `the committed membership names the store of ${id}, which has ${how === 'ended' ? 'ended' : 'emptied it'}`;
     this.#fleet.violations.report('store-kept', text, [id]);
     return true;
   }
