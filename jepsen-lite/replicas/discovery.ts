@@ -37,7 +37,7 @@ export class Discovery {
    */
   #result(): readonly string[] {
     const { world, dice, scenario } = this.#fleet;
-    const atMs = world.now - scenario.staleMs * dice.random();
+    const atMs = world.now - scenario.staleMs * dice.between(0.7, 1);
     const listed = this.#lists.findLast((list) => list.atMs <= atMs)?.addresses ?? [];
     if (scenario.omitted === 0) return listed;
     const running = this.#fleet.all();

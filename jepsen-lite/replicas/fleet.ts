@@ -43,6 +43,7 @@ export class Fleet {
   responseDelayMs = 0;
   /** Called when the connections of clients to an address break. */
   onReset: (address: string) => void = ignore;
+  onReady: (replica: SimulatedReplica) => void = ignore;
   readonly #print: ((line: string) => void) | undefined;
 
   constructor(seed: number, scenario: Scenario, print?: (line: string) => void) {

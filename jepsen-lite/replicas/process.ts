@@ -133,7 +133,10 @@ export class SimulatedReplica {
     this.#replica = replica;
     this.#listen();
     replica.start();
-    replica.ready.then(() => (this.isReady = true), ignore);
+    replica.ready.then(() => {
+      this.isReady = true;
+      fleet.onReady(this);
+    }, ignore);
     const why = await replica.ended;
     const isEarly = why === undefined && !life.over && life.now() < this.#leavesAtMs;
     if (isEarly) fleet.safety.givesUp(this, 'ended');

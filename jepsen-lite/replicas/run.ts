@@ -6,6 +6,7 @@ import { injectFaults } from './faults.ts';
 import { Fleet } from './fleet.ts';
 import { copiesOf, hasLostMajority, membershipFault } from './health.ts';
 import { isAvailable, Orchestrator, templateOf } from './orchestrator.ts';
+import type { SimulatedReplica } from './process.ts';
 import { drawScenario, type Change, type Deploy, type Scenario, type Step } from './scenario.ts';
 
 const LOOK_MS = 200;
@@ -68,6 +69,7 @@ class ReplicaRun {
   constructor(fleet: Fleet) {
     this.#fleet = fleet;
     this.#orchestrator = new Orchestrator(fleet);
+    fleet.onReady = (replica) => this.#checkReady(replica);
     fleet.safety.onBootstrap = () => {
       if (this.#clients !== undefined && !this.#mayLose) {
         fleet.violations.report('no-loss', 'the cluster is lost in a step without crashes');
@@ -86,6 +88,17 @@ class ReplicaRun {
     for (const step of steps) if (!this.#isOver) await this.#step(step);
     if (this.#fleet.safety.isBeyondAssumption) this.#fleet.met('beyondAssumption');
     this.#endClients();
+  }
+
+  /** The orchestrator may now stop all replicas of other versions. */
+  #checkReady(replica: SimulatedReplica): void {
+    const index = this.#copiedIndex;
+    const { pods, template } = this.#orchestrator;
+    const current = pods.flatMap((pod) => (pod.template === template ? (pod.process ?? []) : []));
+    if (index === undefined || !current.includes(replica)) return;
+    if (current.some(({ view }) => Math.max(view.lastIndex, view.askedIndex) >= index)) return;
+    const text = `${replica.id} is ready, though no replica of its deploy holds the data`;
+    this.#fleet.violations.report('ready-with-data', text, [replica.id]);
   }
 
   #endClients(): void {
