@@ -133,14 +133,16 @@ export class SimulatedReplica {
     this.#replica = replica;
     this.#listen();
     replica.start();
-    replica.ready.then(() => {
-      this.isReady = true;
-      fleet.onReady(this);
-    }, ignore);
+    replica.ready.then(() => this.#becameReady(), ignore);
     const why = await replica.ended;
     const isEarly = why === undefined && !life.over && life.now() < this.#leavesAtMs;
     if (isEarly) fleet.safety.givesUp(this, 'ended');
     return why;
+  }
+
+  #becameReady(): void {
+    this.isReady = true;
+    this.#fleet.onReady(this);
   }
 
   #listen(): void {

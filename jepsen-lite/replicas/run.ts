@@ -90,12 +90,16 @@ class ReplicaRun {
     this.#endClients();
   }
 
-  /** The orchestrator may now stop all replicas of other versions. */
+  /**
+   * The orchestrator may soon stop all replicas of other versions. The leader cannot tell the first
+   * replica of a deploy from the last of the one before, and that one replaces only one other.
+   */
   #checkReady(replica: SimulatedReplica): void {
     const index = this.#copiedIndex;
     const { pods, template } = this.#orchestrator;
     const current = pods.flatMap((pod) => (pod.template === template ? (pod.process ?? []) : []));
     if (index === undefined || !current.includes(replica)) return;
+    if (current.filter(({ isReady }) => isReady).length < 2) return;
     if (current.some(({ view }) => Math.max(view.lastIndex, view.askedIndex) >= index)) return;
     const text = `${replica.id} is ready, though no replica of its deploy holds the data`;
     this.#fleet.violations.report('ready-with-data', text, [replica.id]);

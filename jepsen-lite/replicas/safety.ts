@@ -141,7 +141,8 @@ export class ReplicaSafety {
     const added = until.findLastIndex((one) => !names(one)) + 1;
     const isExcused = how === 'ended' || hasResumed || until.slice(0, added).some(names);
     if (isExcused && !until.slice(added).some((one) => isVoter(one, id as NodeId))) return true;
-    const text = `the committed membership names the store of ${id}, which has ${how === 'ended' ? 'ended' : 'emptied it'}`;
+    const deed = how === 'ended' ? 'ended' : 'emptied it';
+    const text = `the committed membership names the store of ${id}, which has ${deed}`;
     this.#fleet.violations.report('store-kept', text, [id]);
     return true;
   }
