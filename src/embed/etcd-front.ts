@@ -33,8 +33,9 @@ export function withEtcdNames(
 function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {
   const { role, removed, leader, catchingUp } = status;
   if (role === 'joining' || role === 'stopped' || removed === true) return 'outside';
-  if (catchingUp !== undefined) return 'behind';
-  return leader === undefined ? 'leaderless' : 'current';
+  if (leader !== undefined) return catchingUp === undefined ? 'current' : 'behind';
+  // After a restart `catchingUp` lasts until a leader is found, which may never happen.
+  return status.appliedIndex < status.commitIndex ? 'behind' : 'leaderless';
 }
 
 /** The node as its door for etcd sees it. Uses the present service; see `startRegistryNode`. */

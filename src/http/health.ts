@@ -32,15 +32,20 @@ export function readyz({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply 
 
 /**
  * The response of etcd's `/health`, for probes that exist already. With `serializable=true` it is
- * about this member alone, so that a lost majority makes no liveness probe fail.
+ * about this member alone, so that a lost majority makes no liveness probe fail. A quarantine does
+ * not either: a restart would end it, and the node would serve the data that differ.
  */
 export function health({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply {
-  const excluded = query.get('serializable') === 'true' ? OF_THE_CLUSTER : [];
   const all = asked.node?.health?.() ?? checksOf(asked);
-  const checks = all.filter(({ name }) => !excluded.includes(name));
+  const checks = query.get('serializable') === 'true' ? ofLiveness(all) : all;
   const reason = checks.find((check) => check.fault !== undefined)?.fault;
   if (reason === undefined) return json({ health: 'true', reason: '' });
   return json({ health: 'false', reason }, 503);
+}
+
+function ofLiveness(checks: readonly Check[]): readonly Check[] {
+  if (checks.some(({ name, fault }) => name === 'quarantine' && fault !== undefined)) return [];
+  return checks.filter(({ name }) => !OF_THE_CLUSTER.includes(name));
 }
 
 function checksOf({ node, preparing }: Asked): readonly Check[] {

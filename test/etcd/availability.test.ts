@@ -1,11 +1,13 @@
 /** Clients of gRPC send calls to every node that has greeted them, and repeat no failed write. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { Agent, request } from 'node:http';
 import { connect, type ClientHttp2Session } from 'node:http2';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { freeAddresses, SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
+import { Service } from '../embed/support/replicas.ts';
 import { RawClient, Type } from '../http2/support/raw-client.ts';
 import { EtcdClient } from './support/client.ts';
 import { bytes } from './support/node.ts';
@@ -21,6 +23,17 @@ async function putAt(address: string): Promise<void> {
   } finally {
     etcd.close();
   }
+}
+
+/** Returns the status of the response. */
+function putInJson(address: string, agent: Agent): Promise<number | undefined> {
+  return new Promise((resolve, reject) => {
+    request(`http://${address}/v3/kv/put`, { method: 'POST', agent }, (response) => {
+      response.resume().on('end', () => resolve(response.statusCode));
+    })
+      .on('error', reject)
+      .end('{"key":"aw=="}');
+  });
 }
 
 async function connectOnceListening(address: string): Promise<ClientHttp2Session> {
@@ -78,6 +91,11 @@ test('[ETCD-100] a node in quarantine, or a removed one, sends its clients away'
   await assert.rejects(putAt(address), NOT_PROCESSED);
   await assert.rejects(first.ended, { code: 14 });
   await until('the connection ends', () => first.etcd.isClosed);
+  const status = await fetch(`http://${address}/v3/maintenance/status`, { method: 'POST' });
+  assert.match(await status.text(), /"errors":\[.*"etcdserver: the member is in quarantine"/);
+  // A liveness probe that failed would have the node restarted, which ends the quarantine.
+  assert.equal((await fetch(`http://${address}/health?serializable=true`)).status, 200);
+  assert.equal((await fetch(`http://${address}/health`)).status, 503);
   const waiting = await ungreeted(address);
   await leader.endQuarantine(id);
   await waiting.next(Type.settings);
@@ -103,4 +121,45 @@ test('[ETCD-100] a node that stops takes no new clients', async () => {
   await assert.rejects(putAt(node.address), NOT_PROCESSED);
   assert.equal((await inJson).status, 503);
   slow.close();
+});
+
+test('[ETCD-100] a node that restarts without a majority greets its clients at last', async () => {
+  const store = new MemoryLogStore();
+  const cluster = await startCluster((id) => (id === 'a' ? { store } : {}));
+  await cluster.nodes[0]!.registry.put('k', '');
+  await cluster[Symbol.asyncDispose]();
+  const [a = '', b = '', c = ''] = cluster.endpoints;
+  const common = { id: 'a', peers: { a, b, c }, settings: SETTINGS, etcd: true };
+  await using node = await Holdfast.start({ ...common, store });
+  const session = connect(`http://${node.address}`).on('error', () => undefined);
+  const greeted = once(session, 'remoteSettings', { signal: AbortSignal.timeout(10_000) });
+  await greeted.finally(() => session.destroy());
+  assert.equal(node.status().leader, undefined);
+});
+
+test('[ETCD-100] a replica that was a spare for a while serves its clients again', async (t) => {
+  await using service = new Service({ etcd: true });
+  const agent = new Agent({ keepAlive: true });
+  t.after(() => agent.destroy());
+  const first = await service.startMany(4, () => ({ zone: 'x' }));
+  const areReady = (): boolean =>
+    first.every((node) => node.status().role !== 'spare' && node.status().ready);
+  await until('all are members', areReady);
+  for (const { address } of first) assert.equal(await putInJson(address, agent), 200);
+
+  // Replicas in other zones take the seats.
+  const others = await service.startMany(2, (i) => ({ zone: 'yz'[i]! }));
+  const findSpare = (): HoldfastNode | undefined =>
+    first.find((node) => node.status().role === 'spare');
+  await until('one is a spare', () => findSpare() !== undefined);
+  const { address } = findSpare()!;
+  await assert.rejects(putAt(address), NOT_PROCESSED);
+
+  await service.stop(others);
+  await until('all are members again', areReady);
+  const client = new RawClient(Number(address.split(':')[1]));
+  await client.next(Type.settings).finally(() => client.close());
+  await putAt(address);
+  // This connection was admitted by the replica's earlier node.
+  assert.equal(await putInJson(address, agent), 200);
 });

@@ -23,7 +23,10 @@ export const MAINTENANCE: Service = {
 
 function status({ node, headers }: Client): Promise<Draft<'StatusResponse'>> {
   const report = node.status();
-  const noLeader = report.leader === '' ? ['etcdserver: no leader'] : [];
+  const errors: string[] = [];
+  if (report.leader === '') errors.push('etcdserver: no leader');
+  if (node.isQuarantined) errors.push('etcdserver: the member is in quarantine');
+  if (isFull(report)) errors.push(`memberID:${idOf(report.id)} alarm:NOSPACE`);
   return Promise.resolve({
     header: headers.at(),
     version: node.version,
@@ -32,7 +35,7 @@ function status({ node, headers }: Client): Promise<Draft<'StatusResponse'>> {
     raftIndex: report.commitIndex,
     raftTerm: report.term,
     raftAppliedIndex: report.appliedIndex,
-    errors: [...noLeader, ...(isFull(report) ? [`memberID:${idOf(report.id)} alarm:NOSPACE`] : [])],
+    errors,
     isLearner: isLearner(report),
   });
 }

@@ -45,7 +45,8 @@ export class JsonGateway {
 
   #connectionOf(socket: Socket): JsonConnection {
     const known = this.#connections.get(socket);
-    if (known !== undefined) return known;
+    // A connection outlives the node that admitted it, if that was the node of a replica.
+    if (known !== undefined && known.peer.isRefused !== true) return known;
     const connection = new JsonConnection(this.#welcome(socket));
     if (connection.peer.isRefused === true) return connection;
     this.#connections.set(socket, connection);
