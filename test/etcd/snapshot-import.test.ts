@@ -193,6 +193,7 @@ test('[BACKUP-702] a damaged or cut snapshot is rejected with name and cause', a
     [sealed(database({ other: [] })), "it is a database of bbolt without etcd's buckets"],
     [sealed(database({ ...SMALL, key: SMALL.key.toReversed() })), 'its revisions are out of order'],
     [sealed(database({ ...SMALL, key: [put(2 ** 53, 'k', '')] })), 'is no revision below 2^53'],
+    [sealed(database({ ...SMALL, key: [put(2, 'k', '', { version: 0 })] })), 'lacks its version'],
   ];
   for (const [contents, cause] of cases) {
     const file = written(t, contents);

@@ -30,6 +30,9 @@ export function readKeys(database: BoltDatabase): Pick<ImportedState, 'keys' | '
     if (stored.mod_revision !== revision || stored.create_revision > revision) {
       throw new MalformedBytesError(`the key of revision ${revision} names another revision`);
     }
+    if (stored.version < 1 || stored.create_revision < 1) {
+      throw new MalformedBytesError(`the key of revision ${revision} lacks its version or origin`);
+    }
     latest.set(key, {
       key,
       // A view would keep its whole page in memory.
