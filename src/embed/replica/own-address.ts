@@ -21,7 +21,7 @@ export interface OwnAddress {
 
 /**
  * Calls `open` with the address. Without one in the options, it waits until discovery lists an
- * address at which this process can listen, and goes on if another process takes that one first.
+ * address at which this process can listen, and tries the next if another process is faster.
  */
 export async function openAtOwnAddress<T>(
   { listen, advertise, signal }: Pick<ReplicaSetup, 'listen' | 'advertise' | 'signal'>,
@@ -58,8 +58,8 @@ export async function openAtOwnAddress<T>(
     if (environment.now() >= warnAtMs) {
       warnAtMs = environment.now() + NEXT_WARNING_MS;
       const remedy =
-        'It must list replicas that are not ready, too: in Kubernetes, use a headless service ' +
-        'with publishNotReadyAddresses. Or set advertise';
+        'Discovery must list an address for each replica, ready or not: in Kubernetes, use a ' +
+        'headless service with publishNotReadyAddresses. Or set advertise';
       environment.log('warn', `this replica does not know its address: ${why}. ${remedy}`);
     }
     await pause(RETRY_MS, systemClientEnvironment, signal);

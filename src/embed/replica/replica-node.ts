@@ -123,7 +123,7 @@ class ReplicaNode extends ClientNode {
     await this.#checkAccess(client);
   }
 
-  /** Without certificates the replica's own registry is a guest, and anybody can join. */
+  /** Closed access needs certificates, or anybody could join and `registry` would lack rights. */
   async #checkAccess(client: HoldfastClient): Promise<void> {
     if (this.#fronts.tls?.ca !== undefined) return;
     const statuses = await client.status();

@@ -1,4 +1,4 @@
-/** The real surroundings of a `Replica`: its port, its store, and the nodes that it starts. */
+/** Gives a `Replica` its real host: the port, the store, and the nodes that it starts. */
 import { NEWEST_LEVEL, RELEASE, type ReplicaStatus } from '../../base/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Environment, NodeStatus, RaftNode } from '../../node/index.ts';
@@ -36,7 +36,7 @@ export class ReplicaProcess {
   readonly replica: Replica;
   readonly leaderships: Leaderships;
   readonly resolved: ResolvedOptions;
-  /** Has the code of the state machines while no node has. */
+  /** A spare runs no node, so it finds the definitions of the state machines here. */
   readonly emptyRegistry: RunningServer['registry'];
   readonly #options: ReplicaProcessOptions;
   readonly #port: ReplicaPort;
@@ -162,7 +162,7 @@ export class ReplicaProcess {
     const replica = (): ReplicaStatus => this.replica.status();
     if (served !== undefined) return front.started(memberView(served.view, replica));
     const spare = { metrics: () => this.metrics(), status: () => this.#spareReport() };
-    // Only replicas with an authority can close access.
+    // Access can be closed only if the replicas have a certificate authority.
     front.started(spareView(spare, replica, tls?.ca !== undefined));
   }
 

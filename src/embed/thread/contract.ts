@@ -21,7 +21,7 @@ export interface Hello {
   readonly responses: Int32Array;
   /** Shared memory: the number of the node's present leadership, from 1; 0 without one. */
   readonly leadership: Int32Array;
-  /** Whether the program takes the lines of the log. */
+  /** Whether the program has given `Holdfast.start` the option `log`. */
   readonly hasLog: boolean;
 }
 
@@ -36,7 +36,7 @@ export interface StartedNode {
   readonly handOverMs: number | undefined;
 }
 
-/** The methods of the node that the program calls as they are. */
+/** The methods of the node that `invoke` forwards with unchanged arguments. */
 export type NodeMethods = Pick<
   EmbeddedNode,
   | 'addMember'
@@ -58,12 +58,12 @@ export interface NodeCalls {
   run(): Promise<SentError | undefined>;
   invoke(method: keyof NodeMethods, ...args: unknown[]): unknown;
   openChannel(port: MessagePort): void;
-  /** See `HandlerThread.handleEffects`. */
+  /** Runs the effects of a machine, with the handler behind `port`: see `handlingOver`. */
   handleEffects(machine: string, port: MessagePort, limits: EffectLimits): Promise<void>;
   stop(handOverMs: number): Promise<void>;
 }
 
-/** Served by the node's thread while the program's thread is blocked. */
+/** Served by the node's thread. The program's thread calls these synchronously, and blocks. */
 export interface NodeReads {
   status(): NodeStatus;
   metrics(): readonly Metric[];

@@ -43,7 +43,7 @@ export class HandlerWatch {
     this.#transferredAtMs = nowMs;
     const what = `the event loop of the program has been blocked for ${SILENT_MS} ms`;
     this.#node.log('warn', `${what}, so it handles no effects: handing leadership over`);
-    // After a failure the next attempt follows.
+    // A transfer that fails is tried again after `AGAIN_MS`.
     this.#node.transfer().catch(() => undefined);
   }
 }

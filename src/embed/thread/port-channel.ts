@@ -1,4 +1,7 @@
-/** Carries a client's channel to the node over a `MessagePort`. A text says why it was closed. */
+/**
+ * Carries a client's channel to the node over a `MessagePort`. Requests and responses are bytes.
+ * A string is the reason for which the node closes the channel.
+ */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { messageOf } from '../../base/index.ts';
 import { decodeRequest, decodeResponse, encodeRequest } from '../../protocol/index.ts';

@@ -21,10 +21,10 @@ export interface ServedNode {
   readonly handOverMs?: number;
 }
 
-/** Starts the node with the user's options, of which `replaced` replaces some. */
+/** Starts the node with the user's options, but with this `log` and `signal`. */
 type Start = (replaced: Pick<Options, 'log' | 'signal'>) => Promise<ServedNode>;
 
-/** The calls of a state machine have this, beside their public ones. */
+/** The result of `node.machine` has this internal method beside its public ones. */
 interface ForwardsEffects {
   forwardEffects(port: MessagePort, limits: EffectLimits): Promise<void>;
 }

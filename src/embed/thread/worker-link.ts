@@ -19,7 +19,7 @@ type Change = 'setLogLevel' | 'renewCertificates';
 type Read = Exclude<keyof NodeReads, Change>;
 type Values = { [Name in Read]?: ReturnType<NodeReads[Name]> };
 
-/** A Worker serves one start. */
+/** Each Worker may be given to `Holdfast.start` only once. */
 const used = new WeakSet<Worker>();
 
 export class WorkerLink {
@@ -60,7 +60,7 @@ export class WorkerLink {
     worker.postMessage(hello, Object.values(ports));
   }
 
-  /** Whether the node leads at this moment, whatever messages still wait for this thread. */
+  /** Whether the node leads now. Shared memory is current even if this thread was blocked. */
   get leads(): boolean {
     return Atomics.load(this.#leadership, 0) !== 0;
   }

@@ -24,7 +24,7 @@ const HALF_CHARS = 512 * 1024;
 const LINE_CHARS = 64;
 
 const HOW_TO_SILENCE =
-  'holdfast: the option `log` of Holdfast.start takes these lines; `log: () => {}` turns them off';
+  'holdfast: the option `log` of Holdfast.start redirects or silences these lines';
 let hasPrinted = false;
 
 export class KeptLog {
@@ -71,7 +71,7 @@ export class KeptLog {
   readonly #print = (level: LogLevel, line: string): void => {
     if (level !== 'warn' && level !== 'error') return;
     const { id } = this.#options;
-    // Unlike a write to the stream, this ignores a pipe that was closed.
+    // Unlike a write to the stream, this ignores a closed pipe, but only for the first line.
     console.error('%s', `holdfast: ${level}: ${id === undefined ? '' : `node ${id}: `}${line}`);
     if (!hasPrinted) console.error('%s', HOW_TO_SILENCE);
     hasPrinted = true;
