@@ -80,6 +80,7 @@ export class ByteWriter {
     this.#reserve(8);
     let rest = value;
     while (rest >= 0x80) {
+      if (rest === Infinity) throw new RangeError('a varint is finite');
       this.#bytes[this.#length++] = (rest % 0x80) | 0x80;
       rest = rest < TWO_POW_32 ? rest >>> 7 : Math.floor(rest / 0x80);
     }

@@ -113,3 +113,7 @@ test('UTF-8 agrees with the platform encoder; a lone surrogate becomes U+FFFD', 
   );
   assert.equal(byteStringToUtf8(utf8ToByteString('a\ud800b')), 'a\ufffdb');
 });
+
+test('an infinite varint is rejected', () => {
+  assert.throws(() => new ByteWriter().varint(Infinity), RangeError);
+});
