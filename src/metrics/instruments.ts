@@ -56,6 +56,11 @@ export class LabelledCounter implements Metric {
     this.#counts.set(value, (this.#counts.get(value) ?? 0) + count);
   }
 
+  /** Drops the series of all other values of the label. */
+  retain(values: readonly string[]): void {
+    retainKeys(this.#counts, values);
+  }
+
   get samples(): readonly Sample[] {
     return [...this.#counts].map(([label, value]) => ({ labels: { [this.#label]: label }, value }));
   }
@@ -131,7 +136,16 @@ export class LabelledHistogram implements Metric {
     histogram.observe(value);
   }
 
+  /** Drops the series of all other values of the label. */
+  retain(values: readonly string[]): void {
+    retainKeys(this.#histograms, values);
+  }
+
   get samples(): readonly Sample[] {
     return [...this.#histograms.values()].flatMap(({ samples }) => samples);
   }
+}
+
+function retainKeys(map: Map<string, unknown>, keys: readonly string[]): void {
+  for (const key of map.keys()) if (!keys.includes(key)) map.delete(key);
 }

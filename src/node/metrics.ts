@@ -20,6 +20,10 @@ export function nodeMetrics(
   { engine, instruments }: Lifecycle,
   environment: Environment,
 ): readonly Metric[] {
+  // Replicas have new ids at each deploy, so the series of former members must not pile up.
+  const members = Object.keys(status.membership?.members ?? {});
+  const { sentBytes, receivedBytes, roundTrips } = instruments;
+  for (const ofPeers of [sentBytes, receivedBytes, roundTrips]) ofPeers.retain(members);
   const counted = instruments.metrics.map(({ name, help, type, samples }) => {
     return { name, help, type, samples };
   });

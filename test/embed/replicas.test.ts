@@ -1,4 +1,4 @@
-/** Identical replicas in one process, through deploys and losses. They mostly wait, so together. */
+/** Identical replicas in one process, through deploys and losses. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -91,6 +91,11 @@ cases.set(
     await until('a leader', () => service.leader !== undefined);
     await service.stop([service.leader!], { handOver: 0 });
     await until('a third voter', () => service.withRole('voter').length === 3);
+    const sent = service
+      .leader!.metrics()
+      .find(({ name }) => name === 'holdfast_peer_sent_bytes_total');
+    const peers = sent!.samples.map(({ labels }) => labels!['peer']);
+    assert.ok(peers.length >= 2 && !old.some(({ id }) => peers.includes(id)));
     load.abort();
     await loaded;
     assert.equal(lock.signal.aborted, false);
@@ -247,6 +252,6 @@ cases.set('[REPLICA-12] replicas take the free addresses of one list', async () 
   assert.deepEqual(nodes.map(({ address }) => address).toSorted(), discover.toSorted());
 });
 
-void describe('replicas', { concurrency: true }, () => {
+void describe('replicas', { concurrency: 4 }, () => {
   for (const [name, run] of cases) void test(name, run);
 });
