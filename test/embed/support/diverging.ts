@@ -14,6 +14,8 @@ export type Tampering = Readonly<Record<string, string>>;
 /** Its checksums are right, its log is whole, and yet it is not what the others have. */
 class TamperingStore extends MemoryLogStore {
   readonly #tampering: Tampering;
+  /** A slow node saves its state when it stops, and would not replay the changed commands. */
+  refusesSnapshots = false;
 
   constructor(tampering: Tampering) {
     super();
@@ -25,6 +27,13 @@ class TamperingStore extends MemoryLogStore {
       return { ...entry, data: this.#tamper(entry.data), recorded: undefined };
     });
     return super.write({ ...batch, entries });
+  }
+
+  override saveSnapshot(
+    ...given: Parameters<MemoryLogStore['saveSnapshot']>
+  ): ReturnType<MemoryLogStore['saveSnapshot']> {
+    if (this.refusesSnapshots) return Promise.reject(new Error('the log is to be replayed'));
+    return super.saveSnapshot(...given);
   }
 
   #tamper(data: Uint8Array): Uint8Array {
@@ -78,7 +87,10 @@ export async function divergingCluster(
       // A follower on the leader's machine may get the newest entries some ms later.
       const last = Math.max(...[...nodes.values()].map((one) => one.status().lastIndex));
       await until(`${id} has the whole log`, () => node(id).status().lastIndex >= last);
+      const store = options.get(id)!.store as TamperingStore;
+      store.refusesSnapshots = true;
       await node(id).stop();
+      store.refusesSnapshots = false;
       return await start(id);
     },
     lead: async (id) => {
