@@ -14,6 +14,7 @@ export interface Neighbor {
   /** When the offer of `result` was sent. */
   resultAtMs: number;
   askedAtMs: number;
+  /** An offer to it is in flight. */
   isAsked: boolean;
 }
 
@@ -43,7 +44,7 @@ export class Neighbors {
     }
   }
 
-  /** With their ages, or two replicas would remind each other of a dead address for ever. */
+  /** Each address has its age, or two replicas would remind each other of a dead one for ever. */
   known(nowMs: number): KnownAddress[] {
     return this.all().map(({ address, heardAtMs }) => {
       return { address, silentMs: Math.max(0, Math.ceil(nowMs - heardAtMs)) };

@@ -1,7 +1,7 @@
 import type { NodeStatus, RaftNode } from '../node/index.ts';
 import type { HostedNode, NodeStart, ReplicaHost } from './contract.ts';
 
-/** The node of a replica, which comes and goes, and its store. One step is taken at a time. */
+/** Holds the node that a replica runs while it is a member. Starts and stops never overlap. */
 export class NodeSlot {
   readonly #host: ReplicaHost;
   readonly #failed: (error: unknown) => void;

@@ -40,13 +40,13 @@ export class Notices {
 
   handsOver(passedMs: number, forMs: number): void {
     if (passedMs < HAND_OVER_PATIENCE_MS) return;
-    const line = `waits up to ${seconds(forMs)} (handOver) for other replicas to take its data`;
+    const line = `stopping: waits up to ${seconds(forMs)} (handOver) for a successor`;
     this.#log('handsOver', Infinity, 'warn', line);
   }
 
   handOverFailed(forMs: number): void {
     const line = `no replica took its place within ${seconds(forMs)}: it stops as a member`;
-    this.#environment.log('warn', `${line}, and the cluster needs its store to go on`);
+    this.#environment.log('warn', `${line}. If all members stop, only their stores keep the data`);
   }
 
   repeat(level: LogLevel, line: string): void {

@@ -37,12 +37,16 @@ export class Replica {
   readonly #startedAtMs: number;
   #settleReady: (error: HoldfastError | undefined) => void = () => undefined;
   #settleEnded: (error: HoldfastError | undefined) => void = () => undefined;
-  /** Replicas that only wait must not remember a cluster, or they would block each other. */
+  /**
+   * It comes from the store, or is set once the replica is ready. If waiting replicas remembered a
+   * lost cluster, they would keep each other from bootstrapping a new one.
+   */
   #clusterId: string;
   #placement: Placement | undefined;
   #placedAtMs: number;
   #readyAtMs: number | undefined;
   #leaving: { readonly sinceMs: number; readonly forMs: number } | undefined;
+  /** Since when nothing has stood in the way of a bootstrap. */
   #unopposedSinceMs = Infinity;
   #waitsFor = 'it looks for its cluster';
   #cancelTimer: () => void = () => undefined;
@@ -238,7 +242,7 @@ export class Replica {
     this.#settleReady(undefined);
   }
 
-  /** The cluster has fixed peers so far, and this replica is one of them. */
+  /** The leader takes no offers: the cluster is still moving over from fixed peers. */
   get #hasFixedLeader(): boolean {
     const { ready, leaderAddress = '' } = this.#slot.status() ?? {};
     const result = this.#search.neighbors.get(leaderAddress)?.result;

@@ -53,7 +53,7 @@ export class Search {
     this.#hooks = hooks;
   }
 
-  /** Sends one offer to the leader, or to all who may know it. */
+  /** Sends an offer to the leader or, while none is known, to the replicas that may know it. */
   offer(members: readonly string[]): void {
     const nowMs = this.#host.environment.now();
     for (const address of members) this.neighbors.heard(address, nowMs);

@@ -16,9 +16,10 @@ const PLAN_EVERY_MS = 50;
  */
 const COLLECT_MS = 1_500;
 const STALL_MS = 1_000;
-/** A transfer holds writes up, so one that fails is not repeated at once. */
+/** A transfer of leadership delays writes, so one that fails is not repeated at once. */
 const TRANSFER_AGAIN_MS = 5_000;
 
+/** Stands for the spares whose offers may still come, so that no version rises without them. */
 const UNKNOWN_SPARE: Known = { id: 'a spare' as NodeId, identity: undefined, isSpare: true };
 
 /** What is known for one term of this leader. It is never stored. */
@@ -35,6 +36,7 @@ interface Leadership {
 
 export class Autopilot implements AutopilotCalls {
   readonly #options: NodeOptions;
+  /** The wanted number of voters. */
   readonly #seats: number;
   readonly #raft: Raft;
   readonly #peers: Peers;
@@ -141,7 +143,7 @@ export class Autopilot implements AutopilotCalls {
     for (const { id, address, role, state } of replicas) {
       const isLost = state === 'dead' || state === 'replaced';
       if (role !== 'voter' || !isLost || voters.includes(id)) continue;
-      const text = `the voter ${id} at ${address} is gone without a hand-over, and is removed`;
+      const text = `the voter ${id} at ${address} is gone without a hand-over, so it is removed`;
       this.#options.environment.log('warn', text);
     }
     return true;
@@ -168,6 +170,7 @@ export class Autopilot implements AutopilotCalls {
     });
   }
 
+  /** Returns the level or machine version that keeps a replica from holding the data, or ''. */
   #lacks({ release, newestLevel, machines }: Offer): string {
     const level = levelOf(this.#raft.membership);
     if (newestLevel < level) {
@@ -191,6 +194,6 @@ function waitsFor({ roster, replicas, pending }: Leadership, { id, address }: Of
     return `the leader cannot reach it at ${address}: open that port, or set advertise`;
   }
   const isPlanned = replicas.some((one) => one.id === id && one.state === 'up');
-  if (pending === undefined || !isPlanned) return 'the leader has not planned with it yet';
+  if (pending === undefined || !isPlanned) return 'the leader has not assigned its role yet';
   return pending.length === 0 ? '' : `the data are not on ${pending.join(', ')} yet`;
 }

@@ -33,7 +33,10 @@ export interface Plan {
   readonly pending: readonly NodeId[];
 }
 
-/** Returns the next membership. It is safe to reach from the present one in one joint change. */
+/**
+ * Returns the next membership, with `seats` as the wanted number of voters. It is safe to reach
+ * from the present one in one joint change. Standbys are Raft's learners.
+ */
 export function plan(replicas: readonly Candidate[], seats: number): Plan {
   const wanted = wantedMembers(replicas, seats);
   const successors = wanted.slice(0, seats);
@@ -50,7 +53,7 @@ export function plan(replicas: readonly Candidate[], seats: number): Plan {
   };
 }
 
-/** The replicas that are to hold the data, those that are to vote first. */
+/** Returns the replicas that should hold the data. The first `seats` of them should vote. */
 function wantedMembers(replicas: readonly Candidate[], seats: number): Candidate[] {
   const staying = replicas.filter(({ state, role }) => {
     return state === 'up' || (state === 'quiet' && role !== 'spare');
@@ -93,8 +96,8 @@ function byPreference(chosen: readonly Candidate[]): (a: Candidate, b: Candidate
 }
 
 /**
- * The replicas of a deploy that may be under way, which may stop all others at once: the two
- * youngest, and those that were not ready yet when these started.
+ * Returns the new replicas of a deploy that may be under way: the two youngest, and those that were
+ * not ready yet when these started. The deploy may stop all other replicas at once.
  */
 function newestOf(replicas: readonly Candidate[]): Candidate[] {
   const recent = replicas

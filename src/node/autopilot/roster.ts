@@ -99,7 +99,7 @@ export class Roster {
     const holdsLog = isSelf || (progress?.state === 'replicate' && hasStore(member));
     let state: Candidate['state'] = offered;
     if (!responds && isTaken) state = 'replaced';
-    // A replica that was killed during its hand-over may be followed by the others.
+    // A silent leaver may have been killed. The other leavers may be next, so the plan hurries.
     else if (offered !== 'up') state = silentMs > QUIET_MS ? 'late' : offered;
     else if (silentMs > DEAD_MS) state = 'dead';
     else if (!responds && (role === 'voter' || silentMs > QUIET_MS)) state = 'quiet';
