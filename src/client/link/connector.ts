@@ -192,7 +192,7 @@ export class Connector {
   /** Describes for each endpoint why it could not be used. */
   describe(): string {
     const { all, discoveryFault } = this.#options.endpoints;
-    const reasons = all.map((address) => {
+    const reasons = [...new Set([...all, ...this.#refusals.keys()])].map((address) => {
       const refusal = this.#refusals.get(address);
       return `${address}: ${refusal?.reason ?? 'no answer yet'}`;
     });
@@ -209,6 +209,8 @@ export class Connector {
 
   /** Returns the code with which all endpoints refused the client; undefined when they differ. */
   commonRefusal(): RefusalCode | undefined {
+    // Spares cannot check a login, so the leader's rejection stands for all.
+    if (this.#refusals.get(this.#leader)?.code === 'not-logged-in') return 'not-logged-in';
     const { named } = this.#options.endpoints;
     const codes = named.map((address) => this.#refusals.get(address)?.code);
     const first = codes[0];
@@ -235,11 +237,12 @@ export class Connector {
 
   #newRound(): string[] {
     const { endpoints, environment } = this.#options;
-    const { preferred, others } = endpoints;
+    const { preferred, all } = endpoints;
+    const others = endpoints.fallbacks(this.#failedRounds);
     const start = Math.floor(environment.random() * preferred.length);
     const round = [...preferred.slice(start), ...preferred.slice(0, start), ...others];
     for (const address of this.#refusals.keys()) {
-      if (!round.includes(address)) this.#refusals.delete(address);
+      if (!all.includes(address)) this.#refusals.delete(address);
     }
     const leader = this.#options.followLeader ? this.#leader : '';
     const first = leader === '' ? [] : [leader];
@@ -351,8 +354,12 @@ export class Connector {
       this.#round = undefined;
       this.#failedRounds = 0;
     }
-    if (endpoints.all.includes(connection.address)) this.#refusals.set(connection.address, refusal);
-    if (connection.address === this.#leader) {
+    const isLeader = connection.address === this.#leader;
+    const isKnown = endpoints.all.includes(connection.address);
+    if (isKnown || (isLeader && refusal.code === 'not-logged-in')) {
+      this.#refusals.set(connection.address, refusal);
+    }
+    if (isLeader) {
       for (const address of this.#avoidUntil.keys()) {
         if (!this.#isAvoided(address)) this.#avoidUntil.delete(address);
       }

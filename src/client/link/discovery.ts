@@ -75,8 +75,11 @@ async function orNone<T>(records: Promise<T[]>): Promise<T[]> {
 function checked(addresses: unknown): readonly string[] {
   if (!Array.isArray(addresses)) throw invalid(`${RULE} that returns such a list`);
   for (const address of addresses) {
-    if (typeof address === 'string' && hostOf(address) !== undefined) continue;
-    throw invalid(`discover: '${oneLine(String(address), 100)}' is not host:port`);
+    const shown = `discover: '${oneLine(String(address), 100)}'`;
+    if (typeof address !== 'string' || hostOf(address) === undefined) {
+      throw invalid(`${shown} is not host:port`);
+    }
+    if (parseAddress(address).port === 0) throw invalid(`${shown}: nobody can connect to port 0`);
   }
   return [...new Set<string>(addresses)];
 }

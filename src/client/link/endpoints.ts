@@ -3,6 +3,8 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import type { Discovery } from './discovery.ts';
 
 const DISCOVER_AGAIN_MS = 1_000;
+/** Calls of a discovery that hangs must not pile up. */
+const DISCOVERY_TIMEOUT_MS = 10_000;
 
 /** Where a client may find its cluster: the given or discovered addresses, and the members. */
 export class Endpoints {
@@ -10,7 +12,7 @@ export class Endpoints {
   readonly #environment: ClientEnvironment;
   readonly #discovery: Discovery | undefined;
   #discovered: readonly string[] = [];
-  #discoveredAtMs = -Infinity;
+  #discoverFromMs = -Infinity;
   #members: readonly string[] = [];
   #reachesMembers = false;
   /** Why discovery gave no address; undefined if it gave some, or if there is none. */
@@ -35,14 +37,24 @@ export class Endpoints {
   }
 
   /** The other addresses, for when none of the preferred ones serves. */
-  get others(): readonly string[] {
+  get #others(): readonly string[] {
     const { preferred } = this;
     const others = this.#reachesMembers ? this.named : this.#members;
     return others.filter((address) => !preferred.includes(address));
   }
 
   get all(): readonly string[] {
-    return [...this.preferred, ...this.others];
+    return [...this.preferred, ...this.#others];
+  }
+
+  /**
+   * The addresses that end the round with this number. Members that were never reached take turns:
+   * behind a firewall each costs a timeout, while the proxy may serve again at once.
+   */
+  fallbacks(round: number): readonly string[] {
+    const others = this.#others;
+    if (this.#reachesMembers || others.length === 0) return others;
+    return [others[round % others.length]!];
   }
 
   /** A backup comes from the first that serves, so those that the program gave come first. */
@@ -68,8 +80,8 @@ export class Endpoints {
   /** Asks discovery again, at a bounded rate. A failure keeps the former addresses. */
   async rediscover(): Promise<void> {
     const nowMs = this.#environment.now();
-    if (this.#discovery === undefined || nowMs - this.#discoveredAtMs < DISCOVER_AGAIN_MS) return;
-    this.#discoveredAtMs = nowMs;
+    if (this.#discovery === undefined || nowMs < this.#discoverFromMs) return;
+    this.#discoverFromMs = nowMs + DISCOVERY_TIMEOUT_MS;
     try {
       const found = await this.#discovery();
       this.discoveryFault = found.length === 0 ? 'it lists no address' : undefined;
@@ -77,5 +89,6 @@ export class Endpoints {
     } catch (error) {
       this.discoveryFault = messageOf(error);
     }
+    this.#discoverFromMs = nowMs + DISCOVER_AGAIN_MS;
   }
 }

@@ -1,0 +1,70 @@
+/** The addresses that a client tries beside those that it was given. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { ClusterLink } from '../../src/client/link/cluster-link.ts';
+import { Endpoints } from '../../src/client/link/endpoints.ts';
+import type { OpenEndpoint } from '../../src/client/link/link.ts';
+import { failure } from './support/harness.ts';
+import { VirtualTime } from './support/virtual-time.ts';
+
+const QUERY = {
+  request: { type: 'query', consistency: 'local', query: new Uint8Array(0) },
+  repeatable: true,
+  timeoutMs: 10_000,
+  signal: undefined,
+} as const;
+
+/** The error of a call by a client with this one endpoint. */
+function failureOver(endpoint: string, open: OpenEndpoint, time: VirtualTime) {
+  const timing = { environment: time, connectTimeoutMs: 500, silenceMs: 0 };
+  const endpoints = [endpoint];
+  const link = new ClusterLink({ endpoints, open, followLeader: true, maxInFlight: 1, ...timing });
+  return failure(time.until(link.call(QUERY))).finally(() => link.close());
+}
+
+test('[REPLICA-14] a client behind a proxy tries it again after one silent member', async () => {
+  const time = new VirtualTime();
+  const members = ['a:1', 'b:1', 'c:1'];
+  const opened: string[] = [];
+  const open: OpenEndpoint = (address, events) => {
+    if (opened.push(address) === 1) {
+      time.setTimer(1, () => {
+        events.opened('a');
+        events.response({ type: 'leader', id: 0, address: '', members });
+      });
+      time.setTimer(200, () => events.closed('the node has stopped'));
+    } else if (address === 'proxy:1') {
+      time.setTimer(1, () => events.closed('connection refused'));
+    }
+    return { send: () => undefined, close: () => undefined };
+  };
+  await failureOver('proxy:1', open, time);
+  const rounds = members.flatMap((member) => ['proxy:1', member]);
+  assert.deepEqual(opened.slice(1, 7), rounds);
+});
+
+test('[REPLICA-14] a client calls a discovery that hangs only every 10 s', async () => {
+  const time = new VirtualTime();
+  let calls = 0;
+  const endpoints = new Endpoints([], time, () => new Promise(() => void (calls += 1)));
+  for (let second = 0; second < 15; second++) {
+    void endpoints.rediscover();
+    await time.advance(1_000);
+  }
+  assert.equal(calls, 2);
+});
+
+test('[REPLICA-14] a client that knows only a spare learns that its login is wrong', async () => {
+  const time = new VirtualTime();
+  const open: OpenEndpoint = (address, events) => {
+    time.setTimer(1, () => {
+      if (address === 'leader:1') return events.closed('wrong password', 'not-logged-in');
+      events.response({ type: 'leader', id: 0, address: 'leader:1' });
+      events.closed('it holds no data');
+    });
+    return { send: () => undefined, close: () => undefined };
+  };
+  const { code, message } = await failureOver('spare:1', open, time);
+  assert.equal(code, 'not-logged-in');
+  assert.match(message, /wrong password/);
+});
