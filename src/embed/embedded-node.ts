@@ -240,7 +240,7 @@ const WAIT_NAMES = optionNames<WaitOptions>({ timeout: true });
 export function renewCertificates(
   present: RenewableTls | undefined,
   next: CertificateTexts,
-  owner: Pick<EmbeddedNode, 'id' | 'address'>,
+  owner: Parameters<RenewableTls['renew']>[1],
 ): void {
   refuseUnknownOptions('renewCertificates', next, TEXT_NAMES);
   if (present === undefined) {

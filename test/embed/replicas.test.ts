@@ -8,7 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   connect,
   defineStateMachine,
+  FileLogStore,
   Holdfast,
+  HoldfastError,
   MemoryLogStore,
   saveBackup,
 } from '../../src/index.ts';
@@ -45,6 +47,11 @@ const isPending = (promise: Promise<unknown>, ms: number) =>
 async function termOf(node: HoldfastNode): Promise<number> {
   for await (const { term } of node.leaderships()) return term;
   throw new Error('it has not led');
+}
+
+function startBriefly(discover: () => Promise<string[]>): Promise<HoldfastNode> {
+  const signal = AbortSignal.timeout(1_000);
+  return Holdfast.start({ discover, create: true, store: new MemoryLogStore(), signal });
 }
 
 const cases = new Map<string, () => Promise<void>>();
@@ -196,9 +203,15 @@ cases.set(
     }
     await assert.rejects(alone.registry.access.close(), /deploy the replicas with tls/);
     await nodes[0]!.registry.access.close();
+    for (const node of nodes) {
+      assert.throws(() => node.renewCertificates(tlsOf('b')), /admit only the same subject/);
+      node.renewCertificates(tlsOf('a'));
+    }
     for (const node of nodes) await node.registry.put('k', node.id);
     const endpoints = [service.withRole('spare')[0]!.address];
-    await using user = await connect({ endpoints, tls: tlsOf('b'), user: 'ops', password: 'o' });
+    const login = { endpoints, tls: tlsOf('b'), user: 'ops', requestTimeout: '20s' } as const;
+    await assert.rejects(connect({ ...login, password: 'wrong' }), { code: 'not-logged-in' });
+    await using user = await connect({ ...login, password: 'o' });
     assert.ok(await user.registry.get('k'));
     await using guest = await connect({ endpoints, tls: tlsOf('b') });
     await assert.rejects(guest.registry.get('k'), { code: 'not-logged-in' });
@@ -251,6 +264,47 @@ cases.set('[REPLICA-12] replicas take the free addresses of one list', async () 
   await Promise.all(nodes.map((node) => node.stop({ handOver: 0 })));
   assert.deepEqual(nodes.map(({ address }) => address).toSorted(), discover.toSorted());
 });
+
+cases.set('[REPLICA-12] a start outlasts a discovery that fails, and can be aborted', async () => {
+  const hangs = startBriefly(() => new Promise(() => {}));
+  const fails = startBriefly(() => Promise.reject(new HoldfastError('timeout', 'no response')));
+  const invalid = startBriefly(() => Promise.resolve(['127.0.0.1:0']));
+  await Promise.all([
+    assert.rejects(hangs, { code: 'aborted' }),
+    assert.rejects(fails, { code: 'aborted' }),
+    assert.rejects(invalid, { code: 'invalid-argument', message: /port 0/ }),
+  ]);
+});
+
+cases.set(
+  '[REPLICA-15] a replica without data keeps other processes out of its store',
+  async () => {
+    const directory = mkdtempSync(join(tmpdir(), 'holdfast-'));
+    const own = (name: number) => ({
+      store: new FileLogStore({ path: join(directory, `${name}`) }),
+    });
+    try {
+      await using service = new Service({ voters: 1 });
+      const isTaken = (name: number) =>
+        assert.rejects(service.start({ ...own(name), signal: AbortSignal.timeout(3_000) }), {
+          code: 'data-in-use',
+        });
+      const nodes = await service.startMany(3, own);
+      await until('a spare', () => service.withRole('spare').length === 1);
+      await isTaken(nodes.indexOf(service.withRole('spare')[0]!));
+      // The standby gives way to the newest replicas, and empties its store.
+      const [standby] = service.withRole('standby');
+      await service.startMany(2);
+      await until('a second spare', () => standby!.status().role === 'spare');
+      await sleep(1_000);
+      await isTaken(nodes.indexOf(standby!));
+      await service.stop([standby!]);
+      await service.start(own(nodes.indexOf(standby!)));
+    } finally {
+      rmSync(directory, { recursive: true });
+    }
+  },
+);
 
 void describe('replicas', { concurrency: 4 }, () => {
   for (const [name, run] of cases) void test(name, run);

@@ -55,6 +55,7 @@ const CREATE_RULE =
   'create is true, false, or the Date until which a new cluster may be bootstrapped. With true, ' +
   'a service that has lost all its stores begins empty';
 
+const ownAddress = addressSchema.refine((one) => !/:0+$/.test(one), 'nobody can discover port 0');
 const schema = z.object({
   create: z.union([z.boolean(), z.date()], CREATE_RULE),
   voters: z.literal([1, 3, 5, 7], 'voters is 3 or 5; 1 and 7 work, too').default(3),
@@ -62,10 +63,8 @@ const schema = z.object({
     .string('zone is text')
     .max(MAX_ZONE_CHARS, `zone has at most ${MAX_ZONE_CHARS} characters`)
     .default(''),
-  listen: addressSchema
-    .refine((one) => !one.endsWith(':0'), 'nobody can discover port 0')
-    .optional(),
-  advertise: addressSchema.optional(),
+  listen: ownAddress.optional(),
+  advertise: ownAddress.optional(),
   restore: z
     .string('restore is the name of a backup file')
     .min(1, 'restore is not empty')

@@ -3,13 +3,14 @@ import { createServer } from 'node:net';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import { systemClientEnvironment } from '../../client/index.ts';
 import type { Discovery } from '../../client/link/discovery.ts';
-import { pause } from '../../client/time/waiting.ts';
+import { pause, WaitEnd } from '../../client/time/waiting.ts';
 import type { Environment } from '../../node/index.ts';
-import { refuseAborted } from '../../server/life/start-server.ts';
+import { refuseAborted, startError } from '../../server/life/start-server.ts';
 import { parseAddress } from '../../wire/index.ts';
 import type { ReplicaSetup } from './options.ts';
 
 const RETRY_MS = 500;
+const DISCOVERY_TIMEOUT_MS = 10_000;
 const FIRST_WARNING_MS = 8_000;
 const NEXT_WARNING_MS = 30_000;
 const ANY_INTERFACE: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
@@ -37,11 +38,12 @@ export async function openAtOwnAddress<T>(
   let warnAtMs = environment.now() + FIRST_WARNING_MS;
   for (;;) {
     let why = 'discovery lists no free address of this machine';
-    const listed = await discovery().catch((error: unknown) => {
-      if (error instanceof HoldfastError) throw error;
+    const listed = await discoverInTime(discovery, signal).catch((error: unknown) => {
+      if (error instanceof HoldfastError && error.code === 'invalid-argument') throw error;
       why = `discovery fails: ${messageOf(error)}`;
       return [];
     });
+    refuseAborted(signal);
     for (const address of listed) {
       if (where !== undefined && parseAddress(address).port !== where.port) continue;
       const fault = await tryListening(address);
@@ -65,6 +67,18 @@ export async function openAtOwnAddress<T>(
     await pause(RETRY_MS, systemClientEnvironment, signal);
     refuseAborted(signal);
   }
+}
+
+/** A function of the user may never settle. */
+async function discoverInTime(
+  discovery: Discovery,
+  signal: AbortSignal | undefined,
+): Promise<readonly string[]> {
+  const text = `no result in ${DISCOVERY_TIMEOUT_MS} ms`;
+  const end = new WaitEnd()
+    .onAbortOf(signal, () => startError(undefined, signal))
+    .after(DISCOVERY_TIMEOUT_MS, systemClientEnvironment, () => new HoldfastError('timeout', text));
+  return await end.race(discovery()).finally(() => end.dispose());
 }
 
 /** Resolves to the system's error code if this process cannot listen there. */

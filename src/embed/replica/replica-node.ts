@@ -11,7 +11,7 @@ import { registrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
 import { KeptLog, systemEnvironment } from '../../node/index.ts';
 import type { Environment, LogLevel, NodeStatus } from '../../node/index.ts';
-import { readStoredMember } from '../../replica/index.ts';
+import { readStoredMember, StoreLock } from '../../replica/index.ts';
 import { refuseAborted, startError } from '../../server/life/start-server.ts';
 import { addAbortListener, removeAbortListener } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
@@ -39,17 +39,19 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
   const log = new KeptLog(given);
   const environment = systemEnvironment(log);
   const tls = renewableTls(given.tls && { ...given.tls, peerCertificates: 'id' });
+  const lock = new StoreLock(given.store, environment);
   let node: ReplicaNode | undefined;
   const abort = (): void => void node?.stop();
   try {
     refuseAborted(signal);
     const stored = await readStoredMember(given.store, environment);
+    if (stored.clusterId === '') await lock.take();
     const id = stored.id ?? newId(environment);
     node = await openAtOwnAddress(given, discovery.discovery, environment, async (own) => {
       refuseAborted(signal);
       const setup = { ...given, ...own, id, peers: {}, ...(tls && { tls }) };
       const fronts = await openFronts(setup, log);
-      const around = { discovery, environment, fronts, storedClusterId: stored.clusterId };
+      const around = { discovery, environment, fronts, lock, storedClusterId: stored.clusterId };
       try {
         const process = new ReplicaProcess({ ...around, node: setup });
         await process.open();
@@ -66,6 +68,7 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
     return node;
   } catch (error) {
     await node?.stop();
+    await lock.release();
     throw startError(error, signal);
   } finally {
     removeAbortListener(signal, abort);
@@ -182,7 +185,8 @@ class ReplicaNode extends ClientNode {
   }
 
   renewCertificates(tls: CertificateTexts): void {
-    renewCertificates(this.#fronts.tls, tls, this);
+    const { id, address } = this;
+    renewCertificates(this.#fronts.tls, tls, { id, address, isReplica: true });
   }
 
   protected leave(handOverMs: number): void {

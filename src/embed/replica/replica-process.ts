@@ -4,7 +4,7 @@ import type { Metric } from '../../metrics/index.ts';
 import type { Environment, NodeStatus, RaftNode } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
 import { OWN_SEED_ADDRESS, plantEmptySeed, Replica } from '../../replica/index.ts';
-import type { HostedNode, NodeStart, ReplicaSettings } from '../../replica/index.ts';
+import type { HostedNode, NodeStart, ReplicaSettings, StoreLock } from '../../replica/index.ts';
 import {
   DEFAULT_SERVICE_LIMITS,
   emptyRegistry,
@@ -30,6 +30,7 @@ export interface ReplicaProcessOptions {
   readonly storedClusterId: string;
   readonly environment: Environment;
   readonly fronts: Fronts;
+  readonly lock: StoreLock;
 }
 
 export class ReplicaProcess {
@@ -70,7 +71,10 @@ export class ReplicaProcess {
       discover: options.discovery.discovery,
       send: (address, offer, done) => this.#offers.send(address, offer, done),
       startNode: (start) => this.#startNode(start),
-      emptyStore: () => node.store.destroy(),
+      emptyStore: async () => {
+        await node.store.destroy();
+        await options.lock.take();
+      },
     });
   }
 
@@ -94,6 +98,7 @@ export class ReplicaProcess {
     this.#options.fronts.etcd?.close();
     this.#options.fronts.front.close();
     await this.#port.close();
+    await this.#options.lock.release();
   }
 
   status(): NodeStatus {
@@ -196,8 +201,9 @@ export class ReplicaProcess {
     signal: AbortSignal,
     onStarting: (node: RaftNode) => void,
   ): Promise<ServedRegistry> {
-    const { node, fronts, discovery, environment } = this.#options;
+    const { node, fronts, discovery, environment, lock } = this.#options;
     const isNew = start.type === 'bootstrap';
+    await lock.release();
     if (isNew) await this.#plantSeed();
     const peers = isNew ? { [node.id]: this.resolved.address } : {};
     const served = await serveRegistry({ ...node, peers, signal }, fronts, {

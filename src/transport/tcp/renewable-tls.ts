@@ -1,12 +1,13 @@
 /** The TLS options of a running node, whose certificate can be replaced. */
 import { createPrivateKey, type X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import { HoldfastError, messageOf } from '../../base/index.ts';
+import { HoldfastError, messageOf, oneLine } from '../../base/index.ts';
 import { dateNow } from '../../system/index.ts';
 import {
   certificatesIn,
   endWarning,
   firstEnd,
+  haveSameNames,
   hostOf,
   isIssuedBy,
   namesHost,
@@ -30,6 +31,8 @@ type GivenTls = Omit<TlsOptions, 'requestClientCertificate' | 'onRenewal'>;
 interface Owner {
   readonly id: string;
   readonly address: string;
+  /** With an authority, replicas admit each other by the names in the certificate. */
+  readonly isReplica?: boolean;
 }
 
 /**
@@ -83,7 +86,7 @@ export class RenewableTls implements TlsOptions {
     for (const listener of this.#listeners) listener();
   }
 
-  #faultOf({ key, cert, ca }: CertificateTexts, { id, address }: Owner): string | undefined {
+  #faultOf({ key, cert, ca }: CertificateTexts, owner: Owner): string | undefined {
     if (ca !== undefined && this.ca === undefined) {
       return 'this node was started without an authority: start it anew to add one';
     }
@@ -108,12 +111,26 @@ export class RenewableTls implements TlsOptions {
     if (wasIssued && !isIssuedBy(chain, certificatesIn(ca ?? this.ca ?? ''), dateNow())) {
       return 'the authority has not signed it';
     }
-    const host = hostOf(address) ?? '';
-    const lacking =
-      (namesId(present, id) && !namesId(next, id) && id) ||
-      (namesHost(present, host) && !namesHost(next, host) && host);
-    return lacking === false ? undefined : `it does not name ${lacking}, as the present one does`;
+    return this.#faultOfNames(present, next, owner);
   }
+
+  #faultOfNames(present: X509Certificate, next: X509Certificate, owner: Owner): string | undefined {
+    const { id, address, isReplica = false } = owner;
+    if (isReplica && this.ca !== undefined && !haveSameNames(present, next)) {
+      const rule = 'replicas admit only the same subject and alternative names, in the same order';
+      return `it has ${namesOf(next)}, and the present one ${namesOf(present)}: ${rule}`;
+    }
+    const hosts = [hostOf(address), this.serverName].filter((host) => host !== undefined);
+    const lacking =
+      namesId(present, id) && !namesId(next, id)
+        ? id
+        : hosts.find((host) => namesHost(present, host) && !namesHost(next, host));
+    return lacking && `it does not name ${lacking}, as the present one does`;
+  }
+}
+
+function namesOf({ subject, subjectAltName }: X509Certificate): string {
+  return `'${oneLine([subject, subjectAltName].join(' ').trim())}'`;
 }
 
 /** The same options, in the form in which they can be renewed. */
