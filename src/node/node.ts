@@ -83,6 +83,10 @@ class HoldfastNode implements RaftNode {
     return phase === 'running' ? engine?.autopilot : undefined;
   }
 
+  get hasStoreFailed(): boolean {
+    return this.#lifecycle.engine?.writer.failure !== undefined;
+  }
+
   propose(command: Uint8Array, done: (answer: Answer) => void, options?: ProposeOptions): void {
     const engine = this.#accepting(done);
     if (engine === undefined) return;

@@ -172,6 +172,7 @@ export class Replica {
       uptimeMs: nowMs - this.#startedAtMs,
       readyMs: this.#readyAtMs === undefined ? undefined : nowMs - this.#readyAtMs,
       isFilled: this.#slot.status()?.ready === true,
+      hasStoreFailed: this.#slot.raft?.hasStoreFailed,
     };
   }
 
@@ -242,8 +243,12 @@ export class Replica {
     this.#settleReady(undefined);
   }
 
-  /** The leader takes no offers: the cluster is still moving over from fixed peers. */
+  /**
+   * The leader takes no offers: the cluster is still moving over from fixed peers. A proxy in front
+   * of a leader that has just died closes connections too, so the rejection must last.
+   */
   get #hasFixedLeader(): boolean {
+    if (this.#host.environment.now() - this.#placedAtMs <= SETTLE_MS) return false;
     const { ready, leaderAddress = '' } = this.#slot.status() ?? {};
     const result = this.#search.neighbors.get(leaderAddress)?.result;
     return ready === true && result !== undefined && 'reason' in result && result.isRejected;
@@ -252,9 +257,7 @@ export class Replica {
   #wait(isLeader: boolean): void {
     const nowMs = this.#host.environment.now();
     const hasLeader = isLeader || this.#search.leader !== undefined;
-    if (this.#hasFixedLeader && nowMs - this.#placedAtMs > SETTLE_MS) {
-      return this.#becomeReady(this.clusterId);
-    }
+    if (this.#hasFixedLeader) return this.#becomeReady(this.clusterId);
     if (hasLeader || this.#hasCluster) this.#unopposedSinceMs = Infinity;
     else this.#bootstrapIfAlone(nowMs);
     if (!hasLeader && this.#hasCluster) {

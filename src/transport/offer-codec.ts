@@ -24,6 +24,7 @@ const offerSchema = z.object({
   readyMs: count.optional(),
   state: z.enum(['up', 'leaving', 'late']),
   isFilled: z.boolean(),
+  hasStoreFailed: z.boolean().optional(),
   release: name,
   newestLevel: z.int().positive(),
   holdsLevel: z.boolean(),

@@ -15,6 +15,8 @@ export interface Offer {
   readonly state: 'up' | 'leaving' | 'late';
   /** It runs a node that has applied what is committed. */
   readonly isFilled: boolean;
+  /** Its node cannot write, as with a full disk. */
+  readonly hasStoreFailed?: boolean | undefined;
   readonly release: string;
   readonly newestLevel: number;
   readonly holdsLevel: boolean;

@@ -306,6 +306,21 @@ cases.set(
   },
 );
 
+cases.set('[REPLICA-13] a voter whose disk is full is replaced', async () => {
+  await using service = new Service();
+  const stores = [0, 1, 2, 3].map(() => new MemoryLogStore());
+  const nodes = await service.startMany(4, (i) => ({ store: stores[i]! }));
+  await until('roles', () => service.withRole('voter').length === 3 && !!service.leader);
+  const voter = service.withRole('voter').find((node) => node !== service.leader)!;
+  const full = new HoldfastError('disk-full', 'no space');
+  stores[nodes.indexOf(voter)]!.write = () => Promise.reject(full);
+  await voter.registry.put('k', 'v');
+  await sleep(10_000);
+  await until('it is a spare', () => voter.status().role === 'spare');
+  await until('three voters', () => service.withRole('voter').length === 3);
+  assert.equal((await voter.registry.get('k'))?.text(), 'v');
+});
+
 void describe('replicas', { concurrency: 4 }, () => {
   for (const [name, run] of cases) void test(name, run);
 });

@@ -62,6 +62,14 @@ test('[REPLICA-4] voters leave once their successors are filled, or when they ar
   assert.equal(planned(late, ...voters.slice(1), 's1', 'p1'), 's1 | p1 | p1,s1');
 });
 
+test('[REPLICA-4] voters do not leave the cluster to one that cannot serve', () => {
+  const quarantined = replica('v3', { isFilled: false });
+  const late = replica('v1', { state: 'late' });
+  assert.equal(planned(leaving('v1'), leaving('v2'), quarantined), 'v1,v2,v3 |  | v3');
+  assert.equal(planned(late, leaving('v2'), quarantined), 'v1,v2,v3 |  | v3');
+  assert.equal(planned(late, leaving('v2'), quarantined, 's1'), 's1 | v3 | s1,v3');
+});
+
 test('[REPLICA-13] a dead voter is replaced, and keeps its seat without a successor', () => {
   const dead = replica('v3', { state: 'dead' });
   assert.equal(planned('v1', 'v2', dead, 's1'), 's1,v1,v2 |  | s1');

@@ -191,7 +191,8 @@ export class Autopilot implements AutopilotCalls {
 
 function waitsFor({ roster, replicas, pending }: Leadership, { id, address }: Offer): string {
   if (roster.isShunned(id)) {
-    return `the leader cannot reach it at ${address}: open that port, or set advertise`;
+    const remedy = 'open that port or set advertise, unless its log reports the disk';
+    return `the leader cannot reach it at ${address}, or its store fails: ${remedy}`;
   }
   const isPlanned = replicas.some((one) => one.id === id && one.state === 'up');
   if (pending === undefined || !isPlanned) return 'the leader has not assigned its role yet';

@@ -114,20 +114,24 @@ function nextVoters(
   seats: number,
 ): readonly Candidate[] {
   const present = replicas.filter(({ role }) => role === 'voter');
-  const next = successors.filter(({ role, isFilled }) => role === 'voter' || isFilled);
-  if (next.length === successors.length || present.some(({ state }) => state === 'late')) {
+  const isLate = present.some(({ state }) => state === 'late');
+  // A voter that responds but cannot serve, as in quarantine, must not hold the others up.
+  const next = successors.filter(({ role, state, isFilled }) => {
+    return isFilled || (role === 'voter' && !(isLate && state === 'up'));
+  });
+  if (next.length === successors.length || isLate) {
     // Silence alone never makes the cluster smaller: the voter may return.
     for (const one of present.filter(({ state }) => state === 'dead')) {
-      if (next.length < seats && hasMajority([...next, one], isUp)) next.push(one);
+      if (next.length < seats && hasMajority([...next, one], serves)) next.push(one);
     }
-    if (hasMajority(next, isUp)) return next;
+    if (hasMajority(next, serves)) return next;
   }
   const remaining = present.filter(({ state }) => state !== 'replaced');
   return hasMajority(remaining, ({ isFilled }) => isFilled) ? remaining : present;
 }
 
-function isUp({ state }: Candidate): boolean {
-  return state === 'up';
+function serves({ state, isFilled }: Candidate): boolean {
+  return state === 'up' && isFilled;
 }
 
 function hasMajority(voters: readonly Candidate[], test: (one: Candidate) => boolean): boolean {

@@ -9,7 +9,7 @@ import type { Candidate } from './plan.ts';
 const QUIET_MS = 3_000;
 /** With disks that end with their replicas, a longer wait is the greater risk. */
 const DEAD_MS = 10_000;
-/** A replica that makes offers, but that the leader could not reach, gets no data for so long. */
+/** A replica that the leader could not reach, or whose store failed, gets no data for so long. */
 const SHUN_MS = 30_000;
 const MAX_REPLICAS = 1_000;
 /** The age of a member that makes no offers, such as one with fixed peers. */
@@ -91,11 +91,14 @@ export class Roster {
     const member = raft.membership.members[id]!;
     const progress = raft.progress[id];
     const isSelf = id === raft.id;
-    const responds = isSelf || (progress?.recentlyActive === true && this.#isConnected(id));
+    const offer = this.#offers.get(id)?.offer;
+    const { state: offered = 'up', isFilled = true, hasStoreFailed = false } = offer ?? {};
+    const isActive = isSelf || (progress?.recentlyActive === true && this.#isConnected(id));
+    // A member that cannot write responds to heartbeats, but confirms no entry.
+    const responds = isActive && !hasStoreFailed;
     if (responds || !this.#respondedAt.has(id)) this.#respondedAt.set(id, nowMs);
     const silentMs = nowMs - this.#respondedAt.get(id)!;
     const role: ReplicaRole = isVoter(raft.membership, id) ? 'voter' : 'standby';
-    const { state: offered = 'up', isFilled = true } = this.#offers.get(id)?.offer ?? {};
     const holdsLog = isSelf || (progress?.state === 'replicate' && hasStore(member));
     let state: Candidate['state'] = offered;
     if (!responds && isTaken) state = 'replaced';
@@ -104,7 +107,8 @@ export class Roster {
     else if (silentMs > DEAD_MS) state = 'dead';
     else if (!responds && (role === 'voter' || silentMs > QUIET_MS)) state = 'quiet';
     const isUnreached = silentMs > QUIET_MS && progress?.match === 0;
-    if (isUnreached && role !== 'voter') this.#shunnedUntil.set(id, nowMs + SHUN_MS);
+    const isUnfit = (isUnreached && role !== 'voter') || (hasStoreFailed && silentMs > QUIET_MS);
+    if (isUnfit) this.#shunnedUntil.set(id, nowMs + SHUN_MS);
     else if (responds) this.#shunnedUntil.delete(id);
     return {
       ...this.#offered(id, nowMs),

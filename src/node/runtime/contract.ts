@@ -460,6 +460,8 @@ export interface RaftNode {
   readonly members?: Membership['members'] | undefined;
   /** Absent without the option `autopilot`, and until this node takes part in its cluster. */
   readonly autopilot?: AutopilotCalls | undefined;
+  /** Its last write has failed, and no later one has succeeded. */
+  readonly hasStoreFailed?: boolean;
   /** Resolves when this node knows a leader; rejects with `no-leader` after the timeout. */
   waitForLeader(options?: CallOptions): Promise<NodeId>;
   /**

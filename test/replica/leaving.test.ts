@@ -1,0 +1,46 @@
+/** A member that leaves while its leader takes no offers. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Environment, RaftNode } from '../../src/node/index.ts';
+import { Replica } from '../../src/replica/index.ts';
+import type { OfferResult } from '../../src/transport/index.ts';
+
+test('[REPLICA-4] only a lasting rejection of offers ends a hand-over', async () => {
+  let nowMs = 0;
+  let tick: (() => void) | undefined;
+  let respond: ((result: OfferResult) => void) | undefined;
+  let hasStopped = false;
+  const status = { ready: true, leaderAddress: 'leader:1', clusterId: 'c' };
+  const raft = { status: () => status } as RaftNode;
+  const environment: Pick<Environment, 'now' | 'log' | 'setTimer'> = {
+    now: () => nowMs,
+    log: () => undefined,
+    setTimer: (_delayMs, callback) => {
+      tick = callback;
+      return () => undefined;
+    },
+  };
+  const versions = { release: '', newestLevel: 4, holdsLevel: false, machines: [] };
+  const own = { id: 'a', address: 'a:1', zone: '', voters: 3, createUntil: 0 };
+  const replica = new Replica(
+    { ...own, storedClusterId: 'c', versions },
+    {
+      environment: environment as Environment,
+      discover: () => Promise.resolve([]),
+      send: (_address, _offer, done) => (respond = done),
+      startNode: () => ({ raft, stop: () => Promise.resolve(void (hasStopped = true)) }),
+      emptyStore: () => Promise.resolve(),
+    },
+  );
+  const hasStoppedAt = async (atMs: number): Promise<boolean> => {
+    respond!({ reason: 'it closed the connection', isRejected: true });
+    nowMs = atMs;
+    tick!();
+    await Promise.resolve();
+    return hasStopped;
+  };
+  replica.start();
+  replica.leave(20_000);
+  assert.equal(await hasStoppedAt(100), false);
+  assert.equal(await hasStoppedAt(3_100), true);
+});
