@@ -14,5 +14,6 @@ export {
   setImmediate,
   setTimeout,
 } from './timers.ts';
+export { printToStderr } from './stderr.ts';
 export { warnOnce } from './warnings.ts';
 export { systemTimers, type TimerSource } from './timer-source.ts';

@@ -1,6 +1,6 @@
 /** The log of a node: it keeps the newest lines, and its level may change while the node runs. */
 import { HoldfastError, LOG_LEVELS, oneLine, type LogLevel } from '../../base/index.ts';
-import { callGuarded, dateNow } from '../../system/index.ts';
+import { callGuarded, dateNow, printToStderr } from '../../system/index.ts';
 
 interface KeptLogOptions {
   readonly id?: string;
@@ -71,9 +71,8 @@ export class KeptLog {
   readonly #print = (level: LogLevel, line: string): void => {
     if (level !== 'warn' && level !== 'error') return;
     const { id } = this.#options;
-    // Unlike a write to the stream, this ignores a closed pipe, but only for the first line.
-    console.error('%s', `holdfast: ${level}: ${id === undefined ? '' : `node ${id}: `}${line}`);
-    if (!hasPrinted) console.error('%s', HOW_TO_SILENCE);
+    printToStderr(`holdfast: ${level}: ${id === undefined ? '' : `node ${id}: `}${line}`);
+    if (!hasPrinted) printToStderr(HOW_TO_SILENCE);
     hasPrinted = true;
   };
 

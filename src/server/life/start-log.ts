@@ -1,6 +1,6 @@
 /** Says why a start takes long, in one line on standard error, when the program takes no log. */
 import { oneLine } from '../../base/index.ts';
-import { clearTimeout, setTimeout } from '../../system/index.ts';
+import { clearTimeout, printToStderr, setTimeout } from '../../system/index.ts';
 import type { KeptLog, NodeId } from '../../node/index.ts';
 import type { ServerOptions } from './server-options.ts';
 
@@ -29,5 +29,5 @@ function complain(id: NodeId, kept: KeptLog): void {
   const known = [kept.newest('info'), kept.newest('error') ?? kept.newest('warn')];
   const why = known.filter((line) => line !== undefined).join('; ');
   const more = 'give Holdfast.start a function as `log` to read more';
-  process.stderr.write(`holdfast: ${id} has not started yet: ${oneLine(why)} (${more})\n`);
+  printToStderr(`holdfast: ${id} has not started yet: ${oneLine(why)} (${more})`);
 }

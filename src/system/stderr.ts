@@ -1,0 +1,25 @@
+import { writeSync } from 'node:fs';
+import { isMainThread } from 'node:worker_threads';
+import { setImmediate } from './timers.ts';
+
+const STDERR = 2;
+const ignore = (): void => undefined;
+
+/** Prints a line to standard error. A pipe whose reader is gone does not end the process. */
+export function printToStderr(line: string): void {
+  if (!isMainThread) {
+    // A worker's `console` writes through the main thread, which may be blocked.
+    try {
+      writeSync(STDERR, `${line}\n`);
+    } catch {
+      // The line is lost.
+    }
+    return;
+  }
+  // `console` ignores only the first error of the stream.
+  if (!process.stderr.listeners('error').includes(ignore)) {
+    process.stderr.on('error', ignore);
+    setImmediate(() => process.stderr.off('error', ignore));
+  }
+  console.error('%s', line);
+}
