@@ -66,7 +66,6 @@ async function commandsAtSpare(service: Service): Promise<void> {
   assert.equal((await at('log-level')).match(/\tinfo$/gm)?.length, 4);
   const level = await runCli(['log-level', '--node', spare!.id, '--endpoints', spare!.address]);
   assert.match(level.stderr, /is a replica that holds no data/);
-  assert.match(await at('debug', '--duration', '50ms', '-o', join(folder, 'debug')), /: 5 nodes/);
 }
 
 async function pagesAndProbes(service: Service): Promise<void> {
@@ -207,4 +206,14 @@ cases.set(
 
 void describe('replicas', { concurrency: true, timeout: 120_000 }, () => {
   for (const [name, run] of cases) void test(name, run);
+});
+
+// A profile holds this process up for seconds, so nothing runs beside it.
+test('[REPLICA-53] debug takes a spare as its endpoint', async () => {
+  await using service = new Service({ voters: 1 });
+  await service.startMany(3);
+  await until('a spare', () => service.withRole('spare').length === 1);
+  const { address } = service.withRole('spare')[0]!;
+  const flags = ['--duration', '50ms', '--timeout', '60s', '--endpoints', address];
+  assert.match(await printed('debug', '-o', join(folder, 'debug'), ...flags), /: 3 nodes/);
 });

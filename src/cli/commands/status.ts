@@ -153,6 +153,9 @@ function machinesText(machines: readonly MachineReport[] = []): string | null {
     : used.map(({ name, version }) => `${name} ${version}`).join(', ');
 }
 
+/** The numbers of replicas have up to 16 digits, so only JSON has these columns for them. */
+const WIDE: ReadonlySet<string> = new Set(['term', 'commit', 'snapshot', 'revision']);
+
 function statusTable(endpoints: readonly StatusRow[]): string {
   const hasReplicas = endpoints.some((row) => replicaOf(row) !== undefined);
   const roles = hasReplicas ? ['role', 'replica', 'zone'] : ['role'];
@@ -190,7 +193,11 @@ function statusTable(endpoints: readonly StatusRow[]): string {
           note,
         ];
   });
-  return table(header, rows);
+  const isShown = (_cell: unknown, i: number): boolean => !hasReplicas || !WIDE.has(header[i]!);
+  return table(
+    header.filter(isShown),
+    rows.map((row) => row.filter(isShown)),
+  );
 }
 
 /** The table cuts notes off, and the reasons of replicas end with their remedies. */
