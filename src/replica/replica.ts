@@ -129,7 +129,9 @@ export class Replica {
     const untilMs = (this.#leaving?.sinceMs ?? 0) + (this.#leaving?.forMs ?? Infinity);
     if (this.#isOver || sinceMs + handOverMs >= untilMs) return;
     this.#leaving = { sinceMs, forMs: handOverMs };
-    this.#tick();
+    // An offer would begin a change of members, which may need this replica to finish.
+    if (handOverMs === 0) this.#end(undefined);
+    else this.#tick();
   }
 
   /** Ends at once, since the replica cannot go on. */
@@ -291,7 +293,7 @@ export class Replica {
       if (hasData) this.#notices.handsOver(passedMs, forMs);
       return;
     }
-    if (hasData && forMs > 0 && passedMs >= forMs) this.#notices.handOverFailed(forMs);
+    if (hasData && passedMs >= forMs) this.#notices.handOverFailed(forMs);
     this.#end(undefined);
   }
 
