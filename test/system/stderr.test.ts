@@ -10,7 +10,7 @@ const PROGRAM = `
     for (const ms of [0, 0, 20, 40]) setTimeout(printToStderr, ms, 'a warning');
   });`;
 
-test('[SM-212] a warning does not end a process whose standard error is a closed pipe', async () => {
+test('[SM-212] a warning to a closed pipe does not end the process', async () => {
   const child = spawn(process.execPath, ['--input-type=module', '-e', PROGRAM]);
   await once(child.stderr.destroy(), 'close');
   child.stdin.end();
