@@ -6,7 +6,7 @@ import { injectFaults } from './faults.ts';
 import { Fleet } from './fleet.ts';
 import { copiesOf, hasLostMajority, membershipFault } from './health.ts';
 import { isAvailable, Orchestrator, templateOf } from './orchestrator.ts';
-import type { SimulatedReplica } from './process.ts';
+import { HAND_OVER_MS, type SimulatedReplica } from './process.ts';
 import { drawScenario, type Change, type Deploy, type Scenario, type Step } from './scenario.ts';
 
 const LOOK_MS = 200;
@@ -144,7 +144,7 @@ class ReplicaRun {
     await this.#pass(healedAtMs - fleet.world.now);
     await this.#settle();
     this.#copiedIndex = undefined;
-    const isSmooth = faultsMs === 0 && (change.type === 'deploy' || change.type === 'scale');
+    const isSmooth = !this.#mayLose && (change.type === 'deploy' || change.type === 'scale');
     const calls = isSmooth ? (this.#clients?.history().slice(before) ?? []) : [];
     const failed = calls.find(({ error }) => error !== undefined);
     if (failed !== undefined) {
@@ -162,6 +162,8 @@ class ReplicaRun {
         orchestrator.size = scenario.size;
         return;
       case 'scale':
+        // Scaling in may stop all members at once, and a slow spare may not be filled in time.
+        this.#mayLose ||= change.size < pods.length && scenario.fillMs > HAND_OVER_MS / 2;
         orchestrator.size = change.size;
         return;
       case 'deploy':
@@ -232,9 +234,10 @@ class ReplicaRun {
     const isSettled = (): boolean => {
       if (orchestrator.isRejected) orchestrator.template = templateOf(false);
       orchestrator.isRejected = false;
-      if (!this.#mayLose || !hasLostMajority(fleet)) wholeAtMs = world.now;
+      if (this.#mayLose && hasLostMajority(fleet)) return isBlocked();
+      wholeAtMs = world.now;
       const isAtRest = world.now - safety.cluster.changedAtMs >= REST_MS;
-      return isBlocked() || (orchestrator.isDone && isAtRest && !membershipFault(fleet));
+      return orchestrator.isDone && isAtRest && !membershipFault(fleet);
     };
     const isInTime = await this.#until(isSettled, STEP_MS * (orchestrator.size + 2));
     if (isBlocked() && !this.#isOver) return await this.#replaceAll();
