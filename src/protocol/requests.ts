@@ -373,7 +373,7 @@ export interface LeaderNotice {
   readonly address: string;
   /** The cluster's level; absent at the first one, and from releases before 0.3.0. */
   readonly level?: number | undefined;
-  /** The addresses of the members; absent while none are known, and from releases before 0.4.0. */
+  /** The addresses of the voters; absent while none are known, and from releases before 0.4.0. */
   readonly members?: readonly string[] | undefined;
 }
 

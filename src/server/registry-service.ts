@@ -42,7 +42,7 @@ import { registryMetrics } from './monitoring/registry-metrics.ts';
 import { RequestLog } from './monitoring/request-log.ts';
 import { SocketClient, type MemberRequest } from './connections/socket-client.ts';
 import type { VisitorBacklog } from './connections/visitor-backlog.ts';
-import { reportOf } from './monitoring/status-report.ts';
+import { membersOf, reportOf, voterAddresses } from './monitoring/status-report.ts';
 import { type NodeRoom, UserShares } from './requests/user-shares.ts';
 import { WatchHub } from './watches/watch-hub.ts';
 import { refuseHello, showsSameNames, type LoginKeys } from '../wire/index.ts';
@@ -102,8 +102,9 @@ export class RegistryService {
   readonly #ofMembers: MemberConnections;
   readonly #expiry: LoginExpiry;
   #leaderAddress: string;
-  /** The members that clients were last told. */
+  /** The members at the last check, and the addresses of the voters among them. */
   #members: RaftNode['members'];
+  #voters: readonly string[] = [];
   #quarantined: string | undefined = undefined;
   /** The registry's level at the last check. */
   #level: number;
@@ -118,7 +119,6 @@ export class RegistryService {
     const limits = { ...DEFAULT_SERVICE_LIMITS, ...options.limits };
     this.limits = limits;
     this.#level = options.registry.level;
-    this.#members = options.node.members;
     this.#ofMembers = new MemberConnections(options.node);
     const hub = new WatchHub(options.registry, {
       defer: (callback) => options.environment.defer(callback),
@@ -228,6 +228,7 @@ export class RegistryService {
       refuseHello(client.socket, hello, { code: 'overloaded', reason });
       return;
     }
+    this.#reportMembers();
     const { environment } = this.#options;
     const isNode = this.#isMember(client.socket);
     const connection = new SocketClient(this.#context, client, {
@@ -349,11 +350,11 @@ export class RegistryService {
   #reportMembers(): void {
     const { members } = this.#options.node;
     if (members === this.#members) return;
-    const before = this.#leaderNotice().members?.join();
     this.#members = members;
-    const notice = this.#leaderNotice();
-    if (notice.members?.join() === before) return;
-    for (const client of this.#clients) client.notify(notice);
+    const voters = voterAddresses(membersOf(this.#options.node.status()));
+    if (voters.join() === this.#voters.join()) return;
+    this.#voters = voters;
+    for (const client of this.#clients) client.notify(this.#leaderNotice());
   }
 
   #reauthorize(): void {
@@ -391,7 +392,7 @@ export class RegistryService {
   }
 
   #leaderNotice(): LeaderNotice {
-    const members = Object.values(this.#members ?? {}).map(({ address }) => address);
+    const members = this.#voters;
     const leader = { type: 'leader', id: 0, address: this.#leaderAddress } as const;
     const notice = members.length === 0 ? leader : { ...leader, members };
     return this.#level === FIRST_LEVEL ? notice : { ...notice, level: this.#level };

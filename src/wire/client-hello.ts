@@ -55,7 +55,7 @@ export interface ClientWelcome {
   readonly clientProtocolVersion: number;
   /** The cluster's level; absent at the first one, and from releases before 0.3.0. */
   readonly level?: number | undefined;
-  /** The addresses of the members; absent from releases before 0.4.0. */
+  /** The addresses of the voters; absent from releases before 0.4.0. */
   readonly members?: readonly string[] | undefined;
 }
 

@@ -15,6 +15,8 @@ import {
   saveBackup,
 } from '../../src/index.ts';
 import { statusOf, type CommandContext, type HoldfastNode } from '../../src/index.ts';
+import { systemClientEnvironment } from '../../src/client/index.ts';
+import { tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
 import { freeAddresses, startCluster, until } from './support/cluster.ts';
 import { Service } from './support/replicas.ts';
 
@@ -43,6 +45,21 @@ const isPending = (promise: Promise<unknown>, ms: number) =>
     ),
     sleep(ms, true),
   ]);
+
+/** Where a node sends its clients. A standby that still fills would keep their reads waiting. */
+function addressesToldBy({ address }: HoldfastNode): Promise<readonly string[]> {
+  const options = { clusterName: '', pin: undefined, tls: undefined, connectTimeoutMs: 20_000 };
+  return new Promise((resolve, reject) => {
+    const channel = tcpEndpoints({ ...options, environment: systemClientEnvironment })(address, {
+      opened: () => undefined,
+      closed: reject,
+      response: (notice) => {
+        channel.close();
+        resolve((notice.type === 'leader' && notice.members) || []);
+      },
+    });
+  });
+}
 
 async function termOf(node: HoldfastNode): Promise<number> {
   for await (const { term } of node.leaderships()) return term;
@@ -74,6 +91,15 @@ cases.set(
     const [{ status } = {}] = await statusOf({ endpoints: [spare!.address] });
     assert.deepEqual([status?.role, status?.members.length], ['spare', 4]);
     await assert.rejects(spare!.removeMember(service.leader!.id), /follow its replicas/);
+
+    const told = await addressesToldBy(service.leader!);
+    assert.deepEqual(
+      told.toSorted(),
+      service
+        .withRole('voter')
+        .map(({ address }) => address)
+        .toSorted(),
+    );
 
     const handled = new Set<unknown>();
     const handle = (node: HoldfastNode) =>

@@ -17,6 +17,7 @@ import {
   receiveFrames,
   refuseHello,
 } from '../../wire/index.ts';
+import { voterAddresses } from '../monitoring/status-report.ts';
 
 /** Clients move on to the leader, so more unread responses than this are no accident. */
 const MAX_UNREAD_BYTES = 4 * 1024 * 1024;
@@ -52,7 +53,7 @@ export function serveAsSpare(
   });
   const { id: nodeId, clusterName, clusterId, leaderAddress, members } = status();
   const welcome = { nodeId, clusterName, clusterId, leaderAddress, clientProtocolVersion };
-  const addresses = members.map(({ address }) => address);
+  const addresses = voterAddresses(members);
   acceptHello(socket, hello, encodeClientWelcome({ ...welcome, members: addresses }, version));
   decoder.maxFrameBytes = maxFrameBytes;
   receiveFrames(socket, decoder, {

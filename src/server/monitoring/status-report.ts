@@ -90,6 +90,11 @@ export function membersOf(status: NodeStatus): MemberStatus[] {
   });
 }
 
+/** Where clients should go. A learner may still receive the data, and would keep reads waiting. */
+export function voterAddresses(members: readonly MemberStatus[]): string[] {
+  return members.filter(({ role }) => role === 'voter').map(({ address }) => address);
+}
+
 function timeoutOf({ membership }: NodeStatus): Pick<StatusReport, 'electionTimeoutMs'> {
   const { electionTimeoutMs } = membership ?? {};
   return electionTimeoutMs === undefined ? {} : { electionTimeoutMs };
