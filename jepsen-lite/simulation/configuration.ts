@@ -119,7 +119,7 @@ const LONG_LOG_ENTRIES = 100_000;
 /** Workloads that are expected to pass. */
 function drawable(): string[] {
   const groups = [LATER, MACHINES, RIGHTS, ETCD, OUTCOMES];
-  const apart = new Set([LEVELS, ...groups.flatMap(({ names }) => names)]);
+  const apart = new Set([LEVELS, ETCD_WATCH, ...groups.flatMap(({ names }) => names)]);
   const others = Object.keys(workloads).filter((name) => !apart.has(name));
   return others.filter((name) => workloads[name]!().mustFail === undefined);
 }
