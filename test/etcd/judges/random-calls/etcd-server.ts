@@ -1,5 +1,6 @@
 /** A real etcd to compare with, which ends with this process. */
 import { spawn } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../../../jepsen-lite/real/process-cluster.ts';
 import type { Guard } from '../../../../jepsen-lite/real/guard.ts';
 
@@ -23,5 +24,15 @@ export async function startEtcd(
   const child = spawn('etcd', options, { stdio: 'ignore' });
   await new Promise((resolve, reject) => child.once('spawn', resolve).once('error', reject));
   guard.begun(child.pid!);
+  // A client that connects before etcd listens never connects again.
+  const isUp = (): Promise<boolean> =>
+    fetch(`${own}/version`).then(
+      ({ ok }) => ok,
+      () => false,
+    );
+  while (!(await isUp())) {
+    if (child.exitCode !== null) throw new Error(`etcd has ended with ${child.exitCode}`);
+    await sleep(50);
+  }
   return own!.replace('http://', '');
 }
