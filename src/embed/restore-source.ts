@@ -12,6 +12,7 @@ import type { BackupSource } from '../client/index.ts';
 import { ETCD_SIGNATURE_BYTES, isEtcdSnapshot } from '../protocol/index.ts';
 import { SnapshotImage } from '../server/index.ts';
 import { checkPath } from '../system/typed-path.ts';
+import { readEtcdSnapshot } from '../etcd/snapshot/index.ts';
 
 /** What a restore has taken over from a snapshot of etcd. */
 export interface EtcdImport {
@@ -68,8 +69,6 @@ async function loadEtcdSnapshot(
   source: BackupSource,
   passwords: Passwords,
 ): Promise<RestoreSource> {
-  // It is loaded on demand, since nodes do not need it.
-  const { readEtcdSnapshot } = await import('../etcd/snapshot/index.ts');
   const { state, lostPasswords } = await readEtcdSnapshot(
     source,
     new Map(Object.entries(passwords)),
