@@ -55,7 +55,7 @@ export async function loadSource(
       throw readError(`${name}: ${isDamaged ? 'damaged ' : ''}snapshot of etcd`, error);
     });
   }
-  const { report, image } = await loadBackup(source);
+  const { report, image } = await loadBackup(source, new SnapshotImage());
   if (passwords !== undefined) {
     const text = `${name}: a backup of Holdfast keeps its passwords: give them for etcd only`;
     throw new HoldfastError('invalid-argument', text);

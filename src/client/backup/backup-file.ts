@@ -122,18 +122,20 @@ export interface LoadedBackup {
   readonly image: ReadSnapshot;
 }
 
+interface EmptyImage extends ReadSnapshot {
+  push(chunk: Uint8Array): void;
+  finish(): SnapshotSummary;
+}
+
 /** A backup to read: the name of its file, or its bytes, such as `process.stdin`. */
 export type BackupSource = string | AsyncIterable<Uint8Array>;
 
 /**
- * Reads a whole backup into memory.
+ * Reads a whole backup into an empty image.
  * @throws HoldfastError as `inspectBackup` does
  */
-export async function loadBackup(source: BackupSource): Promise<LoadedBackup> {
+export async function loadBackup(source: BackupSource, image: EmptyImage): Promise<LoadedBackup> {
   checkPath('the backup', source);
-  // Loaded on demand: nothing else in a client needs the state machine.
-  const { SnapshotImage } = await import('../../registry/index.ts');
-  const image = new SnapshotImage();
   const decoder = new BackupDecoder((chunk) => image.push(chunk));
   let bytes = 0;
   try {
@@ -158,7 +160,9 @@ export async function loadBackup(source: BackupSource): Promise<LoadedBackup> {
  * the position; `wrong-version`; `invalid-argument` when the file cannot be read.
  */
 export async function inspectBackup(source: BackupSource): Promise<BackupReport> {
-  const { report } = await loadBackup(source);
+  // Loaded on demand: nothing else in a client needs the state machine.
+  const { SnapshotImage } = await import('../../registry/index.ts');
+  const { report } = await loadBackup(source, new SnapshotImage());
   return report;
 }
 
