@@ -377,6 +377,11 @@ export interface LeaderNotice {
   readonly members?: readonly string[] | undefined;
 }
 
+/** Whether a node responds to this request. The others only steer an earlier one. */
+export function hasResponse({ type }: Request): boolean {
+  return type !== 'cancel' && type !== 'watchCredit' && type !== 'watchProgress';
+}
+
 /** Whether this is the last response to its request. */
 export function finishes({ type }: Response): boolean {
   return (

@@ -58,3 +58,8 @@ export function formatAddress(address: HostAndPort): string {
 export function isLoopback(address: string): boolean {
   return address === '::1' || /^(?:::ffff:)?127\./.test(address);
 }
+
+/** Whether listening at this host means listening at all interfaces. Nobody can dial it. */
+export function isAnyInterface(host: string): boolean {
+  return host === '0.0.0.0' || host === '::';
+}

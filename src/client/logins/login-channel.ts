@@ -3,6 +3,7 @@ import { IdTable, MalformedBytesError, messageOf } from '../../base/index.ts';
 import {
   decodeLoginAnswer,
   finishes,
+  hasResponse,
   type Channel,
   type LoginAnswer,
   type LoginStep,
@@ -25,12 +26,6 @@ const NONCE_BYTES = 16;
 const FIRST_ID = 2 ** 52;
 /** Rights may change while the client logs in. */
 const MAX_ROUNDS = 5;
-/** These have no response. */
-const UNANSWERED: ReadonlySet<Request['type']> = new Set([
-  'cancel',
-  'watchCredit',
-  'watchProgress',
-]);
 
 /** Logs in on each connection before anything else is sent there. */
 export function withLogin(open: OpenEndpoint, credentials: Credentials | ActsFor): OpenEndpoint {
@@ -104,7 +99,7 @@ class LoginChannel implements Channel, EndpointEvents {
   }
 
   #send(request: Request, isAgain: boolean): void {
-    if (!UNANSWERED.has(request.type)) this.#sent.set(request.id, { request, isAgain });
+    if (hasResponse(request)) this.#sent.set(request.id, { request, isAgain });
     this.#channel?.send(request);
   }
 

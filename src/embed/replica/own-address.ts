@@ -6,14 +6,13 @@ import type { Discovery } from '../../client/link/discovery.ts';
 import { pause, WaitEnd } from '../../client/time/waiting.ts';
 import type { Environment } from '../../node/index.ts';
 import { refuseAborted, startError } from '../../server/life/start-server.ts';
-import { parseAddress } from '../../wire/index.ts';
+import { isAnyInterface, parseAddress } from '../../wire/index.ts';
 import type { ReplicaSetup } from './options.ts';
 
 const RETRY_MS = 500;
 const DISCOVERY_TIMEOUT_MS = 10_000;
 const FIRST_WARNING_MS = 8_000;
 const NEXT_WARNING_MS = 30_000;
-const ANY_INTERFACE: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
 
 export interface OwnAddress {
   readonly listen: string;
@@ -32,7 +31,7 @@ export async function openAtOwnAddress<T>(
 ): Promise<T> {
   const where = listen === undefined ? undefined : parseAddress(listen);
   if (advertise !== undefined) return await open({ listen: listen ?? advertise, advertise });
-  if (listen !== undefined && !ANY_INTERFACE.has(where!.host)) {
+  if (listen !== undefined && !isAnyInterface(where!.host)) {
     return await open({ listen, advertise: listen });
   }
   let warnAtMs = environment.now() + FIRST_WARNING_MS;

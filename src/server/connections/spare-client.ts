@@ -2,10 +2,10 @@ import { connectionOf } from '../../connections/index.ts';
 import {
   decodeRequest,
   frameResponse,
+  hasResponse,
   OversizedRequestError,
   REQUEST_FRAME,
   UnknownRequestError,
-  type Request,
   type Response,
   type StatusReport,
 } from '../../protocol/index.ts';
@@ -21,11 +21,6 @@ import { voterAddresses } from '../monitoring/status-report.ts';
 
 /** Clients move on to the leader, so more unread responses than this are no accident. */
 const MAX_UNREAD_BYTES = 4 * 1024 * 1024;
-const UNANSWERED: ReadonlySet<Request['type']> = new Set([
-  'cancel',
-  'watchCredit',
-  'watchProgress',
-]);
 
 /** Serves a client of a replica that has no node: it gets the status, and the way to the leader. */
 export function serveAsSpare(
@@ -73,7 +68,7 @@ function responseTo(bytes: Uint8Array, report: () => StatusReport): Response | u
   let id: number;
   try {
     const request = decodeRequest(bytes);
-    if (UNANSWERED.has(request.type)) return undefined;
+    if (!hasResponse(request)) return undefined;
     if (request.type === 'status') return { type: 'status', id: request.id, status: report() };
     id = request.id;
   } catch (error) {

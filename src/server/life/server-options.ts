@@ -20,7 +20,13 @@ import {
 } from '../../protocol/index.ts';
 import { limitsAt, resolveLimits, type RegistryLimits } from '../../registry/index.ts';
 import type { ClientCertificates, PeerCertificates } from '../../transport/index.ts';
-import { formatAddress, parseAddress, readToken, type HostAndPort } from '../../wire/index.ts';
+import {
+  formatAddress,
+  isAnyInterface,
+  parseAddress,
+  readToken,
+  type HostAndPort,
+} from '../../wire/index.ts';
 import { fitInCommand } from '../requests/command-rules.ts';
 import { checkMachines, type MachineSource } from './machine-options.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServiceLimits } from '../limits.ts';
@@ -141,7 +147,6 @@ const DEFAULT_CLUSTER_NAME = 'holdfast';
 const MAX_CLUSTER_NAME = 64;
 /** The tokens are part of every hello. */
 const MAX_SKIP_ENTRIES = 32;
-const ANY_INTERFACE = new Set(['0.0.0.0', '::']);
 
 /** Limits that 0 turns off. */
 const MAY_BE_ZERO: ReadonlySet<string> = new Set(['slowRequestMs']);
@@ -280,7 +285,7 @@ function ownAddress(
     throw invalid(`advertise is ${advertise}, but peers has ${named} for ${options.id}`);
   }
   const address = advertise ?? named ?? options.listen;
-  if (ANY_INTERFACE.has(parseAddress(address).host)) {
+  if (isAnyInterface(parseAddress(address).host)) {
     throw invalid(`nobody can reach ${address}: set advertise to an address of this machine`);
   }
   if (parseAddress(address).port === 0 && listen.port !== 0) {
