@@ -107,7 +107,7 @@ const schema = z
  * from old revisions end with `compacted`. Running clients of the old cluster follow the new one if
  * it has the same name and their endpoints.
  *
- * Of a snapshot of etcd the cluster gets the keys with their revisions and versions, the leases,
+ * A snapshot of etcd gives the cluster the keys with their revisions and versions, the leases,
  * the users and the roles.
  *
  * @throws HoldfastError `corrupt-data` when the backup is damaged, before the store is changed;

@@ -15,7 +15,7 @@ export interface ApiObject {
   readonly items: readonly ApiObject[];
   readonly spec?: { readonly nodeName?: string; readonly holderIdentity?: string };
   readonly data?: Readonly<Record<string, string>>;
-  /** Of a `Status`. */
+  /** The HTTP status code, if this object is a `Status`. */
   readonly code?: number;
 }
 
