@@ -2,7 +2,12 @@
 // A file of the repository, so that npx finds it, executable, whatever became of the build.
 import { existsSync } from 'node:fs';
 
-const main = new URL('../dist/jepsen-lite/cli/main.js', import.meta.url);
+const modules = new URL('../dist/jepsen-lite/cli/main.js', import.meta.url);
+const joined = new URL('../dist/cli/check/main.js', import.meta.url);
+// The package also has `check` joined into a few files, which load faster. A checkout runs the
+// modules, because a build does not renew the joined files.
+const isCheckout = existsSync(new URL('../src', import.meta.url));
+const main = process.argv[2] === 'check' && existsSync(joined) && !isCheckout ? joined : modules;
 if (existsSync(main)) {
   await import(main.href);
 } else {

@@ -1,20 +1,25 @@
 /**
- * Joins the modules of the `holdfast` command into few files, `dist/cli`, for the package: loading
- * a file takes longer than running what is in it, and a short command needs 300 of them.
+ * Joins the modules of `holdfast` and of `jepsen-lite check` into few files, `dist/cli`, for the
+ * package: loading a file takes longer than running what is in it, and a short command needs 300.
  */
 import { readFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-const modules = fileURLToPath(new URL('../dist/src/cli/', import.meta.url));
-const output = fileURLToPath(new URL('../dist/cli/', import.meta.url));
+const built = (path) => fileURLToPath(new URL(`../dist/${path}`, import.meta.url));
 /** This package is joined, too: it has 90 files, most of them translations. */
 const JOINED = 'zod';
 /** About comments and circular imports of zod, and `this` in code of the TypeScript compiler. */
 const HARMLESS = new Set(['INVALID_ANNOTATION', 'CIRCULAR_DEPENDENCY', 'THIS_IS_UNDEFINED']);
 
-export default {
-  input: ['main', 'hang-up', 'library', 'library-hooks'].map((name) => join(modules, `${name}.js`)),
+/**
+ * The other commands of `jepsen-lite` run as modules: they plant bugs in single files, or share
+ * classes with the modules of users.
+ */
+const OTHER_COMMANDS = /^\.\/commands\/(?!check\.js)/;
+
+const bundle = (input, output, isLeftOut = () => false) => ({
+  input,
   output: {
     dir: output,
     chunkFileNames: '[name].js',
@@ -29,7 +34,7 @@ export default {
   onwarn: (warning) => {
     if (!HARMLESS.has(warning.code)) throw new Error(warning.message);
   },
-  external: (id) => !id.startsWith('.') && !isAbsolute(id) && id !== JOINED,
+  external: (id) => isLeftOut(id) || (!id.startsWith('.') && !isAbsolute(id) && id !== JOINED),
   treeshake: { moduleSideEffects: (id) => !id.includes('/node_modules/') },
   plugins: [
     {
@@ -43,4 +48,14 @@ export default {
       },
     },
   ],
-};
+});
+
+const entries = ['main', 'hang-up', 'library', 'library-hooks'];
+
+export default [
+  bundle(
+    entries.map((name) => built(`src/cli/${name}.js`)),
+    built('cli'),
+  ),
+  bundle(built('jepsen-lite/cli/main.js'), built('cli/check'), (id) => OTHER_COMMANDS.test(id)),
+];

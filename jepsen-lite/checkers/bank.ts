@@ -7,7 +7,7 @@ import type { Operation } from '../history/operation.ts';
 import { linearizability } from './linearizability.ts';
 import type { Model } from './model.ts';
 import { allOf, ruleChecker, type Rule } from './rules.ts';
-import { calledWith, numberOf, textFieldOf } from './values.ts';
+import { calledWith, numberOf, nameOf } from './values.ts';
 import type { Checker } from './verdict.ts';
 
 type Balances = Readonly<Record<string, number>>;
@@ -129,7 +129,7 @@ function isDated({ type, revision }: Operation): boolean {
 }
 
 function move(balances: Record<string, number>, { value }: Operation): void {
-  const [from, to] = [textFieldOf(value, 'from') ?? '', textFieldOf(value, 'to') ?? ''];
+  const [from, to] = [nameOf(value, 'from') ?? '', nameOf(value, 'to') ?? ''];
   const amount = numberOf(value, 'amount') ?? 0;
   balances[from] = (balances[from] ?? 0) - amount;
   balances[to] = (balances[to] ?? 0) + amount;
@@ -174,7 +174,7 @@ function stepBank(state: string, { f, type, value, output }: Operation): string 
   }
   if (state === '') return state;
   const balances = Object.fromEntries(JSON.parse(state) as [string, number][]);
-  const from = textFieldOf(value, 'from') ?? '';
+  const from = nameOf(value, 'from') ?? '';
   const isEnough = (balances[from] ?? 0) >= (numberOf(value, 'amount') ?? 0);
   if (type === 'ok' && isEnough !== (output !== false)) return undefined;
   if (!isEnough) return state;

@@ -3,55 +3,64 @@
  * them first: a checker skips operations that it does not understand, and would seem to have judged
  * them. Operations that a model ignores have no shape, and additional fields are kept.
  */
-import { z } from 'zod';
 import type { Operation } from '../history/operation.ts';
+import {
+  among,
+  beginning,
+  both,
+  either,
+  fields,
+  is,
+  list,
+  nullable,
+  nullish,
+  optional,
+  record,
+  type Shape,
+} from './shape.ts';
 import { ACCESS_NAMES } from './transactions/transaction.ts';
 import { fieldOf } from './values.ts';
 
-/** Each message continues a sentence that begins with the field's name. */
-interface Shape {
+interface Fields {
   /** Checked for every outcome. */
-  readonly value?: z.ZodType;
+  readonly value?: Shape;
   /** Checked for `ok` only: without this output the checker cannot use the operation. */
-  readonly output?: z.ZodType;
-  readonly key?: z.ZodType;
-  readonly revision?: z.ZodType;
+  readonly output?: Shape;
+  readonly key?: Shape;
+  readonly revision?: Shape;
 }
-type Shapes = Readonly<Record<string, Shape>>;
+type Shapes = Readonly<Record<string, Fields>>;
 
-const OBJECT = 'is an object';
-const given = z.unknown().refine((value) => value !== undefined, 'is any value');
-const number = z.number('is a number');
-const whole = z.int('is a whole number').min(0, 'is not below 0');
-const count = z.int('is a whole number').min(1, 'is at least 1');
-const text = z.string('is text');
-const name = z.union([z.string(), z.number()], 'is a name or a number');
-const flag = z.boolean('is true or false');
-const key = z.string('is text');
-const revision = z.int('is a whole number');
+const isNumber = (rule: string): Shape => is(rule, Number.isFinite);
+const atLeast = (least: number, rule: string): Shape => is(rule, (value) => Number(value) >= least);
+const given = is('is any value', (value) => value !== undefined);
+const number = isNumber('is a number');
+const revision = is('is a whole number', Number.isSafeInteger);
+const whole = both(revision, atLeast(0, 'is not below 0'));
+const count = both(revision, atLeast(1, 'is at least 1'));
+const text = is('is text', (value) => typeof value === 'string');
+const name = either('is a name or a number', text, number);
+const flag = is('is true or false', (value) => typeof value === 'boolean');
+const key = text;
 /** Only some histories record this. */
-const answer = z.union([z.boolean(), z.null()], 'is true, false or null').optional();
-const elements = z.array(z.unknown(), 'is a list of all elements').nullable();
+const answer = either('is true, false or null', nullish(flag));
+const elements = nullable(is('is a list of all elements', Array.isArray));
 
-function fields(shape: z.ZodRawShape, what: string = OBJECT): z.ZodType {
-  return z.looseObject(shape, what);
+function maybe(shapes: Readonly<Record<string, Shape>>): Shape {
+  return nullish(fields(shapes));
 }
 
-function maybe(shape: z.ZodRawShape): z.ZodType {
-  return fields(shape).nullish();
-}
-
-const write: Shape = { value: given };
-const swap: Shape = {
-  value: z.tuple([z.unknown(), z.unknown()], 'is a pair: [from, to]'),
+const write: Fields = { value: given };
+const swap: Fields = {
+  value: is('is a pair: [from, to]', (value) => Array.isArray(value) && value.length === 2),
   output: answer,
 };
-const increment: Shape = {
-  value: z.number('is the number it goes up by').nullish(),
-  output: z.number('is the sum, a number').nullish(),
+const increment: Fields = {
+  value: nullish(isNumber('is the number it goes up by')),
+  output: nullish(isNumber('is the sum, a number')),
 };
 /** For operations that a model takes in any shape. */
-const free: Shape = {};
+const free: Fields = {};
 const registers: Shapes = {
   put: write,
   write,
@@ -63,12 +72,12 @@ const registers: Shapes = {
   append: free,
 };
 
-const balances = z.record(z.string(), number, 'is an object: { name: balance }');
+const balances = record(number, 'is an object: { name: balance }');
 const bank: Shapes = {
   accounts: { value: balances },
   transfer: {
     value: fields(
-      { from: text, to: text, amount: z.number('is a number').min(0, 'is not below 0') },
+      { from: name, to: name, amount: both(number, atLeast(0, 'is not below 0')) },
       'is an object: { from, to, amount }',
     ),
     output: answer,
@@ -76,24 +85,26 @@ const bank: Shapes = {
   read: { output: balances },
 };
 
-const holder = maybe({ session: name.optional() });
-const token = z.union(
-  [z.number(), z.boolean(), z.null(), z.looseObject({ token: z.number() })],
+const holder = maybe({ session: optional(name) });
+const token = either(
   'is the token, a number; without tokens true, false or null',
+  number,
+  nullable(flag),
+  fields({ token: number }),
 );
-const grant: Shape = {
+const grant: Fields = {
   value: maybe({
-    session: name.optional(),
-    mode: z
-      .enum(['exclusive', 'shared', 'semaphore'], 'is exclusive, shared or semaphore')
-      .optional(),
-    permits: count.optional(),
-    limit: count.optional(),
+    session: optional(name),
+    mode: optional(
+      among(['exclusive', 'shared', 'semaphore'], 'is exclusive, shared or semaphore'),
+    ),
+    permits: optional(count),
+    limit: optional(count),
   }),
-  output: token.optional(),
+  output: optional(token),
 };
-const held: Shape = { value: holder };
-const abandoned: Shape = { value: fields({ session: name, ttlMs: number }) };
+const held: Fields = { value: holder };
+const abandoned: Fields = { value: fields({ session: name, ttlMs: number }) };
 const holds: Shapes = {
   lock: grant,
   acquire: grant,
@@ -109,18 +120,19 @@ const locks: Shapes = {
   'close-session': held,
   abandoned,
   queue: {
-    output: z.array(
+    output: list(
       fields({ session: name, token: number, held: flag }, 'is { session, token, held }'),
       'is a list of places',
     ),
   },
 };
 
-const accepted = z.union(
-  [z.boolean(), z.looseObject({ accepted: z.boolean() })],
+const accepted = either(
   'is true or false: whether the resource took it',
+  flag,
+  fields({ accepted: flag }),
 );
-const fenced: Shape = { value: fields({ token: number }), output: accepted };
+const fenced: Fields = { value: fields({ token: number }), output: accepted };
 const fence: Shapes = { 'guarded-read': fenced, 'guarded-write': fenced };
 const counter: Shapes = {
   'guarded-read': free,
@@ -129,38 +141,35 @@ const counter: Shapes = {
 
 const election: Shapes = {
   ...lives,
-  campaign: { value: maybe({ session: name.optional() }), output: token.optional() },
+  campaign: { value: maybe({ session: optional(name) }), output: optional(token) },
   proclaim: { value: fields({ value: given }, 'is an object: { value }') },
   resign: held,
   holding: held,
   lost: held,
   'close-session': held,
-  leader: { output: fields({ token: number }, 'is { token, value }, or null').nullable() },
+  leader: { output: nullable(fields({ token: number }, 'is { token, value }, or null')) },
   observed: {
     value: fields({ observer: name }),
-    output: fields(
-      { type: text, token: number.optional() },
-      'is an object: { type, token, value }',
-    ),
+    output: fields({ type: text, token: optional(number) }, 'is an object: { type, token, value }'),
   },
 };
 
-const TYPES = 'is put or delete';
+const eventType = among(['put', 'delete'], 'is put or delete');
 const watched = fields({ watch: name });
 const watch: Shapes = {
   ...registers,
   expires: free,
   store: free,
   txn: {
-    value: maybe({ put: z.record(z.string(), given, 'is an object: { key: value }').optional() }),
+    value: maybe({ put: optional(record(given, 'is an object: { key: value }')) }),
   },
   watch: {
     value: fields({
       watch: name,
-      from: whole.optional(),
-      prefix: text.optional(),
-      key: text.optional(),
-      events: z.enum(['put', 'delete'], TYPES).optional(),
+      from: optional(whole),
+      prefix: optional(text),
+      key: optional(text),
+      events: optional(eventType),
     }),
   },
   'watch-started': { value: watched, revision },
@@ -169,27 +178,26 @@ const watch: Shapes = {
     key,
     revision,
     output: fields({
-      type: z.enum(['put', 'delete'], TYPES),
-      previous: fields({ revision: whole }, 'is { value, revision }, or null').nullish(),
-      last: flag.optional(),
+      type: eventType,
+      previous: nullish(fields({ revision: whole }, 'is { value, revision }, or null')),
+      last: optional(flag),
     }),
   },
   progress: { value: watched, revision },
   'watch-ended': {
     value: watched,
-    output: fields({ code: text, resumeFrom: whole.optional() }).nullish(),
+    output: maybe({ code: text, resumeFrom: optional(whole) }),
   },
 };
 
-const EDGES = ['link', 'forward_link', 'backward_link', 'monitor'] as const;
-const edge = z.enum(EDGES, `is one of ${EDGES.join(', ')}`);
-const ofSession: Shape = { value: fields({ session: number }) };
-const numbered: Shape = { value: fields({ connection: number }) };
+const edge = among(['link', 'forward_link', 'backward_link', 'monitor']);
+const ofSession: Fields = { value: fields({ session: number }) };
+const numbered: Fields = { value: fields({ connection: number }) };
 const sessions: Shapes = {
   healed: free,
   'open-session': {
-    value: fields({ ttlMs: number, trapExits: flag.optional() }),
-    output: z.number('is the id, a number'),
+    value: fields({ ttlMs: number, trapExits: optional(flag) }),
+    output: isNumber('is the id, a number'),
   },
   'keep-alive': ofSession,
   'close-session': ofSession,
@@ -197,27 +205,24 @@ const sessions: Shapes = {
   'session-gone': ofSession,
   abandoned,
   sessions: {
-    output: z.array(
-      z.union([z.number(), z.looseObject({ id: z.number() })], 'is an id'),
-      'is a list of ids',
-    ),
+    output: list(either('is an id', number, fields({ id: number })), 'is a list of ids'),
   },
-  ephemeral: { output: fields({ session: number }, 'is { session }, or null').nullable() },
+  ephemeral: { output: nullable(fields({ session: number }, 'is { session }, or null')) },
   store: {
-    value: fields({ table: text, type: edge.optional(), peer: number.optional() }),
-    output: fields({ stored: flag, connection: number.optional() }),
+    value: fields({ table: text, type: optional(edge), peer: optional(number) }),
+    output: fields({ stored: flag, connection: optional(number) }),
   },
   connect: {
     value: fields({ table: text, type: edge, peer: number }),
-    output: z.number('is the connection, a number'),
+    output: isNumber('is the connection, a number'),
   },
   disconnect: numbered,
   notice: numbered,
-  entries: { value: fields({ table: text }), output: z.array(text, 'is a list of keys') },
-  drained: { value: fields({ sessions: z.array(number, 'is a list of ids') }) },
+  entries: { value: fields({ table: text }), output: list(text, 'is a list of keys') },
+  drained: { value: fields({ sessions: list(number, 'is a list of ids') }) },
 };
 
-const ofReplica: Shape = { value: fields({ replica: name }), revision };
+const ofReplica: Fields = { value: fields({ replica: name }), revision };
 const map: Shapes = {
   ...registers,
   remove: free,
@@ -225,8 +230,7 @@ const map: Shapes = {
   event: watch['event']!,
   view: {
     ...ofReplica,
-    output: z.record(
-      z.string(),
+    output: record(
       fields({ revision: whole }, 'is { value, revision }'),
       'is an object: { key: { value, revision } }',
     ),
@@ -234,15 +238,11 @@ const map: Shapes = {
   wrote: { ...ofReplica, key },
 };
 
-const steps = z.array(
-  z.tuple(
-    [z.enum(ACCESS_NAMES, `is one of ${ACCESS_NAMES.join(', ')}`), name],
-    z.unknown(),
-    'is [what, key, value]',
-  ),
+const steps = list(
+  beginning([among(ACCESS_NAMES), name], 'is [what, key, value]'),
   'is a list of [what, key, value]',
 );
-const transactions: Shapes = { txn: { value: steps, output: steps.nullish() } };
+const transactions: Shapes = { txn: { value: steps, output: nullish(steps) } };
 
 const ANY: Shapes = {};
 const SHAPES: Readonly<Record<string, Shapes>> = {
@@ -299,13 +299,13 @@ export function shapeFault(model: string, operation: Operation): string | undefi
   const shapes = SHAPES[model] ?? ANY;
   const shape = Object.hasOwn(shapes, f) ? shapes[f]! : {};
   for (const field of ['key', 'value', 'output', 'revision'] as const) {
-    const schema = field === 'output' && type !== 'ok' ? undefined : shape[field];
-    const issue = schema?.safeParse(operation[field]).error?.issues[0];
-    if (issue === undefined) continue;
-    const path = [field, ...issue.path];
+    if (field === 'output' && type !== 'ok') continue;
+    const mismatch = shape[field]?.(operation[field]);
+    if (mismatch === undefined) continue;
+    const path = [field, ...mismatch.path];
     const found = path.reduce<unknown>((at, step) => fieldOf(at, String(step)), operation);
     const instead = found === undefined ? ', and is missing' : `, not ${short(found)}`;
-    return `${f}: ${path.join('.')} ${issue.message}${instead} (model ${model})`;
+    return `${f}: ${path.join('.')} ${mismatch.rule}${instead} (model ${model})`;
   }
   return undefined;
 }

@@ -1,10 +1,8 @@
 /** Chooses planted bugs by their ids, from the known ones or from a file. */
 import { usageError } from '../../src/cli/exit.ts';
 import { mutants as known } from '../mutants/index.ts';
-import { MutantFileError, parseMutants } from '../mutants/mutant-file.ts';
 import { REPLICAS, type Mutant } from '../mutants/mutant.ts';
 import { plant, PlantingError } from '../mutants/planting.ts';
-import { simulatedWorkloads } from '../workloads/index.ts';
 import { oneOf, readText } from './options.ts';
 
 /** @param only ids separated by commas; if absent, all are chosen */
@@ -29,6 +27,9 @@ export async function chosenMutants(
 async function mutantsOf(file: string | undefined): Promise<readonly Mutant[]> {
   if (file === undefined) return known;
   const text = await readText(file);
+  // Only a file of mutants needs these, and the workloads load most of Holdfast.
+  const { MutantFileError, parseMutants } = await import('../mutants/mutant-file.ts');
+  const { simulatedWorkloads } = await import('../workloads/index.ts');
   try {
     const mutants = parseMutants(text);
     for (const { workload } of mutants) {

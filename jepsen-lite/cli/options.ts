@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Command } from 'commander';
 import { nearestName } from '../../src/base/index.ts';
-import { numberOption } from '../../src/cli/context.ts';
+import { numberOption } from '../../src/cli/option-values.ts';
 import { usageError } from '../../src/cli/exit.ts';
 
 export type Format = 'simple' | 'json';

@@ -5,7 +5,7 @@ import { optionsSchema } from '../../src/protocol/index.ts';
 import { checkers } from '../checkers/index.ts';
 import { LEVELS } from '../checkers/transactions/anomaly.ts';
 import { importDefault } from '../user/import-test.ts';
-import { callable, checkOptions, isCheck, upTo } from '../user/options.ts';
+import { callable, checkOptions, isCheck, upTo } from '../user/option-rules.ts';
 import { DEFAULT_MODEL, MODEL_CALLS } from './calls.ts';
 import type { Plan } from './plan.ts';
 

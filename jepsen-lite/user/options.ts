@@ -2,17 +2,14 @@
 import { z } from 'zod';
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
 import { parseDuration } from '../../src/client/index.ts';
-import { describeIssues, optionsSchema, plainRules } from '../../src/protocol/index.ts';
+import { optionsSchema } from '../../src/protocol/index.ts';
 import { parseSeeds } from '../simulation/seeds.ts';
 import { workloads } from '../workloads/index.ts';
+import { callable, checkOptions, isCheck, upTo } from './option-rules.ts';
 
 const MAX_NODES = 9;
 const MAX_CLIENTS = 100;
 export const MACHINE_METHODS: readonly string[] = ['apply', 'query', 'snapshot', 'restore'];
-
-export function callable(rule: string): z.ZodType {
-  return z.custom((value) => typeof value === 'function', rule);
-}
 
 /** Accepts every value for which `read` does not throw. */
 function readable(read: (value: string | number) => unknown): z.ZodType {
@@ -29,11 +26,6 @@ function readable(read: (value: string | number) => unknown): z.ZodType {
     .optional();
 }
 
-export function upTo(most: number): z.ZodType {
-  const rule = `a whole number from 1 to ${most}`;
-  return z.int(rule).min(1, rule).max(most, rule).optional();
-}
-
 function named(rule: string): z.ZodType {
   return z.string(rule).min(1, rule).optional();
 }
@@ -48,12 +40,6 @@ const choice = {
   save: named('the name of a folder'),
   report: named('the name of a file'),
 };
-
-export function isCheck(value: unknown): boolean {
-  if (typeof value === 'function') return true;
-  if (typeof value !== 'object' || value === null || !('check' in value)) return false;
-  return typeof value.check === 'function';
-}
 
 const code = {
   stateMachine: callable('a function that returns a new state machine'),
@@ -123,11 +109,4 @@ export function mustHave(what: string, made: unknown, methods: readonly string[]
 
 function fieldOf(made: object, name: string): unknown {
   return Reflect.get(made, name);
-}
-
-/** @throws HoldfastError `invalid-argument` with every rule that is broken */
-export function checkOptions(what: string, schema: z.ZodType, options: unknown): void {
-  const parsed = schema.safeParse(options, plainRules);
-  if (parsed.success) return;
-  throw new HoldfastError('invalid-argument', `${what}: ${describeIssues(parsed.error)}`);
 }

@@ -1,14 +1,16 @@
 /** The common part of all client commands: the global options, and a connected client. */
 import type { Command } from 'commander';
-import { parseDuration, parseTtl } from '../client/values/arguments.ts';
 import type { ConnectOptions, Discover, HoldfastClient } from '../client/index.ts';
 import { withoutLogin } from './cluster-status.ts';
 import { usageError } from './exit.ts';
 import { readLogin, withLoginOptions } from './login.ts';
+import { durationOption, numberOption } from './option-values.ts';
 import { type Format, parseFormat } from './output.ts';
 import { pathInVariable } from './paths.ts';
 import { parseAddresses, parseDiscover } from './peers.ts';
 import { readText } from './text-file.ts';
+
+export { durationOption, numberOption, ttlOption } from './option-values.ts';
 
 const DEFAULT_ENDPOINTS = '127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402';
 
@@ -99,26 +101,6 @@ async function globalOptions(command: Command, flags: GlobalFlags): Promise<Glob
   return { endpoints, format, timeoutMs };
 }
 
-/** A duration from the command line, in ms, with the option's name in the error. */
-export function durationOption(name: string, text: string): number {
-  return parsed(name, text, parseDuration, '365d');
-}
-
-/** `--ttl` of commands that put keys, in ms. */
-export function ttlOption(text: string): number {
-  return parsed('--ttl', text, parseTtl, '36500d');
-}
-
-function parsed(name: string, text: string, parse: typeof parseDuration, longest: string): number {
-  try {
-    return parse(text);
-  } catch {
-    throw usageError(
-      `${name} takes a duration from 1ms to ${longest}, like 250ms, 10s or 5m, not '${text}'`,
-    );
-  }
-}
-
 /** In the container of a node, its variables serve the commands as well. */
 function clientFiles(flags: TlsFlags): TlsFlags {
   const tlsCa = flags.tlsCa ?? pathInVariable('HOLDFAST_TLS_CA');
@@ -151,15 +133,6 @@ export async function readTls(flags: TlsFlags): Promise<PemTexts | undefined> {
 
 async function readPem(file: string | undefined): Promise<string | undefined> {
   return file === undefined ? undefined : await readText(file, 'PEM file');
-}
-
-/** A whole number above zero from the command line. */
-export function numberOption(name: string, text: string): number {
-  const value = Number(text);
-  if (!/^\d+$/.test(text) || !Number.isSafeInteger(value) || value === 0) {
-    throw usageError(`${name} takes a whole number above zero, not '${text}'`);
-  }
-  return value;
 }
 
 /** The option `--session` of commands that act for a session. */

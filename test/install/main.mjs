@@ -84,6 +84,13 @@ async function judge(name, specifier) {
   if (!help.includes('Usage: holdfast')) throw new Error(`npx holdfast --help prints:\n${help}`);
   console.log(`${name}: npx holdfast --help prints the usage`);
 
+  const read = { process: 0, f: 'get', call: 0, return: 1, type: 'ok', output: null };
+  writeFileSync(join(project, 'history.jsonl'), JSON.stringify(read));
+  const check = ['check', 'history.jsonl', '--model', 'register', '--report', 'history.html'];
+  const verdict = await run(project, 'npx', 'jepsen-lite', ...check);
+  if (!verdict.startsWith('register: ok')) throw new Error(`jepsen-lite check prints:\n${verdict}`);
+  console.log(`${name}: npx jepsen-lite check passes a history`);
+
   cpSync(program, project, { recursive: true });
   const compiler = join(modules, 'typescript/bin/tsc');
   await run(project, process.execPath, compiler, '--typeRoots', join(modules, '@types'));
@@ -112,6 +119,7 @@ async function main() {
   await judgeProjects(run, directory, join(directory, tarball));
   const fetched = await judge('git', `git+file://${repository}`);
   if (!packed.has('dist/cli/main.js')) throw new Error('the package lacks the joined command');
+  if (!packed.has('dist/cli/check/main.js')) throw new Error('the package lacks the joined check');
   const paths = new Set([...packed.keys(), ...fetched.keys()]);
   const different = [...paths].filter((path) => packed.get(path) !== fetched.get(path));
   if (different.length > 0) {

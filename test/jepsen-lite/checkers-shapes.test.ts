@@ -126,7 +126,10 @@ const rows: Readonly<Record<string, readonly Row[]>> = {
         { value: { from: 'a', to: 'b', amount: -1 } },
         'transfer: value.amount is not below 0, not -1',
       ],
-      [{ value: { from: 'a', amount: 1 } }, 'transfer: value.to is text, and is missing'],
+      [
+        { value: { from: 'a', amount: 1 } },
+        'transfer: value.to is a name or a number, and is missing',
+      ],
       [{ output: 1 }, 'transfer: output is true, false or null, not 1'],
     ],
     [

@@ -1,7 +1,7 @@
 /** The command check: checks whether a recorded history, from any program, keeps a promise. */
 import type { Command } from 'commander';
 import { unreachable } from '../../../src/base/index.ts';
-import { durationOption } from '../../../src/cli/context.ts';
+import { durationOption } from '../../../src/cli/option-values.ts';
 import { usageError } from '../../../src/cli/exit.ts';
 import { counted } from '../../report/numbers.ts';
 import { examples } from '../../../src/cli/help.ts';

@@ -1,6 +1,6 @@
 /** The command crash-images: checks that a store recovers from a crash at any moment. */
 import type { Command } from 'commander';
-import { numberOption } from '../../../src/cli/context.ts';
+import { numberOption } from '../../../src/cli/option-values.ts';
 import { examples } from '../../../src/cli/help.ts';
 import { counted } from '../../report/numbers.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';

@@ -1,6 +1,6 @@
 /** The command explore: tries all orders of events in a small cluster. */
 import type { Command } from 'commander';
-import { durationOption, numberOption } from '../../../src/cli/context.ts';
+import { durationOption, numberOption } from '../../../src/cli/option-values.ts';
 import { usageError } from '../../../src/cli/exit.ts';
 import { examples } from '../../../src/cli/help.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';

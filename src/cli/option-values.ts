@@ -1,0 +1,32 @@
+/** Parses the durations and numbers that options take. */
+import { parseDuration, parseTtl } from '../client/values/arguments.ts';
+import { usageError } from './exit.ts';
+
+/** A duration from the command line, in ms, with the option's name in the error. */
+export function durationOption(name: string, text: string): number {
+  return parsed(name, text, parseDuration, '365d');
+}
+
+/** `--ttl` of commands that put keys, in ms. */
+export function ttlOption(text: string): number {
+  return parsed('--ttl', text, parseTtl, '36500d');
+}
+
+function parsed(name: string, text: string, parse: typeof parseDuration, longest: string): number {
+  try {
+    return parse(text);
+  } catch {
+    throw usageError(
+      `${name} takes a duration from 1ms to ${longest}, like 250ms, 10s or 5m, not '${text}'`,
+    );
+  }
+}
+
+/** A whole number above zero from the command line. */
+export function numberOption(name: string, text: string): number {
+  const value = Number(text);
+  if (!/^\d+$/.test(text) || !Number.isSafeInteger(value) || value === 0) {
+    throw usageError(`${name} takes a whole number above zero, not '${text}'`);
+  }
+  return value;
+}
