@@ -27,7 +27,9 @@ const TIMERS = ['electionElapsed', 'electionTimeout', '$missesLeader'];
 const FOR_APPLYING = ['applyDelay', 'heardCommit', '$inheritedIndex', 'untoldTicks', 'isNeeded'];
 /** Is told to others, or makes messages faster. */
 const FOR_OTHERS = ['out', 'announced', 'handover', 'answerOrder', 'mayWait', 'lastPartTick'];
-const LEFT_OUT = [SETTINGS, KNOWN, COUNTERS, FOR_APPLYING, FOR_OTHERS].flat();
+/** Never changes, since explored nodes count as observed. */
+const FOR_OBSERVERS = ['isObserved', 'isUnobserved'];
+const LEFT_OUT = [SETTINGS, KNOWN, COUNTERS, FOR_APPLYING, FOR_OTHERS, FOR_OBSERVERS].flat();
 /** Only reads need to know which replies came after which event. */
 const FOR_READS = ['rounds', 'round', 'ackedRound'];
 /** Only leases need to know when. */

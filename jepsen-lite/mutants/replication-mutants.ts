@@ -41,8 +41,8 @@ export const replicationMutants: readonly Mutant[] = [
     id: '10',
     breaks: 'a follower commits as far as the leader, also what it does not hold yet',
     file: FOLLOWING,
-    text: 'followCommit(core, logIndex(Math.min(message.commit, matchIndex)));',
-    replacement: 'followCommit(core, message.commit);',
+    text: 'const commit = logIndex(Math.min(message.commit, matchIndex));',
+    replacement: 'const commit = message.commit;',
     explored: { commands: 2, cuts: 1, singleEntries: true },
   },
   {

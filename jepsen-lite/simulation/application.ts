@@ -71,6 +71,8 @@ export interface Service {
   readonly etcd: EtcdNode;
   /** Called after a batch was applied, or a snapshot restored. */
   applied(): void;
+  /** See `NodeOptions.isObserved`. */
+  isObserved(): boolean;
   leaderChanged(): void;
   /** Reinstalls the node, as an operator would. */
   reinstall(timeoutMs: number): Promise<void>;
@@ -177,6 +179,7 @@ export function registryApplication(
         openChannel: service.openChannel,
         etcd: etcdNodeOf(registry, service),
         applied: () => service.applied(),
+        isObserved: () => service.isObserved,
         leaderChanged: () => service.leaderChanged(),
         reinstall: (timeoutMs) => maintenance.maintain('reinstall', { timeoutMs }),
         end: () => {

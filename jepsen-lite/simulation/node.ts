@@ -112,6 +112,7 @@ export class SimulatedNode {
       environment: life,
       settings: { ...defaultSettings, ...parts.settings },
       onApplied: () => this.#service?.applied(),
+      isObserved: () => this.#service?.isObserved() ?? true,
       onLeaderChanged: () => {
         parts.leaderChanged();
         this.#service?.leaderChanged();

@@ -18,10 +18,10 @@ export function tuneCollector(): void {
 /**
  * Call this after all modules are loaded: earlier, it delays them. Much of a node runs once for
  * each batch, a few hundred times a second. On Node.js 20, V8 takes a quarter of a minute to
- * optimize that. With a quarter of its usual budget it is sooner done: in the first ten seconds a
- * cluster then takes a fifth more puts.
+ * optimize that, and a node with few calls takes minutes. With a twentieth of the usual budget, the
+ * main thread needs half the time for the first 500 puts, and the compiler's threads work sooner.
  */
 export function tuneCompiler(): void {
   if (Number.parseInt(process.versions.node, 10) !== RELEASE_TO_HASTEN) return;
-  setFlagsFromString('--interrupt-budget=16000');
+  setFlagsFromString('--interrupt-budget=3000');
 }

@@ -15,7 +15,14 @@ export interface TurnHooks {
   readonly leaderChanged: () => void;
 }
 
-const LONGEST_REST_MS = 80;
+const LEADER_REST_MS = 80;
+/**
+ * With the default settings a follower rests longer than the time between two heartbeats, each of
+ * which postpones its timer. So an idle follower runs half as many turns.
+ */
+const FOLLOWER_REST_MS = 120;
+/** A rest must leave most of a short election timeout to notice a stall. */
+const FOLLOWER_REST_SHARE = 0.3;
 
 interface Arrival {
   readonly message: PeerMessage;
@@ -71,17 +78,24 @@ export class Turn {
 
   /**
    * When the next turn must run if nothing arrives before. While calls wait, each tick counts: they
-   * are tried again, and have deadlines. Otherwise a turn is needed for each heartbeat, and one in
-   * `LONGEST_REST_MS` or when the state machine wants one: it asks the state machine for commands
-   * that are due. If its timer is late, the process stood still.
+   * are tried again, and have deadlines. Otherwise a turn is needed for each heartbeat, and one
+   * after the longest rest or when the state machine wants one: it asks the state machine for
+   * commands that are due. If its timer is late, the process stood still.
    */
   get nextTurnAt(): number {
     const { raft, context, leaderSide } = this.#engine;
     const { tickMs } = context.runtime.settings;
     if (this.#hasWaiting()) return this.#tickedAt + tickMs;
-    const restMs = Math.min(LONGEST_REST_MS, leaderSide.restMs);
+    const restMs = Math.min(this.#longestRestMs(), leaderSide.restMs);
     const mostTicks = Math.max(1, Math.floor(restMs / tickMs));
     return this.#tickedAt + Math.min(raft.ticksUntilDue, mostTicks) * tickMs;
+  }
+
+  #longestRestMs(): number {
+    const { raft, context } = this.#engine;
+    if (raft.role !== 'follower') return LEADER_REST_MS;
+    const shareMs = FOLLOWER_REST_SHARE * context.runtime.settings.electionTimeoutMs;
+    return Math.max(LEADER_REST_MS, Math.min(FOLLOWER_REST_MS, shareMs));
   }
 
   #hasWaiting(): boolean {
@@ -128,7 +142,7 @@ export class Turn {
     const due = Math.floor((now - this.#tickedAt) / tickMs);
     if (due <= 0) return;
     this.#tickedAt += due * tickMs;
-    const hasStalled = due > LONGEST_REST_MS / tickMs + 1;
+    const hasStalled = due > this.#longestRestMs() / tickMs + 1;
     // After a stall that is enough: every lease has ended by then, and every timeout has passed.
     const mostTicks = 2 * Math.ceil(electionTimeoutMs / tickMs);
     for (let i = Math.min(due, mostTicks); i > 0; i--) {
@@ -186,6 +200,7 @@ export class Turn {
     } else if (!peers.counts(message, peer)) {
       this.#ignored(message, 'comes from another store than the one on record');
     } else {
+      if (message.type === 'appendRequest') raft.setObserved(this.#isObserved());
       const reason = raft.step(message);
       if (reason === undefined) this.#messages.received(message);
       else this.#ignored(message, reason);
@@ -194,8 +209,14 @@ export class Turn {
         peers.heard(peer.id);
         clock.heardLeader();
       }
+      if (message.type === 'heartbeatRequest') this.#loop.postpone();
       if (message.type === 'preVoteRequest') this.#answerRemoved(message);
     }
+  }
+
+  #isObserved(): boolean {
+    const { calls, reads, context } = this.#engine;
+    return calls.isWaiting || reads.length > 0 || context.options.isObserved?.() !== false;
   }
 
   #ignored(message: Message, reason: string): void {

@@ -64,6 +64,8 @@ export class Core {
   appliedIndex: LogIndex;
   /** What the state machine has applied of that; undefined if this core is not told. */
   machineIndex: LogIndex | undefined = undefined;
+  /** See `Raft.setObserved`. */
+  isObserved = true;
   applyDelay: ApplyDelay = new ApplyDelay();
   /** The highest commit index that a leader has told, though this node may not hold all of it. */
   heardCommit: LogIndex = NO_INDEX;

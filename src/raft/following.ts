@@ -9,6 +9,8 @@ import { noteCommit } from './yielding.ts';
 
 /** From this term's leader. */
 export function handleAppend(core: Core, message: AppendRequest): void {
+  const { role } = core;
+  invariant(role.type === 'follower', 'only a follower takes entries', role.type);
   core.heardFromLeader();
   // A snapshot is about to replace the log. The leader sends again what is needed afterwards.
   if (core.lastChunk !== undefined) return;
@@ -24,7 +26,13 @@ export function handleAppend(core: Core, message: AppendRequest): void {
   mergeEntries(core, entries);
   // Only the entries up to the end of this append are known to agree; later ones may differ.
   const matchIndex = logIndex(prevIndex + entries.length);
-  followCommit(core, logIndex(Math.min(message.commit, matchIndex)));
+  const commit = logIndex(Math.min(message.commit, matchIndex));
+  const onlyCommits = entries.length === 0 && commit > core.commitIndex;
+  followCommit(core, commit);
+  // The leader knows this index already. If the acknowledgement was lost, the leader asks again
+  // without a newer commit, or with new entries, and gets a response.
+  if (onlyCommits && role.acknowledged === matchIndex) return;
+  role.acknowledged = matchIndex;
   answerAppend(core, message, { type: 'accepted', matchIndex });
 }
 
@@ -102,6 +110,7 @@ function answerAppend(core: Core, message: AppendRequest, result: AppendResponse
     prevIndex,
     result,
     ...(applied !== undefined && { applied }),
+    ...(!core.isObserved && { unobserved: true }),
   });
 }
 

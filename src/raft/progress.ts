@@ -59,6 +59,8 @@ export class Progress {
   applyDelay: ApplyDelay;
   /** The newest commit index that the follower was told. */
   sentCommit: LogIndex = logIndex(0);
+  /** The follower's last response said that no watch or call on it waits for commits. */
+  isUnobserved = false;
   /** Entries that are fetched from the store for this follower. */
   fetch: FetchRequest | undefined = undefined;
 

@@ -228,6 +228,14 @@ export class Raft {
     this.#core.machineIndex = index;
   }
 
+  /**
+   * Sets whether a watch or a call on this node waits for commits, as is assumed at first. If none
+   * does, the leader may announce a commit together with its next entries.
+   */
+  setObserved(isObserved: boolean): void {
+    this.#core.isObserved = isObserved;
+  }
+
   /** Answers a `fetch`; `entries` is undefined when they are compacted. */
   entriesFetched(request: FetchRequest, entries: readonly Entry[] | undefined): void {
     const core = this.#core;

@@ -90,8 +90,10 @@ function replicate(
   if (!progress.mayAppend) return;
   // Nothing to append. A probe still has to find where the logs agree, and a follower needs the
   // commit index.
-  const probing = progress.state.type === 'probe';
-  if (probing || progress.sentCommit < core.commitIndex) sendEmpty(core, role, to, progress);
+  if (progress.state.type === 'probe') sendEmpty(core, role, to, progress);
+  else if (progress.sentCommit < core.commitIndex) {
+    sendEmpty(core, role, to, progress, progress.isUnobserved && !role.retiring);
+  }
 }
 
 /** Returns false when the entries must be fetched first. */
@@ -178,9 +180,15 @@ function toppedUp(core: Core, fetched: readonly Entry[]): EntryBatch {
   return { entries: [...fetched, ...more.entries], bytes: batch.bytes + more.bytes };
 }
 
-function sendEmpty(core: Core, role: LeaderRole, to: NodeId, progress: Progress): void {
+function sendEmpty(
+  core: Core,
+  role: LeaderRole,
+  to: NodeId,
+  progress: Progress,
+  mayWait = false,
+): void {
   if (core.log.termAt(logIndex(progress.next - 1)) === undefined) startSnapshot(core, to, progress);
-  else sendAppend(core, role, to, progress, EMPTY_BATCH);
+  else sendAppend(core, role, to, progress, EMPTY_BATCH, mayWait);
 }
 
 function sendAppend(
@@ -189,6 +197,7 @@ function sendAppend(
   to: NodeId,
   progress: Progress,
   batch: EntryBatch,
+  mayWait = false,
 ): void {
   const prevIndex = logIndex(progress.next - 1);
   core.out.sendNow.push({
@@ -201,6 +210,7 @@ function sendAppend(
     prevTerm: core.log.termAt(prevIndex) as Term,
     commit: core.commitIndex,
     entries: batch.entries,
+    ...(mayWait && { mayWait }),
   });
   progress.sentCommit = core.commitIndex;
   progress.appendSent(logIndex(prevIndex + batch.entries.length), batch.bytes, core.tickCount);
@@ -211,7 +221,10 @@ export function handleAppendResponse(core: Core, role: LeaderRole, message: Appe
   if (progress === undefined) return;
   noteReply(core, role, progress, message.round);
   progress.applyDelay.note(message.applied, core.commitIndex, core.tickCount);
-  const { result } = message;
+  const { result, unobserved = false } = message;
+  // The last commit may still be held back, and now something waits for it.
+  if (progress.isUnobserved && !unobserved) progress.sentCommit = NO_INDEX;
+  progress.isUnobserved = unobserved;
   switch (result.type) {
     case 'accepted':
       if (result.matchIndex > core.log.lastIndex) return;

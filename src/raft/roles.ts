@@ -15,6 +15,8 @@ export interface FollowerRole {
    * may be far beyond this node's log. Infinity once it has told.
    */
   untoldTicks: number;
+  /** The index that this node last acknowledged to this leader. */
+  acknowledged: LogIndex | undefined;
   /** Reads sent to the leader: their context, and the tick in which they were sent. */
   readonly forwardedReads: Map<number, number>;
 }
@@ -91,6 +93,12 @@ export interface LeaderRole {
 export type RoleState = FollowerRole | PreCandidateRole | CandidateRole | LeaderRole;
 
 export function followerRole(leader: NodeId | undefined): FollowerRole {
-  const forwardedReads = new Map<number, number>();
-  return { type: 'follower', leader, campaignWhenDurable: false, untoldTicks: 0, forwardedReads };
+  return {
+    type: 'follower',
+    leader,
+    campaignWhenDurable: false,
+    untoldTicks: 0,
+    acknowledged: undefined,
+    forwardedReads: new Map<number, number>(),
+  };
 }

@@ -160,6 +160,11 @@ export interface AppendRequest extends MessageBase {
   readonly prevTerm: Term;
   readonly commit: LogIndex;
   readonly entries: readonly Entry[];
+  /**
+   * The message only announces `commit`, to a follower that is `unobserved`. So it may wait some ms
+   * for the next append, which then takes its place. Not transmitted.
+   */
+  readonly mayWait?: boolean;
 }
 export interface AppendResponse extends MessageBase {
   readonly type: 'appendResponse';
@@ -176,6 +181,8 @@ export interface AppendResponse extends MessageBase {
     | { readonly type: 'rejected'; readonly hintIndex: LogIndex; readonly hintTerm: Term };
   /** How far the sender has applied its log. Absent: not known, as from release 0.2.0. */
   readonly applied?: LogIndex;
+  /** No watch or call on the sender waits for commits. Only transmitted together with `applied`. */
+  readonly unobserved?: boolean;
 }
 /** Keeps followers from campaigning, and carries `round`, while there is nothing to append. */
 export interface HeartbeatRequest extends MessageBase {

@@ -310,6 +310,11 @@ export class RegistryService {
     return this.#clients.size;
   }
 
+  /** Whether a client of this node watches keys or waits for a lock. */
+  get isObserved(): boolean {
+    return this.#context.hub.size > 0 || this.#context.grants.hasWaits;
+  }
+
   /** What the registry holds and which clients use it, for monitoring. */
   metrics(): readonly Metric[] {
     const served = registryMetrics(this.#options.registry, {

@@ -144,7 +144,7 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
   },
   appendResponse: {
     kind: 5,
-    write(writer, { term, round, prevIndex, result, applied }, version) {
+    write(writer, { term, round, prevIndex, result, applied, unobserved }, version) {
       writer
         .varint(term)
         .varint(round)
@@ -152,7 +152,9 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
         .boolean(result.type === 'accepted');
       if (result.type === 'accepted') writer.varint(result.matchIndex);
       else writer.varint(result.hintIndex).varint(result.hintTerm);
-      if (applied !== undefined && takesMore(version)) writer.varint(applied);
+      if (applied === undefined || !takesMore(version)) return;
+      writer.varint(applied);
+      if (unobserved === true) writer.boolean(unobserved);
     },
     read(reader, { from, to, version }) {
       const term = readTerm(reader);
@@ -164,7 +166,19 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
         ? { type: 'accepted', matchIndex: index }
         : { type: 'rejected', hintIndex: index, hintTerm: readTerm(reader) };
       const type = 'appendResponse';
-      return { type, from, to, term, round, prevIndex, result, ...readApplied(reader, version) };
+      const applied = readApplied(reader, version);
+      const unobserved = hasMore(reader, version) && reader.boolean();
+      return {
+        type,
+        from,
+        to,
+        term,
+        round,
+        prevIndex,
+        result,
+        ...applied,
+        ...(unobserved && { unobserved }),
+      };
     },
   },
   heartbeatRequest: {

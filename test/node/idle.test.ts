@@ -33,7 +33,7 @@ test('[NODE-83] idle nodes take turns for heartbeats, their answers and one time
   const turns = await turnsOf(cluster);
   for (const [name, count] of turns) {
     // The leader hears two answers to each heartbeat that it sends.
-    const most = name === leader.id ? 3.1 * HEARTBEATS : 2.1 * HEARTBEATS;
+    const most = name === leader.id ? 3.1 * HEARTBEATS : 1.1 * HEARTBEATS;
     assert.ok(count > 0.9 * HEARTBEATS && count < most, `${name}: ${count}`);
   }
 });

@@ -63,3 +63,28 @@ test('[NODE-89] a node that has stopped sends nothing more', async () => {
   await world.run(10);
   assert.deepEqual(left, []);
 });
+
+const commitOf = (to: NodeId, commit: number): PeerMessage => ({
+  ...append(to, commit),
+  mayWait: true,
+});
+
+test('[NODE-641] a commit that waits is announced soon, or by the next append', async () => {
+  const { world, sender, left } = begin();
+  sender.send(commitOf(B, 2));
+  sender.send(commitOf(C, 2));
+  sender.send(beat(C, 1, false));
+  sender.send(append(B, 2, [ENTRY]));
+  assert.deepEqual(left.splice(0), ['heartbeatRequest 1 to c', 'appendRequest 2 to b']);
+  await world.run(4);
+  assert.deepEqual(left, ['appendRequest 2 to c', 'flush']);
+});
+
+test('[NODE-641] a commit that waits is announced before a read index', async () => {
+  const { world, sender, left } = begin();
+  sender.send(commitOf(B, 5));
+  const response = { term: TERM, context: 1, index: 5 as LogIndex };
+  sender.send({ type: 'readIndexResponse', from: A, to: B, ...response });
+  await world.run(10);
+  assert.deepEqual(left, ['appendRequest 5 to b', 'readIndexResponse to b']);
+});

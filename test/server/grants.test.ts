@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { decodeAnswer, decodeResult, type Request } from '../../src/protocol/index.ts';
+import { decodeAnswer, decodeResult, UNFILTERED, type Request } from '../../src/protocol/index.ts';
 import {
   encodeCommand,
   EXCLUSIVE,
@@ -299,4 +299,18 @@ test('[SRV-23] a wait for a grant is cancelled, refused and ended as a watch is'
     'quarantined not-applied',
     'stopped not-applied',
   ]);
+});
+
+test('[NODE-642] a node is observed while a client waits for a lock or watches', async () => {
+  const { service, client, log, next } = waiting();
+  const isObservedAfter = async (request: Request): Promise<boolean> => {
+    client.send(request);
+    await delivered();
+    return service.service.isObserved;
+  };
+  const all = { start: '', end: undefined, from: log.registry.revision, filter: UNFILTERED };
+  assert.equal(await isObservedAfter(waitFor(1, next)), true);
+  assert.equal(await isObservedAfter({ type: 'cancel', id: 1 }), false);
+  assert.equal(await isObservedAfter({ type: 'watch', id: 2, ...all }), true);
+  assert.equal(await isObservedAfter({ type: 'cancel', id: 2 }), false);
 });

@@ -211,6 +211,15 @@ test('[LEVEL-4] fields that release 0.1.0 does not know are not sent to it', () 
   }
 });
 
+test('[RAFT-542] a follower transmits that nothing on it waits', () => {
+  const index = 7 as LogIndex;
+  const result = { type: 'accepted', matchIndex: index } as const;
+  const base = { type: 'appendResponse', from: FROM, to: TO, term: 3 as Term, round: 5 } as const;
+  const message = { ...base, prevIndex: index, result, applied: index, unobserved: true };
+  assert.deepEqual(decodePeerMessage(frameOf(message, PROTOCOL_VERSION), NEWEST), message);
+  assert.ok(!('unobserved' in decodePeerMessage(frameOf(message, FIRST_PROTOCOL_VERSION), FIRST)!));
+});
+
 test('[LEVEL-4] what a later release adds to messages is passed over, new kinds too', () => {
   const forward = { type: 'forwardRequest', from: FROM, to: TO, requestId: 1 } as const;
   const message = { ...forward, kind: 'propose', payload: Uint8Array.of(7, 8) } as const;

@@ -13,6 +13,8 @@ const RECOVERY_FACTOR = 5;
  * node may campaign after this many election timeouts without one.
  */
 const LEADERLESS_TIMEOUTS = 3;
+/** An idle node notices within this time that it has lost its store. Each write checks it, too. */
+const OWNER_CHECK_MS = 250;
 
 /**
  * Watches how long writes take. With a hung or failing disk a leader would go on sending
@@ -28,6 +30,7 @@ export class DiskHealth {
   readonly #permit: CampaignPermit;
   #reason: string | undefined;
   #slowAt = -Infinity;
+  #ownerCheckedAt = -Infinity;
   #leaderAt: number;
   /** If the handover has not succeeded by then, leadership is given up without a successor. */
   #handoverUntil: number | undefined;
@@ -76,8 +79,11 @@ export class DiskHealth {
   }
 
   tick(): void {
-    if (!this.#writer.checkOwner()) return;
     const now = this.#runtime.environment.now();
+    if (now - this.#ownerCheckedAt >= OWNER_CHECK_MS) {
+      this.#ownerCheckedAt = now;
+      if (!this.#writer.checkOwner()) return;
+    }
     const { slowWriteMs, electionTimeoutMs } = this.#runtime.settings;
     if (this.#raft.leader !== undefined) this.#leaderAt = now;
     if (this.#writer.failure !== undefined) return;

@@ -176,6 +176,11 @@ export interface NodeOptions {
    * Called after each batch of applied entries and after a restore, so that watches can be served.
    */
   readonly onApplied?: (appliedIndex: number) => void;
+  /**
+   * Whether anything besides the node's own calls, such as a watch, waits for `onApplied`. If not,
+   * a follower may learn of commits up to 3 ms later. Absent: something always waits.
+   */
+  readonly isObserved?: () => boolean;
   /** This node now knows another leader, or none: see `status()`. */
   readonly onLeaderChanged?: () => void;
   /**

@@ -89,7 +89,7 @@ export class Instruments {
   /** How late the timer of the event loop is: see `Loop`. */
   readonly delays: Histogram = new Histogram(
     'holdfast_event_loop_delay_seconds',
-    'How late a timer was that is due at least every 80 ms. Code that holds the event loop ' +
+    'How late a timer was that is due at least every 120 ms. Code that holds the event loop ' +
       'delays it.',
     LATENCY_BOUNDS,
   );

@@ -24,6 +24,7 @@ export class Loop {
   #running = false;
   #scheduled = false;
   #stopped = false;
+  #postpones = false;
   #cancelTimer: (() => void) | undefined;
   /** When the timer is due; Infinity without one. */
   #timerDueAt = Infinity;
@@ -69,10 +70,17 @@ export class Loop {
     for (const completion of completions) completion();
   }
 
+  /** Moves the timer at the end of this turn, even if the next turn is due later than before. */
+  postpone(): void {
+    this.#postpones = true;
+  }
+
   /** A timer that is due early enough stays. So most turns set none. */
   #setTimer(): void {
     const dueAt = this.#hooks.nextTurnAt();
-    if (this.#timerDueAt <= dueAt || this.#stopped) return;
+    const stays = this.#postpones ? this.#timerDueAt === dueAt : this.#timerDueAt <= dueAt;
+    this.#postpones = false;
+    if (stays || this.#stopped) return;
     this.#cancelTimer?.();
     this.#timerDueAt = dueAt;
     // Timers drop fractions. One that goes off too early would find nothing due, and be set again.

@@ -116,6 +116,7 @@ export function assembleLife(life: LifeOptions): ServerLife {
       service.applied();
       notice.applied();
     },
+    isObserved: () => machines.size > 0 || service.isObserved,
     onLeaderChanged: () => service.leaderChanged(),
     onLeadership: hooks.onLeadership,
     onFatal: (error) => {

@@ -38,6 +38,10 @@ export class Grants {
     return this.#due.size > 0;
   }
 
+  get hasWaits(): boolean {
+    return this.#waits.size > 0;
+  }
+
   /** Adds a wait, or answers at once if its place is granted or gone. */
   open(wait: GrantWait): void {
     if (this.#isDecided(wait)) {

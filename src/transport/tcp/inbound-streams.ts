@@ -22,6 +22,7 @@ import { isSameStore, refuseRival } from '../rival.ts';
 import { LifeCheck } from './life-check.ts';
 import type { Introduction } from './introduction.ts';
 import type { TcpLimits } from './options.ts';
+import { untilPing } from './ping-time.ts';
 import type { PeerJudge } from './peer-judge.ts';
 import type { StrangerNotices } from './stranger-notices.ts';
 
@@ -202,12 +203,12 @@ export class InboundStreams {
       if (silentIntervals === 0) socket.write(PONG);
       // The dialer should give up first, since it can log the reason.
       if (silentIntervals <= 2 * limits.missedPings) {
-        cancel = environment.setTimer(limits.pingIntervalMs, check);
+        cancel = environment.setTimer(untilPing(environment, limits), check);
         return;
       }
       connectionOf(socket).cut('idle', `silent for ${silentIntervals * limits.pingIntervalMs} ms`);
     };
-    let cancel = environment.setTimer(limits.pingIntervalMs, check);
+    let cancel = environment.setTimer(untilPing(environment, limits), check);
     return () => cancel();
   }
 }

@@ -22,6 +22,7 @@ import { Backoff } from './backoff.ts';
 import { dial } from './dial.ts';
 import { writeAnswer } from './life-check.ts';
 import type { TcpLimits, TlsOptions } from './options.ts';
+import { untilPing } from './ping-time.ts';
 import type { PeerJudge } from './peer-judge.ts';
 import { QueueLimit } from './queue-limit.ts';
 
@@ -337,7 +338,7 @@ export class OutboundStream {
 
   #schedulePing(): void {
     const { environment, limits } = this.#options;
-    this.#cancelPing = environment.setTimer(limits.pingIntervalMs, () => this.#ping());
+    this.#cancelPing = environment.setTimer(untilPing(environment, limits), () => this.#ping());
   }
 
   #ping(): void {

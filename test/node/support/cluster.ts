@@ -35,6 +35,7 @@ export interface ClusterOptions {
   /** Receives the lines of all nodes, those of level `debug` too unless `logsDebug` is false. */
   readonly log?: Environment['log'];
   readonly logsDebug?: boolean;
+  readonly isObserved?: (name: string) => boolean;
 }
 
 /** One life of a node in the cluster. */
@@ -134,6 +135,7 @@ export class Cluster {
       address,
       peers,
       joins: overrides.joins,
+      isObserved: () => this.#options.isObserved?.(name) ?? true,
       store: new DiskStore(this.disk(name), this.world, life),
       transport,
       stateMachine: overrides.stateMachine ?? machine,
