@@ -6,8 +6,12 @@ import { ExitError } from '../src/cli/exit.ts';
 import { runProgram } from '../src/cli/run-program.ts';
 import { describe, environment } from './environment.ts';
 import type { Row } from './measure/figures.ts';
+import { vetted } from './measure/plausibility.ts';
 import { parseOptions, type BenchOptions, type RawOptions } from './options.ts';
-import { etcdPrograms } from './peers/etcd.ts';
+import { chooseEtcd } from './peers/choose-etcd.ts';
+import type { EtcdProgram } from './peers/etcd.ts';
+import { h2loadVersion } from './peers/h2load.ts';
+import { comparisonsOf, comparisonTable } from './report/comparisons.ts';
 import { page, type Results } from './report/page.ts';
 import { familyTable, goalTable } from './report/table.ts';
 import { FAMILIES } from './rows/families.ts';
@@ -31,6 +35,11 @@ function createProgram(): Command {
     .option('--store <list>', 'durable stores to measure: sqlite, level, file (default: all)')
     .option('--in-flight <list>', 'calls in flight to measure, like 1,100,1000')
     .option('--compare <peer>', 'also measure another system in the same turns: etcd')
+    .option(
+      '--etcd <path>',
+      'compare with this program or folder (default: the newest that installs)',
+    )
+    .option('--summary', 'only the comparisons of the file store with etcd, at 1500ms a point')
     .option('--quick', 'one short run of fewer points, to check that everything runs')
     .option('--json <file>', 'write every figure of every run')
     .option('--html <file>', 'write one HTML file with tables and plots')
@@ -46,6 +55,7 @@ Compare only figures of the same run: they change with the machine, and with oth
 
 Examples:
   npm run bench -- --quick
+  npm run bench -- --summary
   npm run bench -- --compare etcd --json results.json --html results.html
   npm run bench -- --rows put,get --store sqlite --runs 3 --time 2s`,
     )
@@ -54,42 +64,36 @@ Examples:
 
 async function act(raw: RawOptions & { readonly list?: boolean }): Promise<void> {
   const names = FAMILIES.map(({ name }) => name);
-  const asked = parseOptions(raw, names);
+  const options = parseOptions(raw, names);
   if (raw.list === true) {
     const width = Math.max(...names.map((name) => name.length));
     for (const { name, about } of FAMILIES) console.log(`${name.padEnd(width)}  ${about}`);
     return;
   }
   endOnSignals();
-  if (asked.dataDirectory !== undefined) keepDataUnder(asked.dataDirectory);
-  const { options, versions } = await withPeer(asked);
-  const here = await environment(versions);
+  if (options.dataDirectory !== undefined) keepDataUnder(options.dataDirectory);
+  const isCompared = options.etcd && options.profileDirectory === undefined;
+  const etcd = isCompared ? chooseEtcd(options.etcdPath) : undefined;
+  const here = await environment(
+    etcd === undefined ? {} : { etcd: etcd.version, ...h2loadVersion() },
+  );
   console.log(describe(here));
-  const { rows, failures } = await run(options);
-  const goals = goalTable(rows);
-  if (goals !== '') console.log(goals);
+  const { rows, failures } = await run(options, etcd);
+  const comparisons = etcd === undefined ? [] : comparisonsOf(rows, etcd.version);
+  for (const table of [goalTable(rows), comparisonTable(comparisons)]) {
+    if (table !== '') console.log(table);
+  }
   const { runs, measureMs } = options;
-  const results: Results = { environment: here, runs, measureMs, rows, failures };
+  const results: Results = { environment: here, runs, measureMs, comparisons, rows, failures };
   const { jsonFile, htmlFile } = options;
   if (jsonFile !== undefined) await writeFile(jsonFile, `${JSON.stringify(results, null, 1)}\n`);
   if (htmlFile !== undefined) await writeFile(htmlFile, page(results));
   if (failures.length > 0) throw new ExitError(SOME_FAILED);
 }
 
-/** Without etcd's programs, runs the remaining rows. */
-async function withPeer(
-  options: BenchOptions,
-): Promise<{ readonly options: BenchOptions; readonly versions: Record<string, string> }> {
-  if (!options.etcd) return { options, versions: {} };
-  const programs = await etcdPrograms();
-  if (programs.type === 'there') return { options, versions: { ...programs.versions } };
-  const install = `apt-get install ${programs.packages.join(' ')}`;
-  console.log(`There is no etcd to compare with; on Debian: ${install}. The rest is run.\n`);
-  return { options: { ...options, etcd: false }, versions: {} };
-}
-
 async function run(
   options: BenchOptions,
+  etcd: EtcdProgram | undefined,
 ): Promise<{ readonly rows: Row[]; readonly failures: string[] }> {
   const rows: Row[] = [];
   const failures: string[] = [];
@@ -99,11 +103,15 @@ async function run(
     console.log(`FAILED ${what}: ${why}`);
   };
   for (const family of FAMILIES.filter(({ name }) => options.rows.includes(name))) {
+    const measured: Row[] = [];
     try {
-      await family.run({ options, onRow: (row) => rows.push(row), onFailure });
+      await family.run({ options, etcd, onRow: (row) => measured.push(row), onFailure });
     } catch (error) {
       onFailure(family.name, error);
     }
+    rows.push(
+      ...(etcd === undefined ? measured : vetted(measured, family, etcd.version, onFailure)),
+    );
     console.log(familyTable(family, rows));
   }
   return { rows, failures };

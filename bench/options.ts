@@ -18,6 +18,10 @@ export interface BenchOptions {
   readonly inFlight: readonly number[] | undefined;
   /** Whether to measure etcd in the same turns. */
   readonly etcd: boolean;
+  /** The program of etcd or its folder. By default the newest etcd is installed. */
+  readonly etcdPath: string | undefined;
+  /** Measures only what the table of comparisons with etcd shows. */
+  readonly summary: boolean;
   /** Measures fewer points for a shorter time, to see that everything runs. */
   readonly quick: boolean;
   readonly profileDirectory: string | undefined;
@@ -34,6 +38,8 @@ export interface RawOptions {
   readonly store?: string;
   readonly inFlight?: string;
   readonly compare?: string;
+  readonly etcd?: string;
+  readonly summary?: boolean;
   readonly quick?: boolean;
   readonly profile?: string;
   readonly json?: string;
@@ -48,6 +54,8 @@ const MAX_IN_FLIGHT = 10_000;
 const MIN_TIME_MS = 100;
 const MAX_TIME_MS = 600_000;
 const USUAL = { runs: '5', time: '3s' };
+const SUMMARY = { runs: '5', time: '1500ms' };
+const SUMMARY_ROWS = 'put,get,cold,idle,large,kubernetes';
 const QUICK = { runs: '1', time: '600ms' };
 /** The warm-up as a share of the measured time; at least long enough to compile hot code. */
 const WARM_UP_SHARE = 2 / 3;
@@ -56,19 +64,22 @@ const MIN_WARM_UP_MS = 300;
 /** @throws ExitError that names the option, the value and the rule */
 export function parseOptions(raw: RawOptions, families: readonly string[]): BenchOptions {
   const quick = raw.quick === true;
-  const usual = quick ? QUICK : USUAL;
+  const summary = raw.summary === true;
+  const usual = quick ? QUICK : summary ? SUMMARY : USUAL;
   const measureMs = time(raw.time ?? usual.time);
   if (raw.compare !== undefined && raw.compare !== 'etcd') {
     throw usageError(`--compare ${raw.compare}: etcd is the only peer there is`);
   }
   return {
-    rows: listOf('--rows', raw.rows, families),
+    rows: listOf('--rows', raw.rows ?? (summary ? SUMMARY_ROWS : undefined), families),
     runs: runs(raw.runs ?? usual.runs),
     warmUpMs: Math.max(MIN_WARM_UP_MS, Math.round(measureMs * WARM_UP_SHARE)),
     measureMs,
-    stores: listOf('--store', raw.store, STORES),
+    stores: listOf('--store', raw.store ?? (summary ? 'file' : undefined), STORES),
     inFlight: raw.inFlight === undefined ? undefined : inFlight(raw.inFlight),
-    etcd: raw.compare === 'etcd',
+    etcd: (raw.compare ?? raw.etcd) !== undefined || summary,
+    etcdPath: raw.etcd,
+    summary,
     quick,
     profileDirectory: raw.profile,
     jsonFile: raw.json,

@@ -1,6 +1,7 @@
 /** A Holdfast cluster of processes on loopback, as users run it: `holdfast serve`. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { DiskShim, setTrouble } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import { statusOf, type EndpointStatus } from '../../src/client/index.ts';
@@ -27,14 +28,16 @@ export interface BenchClusterOptions {
   readonly hasSlowSyncs?: boolean;
   /** Stops a follower, and gives each of the other nodes a core of its own. */
   readonly isApart?: boolean;
+  /** Gives the nodes a heap for 10^6 keys, which the default lacks on a small machine. */
+  readonly hasLargeHeap?: boolean;
   /** Whether clients of etcd can use it. */
   readonly servesEtcd?: boolean;
 }
 
 const READY_PATIENCE_MS = 60_000;
 const POLL_MS = 20;
-/** Enough for the heap of 10^6 keys with their history. */
-const HEAP_MIB = 4096;
+const LARGE_HEAP = '--max-old-space-size=4096';
+const HOLDFAST = fileURLToPath(new URL('../../../bin/holdfast.js', import.meta.url));
 
 function troubleFile(directory: string): string {
   return join(directory, 'trouble');
@@ -66,6 +69,7 @@ export class BenchCluster {
     const profiling =
       profileDirectory === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profileDirectory}`];
     const probing = probesStalls ? PROBING : [];
+    const heap = options.hasLargeHeap === true ? [LARGE_HEAP] : [];
     const reports = new StallReports();
     const environment = options.hasSlowSyncs === true ? shimEnvironment(directory) : {};
     const cluster = await ProcessCluster.start({
@@ -76,7 +80,8 @@ export class BenchCluster {
         ...settings.flatMap((setting) => ['--set', setting]),
         ...(options.servesEtcd === true ? ['--etcd', 'on'] : []),
       ],
-      nodeArguments: [`--max-old-space-size=${HEAP_MIB}`, ...probing, ...profiling],
+      cliOf: () => HOLDFAST,
+      nodeArguments: [...heap, ...probing, ...profiling],
       environmentOf: () => environment,
       onLog: (id, line) => reports.read(`node ${id}`, line),
     });
@@ -88,6 +93,10 @@ export class BenchCluster {
       await setApart([leader, ...followers].map((id) => cluster.pid(id)));
     }
     return started;
+  }
+
+  get ids(): readonly string[] {
+    return this.#cluster.ids;
   }
 
   get endpoints(): readonly string[] {

@@ -17,7 +17,19 @@ export interface Row {
   readonly x: number | undefined;
   /** The measured system: `sqlite`, `etcd`, `limit sqlite`. */
   readonly contestant: string;
+  /** The version of the contestant, if that is etcd. */
+  readonly version?: string;
   readonly runs: readonly Figures[];
+}
+
+/** Returns the name of the contestant, with its version if the row has one. */
+export function nameOf({ contestant, version }: Row): string {
+  return version === undefined ? contestant : `${contestant} ${version}`;
+}
+
+/** Rates are better if they are higher. All other figures are times or sizes. */
+export function isRate(figure: string): boolean {
+  return /perSecond$/i.test(figure);
 }
 
 /** The median of each figure, over the runs that have it. */

@@ -1,4 +1,5 @@
 /** CPU time and memory of processes, from `/proc`. */
+import { readdirSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 
 /** Clock ticks per second in `/proc`. */
@@ -18,10 +19,28 @@ export async function usageOf(pid: number | undefined): Promise<Usage | undefine
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const ticks = Number(fields[11]) + Number(fields[12]);
     const kib = Number(/VmRSS:\s+(\d+)/.exec(status)?.[1]);
-    return { cpuMs: (ticks / TICKS_PER_SECOND) * 1000, residentMiB: kib / 1024 };
+    // Both are lower bounds: ticks are rounded down, and ended threads are not listed.
+    const cpuMs = Math.max((ticks / TICKS_PER_SECOND) * 1000, cpuMsOfThreads(pid));
+    return { cpuMs, residentMiB: kib / 1024 };
   } catch {
     return undefined;
   }
+}
+
+/** Sums the run times of the living threads, which the scheduler counts in nanoseconds. */
+function cpuMsOfThreads(pid: number | undefined): number {
+  let nanoseconds = 0;
+  for (const thread of readdirSync(`/proc/${pid}/task`)) {
+    try {
+      nanoseconds += Number.parseInt(
+        readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'),
+        10,
+      );
+    } catch {
+      // The thread has just ended, or the kernel keeps no such statistics.
+    }
+  }
+  return nanoseconds / 1e6;
 }
 
 /** The sum for several processes; undefined if one of them is unknown. */
@@ -33,4 +52,11 @@ export async function cpuMsOf(pids: readonly (number | undefined)[]): Promise<nu
     sum += usage.cpuMs;
   }
   return sum;
+}
+
+/** @throws Error if a process has ended, since the sum of the others would be too low */
+export async function cpuMsOfAll(pids: readonly (number | undefined)[]): Promise<number> {
+  const cpuMs = await cpuMsOf(pids);
+  if (cpuMs === undefined) throw new Error('a server has ended, or this system has no /proc');
+  return cpuMs;
 }

@@ -1,4 +1,4 @@
-/** Locks of etcd: as its command line takes them, and as its server's lock service does. */
+/** Locks of etcd: as its client library takes them, and as its server's lock service does. */
 import { closedLoop, type LoadResult } from '../load/closed-loop.ts';
 import type { LoadFigures } from '../load/load-spec.ts';
 import { percentiles } from '../measure/statistics.ts';
@@ -27,7 +27,16 @@ export interface EtcdLockResult {
   readonly figures: LoadFigures;
 }
 
-const LEASE_SECONDS = 60;
+interface Worker {
+  readonly channel: GrpcChannel;
+  readonly lease: number;
+}
+
+/**
+ * No lease may expire during a run. etcd revokes expired leases in the background, which slows the
+ * points that are measured later, and takes processor time from the other contestants.
+ */
+const LEASE_SECONDS = 86_400;
 const CONTENDED = 'contended';
 
 let leases = 0;
@@ -48,22 +57,13 @@ async function release(channel: GrpcChannel, key: string): Promise<void> {
   await channel.call(ETCD_PATHS.deleteRange, grpcMessage(deleteRequest(key)));
 }
 
-/**
- * Each worker takes a separate name.
- * @param withLease grant a lease for each lock, as `etcdctl lock` does; otherwise all share one.
- * `etcdctl` also revokes the lease, which is left out here, since no client waits for that
- */
-export async function uncontended(load: EtcdLockLoad, withLease: boolean): Promise<EtcdLockResult> {
-  return await withChannels(load, async (channelOf) => {
-    const kept = await Promise.all(
-      Array.from({ length: withLease ? 0 : load.inFlight }, (_, i) => grant(channelOf(i))),
-    );
+/** Each worker takes a separate name. It keeps one lease, as a client of ours keeps a session. */
+export async function uncontended(load: EtcdLockLoad): Promise<EtcdLockResult> {
+  return await withWorkers(load, async (workers) => {
     const result = await closedLoop(load, async (_, worker) => {
-      const channel = channelOf(worker);
-      const key = `locks/${worker}`;
-      const lease = kept[worker] ?? (await grant(channel));
-      await claim(channel, key, lease);
-      await release(channel, key);
+      const { channel, lease } = workers[worker]!;
+      await claim(channel, `locks/${worker}`, lease);
+      await release(channel, `locks/${worker}`);
     });
     return { result, figures: {} };
   });
@@ -71,15 +71,12 @@ export async function uncontended(load: EtcdLockLoad, withLease: boolean): Promi
 
 /** All workers want the same name, and wait for it in the server's lock service. */
 export async function contended(load: EtcdLockLoad): Promise<EtcdLockResult> {
-  return await withChannels(load, async (channelOf) => {
-    const granted = await Promise.all(
-      Array.from({ length: load.inFlight }, (_, i) => grant(channelOf(i))),
-    );
+  return await withWorkers(load, async (workers) => {
     const handOvers: number[] = [];
     let releasedAt = Number.NaN;
     const result = await closedLoop(load, async (_, worker) => {
-      const channel = channelOf(worker);
-      const request = grpcMessage(lockRequest(CONTENDED, granted[worker]!));
+      const { channel, lease } = workers[worker]!;
+      const request = grpcMessage(lockRequest(CONTENDED, lease));
       const key = fieldOf(await channel.call(ETCD_PATHS.lock, request), 2);
       if (!(key instanceof Uint8Array)) throw new Error('etcd gave no lock');
       if (!Number.isNaN(releasedAt)) handOvers.push(performance.now() - releasedAt);
@@ -91,13 +88,17 @@ export async function contended(load: EtcdLockLoad): Promise<EtcdLockResult> {
   });
 }
 
-async function withChannels(
-  { endpoint, connections }: EtcdLockLoad,
-  work: (channelOf: (worker: number) => GrpcChannel) => Promise<EtcdLockResult>,
+async function withWorkers(
+  { endpoint, connections, inFlight }: EtcdLockLoad,
+  work: (workers: readonly Worker[]) => Promise<EtcdLockResult>,
 ): Promise<EtcdLockResult> {
   const channels = Array.from({ length: connections }, () => new GrpcChannel(endpoint));
   try {
-    return await work((worker) => channels[worker % connections]!);
+    const workers = Array.from({ length: inFlight }, async (_, i): Promise<Worker> => {
+      const channel = channels[i % connections]!;
+      return { channel, lease: await grant(channel) };
+    });
+    return await work(await Promise.all(workers));
   } finally {
     for (const channel of channels) channel.close();
   }

@@ -1,8 +1,7 @@
-/** A local etcd of three members (Debian's `etcd-server`), for comparison. */
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+/** A local cluster of etcd, for comparison. */
+import { spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { keyAt, KEYS } from '../load/load-spec.ts';
 import { setApart } from '../measure/cores.ts';
@@ -11,16 +10,21 @@ import { adopt, end, makeWorkspace, removeWorkspace } from '../workspace.ts';
 import { ETCD_PATHS, fieldOf, grpcMessage, putRequest } from './etcd-messages.ts';
 import { GrpcChannel } from './grpc-channel.ts';
 
-const run = promisify(execFile);
-const MEMBERS = 3;
 const READY_PATIENCE_MS = 30_000;
 const FILL_IN_FLIGHT = 256;
-/** The programs that a comparison needs, and their Debian packages. */
-const PROGRAMS = [
-  { program: 'etcd', argument: '--version', package: 'etcd-server' },
-  { program: 'etcdctl', argument: 'version', package: 'etcd-client' },
-  { program: 'h2load', argument: '--version', package: 'nghttp2-client' },
-] as const;
+
+export interface EtcdProgram {
+  readonly path: string;
+  readonly version: string;
+}
+
+export interface EtcdOptions {
+  readonly members: number;
+  /** Flags without their dashes, in addition to those for names, addresses and the log. */
+  readonly flags?: Readonly<Record<string, string>>;
+  /** With `https`, the flags must name the certificates, and `leader` cannot be used. */
+  readonly scheme?: 'http' | 'https';
+}
 
 interface Member {
   process: ChildProcess;
@@ -31,30 +35,6 @@ interface Member {
 /** The interval between two checks for a leader. */
 const POLL_MS = 5;
 
-/** The versions of the programs, or the missing Debian packages. */
-export async function etcdPrograms(): Promise<
-  | { readonly type: 'there'; readonly versions: Readonly<Record<string, string>> }
-  | { readonly type: 'missing'; readonly packages: readonly string[] }
-> {
-  const versions: Record<string, string> = {};
-  const missing: string[] = [];
-  for (const { program, argument, package: name } of PROGRAMS) {
-    try {
-      const { stdout } = await run(program, [argument], { env: withApi3() });
-      versions[program] = /\d+\.\d+[.\d]*/.exec(stdout)?.[0] ?? 'unknown';
-    } catch {
-      missing.push(name);
-    }
-  }
-  return missing.length === 0
-    ? { type: 'there', versions }
-    : { type: 'missing', packages: missing };
-}
-
-function withApi3(): NodeJS.ProcessEnv {
-  return { ...process.env, ETCDCTL_API: '3' };
-}
-
 export class Etcd {
   readonly #members: Member[];
   readonly #directory: string;
@@ -64,34 +44,55 @@ export class Etcd {
     this.#directory = directory;
   }
 
-  /** Starts it with default settings. Resolves when it has a leader and the keys that gets read. */
-  static async start(): Promise<Etcd> {
+  /**
+   * Starts three members with default settings. Resolves when they have a leader and the keys that
+   * gets read.
+   */
+  static async start(program: EtcdProgram): Promise<Etcd> {
+    const etcd = await Etcd.launch(program, { members: 3 });
+    await etcd.#fill();
+    return etcd;
+  }
+
+  /** Starts an empty cluster, without waiting for a leader. */
+  static async launch(
+    program: EtcdProgram,
+    { members: count, flags: more, scheme = 'http' }: EtcdOptions,
+  ): Promise<Etcd> {
     const directory = await makeWorkspace();
-    const ports = await freePorts(2 * MEMBERS);
-    const peer = (i: number): string => `http://127.0.0.1:${ports[MEMBERS + i]}`;
-    const names = Array.from({ length: MEMBERS }, (_, i) => `m${i}`);
+    const ports = await freePorts(2 * count);
+    const peer = (i: number): string => `${scheme}://127.0.0.1:${ports[count + i]}`;
+    const names = Array.from({ length: count }, (_, i) => `m${i}`);
     const cluster = names.map((name, i) => `${name}=${peer(i)}`).join(',');
     const members = names.map((name, i): Member => {
       const endpoint = `127.0.0.1:${ports[i]}`;
       const options = {
         name,
         'data-dir': join(directory, name),
-        'listen-client-urls': `http://${endpoint}`,
-        'advertise-client-urls': `http://${endpoint}`,
+        'listen-client-urls': `${scheme}://${endpoint}`,
+        'advertise-client-urls': `${scheme}://${endpoint}`,
         'listen-peer-urls': peer(i),
         'initial-advertise-peer-urls': peer(i),
         'initial-cluster': cluster,
         logger: 'zap',
         'log-level': 'fatal',
+        ...more,
       };
       const flags = Object.entries(options).map(([flag, value]) => `--${flag}=${value}`);
       // Its log about connections that h2load closes is not needed.
-      const start = (): ChildProcess => adopt(spawn('etcd', flags, { stdio: 'ignore' }));
+      const start = (): ChildProcess => adopt(spawn(program.path, flags, { stdio: 'ignore' }));
       return { process: start(), endpoint, start };
     });
-    const etcd = new Etcd(members, directory);
-    await etcd.#fill();
-    return etcd;
+    return new Etcd(members, directory);
+  }
+
+  get endpoints(): readonly string[] {
+    return this.#members.map(({ endpoint }) => endpoint);
+  }
+
+  /** A member that does not run has no pid. */
+  get pids(): readonly (number | undefined)[] {
+    return this.#members.map((member) => (isRunning(member) ? member.process.pid : undefined));
   }
 
   /** The endpoint of the leader; waits until there is one. */
@@ -108,7 +109,7 @@ export class Etcd {
 
   /** CPU time of all members that run. */
   cpuMs(): Promise<number | undefined> {
-    return cpuMsOf(this.#members.filter(isRunning).map(({ process: child }) => child.pid));
+    return cpuMsOf(this.pids.filter((pid) => pid !== undefined));
   }
 
   /** Stops a follower, and gives each of the other members a core of its own. */
@@ -119,10 +120,13 @@ export class Etcd {
     await setApart([leader, ...followers].map(({ process: child }) => child.pid));
   }
 
-  async kill(endpoint: string): Promise<void> {
-    const { process: child } = this.#at(endpoint);
+  /** Resolves when the member has ended. */
+  async kill(endpoint: string, signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
+    const member = this.#at(endpoint);
+    if (!isRunning(member)) return;
+    const { process: child } = member;
     const gone = new Promise<void>((resolve) => child.once('exit', () => resolve()));
-    child.kill('SIGKILL');
+    child.kill(signal);
     await gone;
   }
 
@@ -138,7 +142,7 @@ export class Etcd {
   }
 
   async stop(): Promise<void> {
-    await Promise.all(this.#members.map(({ process: child }) => end(child)));
+    await Promise.all(this.endpoints.map((endpoint) => this.kill(endpoint)));
     await removeWorkspace(this.#directory);
   }
 

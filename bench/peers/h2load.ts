@@ -2,7 +2,7 @@
  * Loads a gRPC server with `h2load`: one prepared request on a given number of connections and
  * streams.
  */
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -38,6 +38,12 @@ const DIGITS = 8;
 const CHANGE_EVERY_MS = 1;
 /** Spreads the numbers over all keys, so that consecutive ones are not neighbours. */
 const STRIDE = 7919;
+
+/** Returns an entry for the list of versions, or none if h2load is not installed. */
+export function h2loadVersion(): Readonly<Record<string, string>> {
+  const { stdout, error } = spawnSync('h2load', ['--version'], { encoding: 'utf8' });
+  return error === undefined ? { h2load: /\d+\.[.\d]+/.exec(stdout)?.[0] ?? 'unknown' } : {};
+}
 
 export async function h2load(spec: H2loadSpec, serverCpuMs: ReadCpu): Promise<Figures> {
   const directory = await makeWorkspace();
@@ -100,7 +106,11 @@ function runProgram(spec: H2loadSpec, { body, log, uris }: Files): Promise<strin
     let output = '';
     child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
     child.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
-    child.once('error', reject);
+    child.once('error', (cause) => {
+      reject(
+        new Error('h2load does not start; on Debian: apt-get install nghttp2-client', { cause }),
+      );
+    });
     child.once('close', (code) => {
       if (code === 0) resolve(output);
       else reject(new Error(`h2load ended with ${code}: ${output.trim().split('\n').at(-1)}`));

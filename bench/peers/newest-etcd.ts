@@ -58,12 +58,17 @@ export function newestEtcd(log: (line: string) => void = console.log): Installed
   return local;
 }
 
+/** @throws Error if the program does not run, or is not etcd */
+export function versionOfEtcd(program: string): string {
+  const version = /^etcd Version: (\S+)/.exec(run(program, ['--version']))?.[1];
+  if (version === undefined) throw new Error(`${program} does not print a version of etcd`);
+  return version;
+}
+
 /** @throws Error if `etcd` or `etcdctl` in the folder does not run */
 export function etcdIn(folder: string): InstalledEtcd {
   run(join(folder, 'etcdctl'), ['--help']);
-  const version = /^etcd Version: (\S+)/.exec(run(join(folder, 'etcd'), ['--version']))?.[1];
-  if (version === undefined) throw new Error(`${join(folder, 'etcd')} does not print its version`);
-  return { folder, version };
+  return { folder, version: versionOfEtcd(join(folder, 'etcd')) };
 }
 
 function etcdOnPath(): InstalledEtcd | undefined {

@@ -5,6 +5,7 @@ import type { Row } from '../measure/figures.ts';
 import type { Family } from '../rows/family.ts';
 import { FAMILIES } from '../rows/families.ts';
 import { chartsOf } from './charts.ts';
+import type { Compared } from './comparisons.ts';
 import { GOALS, verdictOf } from './goals.ts';
 import { escapeHtml } from './plot.ts';
 import { cellsOf, goalCells, titlesOf } from './table.ts';
@@ -14,6 +15,7 @@ export interface Results {
   readonly environment: Environment;
   readonly runs: number;
   readonly measureMs: number;
+  readonly comparisons: readonly Compared[];
   readonly rows: readonly Row[];
   readonly failures: readonly string[];
 }
@@ -78,7 +80,7 @@ function goals(rows: readonly Row[]): string {
 }
 
 function section(family: Family, rows: readonly Row[]): string {
-  const titles = titlesOf(family).map((title) => `<th>${escapeHtml(title)}</th>`);
+  const titles = titlesOf(family, rows).map((title) => `<th>${escapeHtml(title)}</th>`);
   const lines = rows
     .filter((row) => row.family === family.name)
     .map((row) => cellsOf(family, rows, row).map((cell) => `<td>${escapeHtml(cell)}</td>`));

@@ -1,18 +1,10 @@
 /** Rows as text, with one table for each family, and the table of goals. */
-import { medians, ratio, type Row } from '../measure/figures.ts';
+import { medians, nameOf, ratio, type Row } from '../measure/figures.ts';
 import type { Family } from '../rows/family.ts';
 import { GOALS, verdictOf, type Goal } from './goals.ts';
+import { NOTHING, number } from './number.ts';
 
-/** Additional columns: the headline figure relative to that of the peer and of the limit. */
-const COMPARISONS = ['x peer', 'x limit'] as const;
-const NOTHING = '-';
 const MIN_WIDTH = 8;
-
-export function number(value: number | undefined, digits: number): string {
-  if (value === undefined || Number.isNaN(value)) return NOTHING;
-  const options = { minimumFractionDigits: digits, maximumFractionDigits: digits };
-  return value.toLocaleString('en', options);
-}
 
 /** Compares a row with that of another contestant at the same point; undefined if there is none. */
 export function against(
@@ -34,20 +26,23 @@ export function cellsOf(family: Family, rows: readonly Row[], row: Row): string[
   const limit = against(family, rows, row, family.limitOf?.(row.contestant));
   return [
     row.point,
-    row.contestant,
+    nameOf(row),
     ...family.columns.map(({ figure, digits }) => number(figures[figure], digits)),
     number(peer, 2),
     number(limit, 2),
   ];
 }
 
-export function titlesOf(family: Family): string[] {
-  return ['', '', ...family.columns.map(({ title }) => title), ...COMPARISONS];
+/** The last two columns have the headline figure relative to that of the peer and of the limit. */
+export function titlesOf(family: Family, rows: readonly Row[]): string[] {
+  const versioned = rows.find((row) => row.family === family.name && row.version !== undefined);
+  const peer = versioned === undefined ? 'peer' : nameOf(versioned);
+  return ['', '', ...family.columns.map(({ title }) => title), `x ${peer}`, 'x limit'];
 }
 
 export function familyTable(family: Family, rows: readonly Row[]): string {
   const own = rows.filter((row) => row.family === family.name);
-  const lines = [titlesOf(family), ...own.map((row) => cellsOf(family, rows, row))];
+  const lines = [titlesOf(family, rows), ...own.map((row) => cellsOf(family, rows, row))];
   return `${family.name}: ${family.about}\n${aligned(lines, 2)}`;
 }
 
@@ -57,7 +52,9 @@ export function goalCells(goal: Goal, rows: readonly Row[]): string[] {
   const unit = goal.unit === 'ms' ? ' ms' : goal.unit;
   const show = (value: number | undefined): string =>
     value === undefined ? NOTHING : `${number(value, digits)}${unit}`;
-  return [goal.text, show(measured), show(goal.must), show(goal.goal), verdictOf(goal, measured)];
+  const peer = goal.peer?.(rows);
+  const text = peer === undefined ? goal.text : `${goal.text}, against ${nameOf(peer)}`;
+  return [text, show(measured), show(goal.must), show(goal.goal), verdictOf(goal, measured)];
 }
 
 /** Includes only goals whose rows were measured; empty if there are none. */

@@ -12,10 +12,10 @@ import {
 } from '../load/load-spec.ts';
 import type { Figures } from '../measure/figures.ts';
 import type { Contestant, Point } from '../measure/turns.ts';
-import { Etcd } from '../peers/etcd.ts';
+import { Etcd, type EtcdProgram } from '../peers/etcd.ts';
 import { grpcMessage } from '../peers/etcd-messages.ts';
 import { h2load } from '../peers/h2load.ts';
-import { contest, type Bench, type Entrant } from './family.ts';
+import { contest, ifEtcd, type Bench, type Entrant } from './family.ts';
 
 export interface LoadPoint extends Point {
   readonly inFlight: number;
@@ -26,12 +26,12 @@ export interface LoadPoint extends Point {
 export const VALUE_BYTES = 256;
 const KEY_BYTES = 16;
 const IN_FLIGHT = [1, 10, 100, 1000, 4000];
-const QUICK_IN_FLIGHT = [1, 100, 1000];
+const FEWER_IN_FLIGHT = [1, 100, 1000];
 
 /** The values from the command line; without them `usual`, or all. */
 export function inFlightPoints(bench: Bench, usual?: readonly number[]): LoadPoint[] {
-  const { inFlight, quick } = bench.options;
-  return (inFlight ?? usual ?? (quick ? QUICK_IN_FLIGHT : IN_FLIGHT)).map(inFlightPoint);
+  const { inFlight, quick, summary } = bench.options;
+  return (inFlight ?? usual ?? (quick || summary ? FEWER_IN_FLIGHT : IN_FLIGHT)).map(inFlightPoint);
 }
 
 function inFlightPoint(inFlight: number): LoadPoint {
@@ -94,15 +94,16 @@ export interface EtcdRequest {
   readonly isApart?: boolean;
 }
 
-/** Returns no contestant unless `--etcd` was given. */
 export function etcd(bench: Bench, request: EtcdRequest): Entrant<LoadPoint>[] {
-  const { etcd: isWanted, profileDirectory } = bench.options;
-  if (!isWanted || profileDirectory !== undefined) return [];
-  return [() => startEtcd(bench, request)];
+  return ifEtcd(bench, (program) => startEtcd(bench, program, request));
 }
 
-async function startEtcd(bench: Bench, request: EtcdRequest): Promise<Contestant<LoadPoint>> {
-  const running = await Etcd.start();
+async function startEtcd(
+  bench: Bench,
+  program: EtcdProgram,
+  request: EtcdRequest,
+): Promise<Contestant<LoadPoint>> {
+  const running = await Etcd.start(program);
   if (request.isApart === true) await running.setApart();
   const measure = (point: LoadPoint): Promise<Figures> => byH2load(bench, request, running, point);
   return { name: 'etcd', measure, stop: () => running.stop() };
@@ -162,7 +163,7 @@ function limitSpec(disk: LimitSpec['disk'], kind: LimitKind, valueBytes: number)
 
 /**
  * The bare pipeline, one for each size of values. Returns none while profiles are taken, since
- * profiling slows the cluster and makes the comparison useless.
+ * profiling slows the cluster and makes the comparison useless, and none for the summary.
  */
 export function limit(
   bench: Bench,
@@ -170,8 +171,8 @@ export function limit(
   disk: LimitSpec['disk'],
   kind: LimitKind = 'put',
 ): Entrant<LoadPoint>[] {
-  const { warmUpMs, measureMs, profileDirectory } = bench.options;
-  if (profileDirectory !== undefined) return [];
+  const { warmUpMs, measureMs, profileDirectory, summary } = bench.options;
+  if (profileDirectory !== undefined || summary) return [];
   const start = async (): Promise<Contestant<LoadPoint>> => {
     const pipelines = new Map<number, Pipeline>();
     const measure = async (point: LoadPoint): Promise<Figures> => {

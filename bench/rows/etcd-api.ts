@@ -6,7 +6,7 @@ import type { Figures } from '../measure/figures.ts';
 import type { Contestant, Point } from '../measure/turns.ts';
 import type { DurableStore } from '../options.ts';
 import { loadByGo } from '../peers/etcd-client.ts';
-import { Etcd } from '../peers/etcd.ts';
+import { Etcd, type EtcdProgram } from '../peers/etcd.ts';
 import {
   byH2load,
   inFlightPoints,
@@ -14,7 +14,7 @@ import {
   type EtcdServers,
   type LoadPoint,
 } from './contestants.ts';
-import { contest, LOAD_COLUMNS, type Bench, type Entrant, type Family } from './family.ts';
+import { contest, ifEtcd, LOAD_COLUMNS, type Bench, type Entrant, type Family } from './family.ts';
 import { ETCD_GET, ETCD_PUT, isStore } from './loads.ts';
 
 const IN_FLIGHT = [100, 1000];
@@ -51,14 +51,17 @@ async function ours<P extends Point>(
   };
 }
 
-async function theirs<P extends Point>(measure: Measure<P>): Promise<Contestant<P>> {
-  const etcd = await Etcd.start();
+async function theirs<P extends Point>(
+  program: EtcdProgram,
+  measure: Measure<P>,
+): Promise<Contestant<P>> {
+  const etcd = await Etcd.start(program);
   return { name: 'etcd', measure: (point) => measure(etcd, point), stop: () => etcd.stop() };
 }
 
-function entrants<P extends Point>({ options }: Bench, measure: Measure<P>): readonly Entrant<P>[] {
-  const stores = options.stores.map((store) => () => ours(store, measure));
-  return options.etcd ? [...stores, () => theirs(measure)] : stores;
+function entrants<P extends Point>(bench: Bench, measure: Measure<P>): readonly Entrant<P>[] {
+  const stores = bench.options.stores.map((store) => () => ours(store, measure));
+  return [...stores, ...ifEtcd(bench, (program) => theirs(program, measure))];
 }
 
 const peerOf = (contestant: string): string | undefined =>
@@ -72,7 +75,9 @@ function loads(
 ): Family {
   const run = (bench: Bench): Promise<void> => {
     const { warmUpMs, measureMs } = bench.options;
-    const clients = ['h2load', 'Go'] as const;
+    const clients: readonly ClientPoint['client'][] = bench.options.summary
+      ? ['h2load']
+      : ['h2load', 'Go'];
     const points = inFlightPoints(bench, IN_FLIGHT).flatMap((point) =>
       clients.map((client): ClientPoint => ({
         ...point,
@@ -88,7 +93,9 @@ function loads(
         servers.cpuMs(),
       );
     };
-    return contest(bench, name, points, entrants(bench, measure), { rehearsal: points.at(-2)! });
+    return contest(bench, name, points, entrants(bench, measure), {
+      rehearsal: points.at(-clients.length)!,
+    });
   };
   return { name, about, columns: LOAD_COLUMNS, headline: 'perSecond', peerOf, run };
 }

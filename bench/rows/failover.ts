@@ -6,10 +6,11 @@ import { latencyFigures, type Figures } from '../measure/figures.ts';
 import { percentiles } from '../measure/statistics.ts';
 import type { Contestant, Point } from '../measure/turns.ts';
 import type { DurableStore } from '../options.ts';
-import { Etcd } from '../peers/etcd.ts';
+import { Etcd, type EtcdProgram } from '../peers/etcd.ts';
 import { ETCD_PATHS, grpcMessage, putRequest } from '../peers/etcd-messages.ts';
 import { GrpcChannel } from '../peers/grpc-channel.ts';
-import { contest, type Bench, type Family } from './family.ts';
+import { contest, ifEtcd, type Bench, type Family } from './family.ts';
+import { etcdAsPeer } from './systems.ts';
 
 const KILLS = 30;
 const QUICK_KILLS = 3;
@@ -113,8 +114,8 @@ async function outageOfEtcd(etcd: Etcd): Promise<Outage> {
   return { leaderMs, serviceMs };
 }
 
-async function startEtcd(): Promise<Contestant<FailoverPoint>> {
-  const etcd = await Etcd.start();
+async function startEtcd(program: EtcdProgram): Promise<Contestant<FailoverPoint>> {
+  const etcd = await Etcd.start(program);
   const measure = async ({ kills }: FailoverPoint): Promise<Figures> => {
     const outages: Outage[] = [];
     while (outages.length < kills) outages.push(await outageOfEtcd(etcd));
@@ -134,14 +135,14 @@ export const failover: Family = {
     { figure: 'serviceMaxMs', title: 'put max ms', digits: 0 },
   ],
   headline: 'p50Ms',
-  peerOf: (contestant) => (contestant === 'etcd' ? undefined : 'etcd'),
+  peerOf: etcdAsPeer,
   // One run with this many kills counts as several runs.
   run: (bench) => {
-    const { stores, quick, etcd } = bench.options;
+    const { stores, quick } = bench.options;
     const kills = quick ? QUICK_KILLS : KILLS;
     const entrants = stores.map((store) => () => ours(bench, store));
     const points = [{ label: `${kills} kills`, kills }];
-    return contest(bench, 'failover', points, [...entrants, ...(etcd ? [startEtcd] : [])], {
+    return contest(bench, 'failover', points, [...entrants, ...ifEtcd(bench, startEtcd)], {
       runs: 1,
     });
   },

@@ -1,11 +1,15 @@
 /** All families of rows, in the order in which they run. */
 import { closedGets, closedPuts } from './closed.ts';
+import { cold } from './cold.ts';
 import { getEndpoints, putEndpoints } from './endpoints.ts';
 import { etcdGets, etcdPuts, etcdWatches } from './etcd-api.ts';
 import { failover } from './failover.ts';
 import type { Family } from './family.ts';
+import { idle } from './idle.ts';
 import { inProcess, stateMachines } from './in-process.ts';
 import { apply, keys, memory } from './keys.ts';
+import { kubernetes } from './kubernetes.ts';
+import { large } from './large.ts';
 import { apart, get, mixed, put, transaction, values, weakerGets } from './loads.ts';
 import { locks } from './locks.ts';
 import { recovery } from './recovery.ts';
@@ -21,6 +25,10 @@ export const FAMILIES: readonly Family[] = [
   apart,
   get,
   locks,
+  cold,
+  idle,
+  large,
+  kubernetes,
   inProcess,
   stateMachines,
   keys,

@@ -2,6 +2,7 @@
 import type { Figures, Row } from '../measure/figures.ts';
 import { inTurns, type Contestant, type Point } from '../measure/turns.ts';
 import type { BenchOptions } from '../options.ts';
+import type { EtcdProgram } from '../peers/etcd.ts';
 
 /** A figure that the table shows. */
 export interface Column {
@@ -27,12 +28,22 @@ export interface Family {
 /** The environment in which families run. */
 export interface Bench {
   readonly options: BenchOptions;
+  /** It is undefined if the run does not compare with etcd. */
+  readonly etcd: EtcdProgram | undefined;
   readonly onRow: (row: Row) => void;
   readonly onFailure: (what: string, error: unknown) => void;
 }
 
 /** Starts a contestant. */
 export type Entrant<P extends Point> = () => Promise<Contestant<P>>;
+
+/** Returns no entrant unless the run compares with etcd. */
+export function ifEtcd<P extends Point>(
+  { etcd }: Bench,
+  start: (program: EtcdProgram) => Promise<Contestant<P>>,
+): Entrant<P>[] {
+  return etcd === undefined ? [] : [() => start(etcd)];
+}
 
 export interface ContestOptions<P extends Point> {
   /** The number of runs; by default the one from the command line. */

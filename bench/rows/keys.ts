@@ -86,7 +86,12 @@ async function cluster(
   constant?: number,
 ): Promise<Contestant<KeysPoint>> {
   const { warmUpMs, measureMs, profileDirectory } = bench.options;
-  const nodes = await BenchCluster.start({ store: 'sqlite', nodes: 3, profileDirectory });
+  const nodes = await BenchCluster.start({
+    store: 'sqlite',
+    nodes: 3,
+    hasLargeHeap: true,
+    profileDirectory,
+  });
   const client = new ClientProcess();
   let filled = 0;
   const load = (keys: number): Promise<Figures> => {

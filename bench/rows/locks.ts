@@ -4,12 +4,12 @@ import { ClientProcess, microsEach } from '../load/client-handle.ts';
 import { connectionsFor } from '../load/load-spec.ts';
 import { latencyFigures, type Figures } from '../measure/figures.ts';
 import type { Contestant } from '../measure/turns.ts';
-import { Etcd } from '../peers/etcd.ts';
+import { Etcd, type EtcdProgram } from '../peers/etcd.ts';
 import { contended, uncontended, type EtcdLockLoad } from '../peers/etcd-lock.ts';
 import type { DurableStore } from '../options.ts';
 import { VALUE_BYTES, type LoadPoint } from './contestants.ts';
 import { isStore, LIMIT_OF_STORE, limitsOfStores } from './loads.ts';
-import { contest, LOAD_COLUMNS, type Bench, type Entrant, type Family } from './family.ts';
+import { contest, ifEtcd, LOAD_COLUMNS, type Bench, type Entrant, type Family } from './family.ts';
 
 interface LockPoint extends LoadPoint {
   readonly isContended: boolean;
@@ -47,13 +47,9 @@ function ours(bench: Bench, store: DurableStore): Entrant<LockPoint> {
   };
 }
 
-async function startEtcd(
-  bench: Bench,
-  name: string,
-  withLease: boolean,
-): Promise<Contestant<LockPoint>> {
+async function startEtcd(bench: Bench, program: EtcdProgram): Promise<Contestant<LockPoint>> {
   const { warmUpMs, measureMs } = bench.options;
-  const etcd = await Etcd.start();
+  const etcd = await Etcd.start(program);
   const measure = async (point: LockPoint): Promise<Figures> => {
     let before: number | undefined;
     const load: EtcdLockLoad & { readonly onBegun: () => void } = {
@@ -64,9 +60,7 @@ async function startEtcd(
       measureMs,
       onBegun: () => void etcd.cpuMs().then((cpuMs) => (before = cpuMs)),
     };
-    const { result, figures } = await (point.isContended
-      ? contended(load)
-      : uncontended(load, withLease));
+    const { result, figures } = await (point.isContended ? contended(load) : uncontended(load));
     return {
       perSecond: result.perSecond,
       ...latencyFigures(result.latency),
@@ -74,7 +68,7 @@ async function startEtcd(
       ...figures,
     };
   };
-  return { name, measure, stop: () => etcd.stop() };
+  return { name: 'etcd', measure, stop: () => etcd.stop() };
 }
 
 /**
@@ -92,7 +86,7 @@ function limits(bench: Bench): Entrant<LockPoint>[] {
 
 export const locks: Family = {
   name: 'locks',
-  about: 'lock and unlock; etcd as `etcdctl lock` does it, contended with its lock service',
+  about: 'lock and unlock; etcd with a lease for each client, contended with its lock service',
   columns: [
     ...LOAD_COLUMNS,
     { figure: 'handOverP50Ms', title: 'hand-over p50', digits: 2 },
@@ -108,12 +102,7 @@ export const locks: Family = {
       POINTS,
       [
         ...bench.options.stores.map((store) => ours(bench, store)),
-        ...(bench.options.etcd
-          ? [
-              () => startEtcd(bench, 'etcd', true),
-              () => startEtcd(bench, 'etcd, lease kept', false),
-            ]
-          : []),
+        ...ifEtcd(bench, (program) => startEtcd(bench, program)),
         ...limits(bench),
       ],
       { rehearsal: POINTS[1]! },

@@ -133,7 +133,7 @@ function alone(bench: Bench, store: DurableStore, nodes: 1 | 3): Entrant<KeysPoi
   const settings = quick ? QUICK_SETTINGS : [];
   const options = { store, nodes, settings, profileDirectory, probesStalls: true };
   return stateless(nodes === 1 ? `${store}, one node` : store, async (point) => {
-    const subject = new Subject(await BenchCluster.start(options));
+    const subject = new Subject(await BenchCluster.start({ ...options, hasLargeHeap: true }));
     try {
       return await subject.measure(point);
     } finally {

@@ -1,8 +1,11 @@
 /** Medians, percentiles and ratios, which every row of the benchmark uses. */
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { test } from 'node:test';
 import { medians, ratio, type Row } from '../../bench/measure/figures.ts';
+import { vetted } from '../../bench/measure/plausibility.ts';
 import { median, percentiles } from '../../bench/measure/statistics.ts';
+import { cpuMsOfAll } from '../../bench/measure/usage.ts';
 import { inTurns } from '../../bench/measure/turns.ts';
 
 function row(contestant: string, ...perSecond: readonly number[]): Row {
@@ -31,6 +34,45 @@ test('a ratio compares runs of the same turn, so that drift cancels', () => {
   // The machine became ten times slower for both, but each turn still has the factor two.
   assert.equal(ratio(row('a', 200, 20, 18), row('b', 100, 10, 9), 'perSecond'), 2);
   assert.equal(ratio(row('a', 1), row('b', 1), 'p50Ms'), undefined);
+});
+
+/** Returns the failure of etcd's row, or else the version that the row was given. */
+function verdict(figure: string, ours: number, ...theirs: readonly number[]): string {
+  const rows = [
+    { ...row('file'), runs: theirs.map(() => ({ [figure]: ours })) },
+    { ...row('etcd'), runs: theirs.map((value) => ({ [figure]: value })) },
+  ];
+  const family = { headline: figure, peerOf: () => 'etcd' };
+  const failures: string[] = [];
+  const kept = vetted(rows, family, '3.5', (what, why) => failures.push(`${what}: ${why}`));
+  assert.equal(kept.length + failures.length, rows.length);
+  return failures[0] ?? `${kept[1]?.version}`;
+}
+
+test('a peer that does not work is a failed row, and one that is far ahead is not', () => {
+  assert.equal(verdict('perSecond', 750, 60, 250, 260), '3.5');
+  assert.equal(verdict('perSecond', 750, 90_000), '3.5');
+  assert.match(
+    verdict('perSecond', 750, 6, 6),
+    /^put, 1 in flight, etcd 3\.5: .* 30 times worse than file/,
+  );
+  assert.match(verdict('perSecond', 750, 250, 60, 60), /its best run \(perSecond was 250, 60, 60/);
+  assert.match(verdict('perSecond', 750, 250, 0, 250), /a run has no result/);
+  assert.match(verdict('cpuMs', 10, 400), /30 times worse/);
+  assert.match(verdict('cpuMs', 10, 10, 40, 40), /its best run/);
+  assert.equal(verdict('cpuMs', 400, 10), '3.5');
+});
+
+test('processor time is finer than a tick, and unknown if a server has ended', async (t) => {
+  if (!existsSync('/proc/self/schedstat')) return t.skip('the system has no such statistics');
+  const before = process.cpuUsage();
+  const cpuMs = await cpuMsOfAll([process.pid]);
+  const after = process.cpuUsage();
+  // The scheduler updates the time of a running thread only at its own ticks.
+  assert.ok(cpuMs > (before.user + before.system) / 1000 - 20, `${cpuMs}`);
+  assert.ok(cpuMs <= (after.user + after.system) / 1000 + 1, `${cpuMs}`);
+  assert.notEqual(cpuMs % 10, 0);
+  await assert.rejects(cpuMsOfAll([process.pid, undefined]), /a server has ended/);
 });
 
 test('contestants take turns, and one that fails is not measured again', async () => {

@@ -4,6 +4,7 @@ import { execFile } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { parseOptions, type RawOptions } from '../../bench/options.ts';
+import { chooseEtcd } from '../../bench/peers/choose-etcd.ts';
 
 const FAMILIES = ['put', 'get', 'locks'];
 const PROGRAM = fileURLToPath(new URL('../../bench/main.js', import.meta.url));
@@ -42,6 +43,21 @@ test('without options everything runs five times; --quick runs less', () => {
   assert.deepEqual(quick.rows, ['put', 'locks']);
   assert.equal(quick.runs, 2);
   assert.ok(quick.measureMs < usual.measureMs);
+});
+
+test('--summary compares the file store with etcd, and --rows narrows it', () => {
+  const all = ['put', 'get', 'locks', 'cold', 'idle', 'large', 'kubernetes'];
+  const summary = parseOptions({ summary: true }, all);
+  assert.deepEqual([summary.etcd, summary.stores, summary.runs], [true, ['file'], 5]);
+  assert.deepEqual(summary.rows, ['put', 'get', 'cold', 'idle', 'large', 'kubernetes']);
+  assert.deepEqual(parseOptions({ summary: true, rows: 'locks' }, all).rows, ['locks']);
+});
+
+test('--etcd asks for a comparison, and must name etcd', () => {
+  assert.equal(parseOptions({ etcd: 'bin' }, FAMILIES).etcd, true);
+  for (const path of ['no-such-file', 'docs', process.execPath]) {
+    assert.throws(() => chooseEtcd(path), /--etcd .*: give the program etcd or its folder/);
+  }
 });
 
 test('a bad flag is one line on stderr and exit code 2; --help is help', async () => {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Figures, Row } from '../../bench/measure/figures.ts';
+import { COMPARISONS, comparisonsOf, comparisonTable } from '../../bench/report/comparisons.ts';
 import { GOALS, verdictOf } from '../../bench/report/goals.ts';
 import { page } from '../../bench/report/page.ts';
 import { plot } from '../../bench/report/plot.ts';
@@ -15,7 +16,11 @@ function row(contestant: string, x: number, ...runs: readonly Figures[]): Row {
 
 const ROWS: readonly Row[] = [
   row('sqlite', 100, { perSecond: 50_000, p99Ms: 3 }, { perSecond: 40_000, p99Ms: 3 }),
-  row('etcd', 100, { perSecond: 10_000, p99Ms: 12 }, { perSecond: 10_000, p99Ms: 12 }),
+  row('file', 100, { perSecond: 40_000 }, { perSecond: 40_000 }),
+  {
+    ...row('etcd', 100, { perSecond: 10_000, p99Ms: 12 }, { perSecond: 10_000, p99Ms: 12 }),
+    version: '3.5.30',
+  },
   row('limit sqlite', 100, { perSecond: 90_000 }, { perSecond: 90_000 }),
 ];
 const RESULTS = {
@@ -32,6 +37,7 @@ const RESULTS = {
   },
   runs: 2,
   measureMs: 3000,
+  comparisons: [],
   rows: ROWS,
   failures: ['get, level: gone'],
 };
@@ -40,26 +46,43 @@ test('a row of the table shows its medians, and the factors to peer and limit', 
   const lines = familyTable(put, ROWS).split('\n');
   const sqlite = lines.find((line) => line.includes(' sqlite '));
   assert.match(sqlite ?? '', /45,000 .* 3\.00 .* 4\.50 +0\.50$/);
-  const etcd = lines.find((line) => line.includes(' etcd '));
+  const etcd = lines.find((line) => /flight +etcd 3\.5\.30 /.test(line));
   assert.match(etcd ?? '', /10,000 .* - +-$/);
+  assert.match(lines[1] ?? '', /x etcd 3\.5\.30 +x limit$/);
 });
 
 test('goals are judged by the measured rows, and goals without rows are left out', () => {
   const table = goalTable(ROWS);
-  assert.match(table, /sqlite, 100 in flight, against etcd +4\.50x +4\.00x +5\.00x +must/);
-  assert.match(table, /sqlite, 100, against the bare pipeline +0\.50x +0\.40x +0\.70x +must/);
-  assert.match(table, /p99 of put.* 0\.25x +1\.00x +0\.50x +goal/);
-  assert.equal(table.trimEnd().split('\n').length, 4);
+  assert.match(table, /100 in flight, against etcd 3\.5\.30 +4\.00x +3\.50x +5\.00x +must/);
+  assert.equal(table.trimEnd().split('\n').length, 2);
   assert.equal(goalTable([]), '');
 });
 
+test('the comparisons show who is ahead, and no ratio where etcd has failed', () => {
+  const idle = { family: 'idle', point: 'idle', x: undefined };
+  const rows = [
+    ...ROWS,
+    row('file', 1, { perSecond: 900 }),
+    { ...idle, contestant: 'file', runs: [{ percent: 2.25 }] },
+    { ...idle, contestant: 'etcd', runs: [{ percent: 0.9 }] },
+  ];
+  assert.deepEqual(comparisonTable(comparisonsOf(rows, '3.5.30')).trimEnd().split('\n'), [
+    '| | Holdfast | etcd 3.5.30 | ratio | ahead |',
+    '|---|--:|--:|--:|---|',
+    '| durable puts a second, 1 in flight | 900 | failed | - | - |',
+    '| durable puts a second, 100 in flight | 40,000 | 10,000 | 4.0x | Holdfast |',
+    '| idle node, % of a core | 2.25 | 0.90 | 2.5x | etcd |',
+  ]);
+  assert.match(goalTable(rows), /idle node.* 2\.50x +1\.50x +1\.00x +missed/);
+});
+
 test('less is better for some goals', () => {
-  const stall = GOALS.find(({ unit, better }) => unit === 'ms' && better === 'less');
-  assert.ok(stall !== undefined);
-  assert.equal(verdictOf(stall, stall.goal), 'goal');
-  assert.equal(verdictOf(stall, stall.must), 'must');
-  assert.equal(verdictOf(stall, stall.must + 1), 'missed');
-  assert.equal(verdictOf(stall, undefined), 'not measured');
+  const failover = GOALS.find(({ unit, better }) => unit === 'ms' && better === 'less');
+  assert.ok(failover !== undefined);
+  assert.equal(verdictOf(failover, failover.goal), 'goal');
+  assert.equal(verdictOf(failover, failover.must), 'must');
+  assert.equal(verdictOf(failover, failover.must + 1), 'missed');
+  assert.equal(verdictOf(failover, undefined), 'not measured');
 });
 
 test('every goal can be judged by some row of some family', () => {
@@ -75,42 +98,25 @@ test('every goal can be judged by some row of some family', () => {
 });
 
 function allRows(): Row[] {
-  const figures = Object.fromEntries(
-    FAMILIES.flatMap(({ columns }) => columns.map(({ figure }) => [figure, 1])),
-  );
   const contestants = [
     'sqlite',
-    'sqlite, one node',
     'sqlite, 1,000 keys',
-    'level',
     'etcd',
     'file',
     'counter',
     'registry',
     'overwrite, random',
   ];
-  const limits = ['limit sqlite', 'limit level blocks'];
-  const places = [1, 10, 100, 1000, 1024, 1_000_000];
-  // Some goals find their rows by these names.
-  const lockPoints = new Map([
-    [1, 'uncontended, 1 client'],
-    [100, 'uncontended, 100 clients'],
-  ]);
-  const pointOf = (family: string, x: number): string =>
-    family.startsWith('etcd-')
-      ? `${x.toLocaleString('en-US')} in flight, h2load`
-      : (lockPoints.get(x) ?? `${x}`);
-  return FAMILIES.flatMap(({ name }) =>
-    [...contestants, ...limits].flatMap((contestant) =>
-      places.map((x) => ({
-        family: name,
-        point: pointOf(name, x),
-        x,
-        contestant,
-        runs: [figures],
-      })),
-    ),
-  );
+  return FAMILIES.flatMap(({ name, columns }) => {
+    const runs = [Object.fromEntries(columns.map(({ figure }) => [figure, 1]))];
+    const places = [
+      ...[1000, 1024, 1_000_000].map((x) => ({ x, point: `${x}` })),
+      ...COMPARISONS.map(({ point }) => ({ x: undefined, point })),
+    ];
+    return contestants.flatMap((contestant) =>
+      places.map((place) => ({ family: name, ...place, contestant, runs })),
+    );
+  });
 }
 
 test('the page has tables, plots and failures, loads nothing, and escapes all text', () => {
@@ -118,6 +124,8 @@ test('the page has tables, plots and failures, loads nothing, and escapes all te
   assert.match(html, /a &lt;fast&gt; one/);
   assert.match(html, /get, level: gone/);
   assert.match(html, /<h2 id="put">/);
+  assert.match(html, /<th>x etcd 3\.5\.30<\/th>/);
+  assert.match(html, /against etcd 3\.5\.30<\/td>/);
   assert.ok((html.match(/<svg /g) ?? []).length >= 3);
   assert.doesNotMatch(html, /<script|<link|src=|@import|url\(/);
 });
