@@ -10,7 +10,7 @@ x-node: &node
     context: ../..
     dockerfile: deploy/docker/Dockerfile
   restart: on-failure
-  # Longer than a node needs to hand over leadership and to stop.
+  # The same as HOLDFAST_STOP_TIMEOUT_MS below.
   stop_grace_period: 30s
   read_only: true
   cap_drop: [ALL]
@@ -31,6 +31,8 @@ x-node: &node
 
 x-environment: &environment
   HOLDFAST_PEERS: a=a:7400,b=b:7400,c=c:7400
+  # A node may use `stop_grace_period` to save its state, so that it starts quickly.
+  HOLDFAST_STOP_TIMEOUT_MS: '30000'
   # For commands inside of the containers.
   HOLDFAST_ENDPOINTS: a:7400,b:7400,c:7400
 

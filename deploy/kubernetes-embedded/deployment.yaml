@@ -18,7 +18,7 @@ spec:
         prometheus.io/scrape: 'true'
         prometheus.io/port: '7401'
     spec:
-      # Longer than the pause of `preStop`, your own shutdown and `handOver` (20 s) together.
+      # Longer than the pause of `preStop`, your own shutdown, `handOver` (20 s) and `stopTimeoutMs` (10 s).
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
       enableServiceLinks: false

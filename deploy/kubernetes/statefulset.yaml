@@ -19,7 +19,7 @@ spec:
         prometheus.io/scrape: 'true'
         prometheus.io/port: '7401'
     spec:
-      # Longer than a node needs to hand over leadership and to stop.
+      # The same as HOLDFAST_STOP_TIMEOUT_MS below.
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -51,6 +51,9 @@ spec:
             - name: HOLDFAST_ID
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
+            # A node may use `terminationGracePeriodSeconds` to save its state, so that it starts quickly.
+            - name: HOLDFAST_STOP_TIMEOUT_MS
+              value: '60000'
             # For commands inside of the pods, such as `holdfast status`.
             - name: HOLDFAST_ENDPOINTS
               value: holdfast-0.holdfast-nodes.holdfast.svc:7400,holdfast-1.holdfast-nodes.holdfast.svc:7400,holdfast-2.holdfast-nodes.holdfast.svc:7400

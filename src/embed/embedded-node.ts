@@ -105,10 +105,10 @@ export interface EmbeddedNode extends AsyncDisposable {
   /**
    * Hands leadership over, answers open requests, and closes everything. May be repeated.
    *
-   * If the next start would have to apply the log for longer than a moment, the node first saves
-   * its state. It goes on serving its clients meanwhile, for 6 s at most. Its own registry is
-   * closed at once, and gives its locks back. Only handlers of effects that run may finish first,
-   * for 2 s at most.
+   * The node saves its state if that shortens the next start and fits into the setting
+   * `stopTimeoutMs`. It goes on serving its clients meanwhile. Before that it closes its own
+   * registry, which gives its locks back, and hands leadership over. Only handlers of effects that
+   * run may finish first, for 2 s at most.
    */
   stop(): Promise<void>;
 }

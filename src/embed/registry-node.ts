@@ -66,7 +66,8 @@ export interface HoldfastNode extends EmbeddedNode, ReplicaCare {
   backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
   /**
    * See `EmbeddedNode.stop`. A replica that holds data also waits until others have taken its
-   * place, for `handOver` at most. A later call can shorten that wait.
+   * place, for `handOver` at most. A later call can shorten that wait; with `handOver: 0` it also
+   * ends the wait for a snapshot.
    */
   stop(options?: StopOptions): Promise<void>;
 }
@@ -91,6 +92,8 @@ export interface Fronts {
 interface ReplicaHooks extends Required<Pick<ServerHooks, 'replica' | 'onStarting'>> {
   readonly onLeadership: (term: number | undefined) => void;
   readonly metrics: () => readonly Metric[];
+  /** Is aborted when a stop must not wait for a snapshot. */
+  readonly hurry: AbortSignal;
 }
 
 export interface ServedRegistry {
@@ -151,7 +154,8 @@ export async function serveRegistry(
   const openChannel: OpenChannel = (events) => server.service.openChannel(events);
   const nodeKeys = (): LoginKeys | undefined => server.service.nodeKeys;
   const parts = embeddedRegistry({ ...common, openChannel, nodeKeys });
-  const node = new RegistryNode(server, parts, { leaderships, tls, log, connections }, etcd);
+  const around = { leaderships, tls, log, connections };
+  const node = new RegistryNode(server, parts, around, etcd, ofReplica?.hurry);
   const view = Object.assign(registryView(server, parts, new PageRegistries(server, common)), {
     metrics: () => withEtcdNames([...node.metrics(), ...(ofReplica?.metrics() ?? [])], etcd),
   });
@@ -192,15 +196,18 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   readonly #parts: EmbeddedParts;
   readonly #machines: LocalMachines;
   readonly #etcd: EtcdDoor | undefined;
+  readonly #hurry: AbortSignal | undefined;
 
   constructor(
     server: RunningServer,
     parts: EmbeddedParts,
     around: NodeSurroundings,
     etcd: EtcdDoor | undefined,
+    hurry: AbortSignal | undefined,
   ) {
     super(() => server.node, around);
     this.#etcd = etcd;
+    this.#hurry = hurry;
     this.registry = parts.registry;
     this.address = server.address;
     this.#server = server;
@@ -249,7 +256,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     if (finishing !== undefined) await finishing;
     await this.registry.close();
     await recordDigests(this.#server);
-    await this.#server.node.saveForRestart();
+    await this.#server.node.saveForRestart(this.#hurry);
     await this.stopServing();
   }
 

@@ -32,7 +32,7 @@ import { Relief } from './members/relief.ts';
 import { Proposals } from './calls/proposals.ts';
 import { Reads } from './calls/reads.ts';
 import type { Runtime } from './runtime/runtime.ts';
-import { ReplayTime } from './snapshots/replay-time.ts';
+import { RestartCosts } from './snapshots/restart-costs.ts';
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.ts';
 import { SnapshotSaver, type AppliedPosition } from './snapshots/snapshot-saver.ts';
 import { SnapshotSender } from './snapshots/snapshot-sender.ts';
@@ -255,7 +255,7 @@ export class Engine {
     return new SnapshotSaver(runtime, raft, options.store, options.stateMachine, {
       applied: () => this.#position(),
       isReplaying: () => this.catchUp.isReplaying,
-      replayTime: new ReplayTime(this.applier),
+      costs: new RestartCosts(this.applier),
       isAllowedAt: (entry) => this.skipSnapshot.allows(entry),
     });
   }

@@ -25,6 +25,7 @@ import { nodeMetrics } from './metrics.ts';
 import { CallClock } from './runtime/call-clock.ts';
 import { timedEnvironment } from './runtime/timed-environment.ts';
 import { failure, tooManyPending } from './runtime/waiter.ts';
+import { saveLastSnapshot } from './snapshots/last-snapshot.ts';
 
 export function createNode(options: NodeOptions): RaftNode {
   return new HoldfastNode(options);
@@ -173,9 +174,10 @@ class HoldfastNode implements RaftNode {
     return engine.saver.saveNow();
   }
 
-  saveForRestart(): Promise<void> | undefined {
+  saveForRestart(signal?: AbortSignal): Promise<void> | undefined {
     const { engine, phase } = this.#lifecycle;
-    return phase === 'running' ? engine?.saver.saveForRestart() : undefined;
+    if (phase !== 'running' || engine === undefined) return undefined;
+    return saveLastSnapshot(engine.context.runtime, engine.raft, engine.saver, signal);
   }
 
   async compareStates(options: CompareOptions = {}): Promise<StateVerification> {

@@ -9,7 +9,7 @@ import { checkConfig } from '../../src/cli/config/load.ts';
 import { SETTING_NAMES } from '../../src/cli/config/schema.ts';
 import { fromEnvironment } from '../../src/cli/config/sources.ts';
 import { startOptions } from '../../src/cli/config/start-options.ts';
-import { Holdfast, MemoryLogStore } from '../../src/index.ts';
+import { defaultSettings, Holdfast, MemoryLogStore } from '../../src/index.ts';
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -69,6 +69,20 @@ test('serve takes the settings of the pods', () => {
   }
 });
 
+test('[NODE-88] each supervisor waits for as long as it tells its nodes', () => {
+  const graceOf = {
+    'systemd/holdfast@.service': /^TimeoutStopSec=(\d+)$/m,
+    'docker/compose.yaml': /stop_grace_period: (\d+)s$/m,
+    'kubernetes/statefulset.yaml': /terminationGracePeriodSeconds: (\d+)$/m,
+  };
+  for (const [path, grace] of Object.entries(graceOf)) {
+    const text = readFileSync(join('deploy', path), 'utf8');
+    const [, told = ''] = /HOLDFAST_STOP_TIMEOUT_MS(?:=|: '|\s+value: ')(\d+)/.exec(text) ?? [];
+    assert.equal(Number(told), 1000 * Number(grace.exec(text)?.[1]), path);
+    check({ HOLDFAST_ID: 'a', HOLDFAST_LISTEN: 'a:7400', HOLDFAST_STOP_TIMEOUT_MS: told });
+  }
+});
+
 const objectsIn = (name: string) =>
   parseAllDocuments(readFileSync(`deploy/kubernetes-embedded/${name}.yaml`, 'utf8')).map((one) =>
     one.toJS(),
@@ -91,7 +105,8 @@ test('[REPLICA-56] the Deployment finds pods that are not ready, and lets them h
     variables['HOLDFAST_TLS_SERVER_NAME'],
   ]);
   assert.equal(spec.strategy.rollingUpdate.maxUnavailable, 0);
-  assert.ok(terminationGracePeriodSeconds > lifecycle.preStop.sleep.seconds + 20);
+  const stopSeconds = 20 + defaultSettings.stopTimeoutMs! / 1000;
+  assert.ok(terminationGracePeriodSeconds > lifecycle.preStop.sleep.seconds + stopSeconds);
 });
 
 test('each alert names its section of the runbooks', () => {

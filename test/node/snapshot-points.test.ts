@@ -7,6 +7,8 @@ import type { LogIndex, Term } from '../../src/raft/index.ts';
 
 const MIB = 1024 * 1024;
 
+const hooks = (share = 0) => ({ shareOf: () => share, payback: () => 0 });
+
 interface Setup {
   readonly everyEntries: number;
   readonly everyBytes: number;
@@ -20,7 +22,7 @@ class Member {
   #index = 0;
 
   constructor({ everyEntries, everyBytes, entryBytes }: Setup, share: number) {
-    this.#points = new SnapshotPoints(everyEntries, everyBytes, () => share);
+    this.#points = new SnapshotPoints(everyEntries, everyBytes, hooks(share));
     this.#data = new Uint8Array(entryBytes);
   }
 
@@ -50,7 +52,7 @@ function distances(indexes: readonly number[]): number[] {
 
 test('[NODE-21] after a snapshot entries and bytes are counted from nothing', () => {
   const entry = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(400));
-  const points = new SnapshotPoints(100, 1_000, () => 0);
+  const points = new SnapshotPoints(100, 1_000, hooks());
   const passed = Array.from({ length: 9 }, () => points.passed(entry, 0));
   const third = [false, false, true];
   assert.deepEqual(passed, [...third, ...third, ...third]);
@@ -58,7 +60,7 @@ test('[NODE-21] after a snapshot entries and bytes are counted from nothing', ()
 
 test('[NODE-21] each command of an entry counts', () => {
   const entry = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(4));
-  const points = new SnapshotPoints(100, MIB, () => 0);
+  const points = new SnapshotPoints(100, MIB, hooks());
   const passed = Array.from({ length: 6 }, () => points.passed(entry, 0, 40));
   assert.deepEqual(passed, [false, false, true, false, false, true]);
 });
@@ -120,24 +122,37 @@ test('[NODE-84] members save a large state in turns, and find back after a recei
   }
 });
 
-test('[NODE-87] a growing state is saved at several sizes, by each member at others', () => {
-  const entry = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(1000));
-  const saved = [0, 1 / 3, 2 / 3].map((share) => {
-    const points = new SnapshotPoints(1e9, 1e12, () => share);
-    const sizes: number[] = [];
-    for (let mib = 0; mib < 1024; mib++) if (points.passed(entry, mib * MIB)) sizes.push(mib);
-    return sizes;
-  });
-  assert.deepEqual(saved, [
-    [32, 128, 512],
-    [51, 204, 813],
-    [21, 81, 323],
-  ]);
+/** The sizes in MiB at which a state is saved that grows by this part of its log, up to 4 GiB. */
+function sizesSaved(grownPart: number): number[] {
+  const entry = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(MIB - 32));
+  const points = new SnapshotPoints(1e9, 64 * MIB, hooks());
+  const sizes: number[] = [];
+  for (let mib = 9; mib < 4096; mib += grownPart) {
+    if (points.passed(entry, mib * MIB)) sizes.push(mib);
+  }
+  return sizes;
+}
+
+test('[NODE-76] log that only adds to a large state does not count', () => {
+  assert.deepEqual(sizesSaved(1), []);
+  assert.ok(sizesSaved(1 / 4).length > 5);
+});
+
+test('[NODE-87] a snapshot that pays comes early, but keeps the distance of the settings', () => {
+  const entry = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(4));
+  const firstPoint = (stateMib: number, payback: number): number | undefined => {
+    const points = new SnapshotPoints(100, MIB, { ...hooks(), payback: () => payback });
+    for (let i = 1; i < 1000; i++) if (points.passed(entry, stateMib * MIB)) return i;
+    return undefined;
+  };
+  assert.equal(firstPoint(100, 50), 50, 'a turn comes after half of the distance at the earliest');
+  assert.equal(firstPoint(100, 0.4), undefined);
+  assert.equal(firstPoint(8, 50), undefined, 'all members save a small state at the same index');
 });
 
 test('[NODE-85] a large state is not saved before its turn while the log grows', () => {
   const entry = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(MIB));
-  const points = new SnapshotPoints(1e9, 64 * MIB, () => 0);
+  const points = new SnapshotPoints(1e9, 64 * MIB, hooks());
   const sizeBytes = 100 * MIB;
   // Nearly half of the way to the next point.
   for (let minute = 0; minute < 50; minute++) {

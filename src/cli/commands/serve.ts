@@ -29,6 +29,9 @@ SQLite if better-sqlite3 is installed, and otherwise in files, which need no dri
 Without --peers and --join the node is a cluster of its own. The first start of a cluster waits
 until all its founding nodes have met; afterwards a majority is enough.
 
+At SIGTERM a node hands leadership over, and saves its state if that shortens its next start.
+Tell it how long its supervisor waits: --set stopTimeoutMs=30000. A second signal ends it at once.
+
 With --discover and --create, in place of --id and --peers, the process is one of many identical
 replicas, which decide by themselves who votes and who holds the data: see docs/replicas.md. At
 SIGTERM a replica hands its data over, for --hand-over at most. A second signal stops it at once.
@@ -79,6 +82,7 @@ export function addServeCommand(program: Command): void {
           : startReplica(config, log, stopRequest));
         // A node that is still waiting for its peers has no work to finish, so it exits at once.
         if (typeof node === 'string') process.exit(EXIT.ok);
+        if (discover === undefined) dieWhenAskedAgain(stopRequest);
         await stopWhen(stopRequest, node);
       } finally {
         stopRequest.end();
@@ -143,6 +147,14 @@ async function startNode(
   if (admin !== undefined) void restoreAdmin(node, admin);
   if (file !== undefined) void startMachines(file, node);
   return node;
+}
+
+/** A node with fixed peers loses nothing by that: at most its next start takes longer. */
+function dieWhenAskedAgain(stopRequest: StopRequest): void {
+  void stopRequest.askedAgain().then((signal) => {
+    stopRequest.end();
+    return process.kill(process.pid, signal);
+  });
 }
 
 /** Stops the node cleanly when asked to; rejects with the error if the node stops by itself. */

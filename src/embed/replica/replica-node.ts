@@ -190,6 +190,6 @@ class ReplicaNode extends ClientNode {
   }
 
   protected leave(handOverMs: number): void {
-    this.#process.replica.leave(handOverMs);
+    this.#process.leave(handOverMs);
   }
 }

@@ -46,6 +46,8 @@ export class ReplicaProcess {
   #raft: RaftNode | undefined;
   #served: ServedRegistry | undefined;
   #isClosed = false;
+  #isLeaving = false;
+  readonly #hurry = new AbortController();
 
   constructor(options: ReplicaProcessOptions) {
     const { node, environment, fronts } = options;
@@ -196,6 +198,13 @@ export class ReplicaProcess {
     };
   }
 
+  /** See `Replica.leave`. A repeated call without time also gives up the last snapshot. */
+  leave(handOverMs: number): void {
+    if (this.#isLeaving && handOverMs === 0) this.#hurry.abort();
+    this.#isLeaving = true;
+    this.replica.leave(handOverMs);
+  }
+
   async #serve(
     start: NodeStart,
     signal: AbortSignal,
@@ -210,6 +219,7 @@ export class ReplicaProcess {
       onStarting,
       onLeadership: (term) => this.leaderships.changed(term),
       metrics: () => this.#own(),
+      hurry: this.#hurry.signal,
       replica: {
         voters: discovery.voters,
         acceptor: this.#port.attach,

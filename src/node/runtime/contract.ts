@@ -117,6 +117,11 @@ export interface NodeSettings {
    * limit of Node.js and the memory of the machine or container. The smallest of all members holds.
    */
   readonly maxStateBytes?: number;
+  /**
+   * The time that the supervisor leaves this node between the request to stop and the kill. The
+   * node may use all but 4 s of it to save its state, so that it starts quickly afterwards.
+   */
+  readonly stopTimeoutMs?: number;
   /** Default timeout of proposals and reads. */
   readonly requestTimeoutMs: number;
   /** Checks the invariants of the core after every step. For tests: it costs time. */
@@ -420,10 +425,11 @@ export interface RaftNode {
    */
   saveSnapshot(): Promise<number>;
   /**
-   * To be called before `stop`, while the node still takes calls. Saves a large state, unless
-   * little log came after its last snapshot. Returns undefined if there is nothing to wait for.
+   * To be called before `stop`, while the node still takes calls. Saves the state if that shortens
+   * the next start and fits into `stopTimeoutMs`; a leader hands over first. Returns undefined if
+   * there is nothing to wait for. `signal` ends the wait.
    */
-  saveForRestart(): Promise<void> | undefined;
+  saveForRestart(signal?: AbortSignal): Promise<void> | undefined;
   /**
    * Compares the states of all members by the hashes of their snapshots at one log index, and names
    * entries that differ.

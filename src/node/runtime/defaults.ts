@@ -11,6 +11,9 @@ const LEASE_MARGIN = 0.2;
 /** The share of the election timeout for which a node refuses its vote at least. */
 const LEAST_PROMISE = 0.9;
 
+/** Docker kills a process this long after it was asked to stop. Other supervisors wait longer. */
+export const DEFAULT_STOP_TIMEOUT_MS = 10_000;
+
 /** The default settings, for a few nodes on one local network with ordinary disks. */
 export const defaultSettings: NodeSettings = {
   tickMs: 20,
@@ -32,6 +35,7 @@ export const defaultSettings: NodeSettings = {
   snapshotChunkBytes: 256 * KIB,
   levelDelayMs: 60_000,
   maxStateBytes: Infinity,
+  stopTimeoutMs: DEFAULT_STOP_TIMEOUT_MS,
   requestTimeoutMs: 5_000,
   checkInvariants: false,
 };

@@ -19,8 +19,18 @@ const TURN_BYTES = 256 * 1024;
 /** Shorter rests are added up, because timers cannot be shorter. */
 const SHORTEST_REST_MS = 2;
 
+/** What a snapshot has taken so far. */
+export interface SaveEffort {
+  readonly bytes: number;
+  /** The time in which the state machine made chunks. */
+  readonly workMs: number;
+  /** All time since it was begun, except for the pauses that limit its pace. */
+  readonly durationMs: number;
+}
+
 export interface SnapshotCut {
   readonly chunks: AsyncIterable<Uint8Array>;
+  readonly pace: Pace;
   /** Lets the state machine free what it kept for the snapshot. */
   end(): Promise<void>;
 }
@@ -48,8 +58,10 @@ export function cutSnapshot(
   const first = cut.next();
   // The consumer of the chunks gets this error.
   first.catch(() => {});
+  const pace = new Pace(environment);
   return {
-    chunks: paced(first, cut, environment, hooks),
+    chunks: paced(first, cut, pace, hooks),
+    pace,
     end: async () => {
       await cut.return?.();
     },
@@ -80,10 +92,10 @@ export function beginSnapshot(
 async function* paced(
   first: Promise<IteratorResult<Uint8Array>>,
   cut: AsyncIterator<Uint8Array>,
-  environment: Environment,
+  pace: Pace,
   { isStopped, mayKeep, divided }: CutHooks,
 ): AsyncGenerator<Uint8Array> {
-  const pace = new Pace(environment);
+  pace.resume();
   for (let result = await first; result.done !== true; result = await cut.next()) {
     const chunk: unknown = result.value;
     if (!isBytes(chunk)) throw notBytes(chunk);
@@ -111,10 +123,29 @@ export class Pace {
   #turnMs = 0;
   /** The rest that is due; below 0 when the node rested longer. */
   #owedMs = 0;
+  #restPerWork = REST_PER_WORK;
+  readonly #begunAt: number;
+  readonly #total = { bytes: 0, workMs: 0, pausedMs: 0 };
 
   constructor(environment: Environment) {
     this.#environment = environment;
-    this.#since = environment.now();
+    this.#begunAt = environment.now();
+    this.#since = this.#begunAt;
+  }
+
+  get effort(): SaveEffort {
+    const { bytes, workMs, pausedMs } = this.#total;
+    return { bytes, workMs, durationMs: this.#environment.now() - this.#begunAt - pausedMs };
+  }
+
+  /** The time up to now was no work. */
+  resume(): void {
+    this.#elapsed();
+  }
+
+  /** Makes no more pauses. The event loop still goes on between chunks. */
+  hurry(): void {
+    this.#restPerWork = 0;
   }
 
   #elapsed(): number {
@@ -128,7 +159,9 @@ export class Pace {
     const tookMs = this.#elapsed();
     this.#turnBytes += bytes;
     this.#turnMs += tookMs;
-    this.#owedMs += REST_PER_WORK * tookMs;
+    this.#owedMs += this.#restPerWork * tookMs;
+    this.#total.bytes += bytes;
+    this.#total.workMs += tookMs;
   }
 
   /** To be called when the store asks for the next chunk. */
@@ -140,7 +173,10 @@ export class Pace {
     // A timer alone could go off in the same turn, before any message is read.
     await nextTurn(this.#environment);
     this.#rested();
-    if (this.#owedMs >= SHORTEST_REST_MS) await pause(this.#environment, this.#owedMs);
+    if (this.#owedMs >= SHORTEST_REST_MS) {
+      this.#total.pausedMs += this.#owedMs;
+      await pause(this.#environment, this.#owedMs);
+    }
     this.#rested();
     this.#turnBytes = 0;
     this.#turnMs = 0;

@@ -13,23 +13,25 @@ const MAX_INTERVALS = 8;
  * Up to this size of the state, all members save at the same points. Saving a larger one keeps a
  * node busy for so long that they take turns.
  */
-const MAX_COMMON_BYTES = 8 * 1024 * 1024;
+export const MAX_COMMON_BYTES: number = 8 * 1024 * 1024;
 /**
  * The period of the turns is rounded down to one of so many lengths for each power of two. So it is
  * the same for members that counted slightly different numbers of entries.
  */
 const PERIODS_PER_DOUBLING = 4;
-/**
- * While a large state grows, it is also saved each time it is about so many times as large. So a
- * restart after a large import does not have to apply all of it.
- */
-const GROWTH = 4;
 /** It is worth saving a large state once this part of the log up to the next point is written. */
 const EARLY_PART = 0.25;
 /** Then it is saved early if hardly more than this part of the log comes within `QUIET_MS`. */
 const QUIET_PART = 1 / 64;
 /** Up to twice as long, so that members do not save together. */
 const QUIET_MS = 2 * 60 * 1000;
+
+interface PointHooks {
+  /** Returns the fraction of members whose ids come before this node's, at a log index. */
+  readonly shareOf: (index: LogIndex) => number;
+  /** Returns what saving a large state would gain a restart; at 1 that is worth its cost. */
+  readonly payback: (stateBytes: number) => number;
+}
 
 /**
  * Counts entries and bytes since the last snapshot point.
@@ -43,33 +45,29 @@ const QUIET_MS = 2 * 60 * 1000;
  * later (after a start), and that callers can ask for one.
  *
  * A large state moves the points apart, since writing it often would cost as much as everything
- * else. The distance is limited, so that after a restart applying the log does not take much longer
- * than restoring the state.
+ * else. Its next point comes when a snapshot frees enough of the disk, or when it shortens a restart
+ * enough, whichever is first.
  */
 export class SnapshotPoints {
   readonly #everyEntries: number;
   readonly #everyBytes: number;
-  readonly #shareOf: (index: LogIndex) => number;
+  readonly #hooks: PointHooks;
   #entries = 0;
   #commands = 0;
   #bytes = 0;
   /** The log index of this member's next turn; undefined until half of the way is in the log. */
   #turn: number | undefined;
-  /** The size of the state that is a point by itself; undefined before the first entry. */
-  #grownBytes: number | undefined;
+  /** The first size of a large state since the last point. */
+  #firstBytes: number | undefined;
   /** Since when hardly any log has come, and how much there was then; undefined before. */
   #quiet: { readonly since: number; readonly bytes: number } | undefined;
   /** A snapshot that was due is missing. */
   #isOwed = false;
 
-  /**
-   * `shareOf` returns the fraction of members whose ids come before this node's, by the membership
-   * at a log index.
-   */
-  constructor(everyEntries: number, everyBytes: number, shareOf: (index: LogIndex) => number) {
+  constructor(everyEntries: number, everyBytes: number, hooks: PointHooks) {
     this.#everyEntries = everyEntries;
     this.#everyBytes = everyBytes;
-    this.#shareOf = shareOf;
+    this.#hooks = hooks;
   }
 
   /**
@@ -80,24 +78,10 @@ export class SnapshotPoints {
     this.#entries += 1;
     this.#commands += commands;
     this.#bytes += entry.data.length + ENTRY_OVERHEAD_BYTES;
-    const { index } = entry;
-    this.#grownBytes ??= this.#nextGrownBytes(index, stateBytes);
-    const isPoint =
-      stateBytes >= this.#grownBytes ||
-      this.#hasCome(1, stateBytes) ||
-      this.#isTurn(index, stateBytes);
+    if (isLarge(stateBytes)) this.#firstBytes ??= stateBytes;
+    const isPoint = this.#hasCome(1, stateBytes) || this.#isTurn(entry.index, stateBytes);
     if (isPoint) this.restart();
     return isPoint;
-  }
-
-  /**
-   * Two to eight times the present size, which counts as 8 MiB at least. Each member has sizes of
-   * its own, as it has turns.
-   */
-  #nextGrownBytes(index: LogIndex, stateBytes: number): number {
-    const share = this.#shareOf(index);
-    const present = Math.log(Math.max(stateBytes / MAX_COMMON_BYTES, 1)) / Math.log(GROWTH);
-    return MAX_COMMON_BYTES * GROWTH ** (Math.ceil(present + 0.5 - share) + share);
   }
 
   /**
@@ -111,7 +95,7 @@ export class SnapshotPoints {
       this.#quiet = { since: nowMs, bytes: this.#bytes };
       return false;
     }
-    return nowMs - since >= (1 + this.#shareOf(index)) * QUIET_MS;
+    return nowMs - since >= (1 + this.#hooks.shareOf(index)) * QUIET_MS;
   }
 
   /** Whether a restart would take much longer to apply the log than if the state were saved now. */
@@ -134,7 +118,10 @@ export class SnapshotPoints {
     const isFar =
       this.#commands >= part * this.#everyEntries || this.#bytes >= part * this.#everyBytes;
     if (!isFar || stateBytes <= SMALL_STATE_BYTES) return isFar;
-    return this.#bytes >= part * this.#logFor(stateBytes);
+    // A snapshot frees no space for log that has only added to the state, as an import does.
+    const grownBytes = Math.max(0, stateBytes - (this.#firstBytes ?? stateBytes));
+    if (this.#bytes - grownBytes >= part * this.#logFor(stateBytes)) return true;
+    return isLarge(stateBytes) && this.#hooks.payback(stateBytes) >= part;
   }
 
   #isTurn(index: LogIndex, stateBytes: number): boolean {
@@ -152,7 +139,7 @@ export class SnapshotPoints {
     const end = index + this.#entries;
     const doublings = Math.log2(2 * this.#entries);
     const period = 2 ** (Math.floor(doublings * PERIODS_PER_DOUBLING) / PERIODS_PER_DOUBLING);
-    const share = this.#shareOf(index);
+    const share = this.#hooks.shareOf(index);
     return period * (Math.floor(end / period - share) + share);
   }
 
@@ -168,7 +155,7 @@ export class SnapshotPoints {
     this.#commands = 0;
     this.#bytes = 0;
     this.#turn = undefined;
-    this.#grownBytes = undefined;
+    this.#firstBytes = undefined;
     this.#quiet = undefined;
     this.#isOwed = false;
   }

@@ -7,25 +7,21 @@ import type { SnapshotFailure } from '../runtime/contract.ts';
 import { settle } from '../runtime/runtime.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { cutSnapshot, MAX_CHUNK_BYTES } from './snapshot-cut.ts';
-import type { SnapshotCut } from './snapshot-cut.ts';
+import type { Pace, SaveEffort, SnapshotCut } from './snapshot-cut.ts';
 import { isLarge, SnapshotPoints } from './snapshot-points.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
-import type { ReplayTime } from './replay-time.ts';
+import type { RestartCosts } from './restart-costs.ts';
 import { UnsavedPermissions } from './unsaved-permissions.ts';
 
 /**
- * A node that is asked to stop saves for at most this long, since supervisors kill it after some
- * time. Docker allows 10 s.
+ * A running node saves a large state once that shortens a restart by this time, and by this many
+ * times the processor time of saving. So these snapshots add a quarter to the time of `apply`.
  */
-const STOP_PATIENCE_MS = 6000;
-/** A larger state takes longer to save. */
-const MAX_BYTES_AT_STOP = 512 * 1024 * 1024;
-/**
- * The state is saved at a stop if the next start would otherwise apply the log for longer than
- * this, and for longer than this part of the time that saving takes.
- */
-const REPLAY_MS = 250;
-const REPLAY_PER_SAVE = 0.25;
+const RUNNING = { leastGainMs: 1000, gainPerSave: 4 };
+/** A node that stops has nothing better to do, and a restart is certain. So less is enough. */
+const STOPPING = { leastGainMs: 250, gainPerDuration: 0.25 };
+/** A state that may be wrong is saved once so many snapshots were due, or the disk would fill. */
+const SUSPECT_POINTS = 10;
 
 /** The last entry applied; undefined while the state is being replaced. */
 export type AppliedPosition = Pick<SnapshotMeta, 'index' | 'term' | 'time'> | undefined;
@@ -35,7 +31,7 @@ interface SaverHooks {
   readonly applied: () => AppliedPosition;
   /** Whether it still applies what was in its store when it was started. */
   readonly isReplaying: () => boolean;
-  readonly replayTime: ReplayTime;
+  readonly costs: RestartCosts;
   /** Whether a snapshot may be taken at this entry; otherwise it waits for a later one. */
   readonly isAllowedAt: (entry: Pick<SnapshotMeta, 'index' | 'term'>) => boolean;
 }
@@ -60,9 +56,6 @@ interface Request {
  * the next point. For a large state that may be far away, so it is also tried again when the log
  * hardly grows.
  */
-/** A state that may be wrong is saved once so many snapshots were due, or the disk would fill. */
-const SUSPECT_POINTS = 10;
-
 export class SnapshotSaver {
   readonly #runtime: Runtime;
   readonly #raft: Raft;
@@ -71,10 +64,12 @@ export class SnapshotSaver {
   readonly #applied: () => AppliedPosition;
   readonly #isReplaying: () => boolean;
   readonly #isAllowedAt: SaverHooks['isAllowedAt'];
-  readonly #replayTime: ReplayTime;
+  readonly #costs: RestartCosts;
   readonly #points: SnapshotPoints;
   readonly #permissions: UnsavedPermissions;
-  #saving = false;
+  /** The pace of the snapshot that is being saved. */
+  #underWay: Pace | undefined;
+  #isHurried = false;
   /** Points that were passed within a batch, or while the log in the store was applied. */
   #duePoints = 0;
   /** The size of the state after the last entry; undefined before. */
@@ -99,7 +94,7 @@ export class SnapshotSaver {
     raft: Raft,
     store: LogStore,
     stateMachine: StateMachine,
-    { applied, isReplaying, replayTime, isAllowedAt }: SaverHooks,
+    { applied, isReplaying, costs, isAllowedAt }: SaverHooks,
   ) {
     this.#runtime = runtime;
     this.#raft = raft;
@@ -108,12 +103,17 @@ export class SnapshotSaver {
     this.#applied = applied;
     this.#isReplaying = isReplaying;
     this.#isAllowedAt = isAllowedAt;
-    this.#replayTime = replayTime;
+    this.#costs = costs;
     const { snapshotEveryEntries, snapshotEveryBytes } = runtime.settings;
-    this.#points = new SnapshotPoints(snapshotEveryEntries, snapshotEveryBytes, (index) =>
-      this.#turnAt(index),
-    );
+    this.#points = new SnapshotPoints(snapshotEveryEntries, snapshotEveryBytes, {
+      shareOf: (index) => this.#turnAt(index),
+      payback: (bytes) => this.#payback(bytes),
+    });
     this.#permissions = new UnsavedPermissions(stateMachine);
+  }
+
+  get #saving(): boolean {
+    return this.#underWay !== undefined;
   }
 
   /** This node's place among the members, from 0 to 1. */
@@ -145,6 +145,7 @@ export class SnapshotSaver {
   applied(entry: Entry, isLast: boolean): void {
     const bytes = this.#stateBytes();
     this.#bytes = bytes;
+    this.#costs.applied(entry);
     this.#saveDrop();
     const joined = entry.type === 'command' ? this.#runtime.joinedIn?.(entry.data) : undefined;
     if (this.#points.passed(entry, bytes, joined?.length)) this.#duePoints += 1;
@@ -223,44 +224,43 @@ export class SnapshotSaver {
   }
 
   /**
-   * To be called before the node stops. Saves the state if applying the log that came after the
-   * last snapshot would take long, so that the node starts quickly, or if that log changes
-   * permissions. Returns undefined if there is nothing to wait for. If saving fails or takes too
-   * long, the next start applies the log.
+   * Whether a node that must stop within this time saves its state. It wants to if that shortens
+   * its next start, or if the log since the last snapshot changes permissions or drops a machine.
    */
-  saveForRestart(): Promise<void> | undefined {
+  verdictAtStop(withinMs: number): 'save' | 'needless' | 'too-slow' {
     const bytes = this.#bytes ?? 0;
-    const isUnderWay = this.#saving && isLarge(bytes);
-    const isWanted =
-      this.lacksDrop || isUnderWay || (!this.#keepsLog && this.#isSavedInTime(bytes));
-    if (this.#isReplaying() || !isWanted) return undefined;
-    const { environment, id } = this.#runtime;
-    environment.log('info', `${id} saves its state before it stops, to start quickly afterwards`);
-    return new Promise((resolve) => {
-      const cancel = environment.setTimer(STOP_PATIENCE_MS, () => {
-        const text = `${id} stops before its state is saved: its next start takes longer`;
-        environment.log('info', text);
-        resolve();
-      });
-      const over = (): void => {
-        cancel();
-        resolve();
-      };
-      if (isUnderWay && !this.lacksDrop) this.#served.push({ resolve: over, reject: over });
-      else this.saveNow().then(over, over);
-    });
+    const underWay = this.#awaitedAtStop;
+    const durationMs = this.#costs.durationMs(bytes - (underWay?.effort.bytes ?? 0));
+    const leastGainMs = Math.max(STOPPING.leastGainMs, STOPPING.gainPerDuration * durationMs);
+    const pays = this.#costs.gainMs(bytes, 'snapshot') > leastGainMs || this.#lacksPermissions;
+    const isWanted = this.lacksDrop || underWay !== undefined || (pays && !this.#keepsLog);
+    if (this.#isReplaying() || !isWanted) return 'needless';
+    // The next start needs the code of a dropped machine, so that is worth any attempt.
+    return (this.lacksDrop ? 0 : durationMs) < withinMs ? 'save' : 'too-slow';
   }
 
-  /** Whether a node that stops should save its state, and can. */
-  #isSavedInTime(bytes: number): boolean {
-    const lastMs = this.#last?.tookMs ?? 0;
-    const isQuick = bytes <= MAX_BYTES_AT_STOP && lastMs <= STOP_PATIENCE_MS;
-    const isLong = this.#replayTime.ms > Math.max(REPLAY_MS, REPLAY_PER_SAVE * lastMs);
-    return isQuick && (isLong || this.#lacksPermissions);
+  /** The snapshot under way, if a node that stops finishes it and begins no other. */
+  get #awaitedAtStop(): Pace | undefined {
+    return isLarge(this.#bytes ?? 0) && !this.lacksDrop ? this.#underWay : undefined;
+  }
+
+  /** Saves the state without pauses, or finishes the snapshot under way. */
+  saveAtStop(): Promise<LogIndex> {
+    this.#isHurried = true;
+    this.#underWay?.hurry();
+    if (this.#awaitedAtStop === undefined) return this.saveNow();
+    return new Promise((resolve, reject) => this.#served.push({ resolve, reject }));
+  }
+
+  /** See `PointHooks.payback`. A node that starts, or has a snapshot due, counts no gain. */
+  #payback(bytes: number): number {
+    if (this.#duePoints > 0 || this.#isReplaying()) return 0;
+    const costMs = RUNNING.gainPerSave * this.#costs.saveMs(bytes);
+    return this.#costs.gainMs(bytes, 'attempt') / Math.max(RUNNING.leastGainMs, costMs);
   }
 
   restored(): void {
-    this.#replayTime.restored();
+    this.#costs.restored(this.#stateBytes());
     this.#points.restart();
     this.#duePoints = 0;
     this.#bytes = undefined;
@@ -303,21 +303,23 @@ export class SnapshotSaver {
     const drops = this.#drops;
     const { revision } = this.#permissions;
     let cut: SnapshotCut;
-    this.#points.taken(this.#stateBytes());
+    const bytes = this.#stateBytes();
+    this.#points.taken(bytes);
+    this.#costs.saving(bytes);
     this.#takeRequests();
     try {
       const version = machineVersionOf(meta.membership);
       cut = cutSnapshot(this.#stateMachine, { version }, this.#runtime.environment, {
         isStopped: () => this.#stopped,
         mayKeep: mayKeepChunks(this.#store),
-        divided: (bytes) => this.#divided(bytes),
+        divided: (chunkBytes) => this.#divided(chunkBytes),
       });
     } catch (error) {
       this.#failed(meta, error);
       return;
     }
-    this.#saving = true;
-    this.#replayTime.saving();
+    this.#underWay = cut.pace;
+    if (this.#isHurried) cut.pace.hurry();
     this.#startedAt = this.#runtime.environment.now();
     const saved = this.#store.saveSnapshot(meta, cut.chunks);
     // The state machine keeps the snapshot's state until the iterator ends, and a store may stop
@@ -330,15 +332,15 @@ export class SnapshotSaver {
       () => {
         this.#dropped.saved = drops;
         this.#permissions.saved(revision);
-        this.#saved(meta);
+        this.#saved(meta, cut.pace.effort);
       },
       (error) => this.#failed(meta, error),
     );
   }
 
-  #saved(meta: SnapshotMeta): void {
-    this.#saving = false;
-    this.#replayTime.saved();
+  #saved(meta: SnapshotMeta, effort: SaveEffort): void {
+    this.#underWay = undefined;
+    this.#costs.saved(effort);
     const atMs = this.#runtime.environment.now();
     this.#last = { atMs, tookMs: atMs - this.#startedAt };
     this.#runtime.instruments.snapshots.add(1);
@@ -354,7 +356,7 @@ export class SnapshotSaver {
   }
 
   #failed({ index }: SnapshotMeta, error: unknown): void {
-    this.#saving = false;
+    this.#underWay = undefined;
     this.#points.missed();
     this.#runtime.instruments.snapshotFailures.add(1);
     const reason = messageOf(error);

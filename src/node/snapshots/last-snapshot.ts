@@ -1,0 +1,50 @@
+/** Lets a node that stops use its remaining time for a snapshot. */
+import type { Raft } from '../../raft/index.ts';
+import { DEFAULT_STOP_TIMEOUT_MS } from '../runtime/defaults.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+import type { SnapshotSaver } from './snapshot-saver.ts';
+
+/** This part of `stopTimeoutMs` is kept for finishing effects and calls, and closing the store. */
+const RESERVE_MS = 4000;
+
+/** See `RaftNode.saveForRestart`. If saving fails or takes too long, the next start replays. */
+export function saveLastSnapshot(
+  runtime: Runtime,
+  raft: Raft,
+  saver: SnapshotSaver,
+  signal: AbortSignal | undefined,
+): Promise<void> | undefined {
+  const { environment, id, settings } = runtime;
+  const withinMs = (settings.stopTimeoutMs ?? DEFAULT_STOP_TIMEOUT_MS) - RESERVE_MS;
+  const verdict = saver.verdictAtStop(withinMs);
+  if (verdict === 'needless' || signal?.aborted === true) return undefined;
+  const remedy = 'Its next start takes longer; a higher stopTimeoutMs gives it more time';
+  if (verdict === 'too-slow') {
+    environment.log('info', `${id} has no time to save its state before it stops. ${remedy}`);
+    return undefined;
+  }
+  environment.log('info', `${id} saves its state before it stops, to start quickly afterwards`);
+  runtime.post(() => transferLeadership(raft));
+  return new Promise((resolve) => {
+    const cancel = environment.setTimer(withinMs, () => {
+      environment.log('info', `${id} stops before its state is saved. ${remedy}`);
+      over();
+    });
+    const over = (): void => {
+      cancel();
+      signal?.removeEventListener('abort', over);
+      resolve();
+    };
+    signal?.addEventListener('abort', over);
+    saver.saveAtStop().then(over, over);
+  });
+}
+
+/**
+ * A leader that is killed while it saves would leave the cluster without one for an election
+ * timeout. The node may still be elected again, so the cluster keeps a leader if all nodes stop.
+ */
+function transferLeadership(raft: Raft): void {
+  const { successor } = raft;
+  if (successor !== undefined && !raft.isFollowerBehind(successor)) raft.transfer(successor);
+}

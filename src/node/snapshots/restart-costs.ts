@@ -1,0 +1,99 @@
+/**
+ * Estimates what a snapshot costs, and how much time it would save the next start. All times come
+ * from the environment's clock, so a simulation repeats them.
+ */
+import { MIB } from '../../base/index.ts';
+import type { Entry } from '../../raft/index.ts';
+import type { SaveEffort } from './snapshot-cut.ts';
+import { isLarge, MAX_COMMON_BYTES } from './snapshot-points.ts';
+
+/** Reading the log from the store takes this long, beside what the state machine needs for it. */
+const READ_MS_PER_ENTRY = 0.005;
+const READ_MS_PER_BYTE = 0.6 / MIB;
+/** The store takes this much processor time to copy, checksum and write a snapshot. */
+const WRITE_MS_PER_BYTE = 1.5 / MIB;
+/** Restoring a state takes about this many times as much processor time as saving it. */
+const RESTORE_PER_SAVE = 2;
+
+/** Milliseconds for each byte of the state; see `SaveEffort`. */
+type Rates = Pick<SaveEffort, 'workMs' | 'durationMs'>;
+
+/** These rates hold until the node has saved a large state. */
+const ASSUMED: Rates = { workMs: 1.5 / MIB, durationMs: 10 / MIB };
+
+/** A position in the log: the time to replay the log up to it, and the size of the state there. */
+interface Mark {
+  readonly replayMs: number;
+  readonly stateBytes: number;
+}
+
+export class RestartCosts {
+  readonly #applier: { readonly workedMs: number };
+  /** The time to read all entries that this node has applied. */
+  #readMs = 0;
+  #rates = ASSUMED;
+  #snapshot: Mark = { replayMs: 0, stateBytes: 0 };
+  /** The last snapshot that was begun. It may be under way, or have failed. */
+  #attempt = this.#snapshot;
+
+  constructor(applier: { readonly workedMs: number }) {
+    this.#applier = applier;
+  }
+
+  get #replayMs(): number {
+    return this.#applier.workedMs + this.#readMs;
+  }
+
+  applied(entry: Entry): void {
+    this.#readMs += READ_MS_PER_ENTRY + READ_MS_PER_BYTE * entry.data.length;
+  }
+
+  /** A snapshot of the present state is being saved. */
+  saving(stateBytes: number): void {
+    this.#attempt = { replayMs: this.#replayMs, stateBytes };
+  }
+
+  saved(effort: SaveEffort): void {
+    this.#snapshot = this.#attempt;
+    const { stateBytes } = this.#snapshot;
+    // A small snapshot can show that saving is slow, but not that a large one would be quick.
+    const rate = (name: keyof Rates): number =>
+      Math.max(effort[name] / countedBytes(stateBytes), isLarge(stateBytes) ? 0 : ASSUMED[name]);
+    this.#rates = { workMs: rate('workMs'), durationMs: rate('durationMs') };
+  }
+
+  /** A snapshot has replaced the state. */
+  restored(stateBytes: number): void {
+    this.saving(stateBytes);
+    this.#snapshot = this.#attempt;
+  }
+
+  /** The processor time of saving a state of this size. */
+  saveMs(stateBytes: number): number {
+    return countedBytes(stateBytes) * this.#saveMsPerByte;
+  }
+
+  get #saveMsPerByte(): number {
+    return this.#rates.workMs + WRITE_MS_PER_BYTE;
+  }
+
+  /** How long saving a state of this size takes without rests, waiting for the disk included. */
+  durationMs(stateBytes: number): number {
+    return countedBytes(stateBytes) * this.#rates.durationMs;
+  }
+
+  /**
+   * How much shorter a restart would be if the present state were saved. It would not replay the
+   * log, but it would restore what that log has added to the state.
+   */
+  gainMs(stateBytes: number, since: 'snapshot' | 'attempt'): number {
+    const mark = since === 'snapshot' ? this.#snapshot : this.#attempt;
+    const restoreMs = RESTORE_PER_SAVE * this.#saveMsPerByte * (stateBytes - mark.stateBytes);
+    return this.#replayMs - mark.replayMs - restoreMs;
+  }
+}
+
+/** All small states count alike: fixed costs dominate, and a machine may not report its size. */
+function countedBytes(stateBytes: number): number {
+  return Math.max(stateBytes, MAX_COMMON_BYTES);
+}
