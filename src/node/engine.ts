@@ -276,7 +276,7 @@ export class Engine {
     });
     return new Applier(runtime, options, skips, applied, {
       applied: (entry, result, isLast) => this.#applied(entry, result, isLast),
-      isAwaited: () => this.proposals.length > 0,
+      isAwaited: (index) => this.proposals.mayAwait(index),
       batchApplied: (index) => this.#batchApplied(index),
       restored: (snapshot) => this.#restored(snapshot),
       failed: fatal,

@@ -103,3 +103,15 @@ test('[NODE-88] a stop goes on at once if its snapshot fails', async () => {
   cluster.disk('a').inner.saveSnapshot = () => Promise.reject(new Error('no space left'));
   assert.ok((await waitFor(cluster, leader.node.saveForRestart())) < 100);
 });
+
+test('[NODE-64] a leader that replays its log makes only the results of new commands', async () => {
+  const cluster = new Cluster(['a']);
+  const before = await cluster.startAll();
+  for (let i = 0; i < 30; i++) await cluster.write(before, `old${i}`);
+  await cluster.crash('a');
+  const after = cluster.start('a');
+  after.machine.onApply = () => after.life.clock.jump(20);
+  await cluster.world.until('it replays', () => after.machine.applied.length > 0);
+  assert.match(await cluster.write(after, 'new'), /^new#1@/);
+  assert.equal(after.machine.unanswered.length, 30);
+});

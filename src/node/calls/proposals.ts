@@ -62,6 +62,14 @@ export class Proposals {
     return this.#count;
   }
 
+  /**
+   * Whether a caller may wait for the result of this entry. A new leader has commands waiting while
+   * it replays its log, and results of large values made that restart a fifth longer.
+   */
+  mayAwait(index: LogIndex): boolean {
+    return this.#count > 0 && (!this.#inOrder || this.#runs[0]!.firstIndex <= index);
+  }
+
   get bytes(): number {
     return this.#bytes;
   }

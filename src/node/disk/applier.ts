@@ -38,8 +38,8 @@ export interface ApplierHandlers {
    * within a batch.
    */
   applied(entry: Entry, result: Result, isLast: boolean): void;
-  /** Whether a caller of this node waits for a result. */
-  isAwaited(): boolean;
+  /** Whether a caller of this node may wait for the result of this entry. */
+  isAwaited(index: LogIndex): boolean;
   /** Called after each batch of entries, and after a restore. */
   batchApplied(index: LogIndex): void;
   /** The state was replaced by this snapshot. */
@@ -267,7 +267,7 @@ export class Applier {
     if (entry.type !== 'command') return [NO_RESULT];
     this.#readAhead(entry);
     const commands = this.#calls.takesBatch(entry) ? this.#nextCommands() : [entry];
-    return this.#calls.apply(commands, this.#version, this.#handlers.isAwaited());
+    return this.#calls.apply(commands, this.#version, this.#handlers.isAwaited(entry.index));
   }
 
   #nextCommands(): readonly Entry[] {
