@@ -45,8 +45,8 @@ interface PointHooks {
  * later (after a start), and that callers can ask for one.
  *
  * A large state moves the points apart, since writing it often would cost as much as everything
- * else. Its next point comes when a snapshot frees enough of the disk, or when it shortens a restart
- * enough, whichever is first.
+ * else. Its next point comes when a snapshot frees enough of the disk, or when it shortens a
+ * restart enough, whichever is first.
  */
 export class SnapshotPoints {
   readonly #everyEntries: number;
