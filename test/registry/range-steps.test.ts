@@ -164,14 +164,25 @@ test('[REG-126] the last keys, the newest keys and their count take one step', (
   assert.ok(ask(rig, { sortBy: 'version', limit: 1 }).steps >= MANY / ITEMS_PER_STEP);
 });
 
-test('[REG-125] long values are compared one in a step', () => {
+test('[REG-126] the oldest key of a prefix costs as much as that prefix', () => {
+  const rig = filled(MANY);
+  for (const name of ['b', 'a', 'c']) rig.put(`${keyOf(7)}/${name}`, '');
+  const prefix = { start: `${keyOf(7)}/`, end: `${keyOf(7)}0` };
+  for (const sortBy of ['createRevision', 'modRevision'] as const) {
+    const found = ask(rig, { ...prefix, sortBy, limit: 1 });
+    assert.deepEqual([recordsOf(found)[0]?.key, found.steps], [`${keyOf(7)}/b`, 1]);
+  }
+});
+
+test('[REG-125] a sort of long values handles one in a step', () => {
   const rig = filled(50, (i) => `${'v'.repeat(100_001)}${99 - i}`);
   const found = ask(rig, { sortBy: 'value', limit: 3 });
-  const { steps } = found;
   assert.deepEqual(
     recordsOf(found).map((record) => textOf(record)!.slice(-2)),
     ['50', '51', '52'],
   );
+  assert.ok(found.steps > 50, `${found.steps} steps`);
+  const { steps } = ask(rig, { sortBy: 'value', keysOnly: true });
   assert.ok(steps > 50 * Math.log2(50), `${steps} steps`);
 });
 

@@ -12,8 +12,6 @@ import { checkKept, ofRevision } from './revisions.ts';
 
 /** The heap for each record: a reference in the result, and in the two lists of a merge sort. */
 const RECORD_HEAP_BYTES = 24;
-/** A sort with a limit keeps up to so many times the records that it returns. */
-const SORTED_PER_RETURNED = 4;
 
 export interface LargeRanges {
   /** The latest revision when they were read. */
@@ -36,7 +34,8 @@ export async function readLargeRanges(
       consistency: 'local',
       timeoutMs,
     }).catch(rejectFor(query));
-    if (!requests[i]!.count_only) heapBytes += RECORD_HEAP_BYTES * keptFor(query, count);
+    const kept = requests[i]!.count_only ? 0 : Math.min(count, query.limit || count);
+    heapBytes += RECORD_HEAP_BYTES * kept;
   }
   if (heapBytes > client.connection.maxResponseHeapBytes) throw etcdError('tooManyRequests');
   await scope.awaitTurn(heapBytes);
@@ -54,11 +53,6 @@ export async function readLargeRanges(
     responses.push({ kvs: keyValuesOnDemand(records, client.leases, query.keysOnly), more, count });
   }
   return { revision: reader.revision, responses };
-}
-
-function keptFor({ limit, select }: RangeQuery, count: number): number {
-  if (limit === 0) return count;
-  return Math.min(count, select === undefined ? limit : SORTED_PER_RETURNED * limit);
 }
 
 /**

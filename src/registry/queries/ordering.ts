@@ -1,10 +1,8 @@
 /** The filters and orders of ranges. */
 import { compareStored, type KeyVersion } from '../store/key-version.ts';
-import { ITEMS_PER_STEP, sortInSteps, type Steps } from '../steps.ts';
+import { sortInSteps, type Steps } from '../steps.ts';
 import type { RangeSelection } from '../language/types.ts';
 
-/** `FirstInOrder` sorts and trims its versions once it has this many for each one it returns. */
-const SORTED_PER_WANTED = 4;
 /** Comparing this many bytes of two values takes as long as handling one item of a sort. */
 const BYTES_PER_ITEM = 64;
 
@@ -45,43 +43,57 @@ function weightOfValue({ valueLength }: KeyVersion): number {
 }
 
 /**
- * Finds the first `count` versions in a sort order, with memory in proportion to `count`. The sort
- * is stable: equal versions stay in the order in which they were added.
+ * Finds the first `count` versions in a sort order, and never holds more. Versions have to be added
+ * in the order of their keys, which also decides between equal ones.
  */
 export class FirstInOrder {
+  readonly #byTarget: Order;
   readonly #order: Order;
   readonly #weightOf: typeof weightOfValue | undefined;
   readonly #count: number;
-  #kept: KeyVersion[] = [];
-  /** Once there are enough, the last of them: what does not come before it is left out. */
-  #last: KeyVersion | undefined;
+  /** With a finite count, this is a binary heap whose root is the last version in the order. */
+  readonly #kept: KeyVersion[] = [];
 
   constructor(select: RangeSelection, count: number) {
-    this.#order = orderOf(select);
+    const byTarget = orderOf(select);
+    this.#byTarget = byTarget;
+    this.#order = (a, b) => byTarget(a, b) || (a.key < b.key ? -1 : 1);
     this.#weightOf = select.sortBy === 'value' ? weightOfValue : undefined;
     this.#count = count;
   }
 
   add(version: KeyVersion): void {
-    if (this.#last === undefined || this.#order(version, this.#last) < 0) this.#kept.push(version);
+    const kept = this.#kept;
+    if (this.#count === Infinity) kept.push(version);
+    else if (kept.length < this.#count) this.#insert(version);
+    else if (this.#byTarget(version, kept[0]!) < 0) this.#replaceRoot(version);
   }
 
-  /** Takes the steps of a scan that calls `add`, and drops surplus versions between them. */
-  *during<T>(scan: Steps<T>): Steps<T> {
-    const most = Math.max(ITEMS_PER_STEP, SORTED_PER_WANTED * this.#count);
-    for (;;) {
-      const step = scan.next();
-      if (step.done === true) return step.value;
-      yield;
-      if (this.#kept.length < most) continue;
-      this.#kept = yield* this.sorted();
-      this.#last = this.#kept.at(-1);
+  sorted(): Steps<KeyVersion[]> {
+    return sortInSteps(this.#kept, this.#order, this.#weightOf);
+  }
+
+  #insert(version: KeyVersion): void {
+    const kept = this.#kept;
+    let at = kept.length;
+    while (at > 0) {
+      const parent = (at - 1) >> 1;
+      if (this.#order(kept[parent]!, version) > 0) break;
+      kept[at] = kept[parent]!;
+      at = parent;
     }
+    kept[at] = version;
   }
 
-  *sorted(): Steps<KeyVersion[]> {
-    const all = yield* sortInSteps(this.#kept, this.#order, this.#weightOf);
-    if (all.length > this.#count) all.length = this.#count;
-    return all;
+  #replaceRoot(version: KeyVersion): void {
+    const kept = this.#kept;
+    let at = 0;
+    for (let child = 1; child < kept.length; child = 2 * at + 1) {
+      if (child + 1 < kept.length && this.#order(kept[child + 1]!, kept[child]!) > 0) child++;
+      if (this.#order(version, kept[child]!) > 0) break;
+      kept[at] = kept[child]!;
+      at = child;
+    }
+    kept[at] = version;
   }
 }

@@ -129,12 +129,10 @@ export function* firstRecords(
     return { records: yield* found.sorted(), next: undefined };
   }
   const byValue = select!.sortBy === 'value';
-  const next = yield* found.during(
-    visit(state, query, budget, (record) => {
-      found.add(record);
-      return !byValue || budget.spendOnValue(record.valueLength);
-    }),
-  );
+  const next = yield* visit(state, query, budget, (record) => {
+    found.add(record);
+    return !byValue || budget.spendOnValue(record.valueLength);
+  });
   if (budget.spent) return { records: [], next: next ?? start };
   return { records: yield* found.sorted(), next };
 }
