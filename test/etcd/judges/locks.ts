@@ -16,7 +16,7 @@ const POLL_MS = 50;
 const LEASES = [101n, 102n, -5n] as const;
 const HIDDEN = new Set(['cluster_id', 'member_id', 'raft_term']);
 
-export const LOCKS: Judge = { name: 'locks', packages: ['etcd-server'], judge };
+export const LOCKS: Judge = { name: 'locks', packages: [], judge };
 
 async function judge({ directory, guard, tell }: Court): Promise<void> {
   const etcd = await startEtcd(join(directory, 'etcd'), guard);
@@ -102,6 +102,7 @@ async function useElections({ client, note }: Notes): Promise<void> {
   await note(client.call('Leader', { name }));
   const observed = client.open('Observe');
   observed.send({ name });
+  observed.halfClose();
   const won = await note(client.call('Campaign', { name, lease, value: bytes('a') }));
   const leader = won!.leader;
   await note(observed.next());

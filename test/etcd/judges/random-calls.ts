@@ -12,11 +12,11 @@ const PAIR = fileURLToPath(new URL('./random-calls/pair.js', import.meta.url));
 /** Each pair of servers gets its share of the calls, one after the other. */
 const PAIRS = 4;
 
-export const RANDOM_CALLS: Judge = { name: 'random-calls', packages: ['etcd-server'], judge };
+export const RANDOM_CALLS: Judge = { name: 'random-calls', packages: [], judge };
 
 export const DISTURBED_CALLS: Judge = {
   name: 'disturbed-calls',
-  packages: ['etcd-server'],
+  packages: [],
   async judge({ directory, guard, seed, tell }) {
     const etcd = await startEtcd(join(directory, 'etcd'), guard, RAISED_FLAGS);
     const isSame = await succeeds([DISTURBED, etcd, String(seed)], guard);

@@ -1,6 +1,8 @@
-/** A real etcd to compare with, which ends with this process. */
+/** The newest real etcd to compare with, which ends with this process. */
 import { spawn } from 'node:child_process';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { newestEtcd } from '../../../../bench/peers/newest-etcd.ts';
 import { freePorts } from '../../../../jepsen-lite/real/process-cluster.ts';
 import type { Guard } from '../../../../jepsen-lite/real/guard.ts';
 
@@ -21,7 +23,7 @@ export async function startEtcd(
     'initial-cluster': `default=${peers}`,
   };
   const options = Object.entries(given).map(([name, value]) => `--${name}=${value}`);
-  const child = spawn('etcd', options, { stdio: 'ignore' });
+  const child = spawn(join(newestEtcd().folder, 'etcd'), options, { stdio: 'ignore' });
   await new Promise((resolve, reject) => child.once('spawn', resolve).once('error', reject));
   guard.begun(child.pid!);
   // A client that connects before etcd listens never connects again.
