@@ -1,28 +1,36 @@
 /** What the steps of one run share. Each step starts what it needs and does not find running. */
+import type { InstalledEtcd } from '../../bench/peers/newest-etcd.ts';
 import { ControlPlane } from './control-plane.ts';
 import type { Programs } from './programs.ts';
 import { Nodes } from './stores.ts';
 
+export interface EtcdReleases {
+  readonly oldest: InstalledEtcd;
+  readonly newest: InstalledEtcd;
+}
+
 export class Lab {
   readonly programs: Programs;
+  readonly etcds: EtcdReleases;
   readonly plane: ControlPlane;
   /** The nodes that were started last. */
   current: Nodes | undefined;
   #clusters = 0;
 
-  private constructor(programs: Programs, plane: ControlPlane) {
+  private constructor(programs: Programs, etcds: EtcdReleases, plane: ControlPlane) {
     this.programs = programs;
+    this.etcds = etcds;
     this.plane = plane;
   }
 
-  static async prepare(programs: Programs): Promise<Lab> {
-    return new Lab(programs, await ControlPlane.prepare(programs));
+  static async prepare(programs: Programs, etcds: EtcdReleases): Promise<Lab> {
+    return new Lab(programs, etcds, await ControlPlane.prepare(programs));
   }
 
-  /** Stops everything, and prepares three nodes without data. */
-  async newNodes(): Promise<Nodes> {
+  /** Stops everything, and prepares nodes without data. */
+  async newNodes(count = 3): Promise<Nodes> {
     await this.stop();
-    this.current = await Nodes.prepare(this.programs, `nodes-${++this.#clusters}`);
+    this.current = await Nodes.prepare(this.programs, `nodes-${++this.#clusters}`, count);
     return this.current;
   }
 

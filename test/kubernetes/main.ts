@@ -3,22 +3,34 @@
  * certificates, and the move from a real etcd. Exits with 1 at the first step that fails.
  *
  * - `--steps a,b`: only these
- * - `--programs FOLDER`: the programs of Kubernetes and etcd, instead of those from conda-forge
+ * - `--programs FOLDER`: the programs of Kubernetes and etcd 3.4, instead of those from conda-forge
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { etcdIn, newestEtcd } from '../../bench/peers/newest-etcd.ts';
 import { Guard } from '../../jepsen-lite/real/guard.ts';
 import { kill, roll } from './faults.ts';
+import { kubeadm } from './kubeadm.ts';
 import { Lab, type Step } from './lab.ts';
 import { back, move, snapshot } from './moves.ts';
 import { install, Programs } from './programs.ts';
 import { lists, pods, secrets } from './workload.ts';
 
 /** After `move`, the other steps use the cluster that it has restored. */
-const STEPS: Record<string, Step> = { snapshot, move, pods, lists, kill, roll, back, secrets };
+const STEPS: Record<string, Step> = {
+  kubeadm,
+  snapshot,
+  move,
+  pods,
+  lists,
+  kill,
+  roll,
+  back,
+  secrets,
+};
 const BAD_LINE = /.*(Cache consistency check failed|Observed a panic).*/;
 const SHOWN_LINES = 25;
 
@@ -57,10 +69,11 @@ if (!names.every((name) => all.includes(name))) {
   throw new Error(`--steps: choose from ${all.join(', ')}`);
 }
 const folder = resolve(values.programs ?? install());
+const etcds = { oldest: etcdIn(folder), newest: newestEtcd() };
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-kubernetes-'));
 const guard = Guard.start(directory);
 try {
-  await runSteps(await Lab.prepare(new Programs(folder, directory, guard)), names);
+  await runSteps(await Lab.prepare(new Programs(folder, directory, guard), etcds), names);
 } finally {
   await guard.close();
 }

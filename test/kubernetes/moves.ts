@@ -3,16 +3,19 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { InstalledEtcd } from '../../bench/peers/newest-etcd.ts';
 import type { EtcdClient } from '../etcd/support/client.ts';
 import type { Api, ApiObject } from './api.ts';
 import type { Lab } from './lab.ts';
-import { allKeys, Etcd, type Store } from './stores.ts';
+import { allKeys, Etcd, type Nodes, type Store } from './stores.ts';
 import { forEach, until } from './waits.ts';
 import { deploy, DEPLOYMENTS, SHELVES, SHOP, statusOf } from './workload.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
+const uids = ({ items }: ApiObject): string[] => items.map(({ metadata }) => metadata.uid);
 const KINDS = ['pods', 'services', 'secrets', 'configmaps', 'serviceaccounts', 'events'];
 const LISTS = [...KINDS.map((kind) => `${SHOP}/${kind}`), DEPLOYMENTS, SHELVES, '/api/v1/nodes'];
+const LEASED_PREFIXES = ['/registry/events/', '/registry/masterleases/'];
 const PASSWORDS = { root: 'of root', ada: 'of ada' };
 
 /** Leaves a tree of several levels with large values, old versions, deletions and free pages. */
@@ -66,12 +69,19 @@ async function contentsOf(store: Store): Promise<object> {
 }
 
 export async function snapshot(lab: Lab): Promise<string> {
-  const nodes = await lab.newNodes();
-  const etcd = await Etcd.start(lab.programs);
+  const { oldest, newest } = lab.etcds;
+  for (const release of [oldest, newest]) await restoreSnapshotOf(lab, release);
+  const versions = `${oldest.version} and ${newest.version}`;
+  return `keys, leases, users and roles are the same as in etcd ${versions}`;
+}
+
+async function restoreSnapshotOf(lab: Lab, release: InstalledEtcd): Promise<void> {
+  const nodes = await lab.newNodes(1);
+  const etcd = await Etcd.start(lab.programs, release);
   await etcd.ask(fill);
   const expected = await contentsOf(etcd);
   const file = await etcd.saveSnapshot(`--user=root:${PASSWORDS.root}`);
-  await etcd.process.stop();
+  await etcd.stop();
   await assert.rejects(nodes.restore(file), /give at least the password of root/);
   const passwords = join(lab.programs.directory, 'passwords.json');
   writeFileSync(passwords, JSON.stringify(PASSWORDS));
@@ -79,7 +89,6 @@ export async function snapshot(lab: Lab): Promise<string> {
   await nodes.start();
   assert.deepEqual(await contentsOf(nodes), expected);
   await lab.stop();
-  return 'keys, leases, users and roles are the same as in etcd';
 }
 
 async function objectsOf(api: Api): Promise<ApiObject[]> {
@@ -87,11 +96,18 @@ async function objectsOf(api: Api): Promise<ApiObject[]> {
   return lists.flatMap(({ items }) => items);
 }
 
+/** A kubelet resumes its watch from a revision of the old store, and has to list again. */
+async function assertGone(api: Api, resourceVersion: string): Promise<void> {
+  const watch = api.watch(`${SHOP}/pods`, resourceVersion);
+  assert.equal((await until('the end of an old watch', () => watch.events[0])).object.code, 410);
+  watch.close();
+}
+
 export async function move(lab: Lab): Promise<string> {
   const { plane } = lab;
   const { api } = plane;
   const nodes = await lab.newNodes();
-  const etcd = await Etcd.start(lab.programs);
+  const etcd = await Etcd.start(lab.programs, lab.etcds.newest);
   await plane.startApiserver(etcd);
   // Their successors would have to wait for the end of their leadership.
   plane.startControllers('--leader-elect=false');
@@ -106,7 +122,7 @@ export async function move(lab: Lab): Promise<string> {
   await plane.stop();
   const file = await etcd.saveSnapshot();
   const keys = await allKeys(etcd);
-  await etcd.process.stop();
+  await etcd.stop();
 
   await nodes.restore(file);
   await nodes.start();
@@ -114,37 +130,46 @@ export async function move(lab: Lab): Promise<string> {
   await plane.startApiserver(nodes);
   assert.deepEqual(await objectsOf(api), objects);
 
-  // A kubelet resumes its watch from a revision of etcd, and has to learn that it must list again.
-  const watch = api.watch(`${SHOP}/pods`, shelf.metadata.resourceVersion);
-  assert.equal((await until('the end of an old watch', () => watch.events[0])).object.code, 410);
-  watch.close();
+  await assertGone(api, shelf.metadata.resourceVersion);
   const changed = await api.call('PUT', `${SHELVES}/top`, { ...shelf, books: 2 });
   assert.equal(await statusOf(api.call('PUT', `${SHELVES}/top`, { ...shelf, books: 3 })), 409);
   const { resourceVersion } = changed.metadata;
   assert.match(resourceVersion, /^\d{10,14}$/);
-  return `${keys.length} keys and their revisions are the same; it goes on at ${resourceVersion}`;
+  const { version } = lab.etcds.newest;
+  return `${keys.length} keys are as in etcd ${version}; it goes on at ${resourceVersion}`;
 }
 
-/** Follows "Go back" in docs/kubernetes.md, as far as etcd 3.4.16 can. */
+/** Follows "Go back" in docs/kubernetes.md. */
 export async function back(lab: Lab): Promise<string> {
-  const { plane, programs } = lab;
+  const { plane, programs, etcds } = lab;
+  const { api } = plane;
   const nodes = await lab.running();
-  await deploy(plane.api, 200);
-  const uids = async (): Promise<string[]> =>
-    (await plane.api.get(`${SHOP}/pods`)).items.map(({ metadata }) => metadata.uid);
-  const expected = await uids();
+  await deploy(api, 200);
+  const before = await api.get(`${SHOP}/pods`);
   await plane.stop();
-  const etcd = await Etcd.start(programs);
-  const mirror = programs.start('etcdctl', [
-    `--endpoints=https://${nodes.cluster.endpoint('a')}`,
-    '--cacert=etcd-ca.pem',
-    '--cert=client.pem',
-    '--key=client.key',
-    '--dial-timeout=60s',
-    'make-mirror',
-    '--prefix=/registry/',
-    etcd.address,
-  ]);
+  const etcdctl = join(etcds.newest.folder, 'etcdctl');
+  const status = [...nodes.etcdctlOptions, 'endpoint', 'status', '-w', 'json'];
+  const revision = /"revision":(\d+)/.exec(await programs.run(etcdctl, status))![1]!;
+  const file = await snapshotOfMirror(lab, nodes);
+  const bump = ['--bump-revision', revision, '--mark-compacted'];
+  const etcd = await Etcd.start(programs, etcds.newest, file, ...bump);
+  await plane.startApiserver(etcd);
+  const after = await api.get(`${SHOP}/pods`);
+  assert.deepEqual(uids(after), uids(before));
+  await assertGone(api, before.metadata.resourceVersion);
+  const shelf = await api.get(`${SHELVES}/top`);
+  const { metadata } = await api.call('PUT', `${SHELVES}/top`, { ...shelf, books: 4 });
+  assert.ok(Number(metadata.resourceVersion) > Number(revision), 'resource versions go back');
+  await plane.stop();
+  await etcd.stop();
+  return `${after.items.length} Pods are in etcd again; it goes on at ${metadata.resourceVersion}`;
+}
+
+/** Mirrors the objects without a lease into an empty etcd, and resolves to its snapshot. */
+async function snapshotOfMirror({ programs, etcds }: Lab, nodes: Nodes): Promise<string> {
+  const etcd = await Etcd.start(programs, etcds.newest);
+  const options = [...nodes.etcdctlOptions, 'make-mirror', '--prefix', '/registry/', etcd.address];
+  const mirror = programs.start(join(etcds.newest.folder, 'etcdctl'), options);
   // The mirror copies keys in their order and then each change, so this key arrives last.
   const key = bytes('/registry/~last');
   await nodes.ask((client) => client.call('Put', { key }));
@@ -152,9 +177,17 @@ export async function back(lab: Lab): Promise<string> {
     return (await etcd.ask((client) => client.call('Range', { key }))).count === 1;
   });
   await mirror.stop();
-  await plane.startApiserver(etcd);
-  assert.deepEqual(await uids(), expected);
-  await plane.stop();
-  await etcd.process.stop();
-  return `${expected.length} Pods are in etcd again`;
+  for (const store of [nodes, etcd]) {
+    await store.ask((client) => client.call('DeleteRange', { key }));
+  }
+  for (const prefix of LEASED_PREFIXES) await etcd.etcdctl('del', '--prefix', prefix);
+  const lasting = (await allKeys(nodes))
+    .filter(({ lease }) => lease === 0n)
+    .filter((kv) => Buffer.from(kv.key).toString().startsWith('/registry/'));
+  const pairs = (kvs: Readonly<typeof lasting>): Uint8Array[][] =>
+    kvs.map((kv) => [kv.key, kv.value]);
+  assert.deepEqual(pairs(await allKeys(etcd)), pairs(lasting));
+  const file = await etcd.saveSnapshot();
+  await etcd.stop();
+  return file;
 }

@@ -2,7 +2,7 @@
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import type { Guard } from '../../jepsen-lite/real/guard.ts';
 
@@ -20,7 +20,7 @@ export function install(): string {
   const { status, error } = spawnSync('micromamba', options, { stdio: 'inherit' });
   if (status !== 0) {
     const why = error === undefined ? `ended with ${status}` : 'is not on the PATH';
-    const programs = 'kube-apiserver, kube-controller-manager, kube-scheduler, etcd and etcdctl';
+    const programs = 'kube-apiserver, kube-controller-manager, kube-scheduler, kubeadm and etcd';
     throw new Error(
       `micromamba ${why}. Install micromamba, which gets ${PACKAGES.join(' and ')} from ` +
         `conda-forge, or pass --programs with a folder that has ${programs}.`,
@@ -36,7 +36,10 @@ export interface Running {
   stop(): Promise<void>;
 }
 
-/** Runs programs in one working directory. The output of each goes to a log file there. */
+/**
+ * Runs programs in one working directory. The output of each goes to a log file there. A program
+ * is given by its name in `folder`, or by its absolute path.
+ */
 export class Programs {
   readonly directory: string;
   readonly guard: Guard;
@@ -49,18 +52,19 @@ export class Programs {
     this.guard = guard;
   }
 
-  start(name: string, options: readonly string[]): Running {
+  start(program: string, options: readonly string[]): Running {
+    const [name, path] = [basename(program), resolve(this.#folder, program)];
     const log = openSync(join(this.directory, `${name}.log`), 'a');
     this.#logged.add(name);
-    const child = spawn(join(this.#folder, name), options, {
+    const child = spawn(path, options, {
       cwd: this.directory,
       stdio: ['ignore', log, log],
     });
     closeSync(log);
     const { pid } = child;
-    if (pid === undefined) throw new Error(`${name} cannot be started from ${this.#folder}`);
+    if (pid === undefined) throw new Error(`${path} cannot be started`);
     this.guard.begun(pid);
-    const ended = new Promise<void>((resolve) => child.once('exit', () => resolve()));
+    const ended = new Promise<void>((done) => child.once('exit', () => done()));
     void ended.then(() => this.guard.ended(pid));
     return {
       get isUp() {
@@ -73,9 +77,10 @@ export class Programs {
     };
   }
 
-  /** Rejects if the program fails. */
-  async run(name: string, options: readonly string[]): Promise<void> {
-    await promisify(execFile)(join(this.#folder, name), options, { cwd: this.directory });
+  /** Resolves to the program's standard output. Rejects if the program fails. */
+  async run(program: string, options: readonly string[], env?: NodeJS.ProcessEnv): Promise<string> {
+    const path = resolve(this.#folder, program);
+    return (await promisify(execFile)(path, options, { cwd: this.directory, env })).stdout;
   }
 
   /** The output of the programs that were started, by their names. */

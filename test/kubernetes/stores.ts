@@ -1,10 +1,12 @@
-/** The stores that a control plane runs on: a real etcd, or three nodes with certificates. */
+/** The stores that a control plane runs on: a real etcd, or nodes with certificates. */
 import { execFile } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { connect } from 'node:tls';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import type { InstalledEtcd } from '../../bench/peers/newest-etcd.ts';
 import { freePorts, ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import type { Message } from '../../src/etcd/api/index.ts';
 import { certify, type Certified } from '../etcd/credentials/certificates.ts';
@@ -13,6 +15,7 @@ import type { Programs, Running } from './programs.ts';
 import { until } from './waits.ts';
 
 const CLI = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
+const ETCDCTL_TIMEOUTS = ['--dial-timeout=60s', '--command-timeout=60s'];
 const EVERYTHING = { key: Uint8Array.of(0), range_end: Uint8Array.of(0) };
 
 export interface Store {
@@ -51,51 +54,79 @@ export async function writeCertificate(
   return made;
 }
 
+/** An etcd of one member. */
 export class Etcd implements Store {
   readonly apiserverOptions: readonly string[];
   readonly address: string;
-  readonly process: Running;
   readonly #programs: Programs;
+  readonly #folder: string;
+  readonly #peerUrl: string;
+  /** The options that `etcd` and `etcdutl snapshot restore` share. */
+  readonly #member: readonly string[];
+  #process: Running | undefined;
 
-  private constructor(programs: Programs, port: number, peerPort: number) {
+  private constructor(programs: Programs, folder: string, port: number, peerPort: number) {
     this.#programs = programs;
+    this.#folder = folder;
     this.address = `127.0.0.1:${port}`;
-    const [own, peers] = [`http://${this.address}`, `http://127.0.0.1:${peerPort}`];
-    this.apiserverOptions = [`--etcd-servers=${own}`];
-    this.process = programs.start('etcd', [
-      `--data-dir=etcd-${port}`,
-      `--listen-client-urls=${own}`,
-      `--advertise-client-urls=${own}`,
-      `--listen-peer-urls=${peers}`,
-      `--initial-advertise-peer-urls=${peers}`,
-      `--initial-cluster=default=${peers}`,
-    ]);
+    this.apiserverOptions = [`--etcd-servers=http://${this.address}`];
+    this.#peerUrl = `http://127.0.0.1:${peerPort}`;
+    this.#member = [
+      '--name=etcd',
+      `--data-dir=etcd-${randomUUID()}`,
+      `--initial-cluster=etcd=${this.#peerUrl}`,
+      `--initial-advertise-peer-urls=${this.#peerUrl}`,
+    ];
   }
 
-  /** Starts an empty etcd of one member. */
-  static async start(programs: Programs): Promise<Etcd> {
+  /** @param restore the arguments of `etcdutl snapshot restore`; without any, etcd is empty */
+  static async start(
+    programs: Programs,
+    { folder }: InstalledEtcd,
+    ...restore: readonly string[]
+  ): Promise<Etcd> {
     const [port, peerPort] = await freePorts(2);
-    const etcd = new Etcd(programs, port!, peerPort!);
+    const etcd = new Etcd(programs, folder, port!, peerPort!);
+    if (restore.length > 0) {
+      const options = ['snapshot', 'restore', ...restore, ...etcd.#member];
+      await programs.run(join(folder, 'etcdutl'), options);
+    }
+    etcd.#process = programs.start(join(folder, 'etcd'), [
+      ...etcd.#member,
+      `--listen-client-urls=http://${etcd.address}`,
+      `--advertise-client-urls=http://${etcd.address}`,
+      `--listen-peer-urls=${etcd.#peerUrl}`,
+    ]);
     await until('etcd', () => allKeys(etcd));
     return etcd;
+  }
+
+  async stop(): Promise<void> {
+    await this.#process?.stop();
   }
 
   ask<T>(work: (client: EtcdClient) => Promise<T>): Promise<T> {
     return lend(new EtcdClient(this.address), work);
   }
 
+  etcdctl(...options: readonly string[]): Promise<string> {
+    const target = [`--endpoints=${this.address}`, ...ETCDCTL_TIMEOUTS];
+    return this.#programs.run(join(this.#folder, 'etcdctl'), [...target, ...options]);
+  }
+
   /** Resolves to the file that `etcdctl snapshot save` has written. */
   async saveSnapshot(...options: readonly string[]): Promise<string> {
     const file = join(this.#programs.directory, `${this.address.replace(':', '-')}.db`);
-    const target = [`--endpoints=${this.address}`, '--dial-timeout=60s'];
-    await this.#programs.run('etcdctl', [...target, ...options, 'snapshot', 'save', file]);
+    await this.etcdctl(...options, 'snapshot', 'save', file);
     return file;
   }
 }
 
-/** Three nodes that demand client certificates. Their files are in the programs' directory. */
+/** Nodes that demand client certificates. Their files are in the programs' directory. */
 export class Nodes implements Store {
   readonly cluster: ProcessCluster;
+  /** Further options of `serve` for the nodes that start from now on. */
+  serveOptions: readonly string[] = [];
   readonly #tls: { readonly ca: string; readonly cert: string; readonly key: string };
 
   private constructor(cluster: ProcessCluster, authority: Certified, { cert, key }: Certified) {
@@ -104,19 +135,26 @@ export class Nodes implements Store {
   }
 
   /** Chooses ports and writes certificates, without starting a node. */
-  static async prepare({ directory, guard }: Programs, name: string): Promise<Nodes> {
+  static async prepare(
+    { directory, guard }: Programs,
+    name: string,
+    count: number,
+  ): Promise<Nodes> {
     const file = (base: string): string => join(directory, base);
     const cluster = await ProcessCluster.prepare({
-      nodes: 3,
+      nodes: count,
       store: 'file',
       directory: file(name),
       guard,
       serveArguments: ['--tls-ca', file('etcd-ca.pem')],
       argumentsOf: (id) => ['--tls-cert', file(`${id}.pem`), '--tls-key', file(`${id}.key`)],
+      lastArguments: () => nodes.serveOptions,
     });
     const authority = await writeCertificate(directory, 'etcd-ca');
     for (const id of cluster.ids) await writeCertificate(directory, id, authority);
-    return new Nodes(cluster, authority, await writeCertificate(directory, 'client', authority));
+    const client = await writeCertificate(directory, 'client', authority);
+    const nodes: Nodes = new Nodes(cluster, authority, client);
+    return nodes;
   }
 
   get apiserverOptions(): readonly string[] {
@@ -126,6 +164,12 @@ export class Nodes implements Store {
       '--etcd-certfile=client.pem',
       '--etcd-keyfile=client.key',
     ];
+  }
+
+  /** The options with which `etcdctl` uses the first node. */
+  get etcdctlOptions(): readonly string[] {
+    const files = ['--cacert=etcd-ca.pem', '--cert=client.pem', '--key=client.key'];
+    return [`--endpoints=https://${this.cluster.endpoint('a')}`, ...files, ...ETCDCTL_TIMEOUTS];
   }
 
   /** Runs `holdfast snapshot restore` for each node. Resolves to what the last run has printed. */
