@@ -60,6 +60,7 @@ export class EtcdAtNode {
     const client: Client = {
       node,
       calls,
+      own: calls,
       headers: new Headers(node),
       leases: new LeaseNames(node),
       authors: new Authors(() => Promise.resolve()),

@@ -199,8 +199,6 @@ export class EtcdDoor {
 }
 
 interface Served extends SharedByClients {
-  /** With the rights of the node. */
-  readonly own: NodeCalls;
   readonly leaders: LeaderWatch;
   readonly founding: Founding;
   readonly readiness: Readiness;

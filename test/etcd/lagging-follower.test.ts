@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
-import { startCluster } from '../embed/support/cluster.ts';
+import { SETTINGS, startCluster } from '../embed/support/cluster.ts';
 import { EtcdClient } from './support/client.ts';
 import { bytes } from './support/node.ts';
 
@@ -45,6 +45,8 @@ async function lagging(t: TestContext): Promise<Lagging> {
 test('[ETCD-760] a transaction at a lagging follower shows the lease of its own put', async (t) => {
   const { leader, etcd, resume } = await lagging(t);
   const { ID } = await etcd.call('LeaseGrant', { TTL: 60 });
+  // After an election timeout, the follower rejects the linearizable reads of its clients.
+  await sleep(2 * SETTINGS.electionTimeoutMs);
   const key = bytes('leader');
   const success = [{ request_put: { key, lease: ID } }, { request_range: { key } }];
   const response = etcd.call('Txn', { success });

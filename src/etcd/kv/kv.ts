@@ -87,8 +87,9 @@ export async function transact(
   const steps = indexTxnResult(encoded);
   const result = isShort ? finish(steps) : await scope.run(steps);
   // The result comes from the leader. This node knows the id of a lease once it has applied it.
+  // A node that lags would reject the client's read at once, so the node reads in its own name.
   if (client.node.revision() < result.revision && mayHaveUnknownLease(client.leases, result)) {
-    await client.calls.query('limits', { type: 'limits' }, 'linearizable', timeoutMs).catch(() => {
+    await client.own.query('limits', { type: 'limits' }, 'linearizable', timeoutMs).catch(() => {
       // The write is applied. Other errors would tell the client that it is not.
       throw etcdError('timeout');
     });

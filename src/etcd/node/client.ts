@@ -7,6 +7,8 @@ import type { NodeCalls } from './node-calls.ts';
 /** What all clients of a node share. */
 export interface SharedByClients {
   readonly node: EtcdNode;
+  /** The node's own calls. They have all permissions, and their reads wait while the node lags. */
+  readonly own: NodeCalls;
   readonly headers: Headers;
   readonly leases: LeaseNames;
   readonly authors: Authors;
