@@ -35,7 +35,7 @@ interface StartedStore {
 type StartStore = (programs: Programs) => Promise<StartedStore>;
 
 async function startOurs(programs: Programs): Promise<StartedStore> {
-  const store = await Nodes.prepare(programs, 'nodes');
+  const store = await Nodes.prepare(programs, 'nodes', 3);
   await store.start();
   return { store, pids: () => store.cluster.ids.map((id) => store.cluster.pid(id)) };
 }
