@@ -81,6 +81,7 @@ test('[CONF-12] a node shows the new certificate where it connects itself', asyn
   const shown: (string | undefined)[] = [];
   for (const next of [first, second]) {
     tls.renew(next, { id: 'a', address });
+    assert.equal(tls.expiresAt, new RenewableTls({ ...next, ca }).expiresAt);
     const accepted = once(server, 'secureConnection') as Promise<[TLSSocket]>;
     const socket = dial(address, tls, () => undefined);
     const [other] = await accepted;

@@ -7,6 +7,7 @@ import {
   certificatesIn,
   endWarning,
   firstEnd,
+  type CertificateEnd,
   haveSameNames,
   hostOf,
   isIssuedBy,
@@ -48,6 +49,7 @@ export class RenewableTls implements TlsOptions {
   readonly joinToken?: string;
   readonly clientCertificates?: ClientCertificates;
   readonly #listeners = new Set<() => void>();
+  #knownEnd: CertificateEnd | undefined;
 
   constructor(tls: GivenTls) {
     this.key = tls.key;
@@ -61,12 +63,17 @@ export class RenewableTls implements TlsOptions {
 
   /** When the certificate or an authority above it ends, in ms since 1970. */
   get expiresAt(): number | undefined {
-    return firstEnd(this.cert, this.ca)?.at;
+    return this.#end?.at;
   }
 
   /** See `endWarning`. */
   get warning(): string | undefined {
-    return endWarning(firstEnd(this.cert, this.ca), dateNow());
+    return endWarning(this.#end, dateNow());
+  }
+
+  /** Every status needs this, and parsing the certificates takes about a millisecond. */
+  get #end(): CertificateEnd | undefined {
+    return (this.#knownEnd ??= firstEnd(this.cert, this.ca));
   }
 
   onRenewal(listener: () => void): () => void {
@@ -83,6 +90,7 @@ export class RenewableTls implements TlsOptions {
     this.key = next.key;
     this.cert = next.cert;
     if (next.ca !== undefined) this.ca = next.ca;
+    this.#knownEnd = undefined;
     for (const listener of this.#listeners) listener();
   }
 
