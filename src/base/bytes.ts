@@ -8,6 +8,7 @@ import {
   utf8ToByteString,
   writeBytes,
 } from './byte-strings.ts';
+import { copyBytes } from './copy-bytes.ts';
 import { MalformedBytesError } from './malformed-bytes.ts';
 
 const INITIAL_CAPACITY = 256;
@@ -95,7 +96,7 @@ export class ByteWriter {
   /** The bytes without a length. */
   raw(bytes: Uint8Array): this {
     this.#reserve(bytes.length);
-    this.#bytes.set(bytes, this.#length);
+    copyBytes(bytes, this.#bytes, this.#length);
     this.#length += bytes.length;
     return this;
   }

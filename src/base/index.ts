@@ -9,6 +9,7 @@ export {
 export * from './bytes.ts';
 export { ancestorsOfRestored, descendsFrom, formatLineage, lineageOf } from './cluster-lineage.ts';
 export type { Consistency } from './consistency.ts';
+export { copyBytes } from './copy-bytes.ts';
 export { crc32 } from './crc32.ts';
 export { lacksDescriptors } from './descriptors.ts';
 export { lacksDirectorySync } from './directory-sync.ts';

@@ -14,6 +14,7 @@ import type { SessionLeases } from './leader/leases.ts';
 import { readCommand, type ReadCommand, readPart } from './read-command.ts';
 import type { RegistryContext, RegistryCounts } from './replica.ts';
 import type { ResultPool } from './result-pool.ts';
+import { SHORT_TXN_LEVEL, shortTxnResult } from './short-txn-result.ts';
 import type { RegistryState } from './state.ts';
 import { andThen, begun, type Steps } from './steps.ts';
 
@@ -129,7 +130,7 @@ export class EntryApplier {
       this.#leases.opened(result.session, result.ttlMs, this.#state.store.time);
     }
     if (!isNeeded) return NO_RESULT;
-    if (result.type === 'txn' && hasManyRecords(result)) return encodeTxnResult(result);
+    if (result.type === 'txn') return this.#encodedTxn(decoded, result);
     const isPut = 'command' in decoded && decoded.command?.type === 'put';
     // A kept answer is written in full, because its number may have belonged to another command.
     const isNew = result.type === 'key' && result.revision > before;
@@ -138,5 +139,17 @@ export class EntryApplier {
       write,
       atLevel<RegistryResult>(result, this.#state.level),
     );
+  }
+
+  #encodedTxn(
+    decoded: ReadCommand,
+    full: Extract<RegistryResult, { type: 'txn' }>,
+  ): Uint8Array | Steps<Uint8Array> {
+    // A command with a sequence number may get a kept answer.
+    const isNew = 'command' in decoded && decoded.header.sequence === 0;
+    const command = isNew && this.#state.level >= SHORT_TXN_LEVEL ? decoded.command : undefined;
+    const result = command?.type === 'txn' ? shortTxnResult(command, full) : full;
+    if (hasManyRecords(result)) return encodeTxnResult(result);
+    return this.#pool.encode<RegistryResult>(writeResult, result);
   }
 }

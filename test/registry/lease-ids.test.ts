@@ -120,6 +120,22 @@ test('[SM-160] a missing lease refuses a transaction only if its branch needs it
   assert.equal(resultOf(run(rig, [lost], [no], [plain]), 'txn').succeeded, false);
 });
 
+test('[SM-769] from level 4 on the result of a put by lease id has no record, unless it is kept', () => {
+  const success = [put('k', { text: 'v', lease: NO_LEASE })];
+  const inner = { type: 'txn', compares: [], success, failure: [] } as const;
+  const textAt = (level: number, sequence: number): string | undefined => {
+    const rig = new Rig();
+    rig.machine.levelRaised(level, { index: rig.index, term: 1, time: rig.time });
+    const session = rig.open();
+    const result = rig.do({ ...inner, success: [inner] }, { session, sequence });
+    const [nested] = resultOf(result, 'txn').results;
+    assert.ok(nested?.type === 'txn' && nested.results[0]?.type === 'put');
+    assert.equal(textOf(rig.get('k')), 'v');
+    return textOf(nested.results[0].view.record);
+  };
+  assert.deepEqual([textAt(3, 0), textAt(4, 0), textAt(4, 1)], ['v', undefined, 'v']);
+});
+
 test('[SM-161] a put can keep the value or the owner of its key, which must be there', () => {
   const rig = raised({ maxTxnReadBytes: 1000 });
   const session = rig.open();
@@ -132,7 +148,8 @@ test('[SM-161] a put can keep the value or the owner of its key, which must be t
   const tell = () => [textOf(rig.get('k')), rig.get('k')?.session, rig.get('k')?.version];
   assert.deepEqual(tell(), ['value', 0, 2]);
   run(rig, [put('k', { lease })]);
-  const result = resultOf(run(rig, [put('k', { text: 'new' })]), 'txn').results[0]!;
+  const keepOwner = put('k', { text: 'new', isSession: true });
+  const result = resultOf(run(rig, [keepOwner]), 'txn').results[0]!;
   assert.deepEqual(tell(), ['new', session, 4]);
   assert.deepEqual('view' in result && result.view, rig.view('k'));
   run(rig, [put('k', { ttlMs: 50 })]);

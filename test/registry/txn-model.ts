@@ -200,7 +200,9 @@ export class TxnModel {
       insist(session !== undefined, 'session-expired');
     }
     const expiresAt = ttlMs === 0 ? undefined : host.time + ttlMs;
-    return this.#put({ key, value: value ?? before!.value, session: session!, expiresAt });
+    const result = this.#put({ key, value: value ?? before!.value, session: session!, expiresAt });
+    if (isSession || this.#header.sequence !== 0) return result;
+    return { type: 'put', view: { record: undefined, lock: undefined } };
   }
 
   #put(what: Pick<KeyRecord, 'key' | 'value' | 'session' | 'expiresAt'>): TxnOpResult {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defaultLimits, type Revision, type SessionId } from '../../src/registry/index.ts';
-import { bytesOf, KeyVersion, SlabValue } from '../../src/registry/store/key-version.ts';
+import { bytesOf, KeyVersion, Page, SlabValue } from '../../src/registry/store/key-version.ts';
 import { RegistryState } from '../../src/registry/state.ts';
 import { MAX_SLAB_VALUE, SLAB_BYTES, ValueSlabs } from '../../src/registry/store/value-slabs.ts';
 import { EXCLUSIVE } from '../../src/registry/store/lock-terms.ts';
@@ -56,7 +56,7 @@ for (const [name, keyOf] of PATTERNS) {
       const live = state.store.find(`key/${i}`)?.live;
       const found = live === undefined ? undefined : Buffer.from(live.value).toString();
       assert.equal(found, expected.get(`key/${i}`), `key/${i}`);
-      if (!(live?.stored instanceof SlabValue)) continue;
+      if (!(live?.stored instanceof SlabValue) || live.slab instanceof Page) continue;
       const { slab, length } = live.stored;
       valueBytes += length;
       if (!slabs.has(slab)) slabBytes += slab.bytes.length;

@@ -330,7 +330,7 @@ export interface TxnBranchResult {
 }
 
 export type TxnOpResult =
-  /** The key after a put or increment, before a delete, or as read. */
+  /** The key after a put or increment (but see `shortTxnResult`), before a delete, or as read. */
   | { readonly type: 'put' | 'delete' | 'get'; readonly view: KeyView }
   | { readonly type: 'deleteRange'; readonly deleted: number }
   /**

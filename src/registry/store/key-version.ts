@@ -3,6 +3,7 @@ import {
   bytesToByteString,
   byteStringToBytes,
   type ByteWriter,
+  copyBytes,
   invariant,
 } from '../../base/index.ts';
 import type { ValueWritingRecord } from '../language/codec/record.ts';
@@ -38,13 +39,25 @@ export interface Slab {
   unpack: (() => void) | undefined;
 }
 
-/** A value within a slab; see `ValueSlabs`. */
+/** A piece of memory with slots of one size; see `ValuePages`. */
+export class Page {
+  /** Empty once the page has no values. */
+  bytes: Uint8Array;
+  /** The version of each slot in use. */
+  readonly versions: KeyVersion[] = [];
+
+  constructor(bytes: Uint8Array) {
+    this.bytes = bytes;
+  }
+}
+
+/** A value within a slab or a page. */
 export class SlabValue {
-  readonly slab: Slab;
+  readonly slab: Slab | Page;
   readonly from: number;
   readonly length: number;
 
-  constructor(slab: Slab, from: number, length: number) {
+  constructor(slab: Slab | Page, from: number, length: number) {
     this.slab = slab;
     this.from = from;
     this.length = length;
@@ -67,7 +80,7 @@ export function storeValue(value: Uint8Array): StoredValue {
   if (value.length <= MAX_STRING_VALUE) return bytesToByteString(value);
   // Not `slice`: for a Node.js Buffer that returns a view of the same memory.
   const copy = new Uint8Array(value.length);
-  copy.set(value);
+  copyBytes(value, copy, 0);
   return copy;
 }
 
@@ -137,10 +150,10 @@ export function sessionOf(actor: Actor): SessionId {
 export class KeyVersion implements ValueWritingRecord {
   key: ByteString = '';
   /**
-   * The value, or the slab that holds it from `#from` on. This avoids an object for each value in a
-   * slab.
+   * The value, or the slab or page that holds it from `#from` on. This avoids an object for each
+   * such value.
    */
-  #held: ByteString | Uint8Array | Slab = '';
+  #held: ByteString | Uint8Array | Slab | Page = '';
   #from = 0;
   /** In bytes. */
   valueLength = 0;
@@ -205,8 +218,8 @@ export class KeyVersion implements ValueWritingRecord {
     this.valueLength = stored.length;
   }
 
-  /** The slab that holds the value, if any. */
-  get slab(): Slab | undefined {
+  /** The slab or page that holds the value, if any. */
+  get slab(): Slab | Page | undefined {
     const held = this.#held;
     return typeof held === 'string' || held instanceof Uint8Array ? undefined : held;
   }

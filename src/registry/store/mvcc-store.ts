@@ -295,7 +295,8 @@ export class MvccStore {
   /** Adds a change from a snapshot's history as part of the revision under way. */
   replay(record: KeyRecord, cause: KeyEvent['cause']): void {
     const entry = this.#table.get(record.key);
-    const stored = this.values.store(record.value);
+    // As in `remove`, the reason of a deletion has its own memory: `forget` drops no value.
+    const stored = record.version === 0 ? undefined : this.values.store(record.value);
     this.#install(entry, copyVersion(record, this.nodeNames, stored, entry?.latest, cause));
   }
 
@@ -321,6 +322,7 @@ export class MvccStore {
     const before = known?.live;
     const entry = known ?? this.#insert(version);
     entry.latest = version;
+    this.values.added(version);
     this.memory.replaced(before, version);
     this.#liveBytes += weightOf(version) - (before === undefined ? 0 : weightOf(before));
     if (!this.quotas.isEmpty) {

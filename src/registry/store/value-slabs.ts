@@ -1,15 +1,17 @@
 /** Stores the values of keys outside the heap that the garbage collector moves. */
 import { invariant } from '../../base/index.ts';
 import {
+  Page,
   SlabValue,
   storeValue,
   type KeyVersion,
   type Slab,
   type StoredValue,
 } from './key-version.ts';
+import { MAX_PAGE_VALUE, ValuePages } from './value-pages.ts';
 
 export const SLAB_BYTES: number = 64 * 1024;
-/** The longest value in a slab. Longer ones get their own memory. */
+/** The longest value in a slab. Longer ones go to `ValuePages`. */
 export const MAX_SLAB_VALUE = 1024;
 /** Empty slabs are kept for reuse: at least this many, and up to as many as are in use. */
 const MIN_SPARE = 64;
@@ -39,6 +41,7 @@ function newSlab(bytes: Uint8Array): Slab {
  * that keeps a version for longer sets `answers` or `isLent`, and then its value is copied.
  */
 export class ValueSlabs {
+  readonly #pages = new ValuePages();
   readonly #spare: Slab[] = [];
   #inUse = 0;
   #ordinary = 0;
@@ -46,8 +49,9 @@ export class ValueSlabs {
   #old = newSlab(NOTHING);
   #packing = newSlab(NOTHING);
 
+  /** Call `added` with the value's version before the next value is stored. */
   store(value: Uint8Array): StoredValue {
-    if (!fitsSlab(value)) return storeValue(value);
+    if (!fitsSlab(value)) return this.#storeApart(value);
     if (this.#recent.used + value.length > this.#recent.bytes.length) {
       const full = this.#recent;
       this.#recent = this.#emptySlab();
@@ -64,14 +68,20 @@ export class ValueSlabs {
       version.stored = this.#storeOld(value);
       this.#old.settled.push(version);
     } else {
-      version.stored = storeValue(value);
+      version.stored = this.#storeApart(value);
     }
+  }
+
+  /** To be called once for each new version, after `store` or `settle`. */
+  added(version: KeyVersion): void {
+    const { slab } = version;
+    if (slab instanceof Page) slab.versions.push(version);
   }
 
   /** To be called when the change that made this version has left history. */
   passed(version: KeyVersion): void {
     const { slab } = version;
-    if (slab === undefined) return;
+    if (slab === undefined || slab instanceof Page) return;
     slab.inHistory--;
     if (version.isLatest) slab.settled.push(version);
     this.#tidy(slab);
@@ -81,6 +91,7 @@ export class ValueSlabs {
   dropped(version: KeyVersion): void {
     const { slab } = version;
     if (slab === undefined) return;
+    if (slab instanceof Page) return this.#pages.drop(version, slab);
     if (version.isKept) version.stored = storeValue(version.value);
     slab.wanted -= version.valueLength;
     this.#tidy(slab);
@@ -120,6 +131,11 @@ export class ValueSlabs {
     this.#packing.minWanted = 0;
     this.#tidy(full);
     return this.#packing;
+  }
+
+  #storeApart(value: Uint8Array): StoredValue {
+    const { length } = value;
+    return length > 0 && length <= MAX_PAGE_VALUE ? this.#pages.store(value) : storeValue(value);
   }
 
   #storeOld(value: Uint8Array): SlabValue {

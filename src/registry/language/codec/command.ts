@@ -40,7 +40,7 @@ import { behindLogin, LOGIN_TAG, loginBefore, withLogin } from './login.ts';
 import { RIGHTS_LEVEL, rightsForms } from './rights.ts';
 import { tableForms } from './table.ts';
 import { treeForms } from './tree.ts';
-import { levelOfTxn, readTxn, writeTxn } from './txn.ts';
+import { bytesOfTxn, levelOfTxn, readTxn, writeTxn } from './txn.ts';
 
 /** A command with its header. */
 export interface DecodedCommand {
@@ -190,6 +190,7 @@ const forms: CommandForms<RegistryCommand> = {
     mayJoin: true,
     levelOf: levelOfTxn,
     maxItems: ({ maxTxnOps }) => maxTxnOps,
+    bytesOf: bytesOfTxn,
     write: writeTxn,
     read: readTxn,
   },
@@ -259,7 +260,7 @@ export function encodeJoined(commands: readonly Uint8Array[]): Uint8Array {
   return encodeCommand(BARE_HEADER, { type: 'joined', commands });
 }
 
-/** The length of a command's names, keys and values; 0 for a transaction. */
+/** The length of a command's names, keys and values. */
 export function contentBytes(command: RegistryCommand): number {
   const form: CommandForm<RegistryCommand> = forms[command.type];
   return form.bytesOf?.(command) ?? 0;

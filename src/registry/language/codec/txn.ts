@@ -28,6 +28,8 @@ import { readView, writeView } from './record.ts';
  */
 export const MAX_TXN_DEPTH = 32;
 export const RECORDS_PER_STEP = 1024;
+/** What an operation or a comparison usually takes beside its keys and values, at most. */
+const FIXED_OP_BYTES = 24;
 
 /**
  * These numbers are in the log: add new ones, never change one. A new operation needs a new level,
@@ -105,6 +107,24 @@ function haveMachine(ops: readonly TxnOp[]): boolean {
     if (op.type === 'machine' || (op.type === 'txn' && usesMachines(op))) return true;
   }
   return false;
+}
+
+/** About the length of the encoded transaction. It may be less for rare operations. */
+export function bytesOfTxn({ compares, success, failure }: TxnCommand): number {
+  let bytes = bytesOfOps(success) + bytesOfOps(failure);
+  for (const { start } of compares) bytes += FIXED_OP_BYTES + start.length;
+  return bytes;
+}
+
+function bytesOfOps(ops: readonly TxnOp[]): number {
+  let bytes = FIXED_OP_BYTES * ops.length;
+  for (const op of ops) {
+    if (op.type === 'put' || op.type === 'leasePut') bytes += op.value?.length ?? 0;
+    if (op.type === 'txn') bytes += bytesOfTxn(op);
+    else if ('key' in op) bytes += op.key.length;
+    else if ('start' in op) bytes += op.start.length + (op.end?.length ?? 0);
+  }
+  return bytes;
 }
 
 export function writeTxn(writer: ByteWriter, txn: TxnCommand): void {

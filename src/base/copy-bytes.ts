@@ -1,0 +1,18 @@
+/** The method of Node's buffers, which works on any `Uint8Array`. */
+interface NativeCopy {
+  copy(this: Uint8Array, target: Uint8Array, at: number): number;
+}
+
+const native = (globalThis as { readonly Buffer?: { readonly prototype: NativeCopy } }).Buffer
+  ?.prototype;
+/** For fewer bytes `set` is faster than a native call. */
+const MIN_NATIVE = 512;
+
+/**
+ * Does the same as `target.set(source, at)`. If either array is part of a `SharedArrayBuffer`, V8
+ * may copy byte by byte, which takes many times as long.
+ */
+export function copyBytes(source: Uint8Array, target: Uint8Array, at: number): void {
+  if (source.length < MIN_NATIVE || native === undefined) target.set(source, at);
+  else native.copy.call(source, target, at);
+}

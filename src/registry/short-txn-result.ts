@@ -1,0 +1,24 @@
+/** Shortens the results of transactions that come through etcd's API. */
+import type { TxnBranchResult, TxnCommand, TxnOpResult } from './language/types.ts';
+
+export const SHORT_TXN_LEVEL = 4;
+
+const BARE_PUT: TxnOpResult = { type: 'put', view: { record: undefined, lock: undefined } };
+
+/**
+ * Leaves out the record of each put by lease id. Only etcd's API sends those, and its responses do
+ * not contain them. Otherwise each value would be copied into the result, and sent back to the
+ * follower that has forwarded it. `result` must be the one that `txn` has just produced.
+ */
+export function shortTxnResult<Result extends TxnBranchResult>(
+  txn: TxnCommand,
+  result: Result,
+): Result {
+  const ops = result.succeeded ? txn.success : txn.failure;
+  const results = result.results.map((one, i) => {
+    const op = ops[i]!;
+    if (op.type === 'leasePut' && !op.isSession) return BARE_PUT;
+    return op.type === 'txn' && one.type === 'txn' ? shortTxnResult(op, one) : one;
+  });
+  return { ...result, results };
+}
