@@ -81,7 +81,6 @@ test('[CONF-12] a node shows the new certificate where it connects itself', asyn
   const shown: (string | undefined)[] = [];
   for (const next of [first, second]) {
     tls.renew(next, { id: 'a', address });
-    assert.equal(tls.expiresAt, new RenewableTls({ ...next, ca }).expiresAt);
     const accepted = once(server, 'secureConnection') as Promise<[TLSSocket]>;
     const socket = dial(address, tls, () => undefined);
     const [other] = await accepted;
@@ -90,6 +89,15 @@ test('[CONF-12] a node shows the new certificate where it connects itself', asyn
   }
   server.close();
   assert.deepEqual(shown, [serialOf(first), serialOf(second)]);
+});
+
+test('[CONF-18] after a renewal the end is that of the new certificate', () => {
+  const endOf = ({ cert }: CertificateTexts): number =>
+    Date.parse(new X509Certificate(cert).validTo);
+  const tls = new RenewableTls(pair('ended'));
+  assert.equal(tls.expiresAt, endOf(pair('ended')));
+  tls.renew(first, { id: 'a', address: '127.0.0.1:7400' });
+  assert.equal(tls.expiresAt, endOf(first));
 });
 
 test('[CONF-13] a certificate that others would refuse is not taken, and the old one stays', () => {
