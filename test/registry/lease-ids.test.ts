@@ -120,7 +120,7 @@ test('[SM-160] a missing lease refuses a transaction only if its branch needs it
   assert.equal(resultOf(run(rig, [lost], [no], [plain]), 'txn').succeeded, false);
 });
 
-test('[SM-769] from level 4 on the result of a put by lease id has no record, unless it is kept', () => {
+test('[SM-769] from level 4 on a put by lease id returns no record, unless it is kept', () => {
   const success = [put('k', { text: 'v', lease: NO_LEASE })];
   const inner = { type: 'txn', compares: [], success, failure: [] } as const;
   const textAt = (level: number, sequence: number): string | undefined => {

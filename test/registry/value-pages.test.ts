@@ -40,7 +40,7 @@ function named(prefix: string, length: number): string[] {
   return Array.from({ length }, (_, i) => `${prefix}${i}`);
 }
 
-test('[REG-27] values of a few kB stay the same when they move, in history and after a restore', () => {
+test('[REG-27] values in pages stay the same when they move, in history and after restores', () => {
   let rig = new Rig({ historyRevisions: 40 });
   const expected = new Map<string, string>();
   let earlier = { revision: 0, values: new Map(expected) };
