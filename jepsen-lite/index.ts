@@ -9,7 +9,7 @@
  */
 export { testLogStoreUnderFaults, type LogStoreUnderFaultsOptions } from './user/test-log-store.ts';
 export { simulate, type SimulateClusterOptions, type SimulateOptions } from './user/simulate.ts';
-export type { ClusterClient, ClusterTest } from './user/cluster-test.ts';
+export type { ClusterClient, ClusterCode, ClusterTest } from './user/cluster-test.ts';
 export type { MachineClient } from './user/machine-client.ts';
 export type { MachineCode, MachineTest } from './user/machine-test.ts';
 export type { CheckHistory, Complaint } from './user/machine-workload.ts';
@@ -34,4 +34,5 @@ export type { CheckOptions, Checker, Contradiction, Verdict } from './checkers/v
 export type { Operation, OperationType } from './history/operation.ts';
 export type { LineRule } from './history/format.ts';
 export { parseHistory, readHistory } from './history/read.ts';
+export type { Lack } from './simulation/vacuity.ts';
 export type { RunRecord, Violation } from './simulation/run-record.ts';

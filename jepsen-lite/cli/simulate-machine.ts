@@ -19,11 +19,12 @@ export async function simulateMachine(
     ? simulate({ ...test, ...choice })
     : simulate({ ...test, ...choice });
   const progress = startProgress();
-  const { passed, runs, summary, failure } = await withProgress(progress, () => file, running);
+  const result = await withProgress(progress, () => file, running);
+  const { passed, runs, summary, failure, testedNothing = [] } = result;
   progress.end(`${file} done`);
   if (format === 'json') {
     const { seed, violation, path } = failure ?? {};
-    printJson({ type: 'summary', passed, runs, seed, violation, path });
+    printJson({ type: 'summary', passed, runs, testedNothing, seed, violation, path });
   } else {
     printText(summary);
   }

@@ -4,6 +4,7 @@ import type { AppliedCommand } from '../../src/node/index.ts';
 import type { Explanation } from '../simulation/run-record.ts';
 import { commandText } from './contents.ts';
 import { differenceText } from './differences.ts';
+import { isFromTimer, isMigration } from './guest-replica.ts';
 import { restoreRemedy } from './restore-remedy.ts';
 import type { Cause, Circumstance } from './twins.ts';
 
@@ -11,34 +12,40 @@ const MOST_COMMAND = 200;
 const EXAMPLE =
   'an example, found by repeating the commands on single nodes: ' +
   'other entries can differ for the same reason';
+const NO_EXAMPLE =
+  'other values changed nothing in this run, but nodes can get any; ' +
+  'if the value never reaches the state or a result, name it in the option harmless';
 
-/** @param haveOwnModules whether the replicas shared no variables of modules */
-export function causeText(cause: Cause, haveOwnModules: boolean): Explanation {
+/**
+ * @param haveOwnModules whether the replicas shared no variables of modules
+ * @param machine its name, if it is one beside the registry
+ */
+export function causeText(cause: Cause, haveOwnModules: boolean, machine?: string): Explanation {
   const { circumstance, command, differences, uses } = cause;
-  const what =
-    command === undefined
-      ? 'a restored state is not the one that was saved'
-      : `${entryName(command)}, ${effectOf(circumstance)}`;
   const whose = ownersOf(circumstance);
+  const example = differences.length === 0 ? [NO_EXAMPLE] : command === undefined ? [] : [EXAMPLE];
   return {
-    text: `Cause: ${what}.`,
+    text: `Cause: ${machine === undefined ? '' : `in ${machine}, `}${whatOf(cause)}.`,
     details: [
       ...differences.map((difference) => differenceText(difference, whose)),
-      ...(command === undefined ? [] : [EXAMPLE]),
-      ...(usesMatter(circumstance) ? uses.map((use) => `apply calls ${use}`) : []),
+      ...example,
+      ...uses.map(({ text }) => text),
       remedyOf(cause, haveOwnModules),
     ],
   };
 }
 
-function entryName({ command, context }: AppliedCommand): string {
-  const text = commandText(command);
-  const shown = text.length > MOST_COMMAND ? `${text.slice(0, MOST_COMMAND)}...` : text;
-  return `entry ${context.index}, ${shown}`;
+function whatOf({ circumstance, command }: Cause): string {
+  if (command !== undefined) return `${entryName(command)} ${effectOf(circumstance)}`;
+  if (circumstance.type === 'restore') return 'a restored state is not the one that was saved';
+  return `the state machine ${effectOf(circumstance)}`;
 }
 
-function usesMatter({ type }: Circumstance): boolean {
-  return type === 'clock' || type === 'chance' || type === 'none';
+function entryName({ command, context }: AppliedCommand): string {
+  const text = commandText(command);
+  if (isMigration(context)) return text;
+  const shown = text.length > MOST_COMMAND ? `${text.slice(0, MOST_COMMAND)}...` : text;
+  return `entry ${context.index}, ${shown}${isFromTimer(context) ? ' from a timer' : ''},`;
 }
 
 function effectOf(circumstance: Circumstance): string {
@@ -49,6 +56,10 @@ function effectOf(circumstance: Circumstance): string {
       return "depends on the clock of the node's machine";
     case 'chance':
       return 'depends on random numbers';
+    case 'environment':
+      return "depends on the environment of the node's process";
+    case 'locale':
+      return "depends on the locale or the time zone of the node's process";
     case 'version':
       return (
         'has another effect in the newer code, ' +
@@ -70,6 +81,9 @@ function ownersOf(circumstance: Circumstance): readonly [string, string] {
       return ['with one time', 'with another'];
     case 'chance':
       return ['with some numbers', 'with others'];
+    case 'environment':
+    case 'locale':
+      return ['with one value', 'with another'];
     case 'version':
       return ['by the newer code', 'by the earlier'];
     case 'restore':
@@ -84,23 +98,28 @@ function ownersOf(circumstance: Circumstance): readonly [string, string] {
   }
 }
 
-function remedyOf({ circumstance, differences }: Cause, haveOwnModules: boolean): string {
+function remedyOf(cause: Cause, haveOwnModules: boolean): string {
+  const { circumstance } = cause;
   switch (circumstance.type) {
     case 'none':
       return haveOwnModules
         ? 'apply uses something else than the state, the command and the context, ' +
-            'such as crypto.randomBytes()'
+            'such as a file'
         : 'apply uses a variable outside of the state, which replicas of one process share: ' +
             'move it into the state';
     case 'clock':
-      return 'use context.time, which is the same on all nodes';
+      return 'use context.time, or beside the registry context.date: all nodes have the same';
     case 'chance':
       return 'draw before you propose, and put the number into the command';
+    case 'environment':
+      return 'read the value before you propose, and put it into the command';
+    case 'locale':
+      return "use the UTC methods of dates, and name locale and time zone: ('en', { timeZone })";
     case 'version':
       return `let the new rule begin with: if (context.version >= ${circumstance.earlier + 1})`;
     case 'restore':
       // Without `after`, the process went on: had that made no difference, this was not tried.
-      return restoreRemedy(differences, haveOwnModules && circumstance.after !== undefined);
+      return restoreRemedy(cause, haveOwnModules && circumstance.after !== undefined);
     default:
       return unreachable(circumstance);
   }

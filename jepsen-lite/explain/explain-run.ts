@@ -4,11 +4,11 @@ import type { AppliedCommand } from '../../src/node/index.ts';
 import { faultDetail, faultName, wasCarriedOut } from '../report/fault-text.ts';
 import { secondsText } from '../report/numbers.ts';
 import type { Explanation, Restore, RunRecord, Violation } from '../simulation/run-record.ts';
+import { USUAL } from './ambient/watched-call.ts';
 import { causeText } from './cause-text.ts';
 import { pendingEffectsIn, resultIn, stateIn } from './contents.ts';
 import { differencesOf, differenceText, type Difference } from './differences.ts';
 import { effectsTwice, type HandlerCall } from './effects-twice.ts';
-import { USUAL } from './surroundings.ts';
 import { findCause, type RunReplica } from './twins.ts';
 
 /** Something that two nodes have, though it should be the same. */
@@ -19,6 +19,10 @@ export interface Pair {
 
 /** What is known of the replicas once a run is over. */
 export interface RunEvidence {
+  /** The name of the machine, if it is one beside the registry. */
+  readonly machine?: string;
+  /** See `MachineTest.harmless`. */
+  readonly harmless?: readonly string[] | undefined;
   readonly run: RunReplica;
   readonly haveOwnModules: boolean;
   /** In the order of the log. */
@@ -37,10 +41,10 @@ export interface RunEvidence {
 const MOST_DIFFERENCES = 5;
 const MOST_FAULTS = 3;
 
-/** Returns nothing for a violation that has nothing to do with the state machine. */
+/** Returns nothing for a violation that has nothing to do with the state machines. */
 export async function explainRun(
   record: RunRecord,
-  evidence: RunEvidence,
+  ...machines: readonly RunEvidence[]
 ): Promise<readonly Explanation[]> {
   const { violation, results } = record;
   if (violation === undefined) return [];
@@ -48,8 +52,10 @@ export async function explainRun(
   // A complaint about the history may come from replicas that differ, too.
   const isOfHistory = results.some(({ verdict }) => verdict.type === 'illegal');
   if (!isDifference && !isOfHistory) return [];
+  const { causes, failure, blamed } = await causesOf(record, machines);
+  const differing = machines.find((one) => (one.states ?? one.results) !== undefined);
+  const evidence = blamed ?? differing ?? machines[0]!;
   const seen = await seenDifference(evidence);
-  const { causes, failure } = await causesOf(record, evidence);
   if (!isDifference) {
     const effectOf = (id: string): Promise<unknown> => effectIn(evidence, id);
     return [...seen, ...causes, ...(await effectsTwice(record, evidence.effects ?? [], effectOf))];
@@ -65,12 +71,13 @@ export async function explainRun(
  */
 export async function violationByRepetition(
   record: RunRecord,
-  evidence: RunEvidence,
+  ...machines: readonly RunEvidence[]
 ): Promise<Violation | undefined> {
-  const { causes: explanations } = await causesOf(record, evidence);
+  const { causes: explanations, use } = await causesOf(record, machines);
   if (explanations.length === 0) return undefined;
   const { durationMs: atMs } = record;
-  const message = 'replicas can come to differ, though those of this run did not';
+  const risk = 'replicas can come to differ, though those of this run did not';
+  const message = use === undefined ? risk : `${use}, so ${risk}`;
   return { check: 'state-equal', message, atMs, nodes: [], operations: [], explanations };
 }
 
@@ -114,23 +121,28 @@ interface Causes {
   readonly causes: readonly Explanation[];
   /** Why the commands could not be repeated. */
   readonly failure?: string;
+  readonly blamed?: RunEvidence;
+  /** The use of an ambient input that is the cause. */
+  readonly use?: string | undefined;
 }
 
-async function causesOf(
-  record: RunRecord,
-  { run, commands, earlierVersion, restores, haveOwnModules }: RunEvidence,
-): Promise<Causes> {
-  const restoredAt = restores.map(({ index }) => index);
-  try {
-    const cause = await findCause({ run, commands, earlierVersion, restoredAt });
-    if (cause === undefined) return { causes: [] };
-    const atMs = appliedAtMs(record, cause.command?.context.index);
-    return {
-      causes: [{ ...causeText(cause, haveOwnModules), ...(atMs !== undefined && { atMs }) }],
-    };
-  } catch (error) {
-    return { causes: [], failure: messageOf(error) };
+/** Stops at the first machine that has a cause. */
+async function causesOf(record: RunRecord, machines: readonly RunEvidence[]): Promise<Causes> {
+  let none: Causes = { causes: [] };
+  for (const blamed of machines) {
+    const restoredAt = blamed.restores.map(({ index }) => index);
+    try {
+      const cause = await findCause({ ...blamed, restoredAt });
+      if (cause === undefined) continue;
+      const atMs = appliedAtMs(record, cause.command?.context.index);
+      const text = causeText(cause, blamed.haveOwnModules, blamed.machine);
+      const causes = [{ ...text, ...(atMs !== undefined && { atMs }) }];
+      return { causes, blamed, use: cause.uses[0]?.text };
+    } catch (error) {
+      none = { causes: [], failure: messageOf(error) };
+    }
   }
+  return none;
 }
 
 /** When the first node had applied this entry. */

@@ -4,8 +4,10 @@ import { isBytes, messageOf } from '../../src/base/index.ts';
 import type { AppliedCommand, StateMachine } from '../../src/node/index.ts';
 import { knownVersion } from '../../src/node/runtime/machine-version.ts';
 import { beginSnapshot } from '../../src/node/snapshots/snapshot-cut.ts';
+import { watchImportedNumbers, whilePatched } from './ambient/patches.ts';
+import { WatchedCall, type Phase, type Surroundings, type Use } from './ambient/watched-call.ts';
 import { oneChunk } from './contents.ts';
-import { ControlledProcess, type Surroundings, type Use } from './surroundings.ts';
+import { isMigration } from './guest-replica.ts';
 
 export interface ReplicaOrder {
   /** Undefined for an empty state. */
@@ -32,7 +34,7 @@ export interface ReplicaTrace {
   readonly kept: Uint8Array | undefined;
   readonly lastResult: Uint8Array;
   readonly lastState: Uint8Array;
-  /** What the last command used of the process. */
+  /** The ambient inputs that the machine used, each place once. */
   readonly uses: readonly Use[];
 }
 
@@ -43,62 +45,102 @@ export async function runReplica(
   create: () => StateMachine,
   order: ReplicaOrder,
 ): Promise<ReplicaTrace> {
-  const process = new ControlledProcess(order.surroundings);
-  const end = process.replaceExports();
-  try {
-    return await applyAll(create, order, process);
-  } finally {
-    end();
+  return await whilePatched(() => {
+    watchImportedNumbers();
+    return applyAll(new WatchedMachine(create, order.surroundings), order);
+  });
+}
+
+/** Adds uses by their texts. A place that was once seen to be for logging stays so. */
+export function addUses(known: Map<string, Use>, uses: readonly Use[]): void {
+  for (const { kind, name, text, command, isAside } of uses) {
+    const first = known.get(text) ?? { kind, name, text, command, isAside };
+    known.set(text, { ...first, isAside: first.isAside || isAside });
+  }
+}
+
+/** A state machine whose uses of ambient inputs are noted. */
+class WatchedMachine {
+  readonly uses = new Map<string, Use>();
+  readonly #create: () => StateMachine;
+  readonly #surroundings: Surroundings;
+  #machine: StateMachine | undefined = undefined;
+
+  constructor(create: () => StateMachine, surroundings: Surroundings) {
+    this.#create = create;
+    this.#surroundings = surroundings;
+  }
+
+  /** Begins with a new machine; `next` is the command that follows the snapshot. */
+  async start(snapshot: Uint8Array | undefined, next: AppliedCommand | undefined): Promise<void> {
+    const machine = await this.#during('constructor', async () => this.#create());
+    this.#machine = machine;
+    if (snapshot === undefined) return;
+    const version = next?.context.version ?? knownVersion(machine);
+    await this.#during('restore', () => machine.restore(oneChunk(snapshot), { version }));
+  }
+
+  apply({ command, context }: AppliedCommand, at: number): Uint8Array {
+    const phase = isMigration(context) ? 'migrate' : 'apply';
+    const call = new WatchedCall(phase, this.#surroundings, {
+      index: Math.ceil(context.index),
+      at,
+    });
+    const result = call.run(() => applied(this.#machine!, { command: command.slice(), context }));
+    this.#end(call);
+    return result;
+  }
+
+  snapshot(): Promise<Uint8Array> {
+    return this.#during('snapshot', () => snapshotOf(this.#machine!));
+  }
+
+  async #during<T>(phase: Phase, work: () => Promise<T>): Promise<T> {
+    const call = new WatchedCall(phase, this.#surroundings);
+    try {
+      return await call.run(work);
+    } finally {
+      this.#end(call);
+    }
+  }
+
+  #end(call: WatchedCall): void {
+    call.isListening = false;
+    addUses(this.uses, call.uses);
   }
 }
 
 async function applyAll(
-  create: () => StateMachine,
+  machine: WatchedMachine,
   { snapshot, commands, from = 0, kept: wanted, isRestarted = false }: ReplicaOrder,
-  process: ControlledProcess,
 ): Promise<ReplicaTrace> {
-  let machine = snapshot === undefined ? create() : await restored(create(), snapshot, commands[0]);
+  await machine.start(snapshot, commands[0]);
   const results: string[] = [];
   const states = new Map<number, string>();
   let kept: Uint8Array | undefined;
   let lastResult: Uint8Array = new Uint8Array(0);
-  let lastState = await snapshotOf(machine);
-  let uses: readonly Use[] = [];
+  let lastState = await machine.snapshot();
   states.set(0, hashOf(lastState));
-  for (const [i, { command, context }] of commands.entries()) {
+  for (const [i, command] of commands.entries()) {
     const done = i + 1;
     const isLast = done === commands.length;
-    const work = (): void => {
-      lastResult = applied(machine, { command: command.slice(), context });
-    };
-    if (isLast) uses = process.watch(context.index, work);
-    else process.during(context.index, work);
+    lastResult = machine.apply(command, i);
     results.push(hashOf(lastResult));
     const isDue = (since: number): boolean =>
       done >= since && (done - since) % gapFor(lastState, commands.length - since) === 0;
     const restarts = isRestarted && isDue(0) && !isLast;
     if (!isLast && !restarts && !isDue(from) && done !== wanted) continue;
-    lastState = await snapshotOf(machine);
+    lastState = await machine.snapshot();
     states.set(done, hashOf(lastState));
     if (done === wanted) kept = lastState;
-    if (restarts) machine = await restored(create(), lastState, commands[done]);
+    if (restarts) await machine.start(lastState, commands[done]);
   }
-  return { results, states, kept, lastResult, lastState, uses };
+  return { results, states, kept, lastResult, lastState, uses: [...machine.uses.values()] };
 }
 
 /** After how many commands a state of this size is looked at again. */
 function gapFor({ length }: Uint8Array, commands: number): number {
   return Math.max(1, Math.ceil((length * commands) / MOST_BYTES));
-}
-
-async function restored(
-  machine: StateMachine,
-  snapshot: Uint8Array,
-  next: AppliedCommand | undefined,
-): Promise<StateMachine> {
-  const version = next?.context.version ?? knownVersion(machine);
-  await machine.restore(oneChunk(snapshot), { version });
-  return machine;
 }
 
 /** A refusal is a result, too. */

@@ -4,11 +4,19 @@ import type { Difference } from './differences.ts';
 /** Sums of the same fractions differ by less than this share. */
 const ROUNDING = 1e-9;
 
+interface Symptoms {
+  readonly differences: readonly Difference[];
+  readonly isReordered?: boolean;
+}
+
 /**
  * @param isOfProcess the effect was the same on replicas that restored a snapshot, but kept the
  * variables of their process
  */
-export function restoreRemedy(differences: readonly Difference[], isOfProcess: boolean): string {
+export function restoreRemedy(
+  { differences, isReordered: hasOtherOrder }: Symptoms,
+  isOfProcess: boolean,
+): string {
   if (isOfProcess) {
     return (
       'apply uses a variable outside of the state, which a restarted process does not have: ' +
@@ -21,10 +29,11 @@ export function restoreRemedy(differences: readonly Difference[], isOfProcess: b
       'count in whole numbers, such as cents'
     );
   }
-  if (haveSwapped(differences)) {
+  if (hasOtherOrder === true) {
     return (
       'apply took another entry, since the entries of a Map or an array have another order after ' +
-      'the restore: keep their order in the snapshot, or sort before use'
+      'the restore (unless it follows a cursor beside the state): ' +
+      'keep their order in the snapshot, or sort before use'
     );
   }
   return (
@@ -38,10 +47,29 @@ function isRounded({ one, other }: Difference): boolean {
   return a !== b && Math.abs(a - b) <= ROUNDING * Math.max(Math.abs(a), Math.abs(b));
 }
 
-/** Whether each replica has something that the other lacks, or the same in another order. */
-function haveSwapped(differences: readonly Difference[]): boolean {
-  if (differences.some(({ isOrder }) => isOrder === true)) return true;
-  const isMissing = (side: 'one' | 'other'): boolean =>
-    differences.some((difference) => difference[side] === 'nothing');
-  return isMissing('one') && isMissing('other');
+/** Whether the differences look like those of a command that met entries in another order. */
+export function isReordered(
+  ofResult: readonly Difference[],
+  ofState: readonly Difference[],
+  states: readonly Uint8Array[],
+): boolean {
+  const all = [...ofResult, ...ofState];
+  if (all.some(({ isOrder }) => isOrder === true)) return true;
+  const isMissing = (side: 'one' | 'other'): boolean => all.some((one) => one[side] === 'nothing');
+  if (isMissing('one') && isMissing('other')) return true;
+  // Each replica has changed another of two equal entries, or lists the same ones in its order.
+  if (isPermutation(ofState) || isPermutation(ofResult)) return true;
+  const text = Buffer.concat(states);
+  const isEntry = (value: string): boolean => /^".+"$/.test(value) && text.includes(value);
+  return ofResult.some(({ one, other }) => isEntry(one) && isEntry(other));
+}
+
+/** Whether both replicas have the same words and numbers in the parts that differ. */
+function isPermutation(differences: readonly Difference[]): boolean {
+  const wordsOf = (side: 'one' | 'other'): string =>
+    differences
+      .flatMap((difference) => difference[side].match(/[\p{L}\p{N}.-]+/gu) ?? [])
+      .toSorted()
+      .join();
+  return differences.length > 0 && wordsOf('one') === wordsOf('other');
 }

@@ -44,16 +44,15 @@ export class SeenMachines {
     commands: readonly AppliedCommand[],
     positions: ReadonlyMap<string, number>,
   ): Promise<Pair | undefined> {
-    const last = commands.at(-1)?.context.index ?? 0;
     const stateOf = async (id: string): Promise<Uint8Array> => {
       const machine = this.#machines.get(id)!;
-      const position = positions.get(id) ?? last;
+      const position = positions.get(id)!;
       for (const { command, context } of commands) {
         if (context.index > position) applyAnyway(machine, { command: command.slice(), context });
       }
       return await snapshotOf(machine);
     };
-    if (!this.#machines.has(node)) return undefined;
+    if (!this.#machines.has(node) || !positions.has(node)) return undefined;
     const own = await stateOf(node);
     for (const other of this.#machines.keys()) {
       if (other === node || !positions.has(other)) continue;

@@ -1,12 +1,15 @@
 /**
  * Finds out why replicas differ. Applies the commands of a run to pairs of new replicas that differ
- * in one circumstance each, and looks for the first command with another result or state.
+ * in one circumstance each, and looks for the first command with another result or state. The use
+ * of an ambient input is a cause even if no pair differs, unless it is for logging.
  */
 import type { AppliedCommand } from '../../src/node/index.ts';
+import type { Kind } from './ambient/sources.ts';
+import { USUAL, type Surroundings, type Use } from './ambient/watched-call.ts';
 import { resultIn, stateIn } from './contents.ts';
 import { differencesOf, type Difference } from './differences.ts';
-import type { ReplicaOrder, ReplicaTrace } from './replica.ts';
-import { USUAL, type Use } from './surroundings.ts';
+import { addUses, type ReplicaOrder, type ReplicaTrace } from './replica.ts';
+import { isReordered } from './restore-remedy.ts';
 
 /** Makes one replica; `isEarlier`: with the earlier version of the code. */
 export type RunReplica = (order: ReplicaOrder, isEarlier?: boolean) => Promise<ReplicaTrace>;
@@ -18,23 +21,28 @@ export interface TwinOptions {
   readonly earlierVersion?: number | undefined;
   /** Log indexes of snapshots that nodes restored in the run; the last one is tried. */
   readonly restoredAt: readonly number[];
+  /** See `MachineTest.harmless`. */
+  readonly harmless?: readonly string[] | undefined;
 }
 
 export type Circumstance =
   /** Nothing is different. */
   | { readonly type: 'none' }
-  | { readonly type: 'clock' }
-  | { readonly type: 'chance' }
+  /** An ambient input is different. */
+  | { readonly type: Kind }
   | { readonly type: 'version'; readonly earlier: number }
   /** The second replica restored the snapshot after this command; absent: one before each. */
   | { readonly type: 'restore'; readonly after?: number };
 
 export interface Cause {
   readonly circumstance: Circumstance;
-  /** Undefined if the restored state differs before any command. */
+  /** Undefined if the cause lies outside of commands. */
   readonly command: AppliedCommand | undefined;
+  /** Empty if an ambient input was used, but the values that were tried changed nothing. */
   readonly differences: readonly Difference[];
-  /** What the command used of its process. */
+  /** Whether the replicas seem to have met the same entries in another order. */
+  readonly isReordered?: boolean;
+  /** The ambient inputs that may be to blame. */
   readonly uses: readonly Use[];
 }
 
@@ -47,6 +55,14 @@ interface Pair {
 }
 
 const MOST_DIFFERENCES = 5;
+const MOST_USES = 3;
+/** What is tried in place of the usual values. The extremes cross every deadline and threshold. */
+const OTHER_VALUES: Readonly<Record<Kind, readonly Partial<Surroundings>[]>> = {
+  clock: [{ clock: 'other' }, { clock: 'past' }, { clock: 'future' }],
+  chance: [{ chance: 'other' }, { chance: 'lowest' }, { chance: 'highest' }],
+  environment: [{ isElsewhere: true }],
+  locale: [{ isElsewhere: true }],
+};
 
 /** Returns the first circumstance that makes replicas differ. */
 export async function findCause(options: TwinOptions): Promise<Cause | undefined> {
@@ -56,6 +72,7 @@ export async function findCause(options: TwinOptions): Promise<Cause | undefined
 class Twins {
   readonly #options: TwinOptions;
   readonly #commands: readonly AppliedCommand[];
+  readonly #uses = new Map<string, Use>();
 
   constructor(options: TwinOptions) {
     this.#options = options;
@@ -65,33 +82,62 @@ class Twins {
   async run(): Promise<Cause | undefined> {
     const restart = this.#restart();
     const plain = await this.#plain({ commands: this.#commands, kept: restart });
+    const [first] = this.#breaches;
+    const kinds = new Set([...this.#uses.values()].map(({ kind }) => kind));
     const pairs = [
-      ...(await this.#ofProcess(plain)),
+      // Not every input can be replaced, so one that is used also explains a pair of equals.
+      ...(first === undefined ? [this.#pair({ type: 'none' }, USUAL)] : this.#ambient(first.kind)),
+      ...[...kinds].filter((kind) => kind !== first?.kind).flatMap((kind) => this.#ambient(kind)),
       ...this.#versions(),
       this.#pair({ type: 'restore' }, USUAL, true),
       ...(plain.kept === undefined ? [] : [this.#restoredAfter(restart, plain.kept)]),
     ];
     for (const pair of pairs) {
       const cause = await this.#causeOf(plain, pair);
-      if (cause !== undefined) return cause;
+      if (cause === undefined) continue;
+      const [breach] = this.#breaches;
+      const isExplained = breach === undefined || breach.kind === pair.circumstance.type;
+      return isExplained ? cause : this.#causeByUse();
     }
-    return undefined;
+    return this.#causeByUse();
   }
 
-  /** Most machines pass with clock and chance changed at once, so no pair is needed. */
-  async #ofProcess(plain: ReplicaTrace): Promise<readonly Pair[]> {
-    const commands = this.#commands;
-    const changed = await this.#options.run({ commands, surroundings: { clock: 1, chance: 1 } });
-    if (firstDifference(plain, changed, 0) === undefined) return [];
-    return [
-      this.#pair({ type: 'none' }, USUAL),
-      this.#pair({ type: 'clock' }, { ...USUAL, clock: 1 }),
-      this.#pair({ type: 'chance' }, { ...USUAL, chance: 1 }),
-    ];
+  /** The uses that count whatever they returned. */
+  get #breaches(): readonly Use[] {
+    const { harmless = [] } = this.#options;
+    const uses = [...this.#uses.values()];
+    return uses.filter(({ name, isAside }) => !isAside && !harmless.includes(name));
+  }
+
+  #causeByUse(): Cause | undefined {
+    const [first] = this.#breaches;
+    if (first === undefined) return undefined;
+    const circumstance = { type: first.kind };
+    const command = this.#commands[first.command ?? -1];
+    return { circumstance, command, differences: [], uses: this.#usesFor(circumstance) };
+  }
+
+  #usesFor({ type }: Circumstance): readonly Use[] {
+    const uses = new Set([...this.#breaches, ...this.#uses.values()]);
+    return [...uses].filter(({ kind }) => type === kind || type === 'none').slice(0, MOST_USES);
+  }
+
+  #ambient(type: Kind): readonly Pair[] {
+    return OTHER_VALUES[type].map((other) => this.#pair({ type }, { ...USUAL, ...other }));
+  }
+
+  /** Runs a replica of the newer code, whose commands begin after `begin` others. */
+  async #run(order: ReplicaOrder, begin = 0): Promise<ReplicaTrace> {
+    const trace = await this.#options.run(order);
+    const placed = trace.uses.map((use) => {
+      return use.command === undefined ? use : { ...use, command: begin + use.command };
+    });
+    addUses(this.#uses, placed);
+    return trace;
   }
 
   #plain(order: Omit<ReplicaOrder, 'surroundings'>): Promise<ReplicaTrace> {
-    return this.#options.run({ ...order, surroundings: USUAL });
+    return this.#run({ ...order, surroundings: USUAL });
   }
 
   #pair(
@@ -103,7 +149,7 @@ class Twins {
       circumstance,
       begin: 0,
       end: this.#commands.length,
-      second: (order) => this.#options.run({ ...order, surroundings, isRestarted }),
+      second: (order) => this.#run({ ...order, surroundings, isRestarted }),
     };
   }
 
@@ -134,7 +180,7 @@ class Twins {
       circumstance: { type: 'restore', after },
       begin,
       end: this.#commands.length,
-      second: (order) => this.#options.run({ ...order, snapshot, surroundings: USUAL }),
+      second: (order) => this.#run({ ...order, snapshot, surroundings: USUAL }, begin),
     };
   }
 
@@ -174,14 +220,16 @@ class Twins {
     const states = await Promise.all(
       [one, other].map(async ({ lastState: bytes }) => ({ bytes, value: await stateIn(bytes) })),
     );
-    const differences: Difference[] = [];
-    for (const found of [
-      ...(command === undefined ? [] : differencesOf('result', results[0]!, results[1]!)),
-      ...differencesOf('state', states[0]!, states[1]!),
-    ]) {
-      if (differences.push(found) === MOST_DIFFERENCES) break;
-    }
-    return { circumstance, command, differences, uses: other.uses };
+    const ofResult =
+      command === undefined ? [] : [...differencesOf('result', results[0]!, results[1]!)];
+    const ofState = [...differencesOf('state', states[0]!, states[1]!)];
+    return {
+      circumstance,
+      command,
+      differences: [...ofResult, ...ofState].slice(0, MOST_DIFFERENCES),
+      isReordered: isReordered(ofResult, ofState, [one.lastState, other.lastState]),
+      uses: this.#usesFor(circumstance),
+    };
   }
 }
 

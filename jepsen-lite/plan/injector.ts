@@ -1,5 +1,6 @@
 /** Carries out faults on the processes of a plan. */
 import { unreachable } from '../../src/base/index.ts';
+import type { Evidence } from '../faults/evidence.ts';
 import type { CrashFault, Fault } from '../faults/fault.ts';
 import type { DiskTroubles } from '../real/disk-troubles.ts';
 import type { Injector, Later } from '../real/fault-schedule.ts';
@@ -21,12 +22,16 @@ export interface PlanInjectorParts {
 
 export class PlanInjector implements Injector {
   readonly sometimes: Sometimes = new Sometimes();
-  /** Nodes whose disks have misbehaved: such a program may end. */
-  readonly troubled: Set<string> = new Set();
+  readonly #diskFaults: { readonly id: string; readonly evidence: Evidence | undefined }[] = [];
   readonly #parts: PlanInjectorParts;
 
   constructor(parts: PlanInjectorParts) {
     this.#parts = parts;
+  }
+
+  /** Whether a disk fault has acted on this node: such a program may end. */
+  wasTroubled(node: string): boolean {
+    return this.#diskFaults.some(({ id, evidence }) => id === node && evidence?.hasActed === true);
   }
 
   inject(fault: Fault, later: Later): OperatorEffect | Promise<OperatorEffect> {
@@ -40,22 +45,14 @@ export class PlanInjector implements Injector {
       case 'pause':
         if (!programs.isRunning(fault.node)) return nothing(`${fault.node} is down`);
         programs.pause(fault.node);
-        this.sometimes.met('processPaused');
         return { targets: [fault.node], undo: () => programs.endPause(fault.node) };
       case 'partition':
         if (!HAS_PROC) return nothing(NEEDS_LINUX);
-        this.sometimes.met('messageCut');
         return network.part(fault.links, fault.flapMs, later);
-      case 'slowLink': {
-        if (!HAS_PROC) return nothing(NEEDS_LINUX);
-        const { from, to, delayMs, bytesPerMs } = fault;
-        network.slow(from, to, delayMs, bytesPerMs);
-        return { targets: [from, to], undo: () => network.slow(from, to, 0) };
-      }
+      case 'slowLink':
+        return HAS_PROC ? network.beginSlowLink(fault) : nothing(NEEDS_LINUX);
       case 'weather':
-        if (!HAS_PROC) return nothing(NEEDS_LINUX);
-        network.setWeather(fault);
-        return { targets: programs.ids, undo: () => network.setWeather(undefined) };
+        return HAS_PROC ? network.beginWeather(fault, programs.ids) : nothing(NEEDS_LINUX);
       case 'clientCut':
         return this.#cutClient(fault.client, fault.how);
       case 'disk':
@@ -106,23 +103,17 @@ export class PlanInjector implements Injector {
   #cutClient(number: number, how: 'reset' | 'frame' | 'corrupt' | 'silence'): OperatorEffect {
     const client = this.#parts.clients.callers[number]?.proxies;
     if (client === undefined) return nothing(`there is no client ${number}`);
-    this.sometimes.met('clientCut');
-    const targets = [`client-${number}`];
-    if (how !== 'silence') {
-      client.cut(how);
-      return { targets };
-    }
-    client.silence();
-    return { targets, undo: () => client.endSilence() };
+    return { targets: [`client-${number}`], ...client.cut(how) };
   }
 
   #troubleDisk(id: string, how: Parameters<DiskTroubles['begin']>[1]): OperatorEffect {
     const { programs, troubles, now } = this.#parts;
     if (!programs.isRunning(id)) return nothing(`${id} is down`);
     if (troubles.whyNot === undefined && !this.#hasShim(id)) return nothing(NO_SHIM);
-    this.troubled.add(id);
     const observer = { timeline: () => programs.timeline(id), sometimes: this.sometimes };
-    return troubles.begin(id, how, observer, now);
+    const effect = troubles.begin(id, how, observer, now);
+    this.#diskFaults.push({ id, evidence: effect.evidence });
+    return effect;
   }
 
   /** Whether the program loaded the library that intercepts its access to files. */

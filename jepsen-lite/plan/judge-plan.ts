@@ -2,8 +2,9 @@
 import { basename } from 'node:path';
 import { checkers } from '../checkers/index.ts';
 import type { Checker } from '../checkers/verdict.ts';
+import { withFaultCounts } from '../report/coverage.ts';
 import { RUN_RECORD_VERSION } from '../simulation/run-record.ts';
-import type { CheckResult, RunRecord, Violation } from '../simulation/run-record.ts';
+import type { CheckResult, Explanation, RunRecord, Violation } from '../simulation/run-record.ts';
 import type { Sometimes } from '../simulation/sometimes.ts';
 import type { Violations } from '../simulation/violations.ts';
 import { checkerOf } from '../user/machine-workload.ts';
@@ -20,6 +21,8 @@ export interface PlanFacts extends Pick<
   'phases' | 'faults' | 'history' | 'nodes' | 'durationMs' | 'wallMs'
 > {
   readonly sometimes: Sometimes;
+  /** What programs printed before they ended by themselves, or failed to serve. */
+  readonly outputs: readonly Explanation[];
   /** Why disks could not misbehave, if that is so. */
   readonly noDisks: string | undefined;
 }
@@ -30,14 +33,17 @@ export function judgePlan(
   facts: PlanFacts,
   violations: Violations,
 ): RunRecord {
-  const { sometimes, noDisks, ...happened } = facts;
+  const { sometimes, noDisks, outputs, ...happened } = facts;
   const { seed, clients, faultsMs, everyMs, faults, file, replay } = options;
   const checker = checkerFor(plan);
   const { results, broken } = judge({ checkers: [checker] }, facts.history);
   // What clients saw says more than how the run ended.
-  const violation = broken === undefined ? violations.first : violationOf(broken, facts);
+  const found = broken === undefined ? violations.first : violationOf(broken, facts);
+  const violation = found && withExplanations(found, outputs);
   const ids = facts.nodes.map(({ node }) => node);
-  const met = Object.entries(sometimes.counts()).filter(([, count]) => count > 0);
+  const met = Object.entries(withFaultCounts(sometimes.counts(), facts.faults)).filter(
+    ([, count]) => count > 0,
+  );
   return {
     version: RUN_RECORD_VERSION,
     harness: 'real',
@@ -60,6 +66,12 @@ const NOT_TESTED: readonly string[] = [
   'power loss: a killed process loses nothing that the system caches',
   'clocks that run wrong',
 ];
+
+/** Adds explanations to those that the violation has. */
+export function withExplanations(violation: Violation, more: readonly Explanation[]): Violation {
+  if (more.length === 0) return violation;
+  return { ...violation, explanations: [...(violation.explanations ?? []), ...more] };
+}
 
 function violationOf(
   { checker, message, operations }: BrokenPromise,

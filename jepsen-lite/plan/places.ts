@@ -24,3 +24,8 @@ export function nodesOf(places: readonly Place[], network: PlanNetwork): readonl
   const nodes = places.map((place) => ({ ...place, ...network.addresses(place.id) }));
   return nodes.map((node) => ({ ...node, nodes }));
 }
+
+/** The file with all that the node printed. It lies beside the node's data. */
+export function logOf({ data }: Place): string {
+  return `${data}.log`;
+}

@@ -5,8 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Guard } from '../real/guard.ts';
 import { KeptProcess } from '../real/kept-process.ts';
 import { Timeline } from '../simulation/timeline.ts';
+import { logOf } from './places.ts';
 import type { Plan, PlanNode } from './plan.ts';
 import { descendantsOf, processesWith } from './processes.ts';
+import { ProgramLog } from './program-log.ts';
 import { youngerListener } from './sockets.ts';
 
 /** A program that ended by itself is started again after this time. */
@@ -14,8 +16,6 @@ const RESTART_MS = 800;
 /** How long a program in the background may take until it listens. */
 const HIDDEN_MS = 500;
 const POLL_MS = 20;
-/** Lines of output that are kept for each node. */
-const KEPT_LINES = 200;
 
 export interface ProgramsParts {
   readonly plan: Plan;
@@ -26,14 +26,16 @@ export interface ProgramsParts {
   /** Further environment variables, asked for at each start. */
   readonly environmentOf: (id: string) => Readonly<Record<string, string>>;
   readonly now: () => number;
-  /** Called when a program has ended by itself. */
-  readonly onDeath: (id: string, code: number | null) => void;
+  /** Nothing starts once it is true, since a start would change the data that are kept. */
+  readonly isOver?: () => boolean;
+  /** Called when a program has ended by itself; `how` is `exit code 1` or `signal SIGSEGV`. */
+  readonly onDeath: (id: string, how: string) => void;
 }
 
 interface Program {
   readonly node: PlanNode;
   readonly timeline: Timeline;
-  readonly said: string[];
+  readonly log: ProgramLog;
   process: KeptProcess | undefined;
   isPaused: boolean;
   /** It ended as if all were well, so it may go on in the background. */
@@ -51,7 +53,8 @@ export class Programs {
       parts.nodes.map((node) => {
         const timeline = new Timeline(node.id);
         const fresh = { process: undefined, isPaused: false, mayHide: false };
-        return [node.id, { node, timeline, said: [], ...fresh }];
+        const log = new ProgramLog(logOf(node), parts.now);
+        return [node.id, { node, timeline, log, ...fresh }];
       }),
     );
   }
@@ -73,17 +76,22 @@ export class Programs {
     return this.#program(id).process?.pid;
   }
 
-  /** Tells the last lines that a node printed. */
+  /** The output around a node's last error. */
+  excerpt(id: string): readonly string[] {
+    return this.#program(id).log.excerpt;
+  }
+
+  /** The last error that a node printed, or else its last lines. */
   lastWords(id: string): string {
-    const said = this.#program(id).said.slice(-3).join(' | ');
+    const said = this.#program(id).log.lastWords;
     return said === '' ? `${id} printed nothing` : `${id} printed last: ${said}`;
   }
 
   start(id: string): void {
     const program = this.#program(id);
-    if (this.#isOver || program.process !== undefined) return;
+    if (this.#isOver || this.#parts.isOver?.() === true || program.process !== undefined) return;
     const { plan, cwd, guard, environmentOf, now, onDeath } = this.#parts;
-    const { node, said, timeline } = program;
+    const { node, log, timeline } = program;
     const line = typeof plan.start === 'string' ? plan.start : plan.start(node);
     const env = { ...process.env, ...variablesOf(node), ...environmentOf(id) };
     const options: SpawnOptions = { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] };
@@ -91,13 +99,11 @@ export class Programs {
       typeof line === 'string'
         ? spawn(line, { ...options, shell: true })
         : spawn(line[0] ?? '', line.slice(1), options);
-    const started = new KeptProcess(child, {
+    log.started();
+    const started: KeptProcess = new KeptProcess(child, {
       guard,
       leadsGroup: true,
-      onLine: (text) => {
-        said.push(text);
-        if (said.length > KEPT_LINES) said.shift();
-      },
+      onLine: (text) => log.printed(text),
       onExit: (code) => {
         // Killed, or held by `kill` until it has ended.
         if (program.process !== started) return;
@@ -105,7 +111,9 @@ export class Programs {
         program.mayHide ||= code === 0;
         timeline.life(now(), 'down');
         if (this.#isOver) return;
-        onDeath(id, code);
+        const how = code === null ? `signal ${started.signal}` : `exit code ${code}`;
+        log.note(`ended by itself (${how})`);
+        onDeath(id, how);
         setTimeout(() => this.start(id), RESTART_MS).unref();
       },
     });
@@ -120,6 +128,7 @@ export class Programs {
     if (killed === undefined) return;
     program.process = undefined;
     program.timeline.life(this.#parts.now(), 'down');
+    program.log.note(this.#isOver ? 'killed, since the run is over' : 'killed');
     signalAll(killed, 'SIGKILL');
     await killed.exited;
   }
@@ -128,6 +137,7 @@ export class Programs {
     const program = this.#program(id);
     program.isPaused = true;
     program.timeline.life(this.#parts.now(), 'paused');
+    program.log.note('paused');
     signalAll(program.process, 'SIGSTOP');
   }
 
@@ -136,6 +146,7 @@ export class Programs {
     if (!program.isPaused) return;
     program.isPaused = false;
     program.timeline.life(this.#parts.now(), 'up');
+    program.log.note('resumed');
     signalAll(program.process, 'SIGCONT');
   }
 
@@ -156,6 +167,7 @@ export class Programs {
     this.#isOver = true;
     await Promise.all(this.ids.map((id) => this.kill(id)));
     await Promise.all([...this.#programs.values()].map((program) => this.#endHidden(program)));
+    for (const { log } of this.#programs.values()) log.close();
   }
 
   /** Ends what went to the background, where no signal to the group reaches it. */

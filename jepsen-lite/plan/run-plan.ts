@@ -10,16 +10,17 @@ import { FaultSchedule } from '../real/fault-schedule.ts';
 import { Guard } from '../real/guard.ts';
 import { Recorder } from '../real/recorder.ts';
 import { Dice, randomFor } from '../simulation/random.ts';
-import type { Phase, RunRecord } from '../simulation/run-record.ts';
+import type { Explanation, Phase, RunRecord } from '../simulation/run-record.ts';
 import { Violations } from '../simulation/violations.ts';
-import { counted } from '../report/numbers.ts';
+import { counted, secondsText } from '../report/numbers.ts';
 import { wasCarriedOut } from '../report/fault-text.ts';
 import { reasonOf } from './caller.ts';
 import { callsOf, type Calls } from './calls.ts';
 import { Clients } from './clients.ts';
 import { drawPlanFaults, type PlanGroup } from './draw.ts';
 import { PlanInjector } from './injector.ts';
-import { judgePlan } from './judge-plan.ts';
+import { judgePlan, withExplanations } from './judge-plan.ts';
+import { keepFiles } from './kept-files.ts';
 import { PlanNetwork } from './network.ts';
 import { findPlaces, nodesOf } from './places.ts';
 import type { Plan, PlanNode } from './plan.ts';
@@ -40,6 +41,8 @@ export interface PlanOptions {
   readonly faults: readonly PlanGroup[];
   /** How long the program may take until it serves, at first and after everything was healed. */
   readonly readyMs: number;
+  /** Where logs and data are kept after a violation; by default with temporary files. */
+  readonly save?: string | undefined;
   /** The command that repeats the run. */
   readonly replay: string;
   readonly onProgress: (line: string) => void;
@@ -47,11 +50,17 @@ export interface PlanOptions {
   readonly signal: AbortSignal;
 }
 
+export interface PlanResult {
+  readonly record: RunRecord;
+  /** The directory with the logs and the data of the nodes, after a violation. */
+  readonly kept?: string | undefined;
+}
+
 /**
  * Runs a plan once.
  * @throws HoldfastError `invalid-argument` if the program does not start, or serves no client
  */
-export async function runPlan(plan: Plan, options: PlanOptions): Promise<RunRecord> {
+export async function runPlan(plan: Plan, options: PlanOptions): Promise<PlanResult> {
   const directory = await realpath(await mkdtemp(join(tmpdir(), 'jepsen-lite-')));
   const guard = Guard.start(directory);
   try {
@@ -60,7 +69,11 @@ export async function runPlan(plan: Plan, options: PlanOptions): Promise<RunReco
     const network = await PlanNetwork.open(places, random, (id) => run.pid(id));
     const nodes = nodesOf(places, network);
     const run = new PlanRun(plan, options, { directory, guard, network, nodes });
-    return await run.run();
+    const record = await run.run();
+    if (record.violation === undefined) return { record };
+    const { path: kept, explanation } = await keepFiles(places, options.save);
+    const violation = withExplanations(record.violation, [explanation]);
+    return { record: { ...record, violation }, kept };
   } finally {
     await rm(directory, { recursive: true, force: true, maxRetries: 3 });
     await guard.close();
@@ -89,6 +102,8 @@ class PlanRun {
   readonly #injector: PlanInjector;
   readonly #schedule: FaultSchedule;
   readonly #phases: Phase[] = [];
+  /** By node, its output when it first ended by itself, or failed to serve. */
+  readonly #outputs = new Map<string, Explanation>();
   /** Why a program ended before any fault. */
   #broken: string | undefined = undefined;
 
@@ -105,7 +120,8 @@ class PlanRun {
       ...shared,
       environmentOf: (id) => this.#troubles.environmentOf(id),
       now,
-      onDeath: (id, code) => this.#died(id, code),
+      isOver: this.#isOver,
+      onDeath: (id, how) => this.#died(id, how),
     });
     this.#clients = new Clients({
       ...shared,
@@ -158,14 +174,16 @@ class PlanRun {
     } finally {
       await this.#stop();
     }
+    const durationMs = this.#recorder.now();
     const facts = {
       phases: this.#phases,
-      faults: this.#schedule.records().toSorted((a, b) => a.fromMs - b.fromMs),
+      faults: this.#schedule.records(durationMs).toSorted((a, b) => a.fromMs - b.fromMs),
       history: this.#recorder.history(),
       nodes: this.#programs.ids.map((id) => this.#programs.timeline(id).toRecord()),
       sometimes: this.#injector.sometimes,
       noDisks: this.#troubles.whyNot,
-      durationMs: this.#recorder.now(),
+      outputs: [...this.#outputs.values()],
+      durationMs,
       wallMs: performance.now() - begunAt,
     };
     return judgePlan(this.#plan, this.#options, facts, this.#violations);
@@ -212,14 +230,23 @@ class PlanRun {
     if (this.#broken !== undefined) throw wrong(this.#broken);
   }
 
-  #died(id: string, code: number | null): void {
-    const text = `${id} ended by itself (exit code ${code}); ${this.#programs.lastWords(id)}`;
+  #died(id: string, how: string): void {
+    const text = `${id} ended by itself (${how}); ${this.#programs.lastWords(id)}`;
     if (this.#phases.length === 0) {
-      const hint = code === 0 ? '; it has to stay in the foreground' : '';
+      const hint = how === 'exit code 0' ? '; it has to stay in the foreground' : '';
       this.#broken ??= `start: ${text}${hint}`;
       return;
     }
-    if (!this.#injector.troubled.has(id)) this.#violations.report('node-died', text, [id]);
+    if (this.#injector.wasTroubled(id)) return;
+    this.#keepOutput(id, `${id} ended by itself (${how}) at ${secondsText(this.#recorder.now())}`);
+    this.#violations.report('node-died', text, [id]);
+  }
+
+  #keepOutput(id: string, event: string): void {
+    if (this.#outputs.has(id)) return;
+    const details = this.#programs.excerpt(id);
+    const text = `${event}. ${details.length === 0 ? 'It printed nothing.' : 'It printed:'}`;
+    this.#outputs.set(id, { text, details });
   }
 
   async #cause(): Promise<void> {
@@ -251,6 +278,7 @@ class PlanRun {
       } catch (error) {
         const text = `healed ${this.#options.readyMs / 1_000} s ago, ${node} serves no client`;
         const message = `${text}: ${reasonOf(error)}; ${this.#programs.lastWords(node)}`;
+        this.#keepOutput(node, `${node} serves no client`);
         this.#violations.report('liveness', message, [node]);
       }
     }
@@ -258,6 +286,7 @@ class PlanRun {
 
   async #stop(): Promise<void> {
     await this.#schedule.end();
+    this.#schedule.healed();
     this.#injector.heal();
     await this.#clients.close();
     await this.#programs.stop();

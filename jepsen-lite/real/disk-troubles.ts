@@ -5,6 +5,7 @@
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { rising } from '../faults/evidence.ts';
 import type { DiskFault } from '../faults/fault.ts';
 import type { NodeDisk } from '../simulation/run-record.ts';
 import type { DiskShim, Trouble } from './disk-shim/shim.ts';
@@ -17,6 +18,7 @@ const PENDING_MS = 300;
 const POLL_MS = 2;
 /** Messages with which a node may end because of its disk, also at its start. */
 const DISK_TROUBLE = /\b(disk-failed|disk-full|data-directory)\b/;
+const NO_ACCESS = 'it hit no write or sync that went through the C library';
 const STATES: Readonly<Record<DiskFault['how']['type'], NodeDisk>> = {
   slow: 'slow',
   stuck: 'stuck',
@@ -75,7 +77,7 @@ export class DiskTroubles {
     now: () => number,
   ): OperatorEffect {
     if (typeof this.#shim === 'string') return nothing(this.#shim);
-    const before = troubleHits(this.#file(id));
+    const evidence = rising(NO_ACCESS, () => troubleHits(this.#file(id)));
     this.#set(id, how);
     observer.timeline(id).disk(now(), STATES[how.type]);
     const undo = (): void => {
@@ -83,10 +85,9 @@ export class DiskTroubles {
       if (this.#disk(id).trouble !== how) return;
       this.heal(id);
       observer.timeline(id).disk(now(), 'ok');
-      const hits = troubleHits(this.#file(id)) - before;
-      if (hits > 0 && how.type === 'error') observer.sometimes.met('writeFailed');
+      if (evidence.hasActed && how.type === 'error') observer.sometimes.met('writeFailed');
     };
-    return { targets: [id], undo };
+    return { targets: [id], undo, evidence };
   }
 
   /** Returns whether the disk was misbehaving. */

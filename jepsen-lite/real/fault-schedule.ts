@@ -1,4 +1,5 @@
 /** Begins the faults of a round on real processes, each at its time, and undoes them. */
+import { seenEffect } from '../faults/evidence.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { InjectedFault } from '../simulation/run-record.ts';
 import type { OperatorEffect } from './operator-effect.ts';
@@ -53,13 +54,17 @@ export class FaultSchedule {
 
   /** Undoes all faults that are still in effect. */
   healed(): void {
-    for (const entry of this.#entries) entry.toMs = Math.min(entry.toMs, this.#parts.now());
+    for (const entry of this.#entries) {
+      entry.toMs = Math.min(entry.toMs, this.#parts.now());
+      entry.effect.evidence?.end();
+    }
   }
 
-  records(): InjectedFault[] {
+  /** A fault that is still in effect lasts until `endMs`. */
+  records(endMs: number = this.#parts.now()): InjectedFault[] {
     return this.#entries.map(({ fault: drawn, effect, fromMs, toMs }) => {
-      const { targets, note, fault = drawn } = effect;
-      return { fault, targets, fromMs, toMs, ...(note !== undefined && { note }) };
+      const { fault = drawn } = effect;
+      return { fault, ...seenEffect(effect), fromMs, toMs: Math.min(toMs, endMs) };
     });
   }
 
@@ -90,6 +95,7 @@ export class FaultSchedule {
     if (undo === undefined) return;
     this.#later(fault.forMs, () => {
       entry.toMs = now();
+      effect.evidence?.end();
       undo();
     });
   }

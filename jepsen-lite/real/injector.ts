@@ -59,17 +59,13 @@ export class FaultInjector implements Injector {
         if (fault.shape !== 'leader') return this.#partition(fault, later);
         return this.#onceLed(() => this.#partition(fault, later));
       case 'weather':
-        proxies.setWeather(fault);
-        return { targets: operator.founders, undo: () => proxies.setWeather(undefined) };
-      case 'slowLink': {
-        const { from, to, delayMs, bytesPerMs } = fault;
-        proxies.slow(from, to, delayMs, bytesPerMs);
-        return { targets: [from, to], undo: () => proxies.slow(from, to, 0) };
-      }
+        return proxies.beginWeather(fault, operator.founders);
+      case 'slowLink':
+        return proxies.beginSlowLink(fault);
       case 'powerLoss':
         return this.#powerLoss();
       case 'clientPause':
-        return this.#onClient(fault.client, (client) => client.stall(fault.forMs));
+        return this.#onClient(fault.client, (client) => ({ undo: client.stall(fault.forMs) }));
       case 'clientCut':
         return this.#onClient(fault.client, (client) => client.cut(fault.how));
       case 'transfer':
@@ -234,10 +230,13 @@ export class FaultInjector implements Injector {
     return { targets: [id], undo: () => void lives.endPause(id), note };
   }
 
-  #onClient(number: number, what: (client: RealClient) => () => void): OperatorEffect {
+  #onClient(
+    number: number,
+    what: (client: RealClient) => Pick<OperatorEffect, 'undo' | 'evidence'>,
+  ): OperatorEffect {
     const client = this.#parts.clients[number];
     if (client === undefined) return nothing(`there is no client ${number}`);
-    return { targets: [`client-${number}`], undo: what(client) };
+    return { targets: [`client-${number}`], ...what(client) };
   }
 
   #partition(fault: PartitionFault, later: Later): OperatorEffect {

@@ -70,6 +70,11 @@ export class KeptProcess {
     });
   }
 
+  /** The signal that has ended it, if one has. */
+  get signal(): NodeJS.Signals | null {
+    return this.#child.signalCode;
+  }
+
   get pid(): number | undefined {
     return this.#child.pid;
   }

@@ -12,6 +12,13 @@ interface Weather {
 const FAIR: Weather = { delayMs: 0, loss: 0, corrupt: 0 };
 
 export class LinkConditions {
+  /** How often each kind of fault has held back, delayed or spoiled bytes. */
+  readonly hits: Record<'cut' | 'slow' | 'weather' | 'spoiled', number> = {
+    cut: 0,
+    slow: 0,
+    weather: 0,
+    spoiled: 0,
+  };
   /** A cut holds bytes back, like a network whose packets are sent again and again. */
   #cuts = 0;
   #slowMs = 0;

@@ -1,5 +1,6 @@
 /** The conditions of every link between nodes, each direction for itself. */
-import type { DirectedLink, WeatherFault } from '../faults/fault.ts';
+import { NO_MESSAGE_HIT, NO_TRAFFIC, rising, type Evidence } from '../faults/evidence.ts';
+import type { DirectedLink, SlowLinkFault, WeatherFault } from '../faults/fault.ts';
 import type { Later } from './fault-schedule.ts';
 import { LinkConditions } from './link-conditions.ts';
 import type { OperatorEffect } from './operator-effect.ts';
@@ -46,6 +47,18 @@ export class Links {
     for (const conditions of this.#all()) conditions.healAll();
   }
 
+  beginSlowLink({ from, to, delayMs, bytesPerMs }: SlowLinkFault): OperatorEffect {
+    this.slow(from, to, delayMs, bytesPerMs);
+    const evidence = evidenceOn([this.conditions(from, to)], 'slow');
+    return { targets: [from, to], undo: () => this.slow(from, to, 0), evidence };
+  }
+
+  beginWeather(weather: WeatherFault, targets: readonly string[]): OperatorEffect {
+    this.setWeather(weather);
+    const evidence = evidenceOn([...this.#all()], 'weather');
+    return { targets, undo: () => this.setWeather(undefined), evidence };
+  }
+
   /** Cuts links; with `flapMs`, cuts and heals them in turns of this length. */
   part(links: readonly DirectedLink[], flapMs: number, later: Later): OperatorEffect {
     let isCut = false;
@@ -61,16 +74,25 @@ export class Links {
       set(!isCut);
       later(flapMs, flap);
     };
+    const evidence = evidenceOn(
+      links.map((link) => this.conditions(...link)),
+      'cut',
+    );
     set(true);
     if (flapMs > 0) later(flapMs, flap);
     const undo = (): void => {
       isOver = true;
       set(false);
     };
-    return { targets: [...new Set(links.flat())], undo };
+    return { targets: [...new Set(links.flat())], undo, evidence };
   }
 
   *#all(): Iterable<LinkConditions> {
     for (const conditions of this.#conditions.values()) yield* conditions.values();
   }
+}
+
+function evidenceOn(links: readonly LinkConditions[], fault: 'cut' | 'slow' | 'weather'): Evidence {
+  const lack = fault === 'weather' ? NO_MESSAGE_HIT : NO_TRAFFIC;
+  return rising(lack, () => links.reduce((sum, { hits }) => sum + hits[fault], 0));
 }

@@ -1,5 +1,6 @@
 /** The effect of a fault on real processes. */
 import { HoldfastError } from '../../src/base/index.ts';
+import type { Evidence } from '../faults/evidence.ts';
 import type { Fault } from '../faults/fault.ts';
 
 /** The nodes that a fault hit, and how to undo it. */
@@ -9,6 +10,8 @@ export interface OperatorEffect {
   readonly fromMs?: number;
   readonly undo?: () => void;
   readonly note?: string;
+  /** Absent if the fault acts by being carried out. */
+  readonly evidence?: Evidence;
   /** The fault as it happened, if it differs from the one that was drawn. */
   readonly fault?: Fault;
 }

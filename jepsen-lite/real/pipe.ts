@@ -60,6 +60,8 @@ export class Pipe {
     const { slowMs, weather, bytesPerMs } = conditions;
     const length = bytes?.length ?? 0;
     const delayMs = slowMs + weather.delayMs * random() + length / bytesPerMs;
+    if (slowMs > 0) conditions.hits.slow += 1;
+    if (weather.delayMs > 0) conditions.hits.weather += 1;
     this.#lastDueMs = Math.max(performance.now() + delayMs, this.#lastDueMs);
     this.#pieces.push({ dueMs: this.#lastDueMs, bytes });
     this.#heldBytes += length;
@@ -71,6 +73,7 @@ export class Pipe {
   #pass(): void {
     const { conditions, source } = this.#parts;
     clearTimeout(this.#timer);
+    if (conditions.isCut && this.#pieces.length > 0) conditions.hits.cut += 1;
     while (!this.#isOver && !this.#isFull && !conditions.isCut) {
       const [piece] = this.#pieces;
       if (piece === undefined) break;
@@ -95,12 +98,17 @@ export class Pipe {
     const { loss, corrupt } = conditions.weather;
     const spoiling = this.spoiling;
     this.spoiling = undefined;
+    const cause = spoiling === undefined ? 'weather' : 'spoiled';
     if (spoiling === 'frame' || random() < loss) {
+      conditions.hits[cause] += 1;
       sink.write(bytes.subarray(0, Math.floor(bytes.length * random())));
       breakOff();
       return;
     }
-    if (spoiling === 'corrupt' || random() < corrupt) flipBit(bytes, random);
+    if (spoiling === 'corrupt' || random() < corrupt) {
+      conditions.hits[cause] += 1;
+      flipBit(bytes, random);
+    }
     this.#isFull = !sink.write(bytes);
   }
 }

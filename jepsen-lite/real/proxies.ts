@@ -1,7 +1,10 @@
 /** The network of a cluster of real processes, with a separate port for each pair of nodes. */
+import { NO_CONNECTION, rising } from '../faults/evidence.ts';
+import type { ClientCutFault } from '../faults/fault.ts';
 import type { Routes } from './child-command.ts';
 import { LinkConditions } from './link-conditions.ts';
 import { Links } from './links.ts';
+import type { OperatorEffect } from './operator-effect.ts';
 import { ProxyPort } from './proxy-port.ts';
 
 /**
@@ -100,12 +103,25 @@ export class ClientProxies {
     for (const port of this.#ports.values()) port.back.heal();
   }
 
-  /** Breaks the connections: at once, in the middle of a frame, or after a flipped bit. */
-  cut(how: 'reset' | 'frame' | 'corrupt'): void {
-    for (const port of this.#ports.values()) {
-      if (how === 'reset') port.breakAll();
-      else port.spoilAll(how);
+  /** Silences the connections, or breaks them: at once, within a frame, or by a flipped bit. */
+  cut(how: ClientCutFault['how']): Pick<OperatorEffect, 'undo' | 'evidence'> {
+    const ports = [...this.#ports.values()];
+    const fault = how === 'silence' ? 'cut' : 'spoiled';
+    const evidence = rising(NO_CONNECTION, () => {
+      return ports.reduce((sum, { forth, back }) => sum + forth.hits[fault] + back.hits[fault], 0);
+    });
+    if (how === 'silence') {
+      this.silence();
+      return { evidence, undo: () => this.endSilence() };
     }
+    if (how === 'reset') {
+      for (const port of ports) port.reset();
+      evidence.end();
+      return { evidence };
+    }
+    for (const port of ports) port.spoilAll(how);
+    // The next chunk is spoiled, so the fault needs some time to act.
+    return { evidence, undo: () => undefined };
   }
 
   healAll(): void {

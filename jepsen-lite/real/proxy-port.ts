@@ -83,6 +83,12 @@ export class ProxyPort implements ConditionsBothWays {
     for (const { breakOff } of this.#connections) breakOff();
   }
 
+  /** Like `breakAll`, as a fault. */
+  reset(): void {
+    this.forth.hits.spoiled += this.connections;
+    this.breakAll();
+  }
+
   /** Spoils every connection: it ends in the middle of the next chunk, or after a flipped bit. */
   spoilAll(how: Spoiling): void {
     for (const { pipes } of this.#connections) {

@@ -14,6 +14,7 @@ import { MemberCalls, type OpenMember } from '../../src/client/link/member-calls
 import { registrySettings } from '../../src/client/values/settings.ts';
 import { RegistryClient } from '../../src/client/registry-client.ts';
 import type { ClientCutFault } from '../faults/fault.ts';
+import type { OperatorEffect } from './operator-effect.ts';
 import { ClientProxies } from './proxies.ts';
 import type { CallingClient } from './recorder.ts';
 
@@ -123,14 +124,8 @@ export class RealClient implements CallingClient {
     return () => this.#proxies.endSilence();
   }
 
-  /** Returns a function that ends the cut. */
-  cut(how: ClientCutFault['how']): () => void {
-    if (how !== 'silence') {
-      this.#proxies.cut(how);
-      return () => undefined;
-    }
-    this.#proxies.silence();
-    return () => this.#proxies.endSilence();
+  cut(how: ClientCutFault['how']): Pick<OperatorEffect, 'undo' | 'evidence'> {
+    return this.#proxies.cut(how);
   }
 
   /** A node has another address now. */

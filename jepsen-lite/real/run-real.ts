@@ -425,7 +425,8 @@ class RealRun {
     const { seed, store, faultsMs, faults = ALL_GROUPS } = this.#options;
     const { nodes = DEFAULT_NODES, clients = DEFAULT_CLIENTS, machine, besides } = this.#options;
     const { name, promise } = this.#workload;
-    const happened = this.#schedule.records().toSorted((a, b) => a.fromMs - b.fromMs);
+    const durationMs = this.#recorder.now();
+    const happened = this.#schedule.records(durationMs).toSorted((a, b) => a.fromMs - b.fromMs);
     const sizes = `--time ${faultsMs}ms --nodes ${nodes} --clients ${clients}`;
     const file = machine?.file ?? besides;
     const what = file === undefined ? `--workload ${name}` : `--machine ${file}`;
@@ -459,7 +460,7 @@ class RealRun {
       possibleFaults: [...this.#kinds],
       notTested: this.#notTested(),
       traceHash: null,
-      durationMs: this.#recorder.now(),
+      durationMs,
       wallMs,
     };
   }

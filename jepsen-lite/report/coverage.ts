@@ -98,7 +98,7 @@ export function rareOf(record: RunRecord): readonly Rare[] {
   return [...faults, ...snapshots].filter(({ count }) => count < FEW);
 }
 
-export function rareText(rare: readonly Rare[]): string {
+function rareText(rare: readonly Rare[]): string {
   const told = rare.map(({ what, count }) => `${what} (${count})`);
   return `too rare to mean anything: ${told.join(', ')}`;
 }

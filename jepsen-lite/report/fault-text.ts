@@ -56,9 +56,23 @@ const SHAPES: Readonly<Record<PartitionShape, string>> = {
   leader: 'leader alone',
 };
 
-/** A fault may have found no target, for example no leader, or no disk that is still whole. */
+/** A fault counts only if it found a target, such as a leader, and was seen to act on it. */
 export function wasCarriedOut({ targets }: InjectedFault): boolean {
   return targets.length > 0;
+}
+
+/** Why faults did not count, the most frequent reason first: `there is no leader (3)`. */
+export function idleReasons(faults: readonly InjectedFault[]): readonly string[] {
+  const reasons = new Map<string, number>();
+  for (const fault of faults) {
+    if (wasCarriedOut(fault)) continue;
+    const { note = 'there was nothing to hit' } = fault;
+    const reason = note.replace(/^(not carried out|no effect): /, '');
+    reasons.set(reason, (reasons.get(reason) ?? 0) + 1);
+  }
+  return [...reasons]
+    .toSorted(([, a], [, b]) => b - a)
+    .map(([reason, times]) => `${reason} (${times})`);
 }
 
 /** A fault in a few words, such as `pause` or `disk full`, for labels. */

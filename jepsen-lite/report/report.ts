@@ -5,14 +5,14 @@
 import { writeFile } from 'node:fs/promises';
 import { pageScript } from '../../src/http/page-script.ts';
 import { showTimesIn } from '../history/unit.ts';
-import { outcomeOf, type RunRecord } from '../simulation/run-record.ts';
+import type { RunRecord } from '../simulation/run-record.ts';
 import { encodePage } from './encoding.ts';
 import { excerptOf } from './excerpt.ts';
 import { html, markup, scriptJson, type Html } from './html.ts';
 import { drawnOrders } from './orders.ts';
 import { detailsSection } from './section-details.ts';
 import { momentPanel, timelineSection } from './section-timeline.ts';
-import { nameOf, verdictSection } from './section-verdict.ts';
+import { nameOf, verdictOf, verdictSection } from './section-verdict.ts';
 import { BASE_STYLES } from './styles-base.ts';
 import { DETAILS_STYLES } from './styles-details.ts';
 import { WORKBENCH_STYLES } from './styles-workbench.ts';
@@ -46,7 +46,7 @@ export function reportHtml(record: RunRecord): string {
           ${markup(THEME + BASE_STYLES + WORKBENCH_STYLES + DETAILS_STYLES)}
         </style>
       </head>
-      <body class="${outcomeOf(record)}">
+      <body class="${verdictOf(record).look}">
         <main>
           ${verdictSection(record)}
           <div class="workbench">${timelineSection(record)} ${momentPanel(record)}</div>
@@ -68,8 +68,7 @@ const SCRIPT = new URL('./page/main.js', import.meta.url);
 const POLICY = "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'";
 
 function titleOf(record: RunRecord): string {
-  const outcome = { passed: 'Passed', violation: 'Violation', unknown: 'Unknown' };
-  return `${outcome[outcomeOf(record)]}: ${nameOf(record)}`;
+  return `${verdictOf(record).word}: ${nameOf(record)}`;
 }
 
 function footer(): Html {

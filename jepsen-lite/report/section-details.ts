@@ -4,7 +4,13 @@ import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
 import { areTicksShown } from '../history/unit.ts';
 import type { CheckResult, RunRecord } from '../simulation/run-record.ts';
-import { FAULT_FAMILIES, faultDetail, faultName, wasCarriedOut } from './fault-text.ts';
+import {
+  FAULT_FAMILIES,
+  faultDetail,
+  faultName,
+  idleReasons,
+  wasCarriedOut,
+} from './fault-text.ts';
 import { html, NOTHING, type Html } from './html.ts';
 import { countText, durationText, plural, secondsText } from './numbers.ts';
 import { settingText, situationText } from './words.ts';
@@ -12,6 +18,8 @@ import { untestedOf } from './untested.ts';
 
 /** Longer lists are cut, with a note. */
 const MOST_ROWS = 200;
+/** A longer list of what was not tested is folded. */
+const MOST_OPEN = 5;
 const NS_PER_MS = 1e6;
 
 /** `shown` is the record as the timeline shows it; links lead there. */
@@ -111,17 +119,23 @@ function verdictText({ verdict }: CheckResult): Html {
 }
 
 function untested(record: RunRecord, shown: number): Html {
-  const sentences = untestedOf(record);
-  if (shown < record.history.length) {
-    const [some, all] = [countText(shown), countText(record.history.length)];
-    sentences.push(`The timeline shows ${some} of ${all} operations; all of them were checked.`);
-  }
-  if (sentences.length === 0) return NOTHING;
+  const groups = untestedOf(record);
+  const [some, all] = [countText(shown), countText(record.history.length)];
+  const excerpt = `The timeline shows ${some} of ${all} operations; all of them were checked.`;
+  const isExcerpt = shown < record.history.length;
+  if (groups.length === 0 && !isExcerpt) return NOTHING;
   return html`<section>
     <h2>What was not tested</h2>
-    <ul class="plain">
-      ${sentences.map((sentence) => html`<li>${sentence}</li> `)}
-    </ul>
+    ${groups.map(
+      ({ title, items }) =>
+        html`<details class="untested" ${items.length <= MOST_OPEN ? html`open` : NOTHING}>
+          <summary>${title} <span class="more">${items.length}</span></summary>
+          <ul>
+            ${items.map((item) => html`<li>${item}</li> `)}
+          </ul>
+        </details> `,
+    )}
+    ${isExcerpt ? html`<p class="lead">${excerpt}</p>` : NOTHING}
   </section>`;
 }
 
@@ -214,17 +228,9 @@ function faults(record: RunRecord): Html {
   </section>`;
 }
 
-/** Faults that were drawn, but found nothing to hit. */
+/** Faults that were drawn, but found nothing to hit, or did not act. */
 function leftOut({ faults: all }: RunRecord): Html {
-  const reasons = new Map<string, number>();
-  for (const fault of all) {
-    if (wasCarriedOut(fault)) continue;
-    const reason = fault.note?.replace(/^not carried out: /, '') ?? 'there was nothing to hit';
-    reasons.set(reason, (reasons.get(reason) ?? 0) + 1);
-  }
-  if (reasons.size === 0) return NOTHING;
-  const told = [...reasons]
-    .toSorted(([, a], [, b]) => b - a)
-    .map(([reason, times]) => `${reason} (${countText(times)})`);
-  return html`<p class="lead">Drawn, but not carried out: ${told.join('; ')}.</p>`;
+  const reasons = idleReasons(all);
+  if (reasons.length === 0) return NOTHING;
+  return html`<p class="lead">Drawn, but without effect: ${reasons.join('; ')}.</p>`;
 }

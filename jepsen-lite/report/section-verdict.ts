@@ -1,6 +1,7 @@
 /** The top of the report: the verdict, the contradiction, and how to replay the run. */
-import { outcomeOf, type RunRecord } from '../simulation/run-record.ts';
-import { wasCarriedOut } from './fault-text.ts';
+import { outcomeOf, type Outcome, type RunRecord } from '../simulation/run-record.ts';
+import { lacksOf, lacksText } from '../simulation/vacuity.ts';
+import { idleReasons, wasCarriedOut } from './fault-text.ts';
 import { html, NOTHING, type Html } from './html.ts';
 import { sentenceOf } from './words.ts';
 import { countText, durationText, plural } from './numbers.ts';
@@ -9,7 +10,7 @@ export function verdictSection(record: RunRecord): Html {
   const outcome = outcomeOf(record);
   return html`<header class="verdict">
     <p class="eyebrow">${HARNESSES[record.harness]} · ${nameOf(record)}</p>
-    <h1><span class="lamp"></span>${HEADLINES[outcome]}</h1>
+    <h1><span class="lamp"></span>${verdictOf(record).word}</h1>
     <p class="sentence">${headline(record)}</p>
     ${explanations(record)}
     <div class="replay">
@@ -35,6 +36,13 @@ export function nameOf({ harness, workload, seed }: RunRecord): string {
 const SHOW = html`<button class="strong" data-go="violation">Show it</button>`;
 const HEADLINES = { passed: 'Passed', violation: 'Violation', unknown: 'Unknown' } as const;
 
+/** The verdict in a word or two, and the outcome whose colour it has. */
+export function verdictOf(record: RunRecord): { readonly word: string; readonly look: Outcome } {
+  if (lacksOf(record).length > 0) return { word: 'Tested nothing', look: 'unknown' };
+  const outcome = outcomeOf(record);
+  return { word: HEADLINES[outcome], look: outcome };
+}
+
 function explanations({ violation }: RunRecord): Html {
   if (violation?.explanations === undefined) return NOTHING;
   return html`<dl class="why">
@@ -54,6 +62,11 @@ function headline(record: RunRecord): string {
   }
   for (const { checker, verdict } of record.results) {
     if (verdict.type === 'unknown') return ended(`${checker}: ${verdict.why}`);
+  }
+  const lacks = lacksOf(record);
+  if (lacks.length > 0) {
+    const reasons = lacks.includes('faults') ? idleReasons(record.faults) : [];
+    return sentenceOf(lacksText(lacks) + (reasons.length === 0 ? '' : `: ${reasons.join('; ')}`));
   }
   const { promise } = record.workload;
   if (record.harness === 'recorded') return sentenceOf(`${promise}: held`);

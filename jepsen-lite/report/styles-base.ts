@@ -157,6 +157,7 @@ h1 {
 }
 .why dd {
   margin: 2px 0 0 16px;
+  white-space: pre-wrap;
 }
 .replay {
   display: flex;

@@ -51,13 +51,18 @@ export const DETAILS_STYLES = `
 .verdict-unknown b {
   color: var(--warn);
 }
-.plain li {
+.untested {
   padding: 6px 0;
   border-top: 1px solid var(--line);
 }
-.plain li:first-child {
-  border-top: 0;
-  padding-top: 0;
+.untested summary {
+  cursor: pointer;
+  font-weight: 600;
+}
+.untested ul {
+  margin: 4px 0 2px;
+  padding-left: 32px;
+  list-style: disc;
 }
 .counters th {
   font-weight: 400;

@@ -137,6 +137,10 @@ export class ClientNetwork {
     if (asleep) this.cut(client, 'silence', untilMs + AFTER_WAKING_MS);
   }
 
+  hasConnections(client: number): boolean {
+    return (this.#clients[client]?.connections.size ?? 0) > 0;
+  }
+
   lifeOf(client: number): Life | undefined {
     return this.#clients[client]?.life;
   }

@@ -102,13 +102,13 @@ const RIGHTS = { names: ['rights'], share: 0.06, dice: 'workloads with rights' }
 const ETCD = { names: ['etcd', 'etcd-lock'], share: 0.08, dice: 'workloads with etcd' };
 /** Drawn like those of etcd: batches and owners need the newest level. */
 const OUTCOMES = { names: ['outcomes'], share: 0.08, dice: 'workloads of outcomes' };
-/** Never drawn, since its runs take long. Older releases do not survive it. */
+/** Drawn with the first workloads. Older releases do not survive it, so no cluster is mixed. */
 const EXTREMES = 'extremes';
 
 /** Never drawn, so that seeds keep their workloads. */
 const ETCD_WATCH = 'etcd-watch';
 
-/** Never drawn either. Its mixed clusters begin with the first release that has machines. */
+/** Drawn with the first workloads. Its older release is the first one that has machines. */
 const JOBS = 'machine-jobs';
 
 const APART_FROM_FIRST: readonly Extra[] = ['founding', 'settings', 'certificates'];

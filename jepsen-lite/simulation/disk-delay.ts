@@ -44,6 +44,7 @@ export class DiskDelay {
     disk.pending = { change: NO_CHANGE };
     await this.pass(beforeMs);
     this.#poison = this.#trouble();
+    if (this.#poison !== undefined) disk.hits += 1;
     const isWritten = disk.trouble?.type === 'error' && disk.trouble.written;
     if (this.#poison === undefined || isWritten) await work();
     await this.pass(latencyMs - beforeMs);

@@ -76,6 +76,8 @@ export class SimulatedDisk {
   readonly dice: Dice;
   image: DiskImage = emptyImage();
   trouble: DiskTrouble | undefined = undefined;
+  /** The number of calls that a trouble has delayed or failed. */
+  hits = 0;
   pending: PendingCommit | undefined = undefined;
   /** The process that has taken the disk over last. */
   owner: Pick<Life, 'over' | 'isFrozen'> | undefined = undefined;
@@ -149,14 +151,17 @@ export class SimulatedDisk {
   }
 
   latencyMs(): number {
-    if (this.trouble?.type === 'slow') return this.trouble.latencyMs * this.dice.between(0.5, 1.5);
-    return this.dice.between(this.options.minLatencyMs, this.options.maxLatencyMs);
+    const { trouble, dice, options } = this;
+    if (trouble?.type !== 'slow') return dice.between(options.minLatencyMs, options.maxLatencyMs);
+    this.hits += 1;
+    return trouble.latencyMs * dice.between(0.5, 1.5);
   }
 
   /** Calls back when the disk is not stuck. */
   whenFree(go: () => void): void {
-    if (this.trouble?.type === 'stuck') this.#waiting.push(go);
-    else go();
+    if (this.trouble?.type !== 'stuck') return go();
+    this.hits += 1;
+    this.#waiting.push(go);
   }
 
   set(trouble: DiskTrouble | undefined): void {

@@ -144,8 +144,9 @@ export class Healing {
     const { network, places, world, violations } = this.#cluster;
     network.healAll();
     this.#operator.helpAllAgain();
-    if (this.#dice.chance(RESTARTS)) {
-      for (const id of places.keys()) this.#operator.end(id, true);
+    const restartsAll = this.#dice.chance(RESTARTS);
+    for (const id of places.keys()) {
+      if (restartsAll || this.#cluster.isOutdated(id)) this.#operator.end(id, true);
     }
     for (const place of places.values()) this.#healWithDisk(place);
     const founders = [...places.values()].slice(0, this.#cluster.configuration.nodes);

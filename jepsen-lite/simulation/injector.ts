@@ -1,7 +1,16 @@
 /** Carries out the faults of a run, each at its time, and records their effects. */
 import { unreachable } from '../../src/base/index.ts';
+import {
+  Evidence,
+  NO_CONNECTION,
+  NO_MESSAGE_HIT,
+  NO_TRAFFIC,
+  rising,
+  seenEffect,
+} from '../faults/evidence.ts';
 import { LEADER } from '../faults/fault.ts';
 import type {
+  ClientCutFault,
   ClockLeapFault,
   DirectedLink,
   Fault,
@@ -11,6 +20,7 @@ import type {
   PartitionFault,
   PauseFault,
   SlowLinkFault,
+  WeatherFault,
 } from '../faults/fault.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
@@ -31,7 +41,12 @@ interface Effect {
   /** Called after `forMs`, unless the faults have ended by then. */
   readonly undo?: () => void;
   readonly note?: string;
+  /** Absent if the fault acts by being carried out. */
+  readonly evidence?: Evidence;
 }
+
+const NO_CLIENT = 'there is no such client';
+const IS_DOWN = 'the node was down';
 
 const nothing = (why: string): Effect => ({ targets: [], note: `not carried out: ${why}` });
 
@@ -89,14 +104,16 @@ export class FaultInjector {
   /** Undoes all faults that are still in effect. */
   healed(): void {
     this.#beside?.healed();
-    for (const entry of this.#entries) entry.toMs = Math.min(entry.toMs, this.#cluster.world.now);
+    for (const entry of this.#entries) {
+      entry.toMs = Math.min(entry.toMs, this.#cluster.world.now);
+      entry.effect.evidence?.end();
+    }
   }
 
   records(): InjectedFault[] {
     const own = this.#entries.map(({ fault, effect, fromMs, toMs }) => {
-      const { targets, note } = effect;
       const untilMs = Math.min(toMs, this.#cluster.world.now);
-      return { fault, targets, fromMs, toMs: untilMs, ...(note !== undefined && { note }) };
+      return { fault, ...seenEffect(effect), fromMs, toMs: untilMs };
     });
     return [...own, ...(this.#beside?.records() ?? [])];
   }
@@ -106,15 +123,16 @@ export class FaultInjector {
     const { world } = this.#cluster;
     const effect = this.#effectOf(fault);
     if (effect.targets.length > 0) this.#operator.founding.note(fault);
-    const { undo } = effect;
+    const { undo, evidence, ...logged } = effect;
     const fromMs = world.now;
-    world.logged(`${fromMs.toFixed(1)} FAULT ${JSON.stringify({ ...fault, ...effect })}`);
+    world.logged(`${fromMs.toFixed(1)} FAULT ${JSON.stringify({ ...fault, ...logged })}`);
     const entry = { fault, effect, fromMs, toMs: undo === undefined ? fromMs : Infinity };
     this.#entries.push(entry);
     if (undo === undefined) return;
     world.after(fault.forMs, () => {
       if (this.#isOver) return;
       entry.toMs = world.now;
+      evidence?.end();
       undo();
     });
   }
@@ -124,18 +142,17 @@ export class FaultInjector {
       case 'partition':
         return this.#partition(fault);
       case 'weather':
-        this.#cluster.network.weather = fault;
-        return { targets: this.#names(), undo: () => (this.#cluster.network.weather = undefined) };
+        return this.#weather(fault);
       case 'slowLink':
         return this.#slowLink(fault);
       case 'powerLoss':
         return this.#powerLoss();
       case 'clientPause':
+        if (this.#clients.lifeOf(fault.client) === undefined) return nothing(NO_CLIENT);
         this.#clients.pause(fault.client, this.#endOf(fault), fault.asleep === true);
         return { targets: [`client-${fault.client}`], undo: () => {} };
       case 'clientCut':
-        this.#clients.cut(fault.client, fault.how, this.#cluster.world.now + fault.forMs);
-        return { targets: [`client-${fault.client}`], undo: () => {} };
+        return this.#cutClient(fault);
       case 'clockLeap':
         return this.#leap(fault);
       case 'move':
@@ -173,6 +190,26 @@ export class FaultInjector {
     }
   }
 
+  #weather(fault: WeatherFault): Effect {
+    const { network } = this.#cluster;
+    network.weather = fault;
+    const evidence = rising(NO_MESSAGE_HIT, () => network.weatherHits);
+    return { targets: this.#names(), undo: () => (network.weather = undefined), evidence };
+  }
+
+  #cutClient(fault: ClientCutFault): Effect {
+    const { client, how } = fault;
+    const isConnected = (): boolean => this.#clients.hasConnections(client);
+    const wasConnected = isConnected();
+    // Silence also hits the connections that are opened while it lasts.
+    const evidence = new Evidence(
+      NO_CONNECTION,
+      () => wasConnected || (how === 'silence' && isConnected()),
+    );
+    this.#clients.cut(client, how, this.#endOf(fault));
+    return { targets: [`client-${client}`], undo: () => {}, evidence };
+  }
+
   #leap({ machine, clock, byMs }: ClockLeapFault): Effect {
     const isClient = typeof machine === 'number';
     const life = isClient ? this.#clients.lifeOf(machine) : this.#resolve(machine)?.node?.life;
@@ -187,6 +224,7 @@ export class FaultInjector {
     const place = this.#resolve(fault.node);
     if (place === undefined) return nothing('there is no leader');
     const { id, clock } = place;
+    const wasUp = place.node !== undefined;
     const mayStall = ['pause', 'disk', 'frozenOwner'].includes(fault.type);
     if (mayStall && this.#operator.copies.original === id)
       return nothing(`a copy of ${id} is running`);
@@ -197,10 +235,14 @@ export class FaultInjector {
         return this.#pause(place, fault);
       case 'clockRate':
         clock.rate = fault.rate;
-        return { targets: [id], undo: () => (clock.rate = place.clockRate) };
+        return {
+          targets: [id],
+          undo: () => (clock.rate = place.clockRate),
+          evidence: new Evidence(IS_DOWN, () => wasUp || place.node !== undefined),
+        };
       case 'clockJump':
         clock.jump(fault.byMs);
-        return { targets: [id] };
+        return { targets: [id], evidence: new Evidence(IS_DOWN, () => wasUp) };
       case 'disk':
         return this.#disk(place, fault.how);
       case 'damage':
@@ -271,7 +313,8 @@ export class FaultInjector {
       isOver = true;
       set(false);
     };
-    return { targets: [...new Set(links.flat())], undo };
+    const hits = (): number => links.reduce((sum, link) => sum + network.hits('cut', ...link), 0);
+    return { targets: [...new Set(links.flat())], undo, evidence: rising(NO_TRAFFIC, hits) };
   }
 
   #linksOfLeader(): DirectedLink[] {
@@ -294,7 +337,8 @@ export class FaultInjector {
       network.narrow(from, to, bandwidth);
     };
     set(delayMs, bytesPerMs);
-    return { targets: [from, to], undo: () => set(0, Infinity) };
+    const evidence = rising(NO_TRAFFIC, () => network.hits('slow', from, to));
+    return { targets: [from, to], undo: () => set(0, Infinity), evidence };
   }
 
   #crash(place: Place, whilePending: boolean, power: boolean): Effect {
@@ -302,6 +346,8 @@ export class FaultInjector {
     if (place.node === undefined) return nothing(`${id} is down already`);
     const { node } = place;
     let looksLeft = whilePending ? PENDING_LOOKS : 0;
+    let hasCrashed = false;
+    const evidence = new Evidence('the crash still waited for a write', () => hasCrashed);
     const crash = (): void => {
       if (this.#isOver || place.node !== node) return;
       // A loss of power first waits for a moment at which it loses data, which is rare.
@@ -311,10 +357,11 @@ export class FaultInjector {
         this.#cluster.world.after(disk.options.maxLatencyMs / 2, crash);
         return;
       }
+      hasCrashed = true;
       this.#operator.end(id, power);
     };
     crash();
-    return { targets: [id], undo: () => this.#cluster.start(id) };
+    return { targets: [id], undo: () => this.#cluster.start(id), evidence };
   }
 
   #powerLoss(): Effect {
@@ -356,7 +403,8 @@ export class FaultInjector {
       disk.set(undefined);
       timeline.disk(world.now, 'ok');
     };
-    return { targets: [id], undo };
+    const evidence = rising('it hit no access to the disk', () => disk.hits);
+    return { targets: [id], undo, evidence };
   }
 }
 

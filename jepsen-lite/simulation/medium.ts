@@ -39,6 +39,7 @@ export class SimulatedMedium implements BlockMedium {
     this.#disk.owner = this.#life;
     await this.#step(() => {
       const isBroken = this.#disk.trouble?.type === 'error';
+      if (isBroken) this.#disk.hits += 1;
       if (isBroken) throw new HoldfastError('disk-failed', systemError('EIO').message);
     });
     this.#world.wakeFully();
@@ -126,8 +127,9 @@ export class SimulatedMedium implements BlockMedium {
 
   #failIfTroubled(writeAllTheSame: () => void): void {
     const { trouble } = this.#disk;
-    if (trouble?.type === 'full') throw systemError('ENOSPC');
-    if (trouble?.type !== 'error') return;
+    if (trouble?.type !== 'full' && trouble?.type !== 'error') return;
+    this.#disk.hits += 1;
+    if (trouble.type === 'full') throw systemError('ENOSPC');
     if (trouble.written) writeAllTheSame();
     throw systemError('EIO');
   }

@@ -127,6 +127,10 @@ export class SimulatedNetwork {
   /** By link, its bandwidth in bytes per ms, where that is low. */
   readonly #narrow = new Map<string, number>();
   #weather = CALM;
+  /** By link, how often a cut stopped something, and how many messages were slowed down. */
+  readonly #hits = { cut: new Map<string, number>(), slow: new Map<string, number>() };
+  /** The number of messages that bad weather has lost, delayed, damaged or repeated. */
+  weatherHits = 0;
 
   constructor(world: World, options: NetworkOptions) {
     this.world = world;
@@ -148,6 +152,21 @@ export class SimulatedNetwork {
 
   isCut(from: string, to: string): boolean {
     return this.#cuts.size > 0 && this.#cuts.has(linkName(from, to));
+  }
+
+  /** Like `isCut`, for a message or a handshake, which counts as a hit of the cut. */
+  stops(from: string, to: string): boolean {
+    const isCut = this.isCut(from, to);
+    if (isCut) this.#hit('cut', from, to);
+    return isCut;
+  }
+
+  hits(fault: 'cut' | 'slow', from: string, to: string): number {
+    return this.#hits[fault].get(linkName(from, to)) ?? 0;
+  }
+
+  #hit(fault: 'cut' | 'slow', from: string, to: string): void {
+    this.#hits[fault].set(linkName(from, to), this.hits(fault, from, to) + 1);
   }
 
   get hasCuts(): boolean {
@@ -226,22 +245,25 @@ export class SimulatedNetwork {
     const { from, to } = message;
     const bytes = encodeMessage(message);
     const sent = observer.sent(message);
-    if (this.isCut(from, to)) {
+    if (this.stops(from, to)) {
       observer.lost(from, to, 'cut');
       return;
     }
     const { loss, duplicate, delayMs, corrupt } = this.#weather;
     if (loss > 0 && random() < loss) {
+      this.weatherHits += 1;
       observer.lost(from, to, 'lost');
       return;
     }
     const isDamaged = corrupt > 0 && random() < corrupt;
+    if (isDamaged || delayMs > 0) this.weatherHits += 1;
     const carried = isDamaged ? withFlippedBit(bytes, random()) : bytes;
     const parcel = { link, session, sent, bytes: carried, isDamaged };
     const arrive = (): void => this.#arrive(parcel);
     const arrivalMs = this.#arrivalAt(link, from, to, delayMs);
     this.world.at(this.#narrow.size === 0 ? arrivalMs : this.#passed(parcel, arrivalMs), arrive);
     if (duplicate > 0 && random() < duplicate) {
+      this.weatherHits += 1;
       observer.repeated();
       this.world.after(this.#repeatMs(link, delayMs), arrive);
     }
@@ -257,6 +279,7 @@ export class SimulatedNetwork {
   #arrivalAt(link: Link, from: string, to: string, delayMs: number): number {
     const { now } = this.world;
     const slowMs = this.#slow.size === 0 ? 0 : (this.#slow.get(linkName(from, to)) ?? 0);
+    if (slowMs > 0) this.#hit('slow', from, to);
     const at = now + this.latencyMs(link.random) + slowMs;
     if (delayMs > 0) return at + delayMs * link.random();
     link.lastArrivalMs = Math.max(link.lastArrivalMs, at);
@@ -272,6 +295,7 @@ export class SimulatedNetwork {
     const { target, sender } = session;
     const bytesPerMs = this.#narrow.get(linkName(sender.id, target.id));
     if (bytesPerMs === undefined) return firstMs;
+    this.#hit('slow', sender.id, target.id);
     const lane = isBulk(sent.message) ? 'bulk' : 'quick';
     const fromMs = Math.max(firstMs, link.freeAtMs[lane]);
     const untilMs = fromMs + bytes.length / bytesPerMs;
@@ -290,7 +314,7 @@ export class SimulatedNetwork {
     const { target, sender } = session;
     const { observer } = link;
     if (link.session !== session) return;
-    if (this.isCut(sender.id, target.id)) {
+    if (this.stops(sender.id, target.id)) {
       observer.lost(sender.id, target.id, 'cut');
       return;
     }

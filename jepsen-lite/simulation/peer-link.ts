@@ -159,7 +159,7 @@ export class PeerLink implements Link {
       return 'no node listens there';
     }
     const own = this.#owner.identity(this.id) ?? this.#handlers.identity(this.id);
-    const isCut = this.#network.isCut(own.id, target.id) || this.#network.isCut(target.id, own.id);
+    const isCut = this.#network.stops(own.id, target.id) || this.#network.stops(target.id, own.id);
     if (isCut || target.life.standsStill) return 'no answer';
     const untrusted = this.#checkCertificates(target, peer, own);
     if (untrusted !== undefined) return untrusted;

@@ -9,6 +9,7 @@ import type { Verdict } from '../checkers/verdict.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { Operation } from '../history/operation.ts';
 import type { TimeUnit } from '../history/unit.ts';
+import { isVacuous } from './vacuity.ts';
 
 export const RUN_RECORD_VERSION = 1;
 
@@ -40,13 +41,13 @@ export interface InjectedFault {
   readonly fault: Fault;
   /**
    * The nodes it hit, with `leader` resolved; for a client `client-0`. Empty if it was not carried
-   * out.
+   * out, or was not seen to act.
    */
   readonly targets: readonly string[];
   readonly fromMs: number;
   /** When it was undone; equal to `fromMs` for faults that take no time. */
   readonly toMs: number;
-  /** An explanation of the effect, such as `not carried out: no leader`. */
+  /** An explanation of the effect, such as `not carried out: no leader` or `no effect: ...`. */
   readonly note?: string;
 }
 
@@ -158,6 +159,8 @@ export interface RunRecord {
   readonly faults: readonly InjectedFault[];
   /** Sorted by the time of the calls. */
   readonly history: readonly Operation[];
+  /** How many writes succeeded, if the harness knows that better than the history shows it. */
+  readonly writes?: number;
   readonly nodes: readonly NodeTimeline[];
   readonly messages: MessageSample;
   /** How often each situation that should sometimes occur did; 0 shows what was not tested. */
@@ -185,7 +188,8 @@ export type Outcome = 'passed' | 'violation' | 'unknown';
 
 /**
  * The outcome of a run. A violation counts even if no checker could reach a verdict. If the harness
- * itself failed with real processes, only the history counts.
+ * itself failed with real processes, only the history counts. A vacuous run on real processes is
+ * unknown. Simulated runs are short and many, so `Tally` judges that for all of them together.
  */
 export function outcomeOf(record: RunRecord): Outcome {
   const { harness, violation } = record;
@@ -193,5 +197,6 @@ export function outcomeOf(record: RunRecord): Outcome {
   if (verdicts.includes('illegal')) return 'violation';
   if (harness === 'real' && violation?.check === 'harness') return 'unknown';
   if (violation !== undefined) return 'violation';
+  if (harness === 'real' && isVacuous(record)) return 'unknown';
   return verdicts.includes('unknown') ? 'unknown' : 'passed';
 }

@@ -2,9 +2,10 @@
 import { describeOperation } from '../history/describe.ts';
 import { faultCounts, rareOf } from '../report/coverage.ts';
 import { counted } from '../report/numbers.ts';
-import { faultDetail, faultName, wasCarriedOut } from '../report/fault-text.ts';
+import { faultDetail, faultName, idleReasons, wasCarriedOut } from '../report/fault-text.ts';
 import { outcomeOf, type Phase, type RunRecord, type Violation } from './run-record.ts';
 import { withAllSituations } from './sometimes.ts';
+import { lacksOf, lacksText } from './vacuity.ts';
 
 const MS_PER_S = 1_000;
 /** The steps of a run are printed if there are at most this many. */
@@ -21,12 +22,27 @@ export function outcomeLine(record: RunRecord): string {
     return `${run}: violation of ${violation.check}: ${violation.message}`;
   }
   const unknown = results.find(({ verdict }) => verdict.type === 'unknown')?.verdict;
-  if (unknown?.type === 'unknown') return `${run}: unknown: ${unknown.why}`;
+  const lacks = lacksOf(record);
+  const nothing = `tested nothing: ${lacksText(lacks)}`;
+  if (unknown?.type === 'unknown') {
+    return `${run}: unknown: ${unknown.why}${lacks.length === 0 ? '' : `; ${nothing}`}`;
+  }
   const { history, faults, durationMs } = record;
   const time = `${seconds(durationMs)}${record.harness === 'simulation' ? ' simulated' : ''}`;
   const done = counted(history.length, 'operation');
   const happened = faults.filter(wasCarriedOut).length;
-  return `${run}: passed, ${done} under ${counted(happened, 'fault')} in ${time}`;
+  const size = `${done} under ${counted(happened, 'fault')} in ${time}`;
+  if (lacks.length === 0) return `${run}: passed, ${size}`;
+  const outcome = outcomeOf(record) === 'passed' ? 'passed, but' : 'unknown:';
+  return `${run}: ${outcome} ${nothing}; ${size}`;
+}
+
+/** The faults that did not count, with their reasons; no line if all of them acted. */
+export function idleFaultLines({ faults }: RunRecord): readonly string[] {
+  const idle = faults.filter((fault) => !wasCarriedOut(fault)).length;
+  if (idle === 0) return [];
+  const share = `${idle} of ${counted(faults.length, 'fault')}`;
+  return [`${share} had no effect: ${idleReasons(faults).join('; ')}`];
 }
 
 /** What is known about the cause of the violation. */
@@ -115,6 +131,8 @@ export function runJson(record: RunRecord): Record<string, unknown> {
     violation: violation ?? null,
     operations: history.length,
     faults: faults.filter(wasCarriedOut).length,
+    faultsWithoutEffect: faults.filter((fault) => !wasCarriedOut(fault)).length,
+    testedNothing: lacksOf(record),
     ...(isReal ? realJson(record) : { traceHash: record.traceHash }),
     [isReal ? 'durationMs' : 'simulatedMs']: Math.round(durationMs),
     wallMs: Math.round(wallMs),

@@ -5,6 +5,7 @@ import { wasCarriedOut } from '../report/fault-text.ts';
 import { outcomeOf, type RunRecord } from './run-record.ts';
 import { withAllSituations } from './sometimes.ts';
 import type { Outcome } from './run-record.ts';
+import { lacksOf, lacksText, type Lack } from './vacuity.ts';
 
 const MS_PER_S = 1_000;
 
@@ -13,8 +14,9 @@ export interface RunCounts {
   readonly outcome: Outcome;
   readonly workload: string;
   readonly operations: number;
-  /** The faults that were carried out. */
+  /** The faults that acted. */
   readonly faults: number;
+  readonly lacks: readonly Lack[];
   readonly simulatedMs: number;
   readonly wallMs: number;
   readonly sometimes: Readonly<Record<string, number>>;
@@ -26,6 +28,7 @@ export function countsOf(record: RunRecord): RunCounts {
     workload: record.workload.name,
     operations: record.history.length,
     faults: record.faults.filter(wasCarriedOut).length,
+    lacks: lacksOf(record),
     simulatedMs: record.durationMs,
     wallMs: record.wallMs,
     sometimes: record.sometimes,
@@ -54,10 +57,12 @@ export class Tally {
   #operations = 0;
   #faults = 0;
   #simulatedMs = 0;
+  #lacks: readonly Lack[] = [];
 
   add(run: RunCounts): void {
     const { outcome, workload, sometimes } = run;
     this.#outcomes[outcome] += 1;
+    this.#lacks = run.lacks.filter((lack) => this.runs === 0 || this.#lacks.includes(lack));
     this.#operations += run.operations;
     this.#faults += run.faults;
     this.#simulatedMs += run.simulatedMs;
@@ -70,7 +75,18 @@ export class Tally {
 
   get outcome(): Outcome {
     if (this.#outcomes.violation > 0) return 'violation';
-    return this.#outcomes.unknown > 0 ? 'unknown' : 'passed';
+    return this.#counted.unknown > 0 ? 'unknown' : 'passed';
+  }
+
+  /** What every run lacked; empty if the runs together tested something. */
+  get lacks(): readonly Lack[] {
+    return this.#lacks;
+  }
+
+  /** One run may have no successful write by chance. If no run has one, none has passed. */
+  get #counted(): Readonly<Record<Outcome, number>> {
+    if (!this.#lacks.includes('writes')) return this.#outcomes;
+    return { passed: 0, violation: 0, unknown: this.runs };
   }
 
   get runs(): number {
@@ -84,7 +100,8 @@ export class Tally {
   toJson(): Record<string, unknown> {
     return {
       runs: this.runs,
-      ...this.#outcomes,
+      ...this.#counted,
+      testedNothing: this.#lacks,
       reruns: this.reruns,
       operations: this.#operations,
       faults: this.#faults,
@@ -96,9 +113,10 @@ export class Tally {
   }
 
   outcomesLine(): string {
-    const { passed, violation, unknown } = this.#outcomes;
+    const { passed, violation, unknown } = this.#counted;
     const runs = counted(this.runs, 'run');
-    return `${runs}: ${passed} passed, ${violation} with a violation, ${unknown} unknown`;
+    const line = `${runs}: ${passed} passed, ${violation} with a violation, ${unknown} unknown`;
+    return this.#lacks.length === 0 ? line : `${line}; tested nothing: ${lacksText(this.#lacks)}`;
   }
 
   /**

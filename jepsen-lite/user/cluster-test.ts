@@ -1,6 +1,6 @@
 /** The test of state machines that share their cluster with the registry. */
 import type { HoldfastNode } from '../../src/index.ts';
-import type { Machines } from '../../src/server/life/machine-options.ts';
+import { checkMachines, type Machines } from '../../src/server/life/machine-options.ts';
 import type { Checker } from '../checkers/verdict.ts';
 import { whenInForce } from '../workloads/in-force.ts';
 import type { Workload, WorkloadContext } from '../workloads/workload.ts';
@@ -19,8 +19,8 @@ export interface ClusterClient extends Pick<
   readonly client: number;
 }
 
-/** What clients do under faults with a cluster as you run it, and how the result is judged. */
-export interface ClusterTest {
+/** The code that nodes with the registry run. */
+export interface ClusterCode {
   /** State machines beside the registry, as `Holdfast.start` takes them. */
   readonly machines: Machines;
   /**
@@ -28,6 +28,10 @@ export interface ClusterTest {
    * for handlers of `effects`. Simulated nodes have no process.
    */
   readonly onStart?: (node: HoldfastNode) => unknown;
+}
+
+/** What clients do under faults with a cluster as you run it, and how the result is judged. */
+export interface ClusterTest extends ClusterCode {
   /**
    * The calls of each client until `stopped()`. The history contains those made through `invoke`.
    */
@@ -39,21 +43,43 @@ export interface ClusterTest {
    * `linearizability(model)`.
    */
   readonly check?: CheckHistory | Checker;
+  /**
+   * The earlier version of the code. The nodes begin with it, and are upgraded one after another
+   * while faults occur.
+   */
+  readonly earlier?: ClusterCode;
+  /**
+   * Clocks, random numbers and parts of the environment that the state machine uses without any
+   * effect on its state or its results, such as `performance.now()` for a metric. They are named as
+   * a failing run names them, and count only if other values change an effect.
+   */
+  readonly harmless?: readonly string[];
 }
 
 export function isClusterTest(test: object): test is ClusterTest {
   return 'machines' in test;
 }
 
-export function clusterWorkloadOf({ machines, workload, finish, check }: ClusterTest): Workload {
+/** @throws HoldfastError `invalid-argument` for machines that a node would reject */
+export function checkClusterTest({ machines, earlier }: ClusterTest): void {
+  checkMachines(machines);
+  checkMachines(earlier?.machines);
+}
+
+/** The time in which the newer versions come into force, once the last node has them. */
+const UPGRADE_MS = 5_000;
+
+export function clusterWorkloadOf(test: ClusterTest): Workload {
+  const { machines, workload, finish, check, earlier } = test;
   return {
     name: OWN_WORKLOAD,
     promise: 'what your check demands',
     checkers: check === undefined ? [] : [checkerOf(check)],
     machines,
-    setup: (context) => whenInForce(context, machines),
+    setup: (context) => whenInForce(context, earlier?.machines ?? machines),
     run: (context, client) => workload(clientOf(context, client)),
     async finish(context) {
+      if (earlier !== undefined) await context.pause(UPGRADE_MS);
       await whenInForce(context, machines);
       await finish?.(clientOf(context, 0));
     },

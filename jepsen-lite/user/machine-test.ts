@@ -1,9 +1,9 @@
 /** The test of a user's state machine: the same for simulated clusters and for real processes. */
 import type { StateMachineNode } from '../../src/index.ts';
 import type { StateMachine } from '../../src/node/index.ts';
-import { checkMachines } from '../../src/server/life/machine-options.ts';
 import type { Checker } from '../checkers/verdict.ts';
-import { isClusterTest, type ClusterTest } from './cluster-test.ts';
+import { whilePatched } from '../explain/ambient/patches.ts';
+import { checkClusterTest, isClusterTest, type ClusterTest } from './cluster-test.ts';
 import { importTest } from './import-test.ts';
 import type { MachineClient } from './machine-client.ts';
 import { checkerOf, MachineWorkload, type CheckHistory } from './machine-workload.ts';
@@ -38,6 +38,12 @@ export interface MachineTest extends MachineCode {
    * while faults occur.
    */
   readonly earlier?: MachineCode;
+  /**
+   * Clocks, random numbers and parts of the environment that the state machine uses without any
+   * effect on its state or its results, such as `performance.now()` for a metric. They are named as
+   * a failing run names them, and count only if other values change an effect.
+   */
+  readonly harmless?: readonly string[];
 }
 
 /** How long a client's call waits for its answer, in ms. */
@@ -53,10 +59,11 @@ export function workloadOf({ workload, finish, check }: MachineTest): MachineWor
  * @throws HoldfastError `invalid-argument` if the module does not load, or the test breaks a rule
  */
 export async function loadMachineTest(file: string): Promise<MachineTest | ClusterTest> {
-  const test: MachineTest | ClusterTest = await importTest(file);
+  // The module may keep references, such as `Date.now`, whose use has to be noticed later.
+  const test = await whilePatched(() => importTest<MachineTest | ClusterTest>(file));
   checkMachineTest(`'${file}'`, test);
   if (isClusterTest(test)) {
-    checkMachines(test.machines);
+    checkClusterTest(test);
     return test;
   }
   mustHave('stateMachine', test.stateMachine(), MACHINE_METHODS);

@@ -41,6 +41,7 @@ const choice = {
   report: named('the name of a file'),
 };
 
+const HARMLESS = "a list of names, such as ['performance.now()']";
 const code = {
   stateMachine: callable('a function that returns a new state machine'),
   onStart: callable('a function that takes a node').optional(),
@@ -51,16 +52,19 @@ const test = {
   finish: callable('an asynchronous function that takes a client').optional(),
   check: z.custom(isCheck, 'a function that takes a history, or a checker').optional(),
   earlier: optionsSchema(code).optional(),
+  harmless: z.array(z.string(HARMLESS), HARMLESS).optional(),
 };
 const machineTest = optionsSchema(test);
 const machineOptions = optionsSchema({ ...test, ...choice });
 
-const { stateMachine: _, earlier: __, ...shared } = test;
+const { stateMachine: _, ...shared } = test;
 const definitions = z.custom((value) => {
   return typeof value === 'object' && value !== null && Object.keys(value).length > 0;
 }, 'what Holdfast.start takes, such as { orders }');
-const clusterTest = optionsSchema({ machines: definitions, ...shared });
-const clusterOptions = optionsSchema({ machines: definitions, ...shared, ...choice });
+const clusterCode = { machines: definitions, onStart: code.onStart };
+const cluster = { ...shared, ...clusterCode, earlier: optionsSchema(clusterCode).optional() };
+const clusterTest = optionsSchema(cluster);
+const clusterOptions = optionsSchema({ ...cluster, ...choice });
 
 /** Whether it has state machines beside the registry. */
 function hasMachines(given: unknown): boolean {

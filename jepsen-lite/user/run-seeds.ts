@@ -11,6 +11,7 @@ import type { SimulationOptions, SimulationResult } from '../simulation/run.ts';
 import { parseSeeds } from '../simulation/seeds.ts';
 import { shrink, type ShrinkRun } from '../simulation/shrink.ts';
 import { countsOf, Tally } from '../simulation/tally.ts';
+import type { Lack } from '../simulation/vacuity.ts';
 import { prepareFolders, readReplay, reportIfWanted, saveReplay } from './failure-files.ts';
 import { OWN_WORKLOAD } from './machine-workload.ts';
 
@@ -50,8 +51,13 @@ export interface RunFailure {
 }
 
 export interface RunsResult {
-  /** Whether no run had a violation, and every run could be judged. */
+  /** Whether no run had a violation, every run could be judged, and some write succeeded. */
   readonly passed: boolean;
+  /**
+   * What every run lacked: a write that succeeded, a fault that acted, or something to check. It is
+   * absent if the runs tested something.
+   */
+  readonly testedNothing?: readonly Lack[];
   readonly runs: number;
   /** The runs and their results, in lines for people. */
   readonly summary: string;
@@ -99,7 +105,9 @@ export async function runSeeds(
   if (last !== undefined) await reportIfWanted(last, choice);
   const found = unknown === undefined ? [] : [outcomeLine(unknown)];
   const lines = [...found, ...tally.lines(), ...notes];
-  return { passed: unknown === undefined, runs: tally.runs, summary: lines.join('\n') };
+  const { outcome, runs, lacks } = tally;
+  const result = { passed: outcome === 'passed', runs, summary: lines.join('\n') };
+  return lacks.length === 0 ? result : { ...result, testedNothing: lacks };
 }
 
 interface ChosenRun extends SimulationOptions {

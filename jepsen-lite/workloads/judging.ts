@@ -23,7 +23,11 @@ export interface Judgement {
 const NOTHING_TO_JUDGE: CheckResult = {
   checker: 'history',
   promise: 'there is something to judge',
-  verdict: { type: 'unknown', why: 'no client made a call, so nothing was shown' },
+  verdict: {
+    type: 'unknown',
+    why: 'no client made a call, so nothing was shown',
+    provesNothing: true,
+  },
 };
 
 const OPTIONS: CheckOptions = { driftShare: DECLARED_DRIFT };

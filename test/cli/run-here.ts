@@ -24,11 +24,17 @@ for (const name of ['stdout', 'stderr'] as const) {
 }
 
 const stdin = Object.getOwnPropertyDescriptor(process, 'stdin');
-Object.defineProperty(process, 'stdin', {
-  get: () => {
-    if (capture.getStore() === undefined) return stdin?.get?.call(process);
-    throw new Error('a command that reads stdin has to be started: its end would never come');
+/** It throws when it is used, since `syncBuiltinESMExports` reads every property of `process`. */
+const NO_STDIN = new Proxy(
+  {},
+  {
+    get: () => {
+      throw new Error('a command that reads stdin has to be started: its end would never come');
+    },
   },
+);
+Object.defineProperty(process, 'stdin', {
+  get: () => (capture.getStore() === undefined ? stdin?.get?.call(process) : NO_STDIN),
 });
 
 /**

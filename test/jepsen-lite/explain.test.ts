@@ -23,7 +23,7 @@ const fileOf = (name: string): string =>
   fileURLToPath(new URL(`./support/planted/${name}.js`, import.meta.url));
 
 /** Machines that take the bytes of plain JSON. */
-const RAW = ['beside-state', 'map-order'];
+const RAW = ['beside-state', 'map-order', 'tie'];
 
 /** The same commands each time. */
 function commandsFor(isDefined: boolean): readonly AppliedCommand[] {
@@ -91,6 +91,7 @@ test('[KIT-302] a variable beside the state is found, also in modules of their o
 const REMEDIES: readonly (readonly [name: string, hasOwnModules: boolean, remedy: RegExp])[] = [
   ['float', false, /^fractions were added up in another order .*: count in whole numbers/m],
   ['map-order', false, /^apply took another entry, .*: keep their order .*, or sort before use$/m],
+  ['tie', false, /^apply took another entry, .*: keep their order .*, or sort before use$/m],
   ['beside-state', true, /^apply uses a variable .* a restarted process does not have: move it/m],
 ];
 

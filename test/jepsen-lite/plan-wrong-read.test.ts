@@ -104,7 +104,7 @@ test('[PLAN-10] the verdict of the checker names the same contradiction', () => 
     signal: new AbortController().signal,
   };
   const times = { phases: [], durationMs: 7_000, wallMs: 7_000 };
-  const facts = { ...times, faults: [], nodes: [], history, noDisks: undefined };
+  const facts = { ...times, faults: [], nodes: [], history, noDisks: undefined, outputs: [] };
   const sometimes = new Sometimes();
   const violations = new Violations(() => 0);
   const record = judgePlan({ start: '', client: '' }, options, { ...facts, sometimes }, violations);

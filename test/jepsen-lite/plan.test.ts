@@ -9,7 +9,7 @@ import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { directory, FETCH, planFile, START, START_TORN } from './support/plan-files.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
-const KILL = ['--faults', 'kill', '--clients', '2'];
+const KILL = ['--faults', 'kill', '--clients', '2', '--save', directory];
 const SHORT = ['--time', '1200ms', '--every', '400ms', ...KILL];
 const PAUSE = ['--faults', 'pause'];
 const KEPT = JSON.stringify(`${START} --keep`);

@@ -103,6 +103,6 @@ test('[REAL-411] a run says how often faults and snapshots happened, and what wa
     'snapshots: saved (7), received from another node (2), that a node started from (3)',
     rare,
   ]);
-  const told = 'Too rare to mean anything: snapshots received from another node (2).';
-  assert.ok(untestedOf(record).includes(told));
+  const listed = untestedOf(record).find(({ title }) => title === 'Too rare to mean anything');
+  assert.deepEqual(listed?.items, ['snapshots received from another node (2)']);
 });

@@ -43,13 +43,15 @@ test('[KIT-308] a fault and its situation have one count', () => {
 
 test('[KIT-308] a fault that did not happen is named once, and whether it was drawn', () => {
   const drawn = injected(MEMBERSHIP, []);
-  const text = untestedOf(recordWith([injected(PAUSE, ['a']), drawn, drawn])).join('\n');
-  assert.match(
-    text,
-    /^No such fault in this run: transfers of leadership, changes of membership /m,
-  );
-  assert.match(text, /changes of membership \(drawn 2×, but not carried out\), partitions\.$/m);
-  assert.match(text, /^Never happened: .*; two leaders /m);
+  const groups = untestedOf(recordWith([injected(PAUSE, ['a']), drawn, drawn]));
+  const itemsOf = (title: string) => groups.find((group) => group.title === title)?.items;
+  assert.deepEqual(itemsOf('Faults that never acted'), [
+    'transfers of leadership',
+    'changes of membership (drawn 2×, without effect)',
+    'partitions',
+  ]);
+  const text = itemsOf('Situations that never occurred')!.join('\n');
+  assert.match(text, /^two leaders /m);
   assert.doesNotMatch(text, /process was paused|membership changed|leadership was transferred/);
 });
 

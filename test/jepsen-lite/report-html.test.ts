@@ -71,8 +71,8 @@ test('the report of a passed run lists its faults, and what was not tested', () 
   assert.match(text, /Passed/);
   assert.match(text, /as if there were one copy of it: held under \d+ faults?\./);
   assert.match(text, /What was not tested/);
-  assert.match(text, /Never happened: figure 8 shape\./);
-  assert.match(text, /No such fault in this run: .*power loss of all/);
+  assert.match(text, /Situations that never occurred 1 figure 8 shape /);
+  assert.match(text, /Faults that never acted .*power loss of all/);
 });
 
 test('a run that could not be judged is unknown, with the reason', () => {
@@ -80,7 +80,7 @@ test('a run that could not be judged is unknown, with the reason', () => {
   const record = { ...sampleRecord(small), results: [{ checker: 'c', promise: 'p', verdict }] };
   const text = textOf(reportHtml(record));
   assert.match(text, /Unknown c: k1: no order was found in time\./);
-  assert.match(text, /c gave no verdict: k1: no order was found in time\./);
+  assert.match(text, /c gave no verdict: k1: no order was found in time /);
 });
 
 test('no text of a run can become markup or script', () => {
@@ -125,7 +125,7 @@ test('an empty record makes a report that says it proves nothing', () => {
     wallMs: 0,
   };
   const text = textOf(reportHtml(record));
-  assert.match(text, /No checker looked at the history\. No client made a call\./);
+  assert.match(text, /Not checked 2 no checker looked at the history no client made a call /);
 });
 
 test('writing a report puts it into one file', async () => {
@@ -144,9 +144,10 @@ test('a fault that was not carried out does not count', () => {
   const [one] = base.faults;
   const missed = { ...one!, targets: [], note: 'not carried out: there is no leader' };
   const text = textOf(reportHtml({ ...base, faults: [missed] }));
-  assert.match(text, /held under 0 faults\./);
-  assert.match(text, /No such fault in this run: .*clocks that run fast or slow/);
-  assert.match(text, /not carried out: there is no leader/);
+  assert.match(text, /Tested nothing No fault acted: there is no leader \(1\)\./);
+  assert.doesNotMatch(text, /Passed|held under/);
+  assert.match(text, /Faults that never acted .*clocks that run fast or slow/);
+  assert.match(text, /without effect: there is no leader/);
 });
 
 test('[KIT-307] a fault is called by what it did to sockets', () => {

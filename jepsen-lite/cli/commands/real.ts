@@ -14,7 +14,13 @@ import type { RealOptions } from '../../real/options.ts';
 import { NOT_FOR_MACHINES, type MachineModule } from '../../real/own-machine/own-machine.ts';
 import { runReal } from '../../real/run-real.ts';
 import { outcomeOf, type RunRecord } from '../../simulation/run-record.ts';
-import { explanationLines, healingLine, outcomeLine, runJson } from '../../simulation/run-text.ts';
+import {
+  explanationLines,
+  healingLine,
+  idleFaultLines,
+  outcomeLine,
+  runJson,
+} from '../../simulation/run-text.ts';
 import { countsOf, Tally } from '../../simulation/tally.ts';
 import { clusterWorkloadOf, isClusterTest, type ClusterTest } from '../../user/cluster-test.ts';
 import { workloadOf, type MachineTest } from '../../user/machine-test.ts';
@@ -88,8 +94,8 @@ With --machine the nodes have your own state machines. The default export of the
 \`simulate\` takes: { machines, workload, finish, check } for those beside the registry, or
 { stateMachine, ... } for one in its place. Then faults that need the registry are left out.
 
-Exit codes: 0 passed; 1 a violation was found; 2 bad usage; 3 it could not be judged, or was
-interrupted.
+Exit codes: 0 passed; 1 a violation was found; 2 bad usage; 3 it could not be judged, tested
+nothing, or was interrupted.
 ${EXAMPLES}`,
     )
     .action(async (flags: RealFlags, self: Command) => {
@@ -120,6 +126,8 @@ async function real(flags: RealFlags, format: Format): Promise<void> {
     await writeHistory(record, historyFile(record, flags));
     tell(record, format, signal.aborted);
     if (leg.machine !== undefined && format !== 'json') tellOfMachine(record, leg.machine);
+    const isNotUpgraded = leg.besides !== undefined && test?.earlier !== undefined;
+    if (isNotUpgraded && format !== 'json') printText('  left out: earlier (simulate tests it)');
     if (signal.aborted || (record.violation !== undefined && flags.keepGoing !== true)) break;
   }
   progress.end(`${tally.runs} of ${counted(legs.length, 'run')} done`);
@@ -139,7 +147,7 @@ function tell(record: RunRecord, format: Format, isInterrupted: boolean): void {
     for (const line of explanationLines(record.violation)) printText(line);
   }
   printText(`  ${healingLine(record)}`);
-  for (const line of coverageLines(record)) printText(`  ${line}`);
+  for (const line of [...coverageLines(record), ...idleFaultLines(record)]) printText(`  ${line}`);
   if (outcomeOf(record) !== 'passed') printText(`  a similar run: ${record.replay}`);
 }
 

@@ -8,14 +8,20 @@ import { printJson, printText } from '../../../src/cli/output.ts';
 import { startProgress } from '../../../src/cli/progress.ts';
 import { loadPlan } from '../../plan/check-plan.ts';
 import { PLAN_GROUPS } from '../../plan/draw.ts';
-import { runPlan, type PlanOptions } from '../../plan/run-plan.ts';
+import { runPlan, type PlanOptions, type PlanResult } from '../../plan/run-plan.ts';
 import { servedShare, storyOf } from '../../plan/story.ts';
-import { outcomeOf, type RunRecord } from '../../simulation/run-record.ts';
-import { explanationLines, outcomeLine, runJson } from '../../simulation/run-text.ts';
+import { outcomeOf } from '../../simulation/run-record.ts';
+import {
+  explanationLines,
+  idleFaultLines,
+  outcomeLine,
+  runJson,
+} from '../../simulation/run-text.ts';
+import { failingCalls } from '../../simulation/vacuity.ts';
 import { endWith } from '../exit.ts';
 import { Interruption } from '../interruption.ts';
 import { formatOf, groupsOf, numberUpTo, shellWord, type Format } from '../options.ts';
-import { prepareFile, reportIfWanted, writeHistory } from '../output-files.ts';
+import { prepareDirectory, prepareFile, reportIfWanted, writeHistory } from '../output-files.ts';
 
 interface RunFlags {
   readonly seed: string;
@@ -24,6 +30,7 @@ interface RunFlags {
   readonly clients: string;
   readonly faults: string;
   readonly ready: string;
+  readonly save?: string;
   readonly history?: string;
   readonly report?: string;
 }
@@ -57,6 +64,10 @@ export function addRunCommand(program: Command): void {
     .option('--clients <number>', 'clients', DEFAULTS.clients)
     .option('--faults <list>', `all, or some of ${PLAN_GROUPS.join(',')}`, DEFAULTS.faults)
     .option('--ready <duration>', 'how long until the program serves, also again', DEFAULTS.ready)
+    .option(
+      '--save <directory>',
+      'where a violation leaves logs and data (default: with temporary files)',
+    )
     .option('--history <file>', 'write the history, one operation a line')
     .option('--report <file>', 'write an HTML report')
     .addHelpText(
@@ -74,10 +85,11 @@ The shortest plan, for a program that stores values:
 The program runs on this machine, and listens on 127.0.0.1. Its processes are killed and paused,
 connections are cut and slowed down, and disks become slow, full, stuck or fail. Afterwards
 everything is healed, and each node has to serve again. At the end, and after Ctrl-C, all processes
-and their files are removed. The seed repeats the schedule, but not the timing of the program.
+and their files are removed; after a violation, logs and data are kept. The seed repeats the
+schedule, but not the timing of the program. A fault counts only if it was seen to act.
 
 Exit codes: 0 passed; 1 a violation was found; 2 the plan is wrong, or its program does not run;
-3 it could not be judged, or was interrupted.
+3 it could not be judged, tested nothing, or was interrupted.
 ${EXAMPLES}`,
     )
     .action(async (file: string, flags: RunFlags, self: Command) => {
@@ -94,24 +106,27 @@ async function run(file: string, flags: RunFlags, format: Format): Promise<void>
     clients: numberUpTo('--clients', flags.clients, MAX_CLIENTS),
     faults: groupsOf(flags.faults, PLAN_GROUPS),
     readyMs: durationOption('--ready', flags.ready),
+    save: flags.save,
     replay: replayOf(file, flags),
   };
+  if (flags.save !== undefined) prepareDirectory('--save', flags.save);
   prepareFile('--history', flags.history);
   prepareFile('--report', flags.report);
   const progress = startProgress();
   using interruption = new Interruption();
   const { signal } = interruption;
   const onProgress = (line: string): void => progress.update(() => line);
-  const record = await recordOf({ ...chosen, signal, onProgress });
+  const result = await resultOf({ ...chosen, signal, onProgress });
+  const { record } = result;
   progress.clear();
   await writeHistory(record, flags.history);
   await reportIfWanted(record, flags.report);
-  tell(record, format, signal.aborted);
+  tell(result, format, signal.aborted);
   const outcome = outcomeOf(record);
   endWith(interruption.hasCome && outcome === 'passed' ? 'unknown' : outcome);
 }
 
-async function recordOf(options: PlanOptions): Promise<RunRecord> {
+async function resultOf(options: PlanOptions): Promise<PlanResult> {
   try {
     return await runPlan(await loadPlan(options.file), options);
   } catch (error) {
@@ -127,9 +142,9 @@ function replayOf(file: string, flags: RunFlags): string {
   return ['npx jepsen-lite run', shellWord(file), `--seed ${flags.seed}`, ...given].join(' ');
 }
 
-function tell(record: RunRecord, format: Format, isInterrupted: boolean): void {
+function tell({ record, kept }: PlanResult, format: Format, isInterrupted: boolean): void {
   if (format === 'json') {
-    printJson({ type: 'run', ...runJson(record), interrupted: isInterrupted });
+    printJson({ type: 'run', ...runJson(record), kept: kept ?? null, interrupted: isInterrupted });
     return;
   }
   printText(`${outcomeLine(record)}${isInterrupted ? ' (interrupted)' : ''}`);
@@ -138,6 +153,9 @@ function tell(record: RunRecord, format: Format, isInterrupted: boolean): void {
   const story = storyOf(record);
   if (story.length > 0) printText('How it came about:');
   for (const line of story) printText(line);
+  for (const line of idleFaultLines(record)) printText(line);
+  const failing = failingCalls(record.history);
+  if (failing.length > 0) printText(`These calls never succeeded: ${failing.join(', ')}.`);
   const served = servedShare(record);
   if (served < LEAST_SERVED) {
     const share = `${Math.round(100 * served)} %`;

@@ -76,8 +76,8 @@ beside the registry, or { stateMachine, ... } for one in its place.
 
 Ctrl-C ends the command and prints the results so far. A second Ctrl-C ends it at once.
 
-Exit codes: 0 all passed; 1 a violation was found; 2 bad usage; 3 some run could not be judged, or
-was interrupted.
+Exit codes: 0 all passed; 1 a violation was found; 2 bad usage; 3 some run could not be judged,
+no write succeeded in any run, or the command was interrupted.
 ${EXAMPLES}`,
     )
     .action(async (flags: SimulateFlags, self: Command) => {

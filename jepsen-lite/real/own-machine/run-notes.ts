@@ -97,6 +97,7 @@ export class RunNotes {
     return {
       run: inOwnThreads(file),
       haveOwnModules: true,
+      harmless: test.harmless,
       commands: commands.toSorted((a, b) => a.context.index - b.context.index),
       earlierVersion: test.earlier && knownVersion(test.earlier.stateMachine()),
       restores: this.#restores,

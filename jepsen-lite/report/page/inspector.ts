@@ -42,7 +42,8 @@ export class Inspector {
 
   #faultsAt(atMs: number): HTMLElement[] {
     const active = this.#run.record.faults.filter(
-      ({ fromMs, toMs }) => fromMs <= atMs && atMs <= Math.max(toMs, fromMs),
+      ({ targets, fromMs, toMs }) =>
+        targets.length > 0 && fromMs <= atMs && atMs <= Math.max(toMs, fromMs),
     );
     if (active.length === 0) return [make('li', 'none', 'none')];
     return active.map(({ fault, targets }) => {

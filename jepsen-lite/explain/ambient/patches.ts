@@ -1,0 +1,163 @@
+/**
+ * Replaces the ambient inputs of this thread by proxies that report to the watched call, if there
+ * is one. For all other code they behave like the originals.
+ */
+import { syncBuiltinESMExports } from 'node:module';
+import { format } from 'node:util';
+import { PROCESS_VALUES, SOURCES, type Source } from './sources.ts';
+import { currentCall, stopTracking } from './watched-call.ts';
+
+type Undo = () => void;
+type Callable = (...given: unknown[]) => unknown;
+
+const CONSOLE_METHODS = ['log', 'info', 'warn', 'error', 'debug', 'trace'];
+
+/** Replicas of several runs may be at work at once. */
+let users = 0;
+let undos: readonly Undo[] = [];
+/** While it is set, modules that import a number by name get a stand-in for it. */
+let givesStandIns = false;
+
+/**
+ * The proxies are in place during the work. A module that is loaded meanwhile and keeps one, as in
+ * `const { env } = process`, stays watched.
+ */
+export async function whilePatched<T>(work: () => Promise<T>): Promise<T> {
+  if (users++ === 0) {
+    undos = [
+      ...SOURCES.map(patchFunction),
+      ...PROCESS_VALUES.map(patchValue),
+      patchEnvironment(),
+      ...CONSOLE_METHODS.map((key) => patchOutput(console, key)),
+      ...[process.stdout, process.stderr].map((stream) => patchOutput(stream, 'write')),
+    ];
+    syncBuiltinESMExports();
+  }
+  try {
+    return await work();
+  } finally {
+    if (--users === 0) {
+      for (const undo of undos.toReversed()) undo();
+      syncBuiltinESMExports();
+      stopTracking();
+    }
+  }
+}
+
+/** Until the patches end, `import { pid } from 'node:process'` is watched, too. */
+export function watchImportedNumbers(): void {
+  givesStandIns = true;
+  syncBuiltinESMExports();
+  givesStandIns = false;
+}
+
+function replace(owner: object, key: string, descriptor: PropertyDescriptor): Undo {
+  const before = Object.getOwnPropertyDescriptor(owner, key);
+  if (before?.configurable === false) return () => undefined;
+  Object.defineProperty(owner, key, { ...descriptor, configurable: true });
+  return () => {
+    // A module that was loaded meanwhile may have put its own function there.
+    if (Object.getOwnPropertyDescriptor(owner, key)?.value !== descriptor.value) return;
+    if (before === undefined) Reflect.deleteProperty(owner, key);
+    else Object.defineProperty(owner, key, before);
+  };
+}
+
+function patchFunction(source: Source): Undo {
+  const original = Reflect.get(source.owner, source.key) as Callable;
+  const value = new Proxy(original, {
+    apply: (target, self, given) => call(source, given, (all) => Reflect.apply(target, self, all)),
+    construct: (target, given, kind) =>
+      call(source, given, (all) => Reflect.construct(target, all, kind)) as object,
+  });
+  return replace(source.owner, source.key, { value, writable: true });
+}
+
+function call(
+  source: Source,
+  given: readonly unknown[],
+  real: (given: readonly unknown[]) => unknown,
+): unknown {
+  const watched = currentCall();
+  if (watched === undefined || source.isAmbient?.(given) === false) return real(given);
+  const fake = watched.isFaked ? source.fake : undefined;
+  const value = watched.unheard(() => (fake ? fake(watched, real, given) : real(given)));
+  return watched.used(source, value);
+}
+
+function read(name: string, value: unknown, depth?: 'anywhere'): unknown {
+  const watched = currentCall();
+  if (watched === undefined) return value;
+  return watched.used({ kind: 'environment', name: `process.${name}` }, value, depth);
+}
+
+function patchValue(key: string): Undo {
+  let value: unknown = Reflect.get(process, key);
+  const before = value;
+  const undo = replace(process, key, {
+    get: () =>
+      givesStandIns && typeof value === 'number' ? standIn(key, value) : read(key, value),
+    set: (other) => (value = other),
+  });
+  return () => {
+    undo();
+    if (value !== before) Reflect.set(process, key, value);
+  };
+}
+
+/** An imported name cannot have a getter, but an object notices when it is converted or stored. */
+function standIn(key: string, value: number): object {
+  return new Proxy(
+    {},
+    {
+      get: (_target, property) => {
+        const seen = read(key, value, 'anywhere');
+        if (property === Symbol.toPrimitive || property === 'toJSON') return () => seen;
+        const found: unknown = Reflect.get(Object(seen), property);
+        return typeof found === 'function' ? found.bind(seen) : found;
+      },
+      getPrototypeOf: () => {
+        read(key, value, 'anywhere');
+        return Number.prototype;
+      },
+    },
+  );
+}
+
+/** The prototype notices variables that are not set, also through a reference that was kept. */
+function patchEnvironment(): Undo {
+  const { env } = process;
+  const prototype = Object.getPrototypeOf(env) as object;
+  const get = (target: object, key: string | symbol): unknown => {
+    const watched = currentCall();
+    const find = (): unknown => Reflect.get(target, key);
+    if (watched === undefined || typeof key === 'symbol' || key in prototype) return find();
+    return read(`env.${key}`, watched.unheard(find));
+  };
+  const value = new Proxy(env, {
+    get,
+    has: (target, key) => get(target, key) !== undefined,
+    set: (target, key, given) => Reflect.set(target, key, given),
+  });
+  Object.setPrototypeOf(env, new Proxy(prototype, { get }));
+  const undo = replace(process, 'env', { value, writable: true });
+  return () => {
+    undo();
+    Object.setPrototypeOf(env, prototype);
+  };
+}
+
+/** The nodes have printed the lines of a state machine already, so replicas drop them. */
+function patchOutput(owner: object, key: string): Undo {
+  const value = new Proxy(Reflect.get(owner, key) as Callable, {
+    apply: (target, self, given: unknown[]) => {
+      const watched = currentCall();
+      if (watched === undefined) return Reflect.apply(target, self, given);
+      watched.logged(watched.unheard(() => format(...given)));
+      const done = given.at(-1);
+      if (key === 'write' && typeof done === 'function') process.nextTick(done);
+      return true;
+    },
+  });
+  return replace(owner, key, { value, writable: true });
+}

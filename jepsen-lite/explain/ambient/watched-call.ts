@@ -1,0 +1,177 @@
+/**
+ * One call of a user's state machine on a replica, and the ambient inputs that it uses. The clock
+ * and the random numbers of a command follow from its log index and from the chosen surroundings.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { callSite, type CallSite } from './call-site.ts';
+import type { Fakes, Kind } from './sources.ts';
+
+export interface Surroundings {
+  readonly clock: 'usual' | 'other' | 'past' | 'future';
+  /** `lowest` and `highest` are about the first number of each command, so that loops end. */
+  readonly chance: 'usual' | 'other' | 'lowest' | 'highest';
+  /** Whether the environment, the locale and the time zone seem to be others. */
+  readonly isElsewhere: boolean;
+}
+
+export const USUAL: Surroundings = { clock: 'usual', chance: 'usual', isElsewhere: false };
+
+export type Phase = 'apply' | 'migrate' | 'snapshot' | 'restore' | 'state' | 'constructor';
+
+/** The use of an ambient input. */
+export interface Use {
+  readonly kind: Kind;
+  /** For example `Date.now()` or `process.env.MODE`. */
+  readonly name: string;
+  /** For example `apply calls Date.now() at jobs.js:12:9`. */
+  readonly text: string;
+  /** The position of the command among those of the replica; undefined outside of commands. */
+  readonly command: number | undefined;
+  /** It seems to be for logging, so it counts only if another value changes an effect. */
+  readonly isAside: boolean;
+}
+
+export interface Input {
+  readonly kind: Kind;
+  readonly name: string;
+}
+
+interface SeenUse extends Use {
+  readonly value: unknown;
+  isAside: boolean;
+}
+
+const HOUR_MS = 3_600_000;
+/** When each clock begins, and how far it advances with each reading. */
+const CLOCKS = {
+  usual: { fromMs: Date.UTC(2030, 0, 1), stepMs: 1 },
+  other: { fromMs: Date.UTC(2030, 0, 2, 0, 0, 12, 346), stepMs: 1 },
+  past: { fromMs: HOUR_MS, stepMs: 1 },
+  future: { fromMs: Date.UTC(2999, 5, 15, 13), stepMs: 1_000 * HOUR_MS },
+} as const;
+const MS_PER_COMMAND = 1_000;
+/** Stacks are expensive, so only the first uses of each input in a call are looked at. */
+const MOST_STACKS = 4;
+const LOG_SWITCH = /^process\.env\.(\w*_)?(DEBUG|LOG|LOGGING|VERBOSE|TRACE|COLOR)(_\w*)?$/;
+/** The caller of a use that has left no line on the stack. */
+const NO_SITE: CallSite = {
+  place: '',
+  library: undefined,
+  isInLogger: false,
+  isInFirstState: false,
+};
+
+const calls = new AsyncLocalStorage<WatchedCall>();
+
+/** Undefined for all code but that of a watched state machine. */
+export function currentCall(): WatchedCall | undefined {
+  const call = calls.getStore();
+  return call?.isListening === true ? call : undefined;
+}
+
+/** Ends the tracking of promises, which slows down all other code. */
+export function stopTracking(): void {
+  calls.disable();
+}
+
+export class WatchedCall implements Fakes {
+  readonly uses: SeenUse[] = [];
+  /** False after the call, and while the watch itself works. */
+  isListening = true;
+  readonly #phase: Phase;
+  readonly #surroundings: Surroundings;
+  readonly #index: number;
+  readonly #command: number | undefined;
+  readonly #stacks = new Map<string, number>();
+  #readings = 0;
+  #drawn = 0;
+
+  constructor(phase: Phase, surroundings: Surroundings, command?: { index: number; at: number }) {
+    this.#phase = phase;
+    this.#surroundings = surroundings;
+    this.#index = command?.index ?? 0;
+    this.#command = command?.at;
+  }
+
+  /** Other calls keep the real values, since they may name files with them. */
+  get isFaked(): boolean {
+    return this.#command !== undefined;
+  }
+
+  run<T>(work: () => T): T {
+    return calls.run(this, work);
+  }
+
+  /** Does work of the watch, in which no use counts. */
+  unheard<T>(work: () => T): T {
+    this.isListening = false;
+    try {
+      return work();
+    } finally {
+      this.isListening = true;
+    }
+  }
+
+  /**
+   * Notes a use, and returns the value that the state machine gets.
+   * @param depth see `callSite`; `anywhere` counts the use whichever code has made it
+   */
+  used({ kind, name }: Input, value: unknown, depth: number | 'anywhere' = 0): unknown {
+    const stacks = this.#stacks.get(name) ?? 0;
+    if (stacks === MOST_STACKS) return value;
+    this.#stacks.set(name, stacks + 1);
+    const site = this.unheard(() =>
+      depth === 'anywhere' ? (callSite(0) ?? NO_SITE) : callSite(depth),
+    );
+    if (site === undefined) return value;
+    const phase = site.isInFirstState ? 'state' : this.#phase;
+    // What a constructor keeps shows in the snapshots, and the rest is its own business.
+    if (phase === 'constructor') return value;
+    const isSwitch = LOG_SWITCH.test(name) || (name === 'process.env.NODE_ENV' && !!site.library);
+    const isAside = site.isInLogger || isSwitch;
+    const text = useText(phase, name, site);
+    this.uses.push({ kind, name, text, command: this.#command, isAside, value });
+    const isAltered = this.isFaked && this.#surroundings.isElsewhere;
+    return isAltered && (kind === 'environment' || kind === 'locale') ? altered(value) : value;
+  }
+
+  /** Earlier readings of a clock, and values that the line contains, were for this line. */
+  logged(line: string): void {
+    for (const use of this.uses) {
+      const { kind, value } = use;
+      const isPlain = typeof value === 'string' || typeof value === 'number';
+      if (kind === 'clock' || kind === 'chance' || use.name.endsWith('Usage()')) use.isAside = true;
+      else if (isPlain && line.includes(String(value))) use.isAside = true;
+    }
+  }
+
+  now(): number {
+    const { fromMs, stepMs } = CLOCKS[this.#surroundings.clock];
+    return fromMs + this.#index * MS_PER_COMMAND + this.#readings++ * stepMs;
+  }
+
+  /** From 0 to below 1; the same for the same command, place in it, and surroundings. */
+  random(): number {
+    this.#drawn += 1;
+    const { chance } = this.#surroundings;
+    if (this.#drawn === 1 && chance === 'lowest') return 0;
+    if (this.#drawn === 1 && chance === 'highest') return 1 - Number.EPSILON;
+    let hash = Math.imul(this.#index + 1, 0x9e3779b1) ^ Math.imul(this.#drawn, 0x85ebca6b);
+    hash = Math.imul(hash ^ (hash >>> 15) ^ (chance === 'usual' ? 0 : 0x27d4eb2f), 0x2c1b3c6d);
+    hash = Math.imul(hash ^ (hash >>> 13), 0x297a2d39);
+    return ((hash ^ (hash >>> 16)) >>> 0) / 2 ** 32;
+  }
+}
+
+function useText(phase: Phase, name: string, { place, library }: CallSite): string {
+  const how = `${name.endsWith(')') ? 'calls' : 'reads'} ${name}`;
+  const through = library === undefined ? '' : ` through ${library}`;
+  return `${phase} ${how}${through}${place === '' ? '' : ` at ${place}`}`;
+}
+
+/** What another node could have in place of this value. */
+function altered(value: unknown): unknown {
+  if (typeof value === 'number') return value + 1;
+  if (typeof value === 'string') return `${value}1`;
+  return value ?? '1';
+}

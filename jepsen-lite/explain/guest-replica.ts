@@ -1,0 +1,127 @@
+/**
+ * A machine of the registry as a `StateMachine` of its own, so that its commands can be repeated
+ * like those of any other. The registry's responses to it come from a recording.
+ */
+import { isBytes } from '../../src/base/index.ts';
+import type { ApplyContext, StateMachine } from '../../src/node/index.ts';
+import type { Guest, GuestCall } from '../../src/registry/index.ts';
+import { resultIn } from './contents.ts';
+
+export type RegistryCall = {
+  [Name in keyof GuestCall]: GuestCall[Name] extends (...given: never[]) => unknown ? Name : never;
+}[keyof GuestCall];
+
+const REGISTRY_CALLS: readonly RegistryCall[] = [
+  'find',
+  'change',
+  'demand',
+  'emit',
+  'after',
+  'at',
+  'schedule',
+  'cancel',
+  'addDeadLetter',
+  'takeDeadLetter',
+  'restoreTimer',
+];
+
+/** What a machine knows of a command without asking the registry. */
+type CallFacts = Omit<GuestCall, RegistryCall>;
+
+export interface RegistryResponse {
+  readonly to: RegistryCall;
+  readonly value?: unknown;
+  readonly error?: unknown;
+}
+
+export type RecordedContext = ApplyContext & { readonly isKept: boolean } & (
+    | { readonly facts: CallFacts; readonly responses: readonly RegistryResponse[] }
+    | { readonly migratesFrom: number; readonly version: number }
+  );
+
+/** The responses to calls that the recorded command did not make. */
+const UNRECORDED: Partial<Record<RegistryCall, unknown>> = { find: {}, after: '', at: '' };
+
+export function isMigration(context: ApplyContext): boolean {
+  return 'migratesFrom' in context;
+}
+
+export function isFromTimer(context: ApplyContext): boolean {
+  const recorded = context as RecordedContext;
+  return 'facts' in recorded && 'due' in recorded.facts.caller;
+}
+
+/** Returns a call whose requests to the registry all go to `respond`. */
+export function callWith(
+  facts: CallFacts,
+  respond: (name: RegistryCall, given: readonly unknown[]) => unknown,
+): GuestCall {
+  const methods = REGISTRY_CALLS.map((name) => [
+    name,
+    (...given: unknown[]) => respond(name, given),
+  ]);
+  return { ...facts, ...Object.fromEntries(methods) } as GuestCall;
+}
+
+export class GuestReplica implements StateMachine {
+  readonly version: number;
+  readonly #guest: Guest;
+
+  constructor(guest: Guest) {
+    this.#guest = guest;
+    this.version = guest.version;
+  }
+
+  apply(command: Uint8Array, context: ApplyContext): Uint8Array {
+    const recorded = context as RecordedContext;
+    // A node may have stopped in the middle of a transaction.
+    this.#guest.takeBack();
+    try {
+      const result = this.#run(command, recorded);
+      if (recorded.isKept) this.#guest.commit();
+      return result;
+    } finally {
+      this.#guest.takeBack();
+    }
+  }
+
+  /** What the machine asks of the registry is a part of the result, since it has to be equal. */
+  #run(command: Uint8Array, context: RecordedContext): Uint8Array {
+    if ('migratesFrom' in context) {
+      this.#guest.migrate?.(context.migratesFrom, context.version);
+      return new Uint8Array(0);
+    }
+    const registryCalls: string[] = [];
+    const call = callWith(context.facts, (name, given) => {
+      const response = context.responses[registryCalls.length];
+      registryCalls.push(`${name} ${given.map(argumentText).join(' ')}`);
+      if (response?.to !== name) return UNRECORDED[name];
+      if ('error' in response) throw response.error;
+      return response.value;
+    });
+    const result = this.#guest.run(command, call);
+    if (registryCalls.length === 0) return result;
+    return Buffer.from(JSON.stringify({ returned: resultIn(result), registryCalls }));
+  }
+
+  query(request: Uint8Array): Uint8Array {
+    return this.#guest.query(request);
+  }
+
+  async *snapshot(): AsyncIterable<Uint8Array> {
+    this.#guest.takeBack();
+    yield* this.#guest.cut();
+  }
+
+  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const reader = this.#guest.reader();
+    for await (const chunk of chunks) reader.push(chunk);
+    reader.finish()();
+  }
+}
+
+function argumentText(value: unknown): string {
+  if (isBytes(value)) return Buffer.from(value).toString('latin1');
+  if (typeof value !== 'object' || value === null) return String(value);
+  return Object.values(value).map(argumentText).join(' ');
+}

@@ -1,0 +1,46 @@
+/** Evidence that a fault acted. A cut link that carries nothing has tested nothing. */
+import type { InjectedFault } from '../simulation/run-record.ts';
+
+export class Evidence {
+  /** The reason to show if the fault never acts. */
+  readonly lack: string;
+  readonly #hasActed: () => boolean;
+  #atEnd: boolean | undefined = undefined;
+
+  constructor(lack: string, hasActed: () => boolean) {
+    this.lack = lack;
+    this.#hasActed = hasActed;
+  }
+
+  get hasActed(): boolean {
+    return this.#atEnd ?? this.#hasActed();
+  }
+
+  /** The fault is over, so later hits belong to other faults. */
+  end(): void {
+    this.#atEnd = this.hasActed;
+  }
+}
+
+/** @param hits a counter that rises whenever such a fault acts */
+export function rising(lack: string, hits: () => number): Evidence {
+  const before = hits();
+  return new Evidence(lack, () => hits() > before);
+}
+
+export const NO_TRAFFIC = 'nothing was sent over its links';
+export const NO_MESSAGE_HIT = 'it hit no message';
+export const NO_CONNECTION = 'it hit no connection of the client';
+
+interface Effect {
+  readonly targets: readonly string[];
+  readonly note?: string;
+  readonly evidence?: Evidence;
+}
+
+/** The effect as the record has it: a fault that did not act has no targets. */
+export function seenEffect(effect: Effect): Pick<InjectedFault, 'targets' | 'note'> {
+  const { targets, note, evidence } = effect;
+  if (evidence?.hasActed === false) return { targets: [], note: `no effect: ${evidence.lack}` };
+  return { targets, ...(note !== undefined && { note }) };
+}

@@ -1,0 +1,55 @@
+/** Whether a run without a violation tested anything. */
+import type { Operation } from '../history/operation.ts';
+import type { RunRecord } from './run-record.ts';
+
+/** What a run lacked, as `-w json` names it. */
+export type Lack = 'writes' | 'faults' | 'checks';
+
+const LACK_TEXTS: Readonly<Record<Lack, string>> = {
+  writes: 'no write succeeded',
+  faults: 'no fault acted',
+  checks: 'nothing was checked',
+};
+
+/** If this many faults all fail to act, chance does not explain it. */
+const SEVERAL_FAULTS = 3;
+/** The names of reads. Every other call may be a write. */
+const READ = /^(get|read|query|list|range|scan|watch)(?![a-z])/;
+
+/** Empty if the run tested something, or found a violation. */
+export function lacksOf(record: RunRecord): readonly Lack[] {
+  const { harness, violation, results, faults } = record;
+  const isIllegal = results.some(({ verdict }) => verdict.type === 'illegal');
+  if (harness === 'recorded' || violation !== undefined || isIllegal) return [];
+  const lacks: Lack[] = [];
+  if ((record.writes ?? record.history.filter(isWrite).length) === 0) lacks.push('writes');
+  if (faults.every(({ targets }) => targets.length === 0)) lacks.push('faults');
+  const isBlind = results.every(({ verdict }) => {
+    return verdict.type === 'unknown' && verdict.provesNothing === true;
+  });
+  if (results.length > 0 && isBlind) lacks.push('checks');
+  return lacks;
+}
+
+/** Whether the run must not count as passed. A short run may miss its few faults by chance. */
+export function isVacuous(record: RunRecord): boolean {
+  return lacksOf(record).some((lack) => {
+    return lack !== 'faults' || record.faults.length >= SEVERAL_FAULTS;
+  });
+}
+
+/** For example `no write succeeded, no fault acted`. */
+export function lacksText(lacks: readonly Lack[]): string {
+  return lacks.map((lack) => LACK_TEXTS[lack]).join(', ');
+}
+
+/** The names of the calls that were made, and never succeeded. */
+export function failingCalls(history: readonly Operation[]): readonly string[] {
+  const succeeded = new Set(history.filter(({ type }) => type === 'ok').map(({ f }) => f));
+  return [...new Set(history.map(({ f }) => f))].filter((f) => !succeeded.has(f));
+}
+
+/** A note takes no time, and is no call. */
+function isWrite({ type, f, call, return: end }: Operation): boolean {
+  return type === 'ok' && end !== call && !READ.test(f);
+}

@@ -1,0 +1,188 @@
+/** One simulated run of a user's state machines, with all that a replay of their commands needs. */
+import { knownVersion } from '../../src/node/runtime/machine-version.ts';
+import type { Guest } from '../../src/registry/index.ts';
+import type { Machines, MachineSource } from '../../src/server/life/machine-options.ts';
+import { acknowledgedIn } from '../explain/contents.ts';
+import type { HandlerCall } from '../explain/effects-twice.ts';
+import type { RunEvidence } from '../explain/explain-run.ts';
+import { GuestLog } from '../explain/guest-log.ts';
+import { GuestReplica } from '../explain/guest-replica.ts';
+import { inThisThread } from '../explain/replica-runner.ts';
+import { SeenMachines } from '../explain/seen-machines.ts';
+import type { Application } from '../simulation/application.ts';
+import { nodeName } from '../simulation/cluster.ts';
+import { drawConfiguration } from '../simulation/configuration.ts';
+import type { RunRecord } from '../simulation/run-record.ts';
+import { runSimulation, type SimulationOptions, type SimulationResult } from '../simulation/run.ts';
+import { failingCalls } from '../simulation/vacuity.ts';
+import { clusterWorkloadOf, type ClusterTest } from './cluster-test.ts';
+import { workloadOf, type MachineCode, type MachineTest } from './machine-test.ts';
+import { SnapshotCheck } from './snapshot-check.ts';
+import { Mistakes, watched } from './watched-machine.ts';
+
+export interface ObservedRun {
+  readonly result: SimulationResult;
+  /** One for each machine. It is absent if the violation needs no explanation. */
+  readonly evidence?: () => Promise<readonly RunEvidence[]>;
+}
+
+/** What the nodes of a run did with one machine. */
+interface Observed extends Pick<RunEvidence, 'commands'>, Pick<SimulationResult, 'positions'> {
+  readonly seen: SeenMachines;
+}
+
+/**
+ * A founding node begins with the earlier code. It is upgraded at its first restart, or else when
+ * everything is healed. A node that joins later has the newer code at once.
+ */
+class Upgrade<Code> {
+  readonly #test: Code & { readonly earlier?: Code };
+  readonly #unstarted: Set<string>;
+  readonly #outdated = new Set<string>();
+
+  constructor(test: Code & { readonly earlier?: Code }, simulation: SimulationOptions) {
+    const { nodes } =
+      simulation.configuration ?? drawConfiguration(simulation.seed, simulation.wishes);
+    this.#test = test;
+    this.#unstarted = new Set(Array.from({ length: nodes }, (_, i) => nodeName(i)));
+  }
+
+  /** Returns the code for a node that starts now. */
+  start(id = ''): Code {
+    const { earlier } = this.#test;
+    this.#outdated.delete(id);
+    if (!this.#unstarted.delete(id) || earlier === undefined) return this.#test;
+    this.#outdated.add(id);
+    return earlier;
+  }
+
+  readonly isOutdated = (id: string): boolean => this.#outdated.has(id);
+}
+
+/** Runs a state machine in place of the registry. */
+export async function runInPlace(
+  test: MachineTest,
+  simulation: SimulationOptions,
+): Promise<ObservedRun> {
+  const upgrade = new Upgrade<MachineCode>(test, simulation);
+  const mistakes = new Mistakes();
+  const snapshots = new SnapshotCheck();
+  const seen = new SeenMachines();
+  const effects: HandlerCall[] = [];
+  const application = (id?: string): Application => {
+    const machine = upgrade.start(id).stateMachine();
+    seen.started(id, machine);
+    return watched(machine, mistakes, snapshots, (index, result) => {
+      if (id !== undefined) seen.answered(id, index, result);
+    });
+  };
+  const simulated = await runSimulation({
+    ...simulation,
+    workload: () => workloadOf(test),
+    parts: {
+      application,
+      isOutdated: upgrade.isOutdated,
+      onProposal: (node, command, atMs) => effects.push(...callsOf(node, command, atMs)),
+    },
+  });
+  const { commands } = snapshots;
+  const result = changed(simulated, { writes: commands.length });
+  const { first } = mistakes;
+  // Other violations often follow from a command that was changed, so this explains them.
+  const isCause = first?.check === 'apply-changes-command';
+  if (first !== undefined && (isCause || result.record.violation === undefined)) {
+    return failed(result, first.check, first.message);
+  }
+  // Nodes with such snapshots come to differ, so this explains most violations of other checks.
+  const mistake = await snapshots.run(test.stateMachine());
+  if (mistake !== undefined) return failed(result, 'snapshot-changes', mistake);
+  const observed = { commands, seen, positions: result.positions };
+  return {
+    result,
+    evidence: async () => [{ ...(await evidenceOf(test, observed, result)), effects }],
+  };
+}
+
+/** Runs state machines beside the registry. */
+export async function runBeside(
+  test: ClusterTest,
+  simulation: SimulationOptions,
+): Promise<ObservedRun> {
+  const upgrade = new Upgrade<Pick<ClusterTest, 'machines'>>(test, simulation);
+  const logs = new Map(Object.keys(test.machines).map((name) => [name, new GuestLog()]));
+  const machinesOf = (id: string): Machines => {
+    const recorded = Object.entries(upgrade.start(id).machines).map(([name, source]) => {
+      const guest = (): unknown => logs.get(name)?.recorded(id, guestOf(source)) ?? source.guest();
+      return [name, { name, guest }] as const;
+    });
+    return Object.fromEntries(recorded);
+  };
+  const simulated = await runSimulation({
+    ...simulation,
+    workload: () => clusterWorkloadOf(test),
+    parts: { machinesOf, isOutdated: upgrade.isOutdated },
+  });
+  const writes = [...logs.values()].reduce((sum, { kept }) => sum + kept, 0);
+  // Clients whose calls all work may write to the registry alone, which the history shows.
+  const isKnown = writes > 0 || failingCalls(simulated.record.history).length > 0;
+  const result = isKnown ? changed(simulated, { writes }) : simulated;
+  const ofMachine = async ([machine, log]: [string, GuestLog]): Promise<RunEvidence> => {
+    const earlier = test.earlier?.machines[machine];
+    const code = {
+      ...test,
+      ...codeOf(test.machines[machine]!),
+      earlier: earlier && codeOf(earlier),
+    };
+    return { ...(await evidenceOf(code, log, result)), machine };
+  };
+  return { result, evidence: () => Promise.all([...logs].map(ofMachine)) };
+}
+
+function guestOf(source: MachineSource): Guest {
+  return source.guest() as Guest;
+}
+
+function codeOf(source: MachineSource): Pick<MachineCode, 'stateMachine'> {
+  return { stateMachine: () => new GuestReplica(guestOf(source)) };
+}
+
+interface ReplayedCode extends Pick<MachineTest, 'stateMachine' | 'harmless'> {
+  readonly earlier?: Pick<MachineCode, 'stateMachine'> | undefined;
+}
+
+async function evidenceOf(
+  code: ReplayedCode,
+  { commands, seen, positions }: Observed,
+  { record, restores }: SimulationResult,
+): Promise<RunEvidence> {
+  const { earlier, harmless } = code;
+  const [node = ''] = record.violation?.nodes ?? [];
+  return {
+    run: inThisThread(code),
+    haveOwnModules: false,
+    harmless,
+    commands,
+    earlierVersion: earlier && knownVersion(earlier.stateMachine()),
+    restores,
+    versions: seen.versions,
+    states: await seen.unlike(node, commands, positions),
+    results: seen.differing,
+  };
+}
+
+/** Clients of a simulation do the work of handlers, and acknowledge it. */
+function callsOf(node: string, command: Uint8Array, atMs: number): HandlerCall[] {
+  const ids = acknowledgedIn(command);
+  const call = { node, fromMs: atMs, toMs: atMs, isDone: true, how: 'a client acknowledged it' };
+  return ids.map((id) => ({ ...call, id, effect: undefined }));
+}
+
+function changed(result: SimulationResult, change: Partial<RunRecord>): SimulationResult {
+  return { ...result, record: { ...result.record, ...change } };
+}
+
+function failed(result: SimulationResult, check: string, message: string): ObservedRun {
+  const atMs = result.record.durationMs;
+  const violation = { check, message, atMs, nodes: [], operations: [] };
+  return { result: changed(result, { violation }) };
+}
