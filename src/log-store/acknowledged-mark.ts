@@ -15,7 +15,9 @@ import {
   rmSync,
   writeSync,
 } from 'node:fs';
+import { dirname } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { syncDirectory } from './directory.ts';
 
 const CHECKED_BYTES = 29;
 const BYTES = CHECKED_BYTES + 4;
@@ -55,6 +57,7 @@ export class AcknowledgedMark {
   readonly #bytes = Buffer.alloc(BYTES);
   #file: number | undefined;
   #written: Acknowledged = NOTHING;
+  #isNameSynced = false;
 
   constructor(path: string, storeId: string) {
     this.#path = path;
@@ -73,29 +76,40 @@ export class AcknowledgedMark {
     const losesVote = known.hasVoted && !next.hasVoted && next.term === known.term;
     const isLess = truncates || next.last < known.last || next.term < known.term;
     if (this.#file === undefined || !(isLess || losesVote)) return;
-    this.write({
+    const isWritten = this.write({
       last: Math.min(next.last, known.last),
       lastTerm: truncates ? 0 : known.lastTerm,
       term: Math.min(next.term, known.term),
       hasVoted: known.hasVoted && next.hasVoted,
     });
+    if (isWritten && this.#sync(this.#file)) return;
+    // Without the file only a later loss goes unnoticed; with an old one the store is refused.
+    this.close();
+    rmSync(this.#path, { force: true });
+    syncDirectory(dirname(this.#path));
+  }
+
+  #sync(file: number): boolean {
     try {
-      fdatasyncSync(this.#file);
+      fdatasyncSync(file);
+      // Otherwise a power cut could bring back the file that this one has replaced.
+      if (!this.#isNameSynced) syncDirectory(dirname(this.#path));
+      this.#isNameSynced = true;
+      return true;
     } catch {
-      // Without the file only a later loss goes unnoticed; with an old one the store is refused.
-      this.close();
-      rmSync(this.#path, { force: true });
+      return false;
     }
   }
 
-  write(next: Acknowledged): void {
+  /** Returns whether the file has the new content. */
+  write(next: Acknowledged): boolean {
     const known = this.#written;
     const isSame =
       next.last === known.last &&
       next.lastTerm === known.lastTerm &&
       next.term === known.term &&
       next.hasVoted === known.hasVoted;
-    if (this.#file === undefined || isSame) return;
+    if (this.#file === undefined || isSame) return true;
     this.#written = next;
     this.#bytes.writeDoubleLE(next.last, 0);
     this.#bytes.writeDoubleLE(next.term, 8);
@@ -103,9 +117,10 @@ export class AcknowledgedMark {
     this.#bytes[28] = next.hasVoted ? 1 : 0;
     this.#bytes.writeUInt32LE(crc32(this.#bytes.subarray(0, CHECKED_BYTES)), CHECKED_BYTES);
     try {
-      writeSync(this.#file, this.#bytes, 0, BYTES, 0);
+      return writeSync(this.#file, this.#bytes, 0, BYTES, 0) === BYTES;
     } catch {
       // The store itself is written.
+      return false;
     }
   }
 

@@ -14,7 +14,7 @@ import {
   renameSync,
   rmSync,
   rmdirSync,
-  writeSync,
+  writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError, needsNewerRelease, NewerFormatError } from '../base/index.ts';
@@ -86,7 +86,7 @@ function writeMarker(path: string, text: string): void {
   try {
     const file = openSync(join(path, NEW_NAME), 'w', 0o600);
     try {
-      writeSync(file, text);
+      writeFileSync(file, text);
       fsyncSync(file);
     } finally {
       closeSync(file);

@@ -70,7 +70,9 @@ test('[LOG-28] sqlite: opening after a crash reports a full disk', async (t) => 
 test('[LOG-3] sqlite: after a failed removal, reads report the disk, not damage', async (t) => {
   await withRig(createSqlite, async (rig, directory) => {
     const store = await rig.open(directory);
-    await store.storeEntries(entries(1, 900));
+    await store.storeEntries(entries(1, 901));
+    // The first removal syncs the directory, and would fail before it has removed anything.
+    await store.write({ truncateFrom: index(901) });
     await store.saveSnapshot(snapshotMeta(800), chunksOf());
     const heal = failSyncs(t, 'EIO');
     await assertRejects('disk-failed', store.write({ truncateFrom: index(2) }));
