@@ -85,6 +85,7 @@ class JournalMedium implements BlockMedium {
   #lock: DirectoryLock | undefined;
   #file: number | undefined;
   #size = 0;
+  #isTorn = false;
 
   constructor(directory: string) {
     this.#directory = directory;
@@ -110,10 +111,15 @@ class JournalMedium implements BlockMedium {
    * together with the snapshot.
    */
   #append(remove: readonly string[], put: readonly Put[], sync = true): undefined {
-    if (this.#file === undefined) throw new Error('the journal is closed');
+    const file = this.#file;
+    if (file === undefined) throw new Error('the journal is closed');
     const frame = frameOf(remove, put);
-    writeFileSync(this.#file, frame);
-    if (sync) fdatasyncSync(this.#file);
+    // A failed write of a chunk may have left part of a frame, and the store goes on after it.
+    if (this.#isTorn) ftruncateSync(file, this.#size);
+    this.#isTorn = true;
+    writeFileSync(file, frame);
+    if (sync) fdatasyncSync(file);
+    this.#isTorn = false;
     this.#size += replay(frame, this.#values);
     if (this.#size > TIDY_BYTES && this.#size > 2 * this.#heldBytes()) this.#rewrite();
   }
@@ -125,7 +131,8 @@ class JournalMedium implements BlockMedium {
   /** Replaces the journal by one that holds only the current values. */
   #rewrite(): void {
     const fresh = frameOf([], [...this.#values]);
-    const file = openSync(`${this.#path}.new`, 'w');
+    rmSync(`${this.#path}.new`, { force: true });
+    const file = openSync(`${this.#path}.new`, 'a');
     writeFileSync(file, fresh);
     fdatasyncSync(file);
     renameSync(`${this.#path}.new`, this.#path);
