@@ -104,6 +104,7 @@ const LONG = [
   'test/log-store/locks-and-losses.test.ts',
   'test/log-store/sqlite-conformance.test.ts',
   'test/log-store/suite-fails.test.ts',
+  'test/log-store/suite-mutants.test.ts',
   'test/machine/extremes/total.test.ts',
   'test/machine/extremes/worst-cases.test.ts',
   'test/machine/simulation.test.ts',

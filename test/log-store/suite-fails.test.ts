@@ -36,8 +36,7 @@ const POWER_CUT = '[LOG-2] what was acknowledged had been synced: a power cut lo
 const KILL = '[LOG-1] a kill at any system call leaves all of a write or nothing';
 
 test('[LOG-22] SQLite that does not sync fails the suite', async () => {
-  const says =
-    /power cut before \w+ (to|of) 'log\.db.*changes that were not synced in .*'log\.db-wal'/;
+  const says = /power cut after open\(\) had resolved .*were not synced in .*'log\.db.*lost its id/;
   assert.deepEqual(await failures(broken.createUnsyncedSqlite, /power cut/, says), [POWER_CUT]);
 });
 
@@ -59,5 +58,5 @@ test('[LOG-22] truncation off by one fails the suite', async () => {
 
 test('[LOG-22] starting over when data are damaged fails the suite', async () => {
   const failed = await failures(broken.createForgetful, /LOG-10/);
-  assert.equal(failed.length, 13, 'every case of damage, and only those');
+  assert.equal(failed.length, 14, 'every case of damage, and only those');
 });

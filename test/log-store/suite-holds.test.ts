@@ -15,3 +15,15 @@ test('[LOG-11] the suite keeps the open store referenced while a second open fai
   assert.ok(run);
   await run();
 });
+
+function gaps(options: { durable: false } | { module: URL; systemCalls?: boolean }): string {
+  const names: string[] = [];
+  testLogStore({ test: (name) => names.push(name), create: createCollected, ...options });
+  return names.filter((name) => name.startsWith('not tested')).join();
+}
+
+test('[LOG-34] the name of a case says what the options leave out', () => {
+  assert.match(gaps({ durable: false }), /power cuts.*durable: false/);
+  assert.match(gaps({ module, systemCalls: false }), /syncs.*systemCalls: false/);
+  assert.equal(gaps({ module }), '');
+});

@@ -46,7 +46,6 @@ export async function record(options: RecordOptions): Promise<Recording> {
     from: 0,
     closeAtEnd: false,
     progressFile,
-    faultFile: '',
   };
   const places = { directory, progressFile, traceFile };
   const { command, prefix, environment } = recorder.commandFor(process.execPath, places);

@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import type { DurableStoreOptions } from './options.ts';
 
 export interface ChildTask {
-  readonly type: 'work' | 'fillDisk' | 'hold';
+  readonly type: 'work' | 'hold' | 'playScripts' | 'playFaults' | 'fillDisk';
   readonly module: string;
   readonly exportName: string;
   readonly directory: string;
@@ -18,7 +18,7 @@ export interface ChildTask {
   /** The child ends by closing the store instead of being killed. */
   readonly closeAtEnd: boolean;
   readonly progressFile: string;
-  readonly faultFile: string;
+  readonly long?: boolean;
 }
 
 const PROGRAM = fileURLToPath(new URL('./crash-child.js', import.meta.url));
@@ -44,7 +44,6 @@ export class Child {
       from: 0,
       closeAtEnd: false,
       progressFile: '',
-      faultFile: '',
       ...task,
     };
     this.#begun = whole.from;

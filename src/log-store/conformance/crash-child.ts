@@ -1,11 +1,10 @@
 /** Runs in a child process: works on a store until it is killed or done. */
-import { openSync, rmSync, writeFileSync, writeSync } from 'node:fs';
-import { HoldfastError } from '../../base/index.ts';
+import { openSync, writeSync } from 'node:fs';
 import type { CreateStore } from './options.ts';
 import type { ChildTask } from './child.ts';
 import { crashScript } from './crash-script.ts';
 import { perform } from './model.ts';
-import { entries } from './rig.ts';
+import { fillDisk, playFaults, playScripts } from './recorded/recorded-child.ts';
 
 /** Synchronous, so that the line is written before anything else happens. */
 function say(line: string): void {
@@ -46,36 +45,6 @@ async function work(task: ChildTask, create: CreateStore): Promise<void> {
   if (task.closeAtEnd) await store.close();
 }
 
-async function codeOf(promise: Promise<unknown>): Promise<string> {
-  try {
-    await promise;
-    return 'none';
-  } catch (error) {
-    return error instanceof HoldfastError ? error.code : `not a HoldfastError: ${String(error)}`;
-  }
-}
-
-/** Writes to a full disk, then to one with space again, and reports both results. */
-async function fillDisk(task: ChildTask, create: CreateStore): Promise<void> {
-  const store = create(task.directory);
-  await store.open({ newStoreId: 'child' });
-  await store.storeEntries(entries(1, 3));
-  writeFileSync(task.faultFile, '');
-  const full = codeOf(store.storeEntries(entries(4, 5)));
-  const queued = codeOf(store.storeEntries(entries(6, 6)));
-  const failed = [await full, await queued];
-  rmSync(task.faultFile);
-  const poisoned = [
-    await codeOf(store.storeEntries(entries(4, 4))),
-    await codeOf(store.storeMetadata(store.getMetadata())),
-  ];
-  await store.close();
-  const { lastIndex } = await store.open({ newStoreId: 'again' });
-  await store.storeEntries(entries(lastIndex + 1, lastIndex + 1));
-  await store.close();
-  say(JSON.stringify({ failed, poisoned, lastIndex }));
-}
-
 async function hold(task: ChildTask, create: CreateStore): Promise<void> {
   const store = create(task.directory);
   await store.open({ newStoreId: 'child' });
@@ -92,10 +61,16 @@ switch (task.type) {
     await work(task, createStore);
     break;
   case 'fillDisk':
-    await fillDisk(task, createStore);
+    say(JSON.stringify(await fillDisk(createStore, task.directory)));
+    break;
+  case 'playScripts':
+    await playScripts(createStore, task.directory, task.long === true);
+    break;
+  case 'playFaults':
+    await playFaults(createStore, task.directory, task.long === true);
     break;
   case 'hold':
     await hold(task, createStore);
     break;
 }
-if (task.type === 'work' && !task.closeAtEnd) process.kill(process.pid, 'SIGKILL');
+if (task.type !== 'hold' && !task.closeAtEnd) process.kill(process.pid, 'SIGKILL');

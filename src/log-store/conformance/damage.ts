@@ -3,10 +3,11 @@
  * taken for the end of the log.
  */
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
 import type { NodeId } from '../../raft/index.ts';
 import type { CorruptionDetails } from '../contract.ts';
+import { contentOf, difference, EMPTY_MODEL } from './model.ts';
 import type { DurableStoreOptions } from './options.ts';
 import {
   assertLog,
@@ -47,6 +48,9 @@ function flipEverywhere(directory: string, needle: Uint8Array): void {
   assert.notEqual(places, 0, 'the record was not found in the files: give the `damage` option');
 }
 
+/** This hits one of the three high bytes of every length of 32 bits. */
+const FLIP_DISTANCE = 3;
+const MAX_FRAMING_BYTES = 200;
 const ENTRY_COUNT = 9;
 const ADDRESS = needleOf('address');
 const VOTED_FOR = needleOf('voted-for') as NodeId;
@@ -91,6 +95,52 @@ async function detailsAfterDamage(
   return cause as CorruptionDetails;
 }
 
+/** Returns the file and the offsets of the bytes between two needles, or before the second. */
+function between(directory: string, one: string, other: string): [string, number[]] | undefined {
+  for (const file of filesIn(directory)) {
+    const bytes = readFileSync(file);
+    const end = bytes.lastIndexOf(other);
+    if (end === -1) continue;
+    const at = bytes.lastIndexOf(one, end);
+    const afterOne = at === -1 ? 0 : at + one.length;
+    const start = Math.max(afterOne, end - MAX_FRAMING_BYTES);
+    const count = Math.floor((end - start) / FLIP_DISTANCE);
+    return [file, Array.from({ length: count }, (_, i) => end - 1 - i * FLIP_DISTANCE)];
+  }
+  return undefined;
+}
+
+/**
+ * Flips bits in the lengths, keys and checksums around a write that later ones follow. The store
+ * may reject its data with any error, or hold all of them.
+ */
+async function keepsItsFraming(rig: Rig): Promise<void> {
+  const original = rig.directory();
+  const store = await rig.open(original);
+  const log = [1, 2, 3, 4].map((at) => entry(at, { data: bytesOf(needleOf(`${at}`)) }));
+  for (const one of log) await store.storeEntries([one]);
+  await store.close();
+  const [file, offsets = []] = between(original, needleOf('1'), needleOf('2')) ?? [];
+  if (file === undefined) {
+    rig.gaps.push('damage between records, because the files do not hold entries as they are');
+    return;
+  }
+  const name = relative(original, file);
+  for (const offset of offsets) {
+    const directory = rig.directory();
+    cpSync(original, directory, { recursive: true });
+    const bytes = readFileSync(file);
+    bytes[offset]! ^= 0x10;
+    writeFileSync(join(directory, name), bytes);
+    const damaged = rig.create(directory);
+    const opening = damaged.open({ newStoreId: 'damaged' });
+    const content = await opening.then(() => contentOf(damaged)).catch(() => undefined);
+    await damaged.close();
+    const found = content && difference(content, { ...EMPTY_MODEL, entries: log });
+    assert.ok(!found, `open() reports no flipped bit in byte ${offset} of '${name}', and ${found}`);
+  }
+}
+
 export function defineDamage(define: Define, options: DurableStoreOptions): void {
   const check = async (rig: Rig, needle: string, expected: CorruptionDetails): Promise<void> => {
     assert.deepEqual(await detailsAfterDamage(rig, options, needle), expected);
@@ -120,4 +170,5 @@ export function defineDamage(define: Define, options: DurableStoreOptions): void
   define('[L12] [LOG-10] a flipped bit in the identity is reported', (rig) =>
     check(rig, STORE_ID, { record: 'identity' }),
   );
+  define('[LOG-10] a flipped bit between two records is not the end of the log', keepsItsFraming);
 }

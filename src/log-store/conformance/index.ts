@@ -16,6 +16,7 @@ import { defineCrashes } from './crashes.ts';
 import { defineDamage } from './damage.ts';
 import { defineModelCases } from './model-cases.ts';
 import type { ConformanceOptions, DurableStoreOptions } from './options.ts';
+import { defineRecorded } from './recorded/cases.ts';
 import { Rig } from './rig.ts';
 import type { Define } from './rig.ts';
 import { defineSnapshots } from './snapshots.ts';
@@ -32,6 +33,13 @@ const NAMES = optionNames<DurableStoreOptions>({
   systemCalls: true,
 });
 
+/** Uses the diagnostics of node:test. With other runners it emits a warning. */
+function report(context: unknown, text: string): void {
+  const runner = context as { readonly diagnostic?: (text: string) => void } | null | undefined;
+  if (typeof runner?.diagnostic === 'function') runner.diagnostic(text);
+  else process.emitWarning(text, { code: 'HOLDFAST_NOT_TESTED' });
+}
+
 /**
  * Registers every case with `options.test`. A case fails by rejecting. Its directories are created
  * in the system's temporary directory and removed afterwards.
@@ -40,10 +48,12 @@ export function testLogStore(options: ConformanceOptions): void {
   refuseUnknownOptions('testLogStore', options, NAMES);
   const long = options.long ?? process.env['HOLDFAST_CONFORMANCE_LONG'] !== undefined;
   const define: Define = (name, run) => {
-    options.test(name, async () => {
+    // A rest parameter does not count, and Jest or Mocha would take a first one for a callback.
+    options.test(name, async (...[context]: unknown[]) => {
       const rig = new Rig(options);
       try {
         await run(rig);
+        for (const gap of rig.gaps) report(context, `not tested: ${gap}`);
       } finally {
         await rig.dispose();
       }
@@ -53,9 +63,15 @@ export function testLogStore(options: ConformanceOptions): void {
   defineBoundaries(define);
   defineSnapshots(define);
   defineModelCases(define, long);
-  if (options.durable === false) return;
+  // Every runner shows the name of a case, so an empty case says what the options leave out.
+  const leaveOut = (what: string): void => define(`not tested: ${what}`, async () => {});
+  if (options.durable === false) {
+    return leaveOut('kills, power cuts, disk faults and damage, because of durable: false');
+  }
   defineDamage(define, options);
   defineCrashes(define, options, long);
+  if (options.systemCalls !== false) return defineRecorded(define, options, long);
+  leaveOut('syncs, power cuts, short writes and a full disk, because of systemCalls: false');
 }
 
 export type {

@@ -1,8 +1,9 @@
 /** A simple model of a store, with which every store is compared, and random operations for it. */
 import assert from 'node:assert/strict';
+import { isDeepStrictEqual } from 'node:util';
 import type { Entry, LogIndex, Metadata, NodeId, SnapshotMeta } from '../../raft/index.ts';
 import type { LogStore, WriteBatch } from '../contract.ts';
-import { assertLog, chunksOf, entry, readAll, snapshotMeta, term } from './rig.ts';
+import { assertLog, entry, readAll, snapshotMeta, term } from './rig.ts';
 import type { Random } from './random.ts';
 
 export type Operation =
@@ -40,11 +41,71 @@ export function applied(model: Model, operation: Operation): Model {
   };
 }
 
-export async function perform(store: LogStore, operation: Operation): Promise<void> {
+/** The content after `open`, which discards a log that contradicts the snapshot. */
+export function afterRecovery(model: Model): Model {
+  const meta = model.snapshot?.meta;
+  const first = model.entries[0]?.index;
+  if (meta === undefined || first === undefined || first === meta.index + 1) return model;
+  return model.entries[meta.index - first]?.term === meta.term ? model : { ...model, entries: [] };
+}
+
+/** A snapshot waits for `midway` after half of its bytes. */
+export async function perform(
+  store: LogStore,
+  operation: Operation,
+  midway?: () => Promise<void>,
+): Promise<void> {
   if (operation.type === 'write') return store.write(operation.batch);
-  const half = operation.data.length >> 1;
-  const chunks = chunksOf(operation.data.subarray(0, half), operation.data.subarray(half));
-  return store.saveSnapshot(operation.meta, chunks);
+  const { meta, data } = operation;
+  async function* halves(): AsyncGenerator<Uint8Array> {
+    yield data.subarray(0, data.length >> 1);
+    await midway?.();
+    yield data.subarray(data.length >> 1);
+  }
+  return store.saveSnapshot(meta, halves());
+}
+
+/** Reads everything that the store holds. */
+export async function contentOf(store: LogStore): Promise<Model> {
+  const { entries } = await store.dump();
+  const reader = await store.openSnapshot();
+  try {
+    const snapshot = reader && { meta: reader.meta, data: await readAll(reader) };
+    return { metadata: store.getMetadata(), entries, snapshot };
+  } finally {
+    await reader?.close();
+  }
+}
+
+function summaryOf({ metadata, entries, snapshot }: Model): readonly string[] {
+  const { votedFor } = metadata;
+  return [
+    `term ${metadata.term} with ${votedFor === undefined ? 'no vote' : `a vote for ${votedFor}`}`,
+    snapshot === undefined ? 'no snapshot' : `a snapshot at entry ${snapshot.meta.index}`,
+    entries.length === 0
+      ? 'no entries'
+      : `entries ${entries[0]!.index} to ${entries.at(-1)!.index}`,
+  ];
+}
+
+function isSameEntry(one: Entry, other: Entry | undefined): boolean {
+  const fields = ['index', 'term', 'time', 'type'] as const;
+  const hasSameFields = fields.every((name) => one[name] === other?.[name]);
+  return hasSameFields && Buffer.compare(one.data, other!.data) === 0;
+}
+
+/** Describes the first difference between the content of a store and a model, if there is one. */
+export function difference(found: Model, expected: Model): string | undefined {
+  const [has, needs] = [summaryOf(found), summaryOf(expected)];
+  const at = has.findIndex((text, i) => text !== needs[i]);
+  if (at !== -1) return `the store holds ${has[at]} instead of ${needs[at]}`;
+  const wrong = expected.entries.find((one, i) => !isSameEntry(one, found.entries[i]));
+  if (wrong !== undefined) return `entry ${wrong.index} differs from the acknowledged one`;
+  if (found.snapshot === undefined || expected.snapshot === undefined) return undefined;
+  const isSame =
+    isDeepStrictEqual(found.snapshot.meta, expected.snapshot.meta) &&
+    Buffer.compare(found.snapshot.data, expected.snapshot.data) === 0;
+  return isSame ? undefined : 'the snapshot differs from the acknowledged one';
 }
 
 /** Fails unless `store` has the content of `model`. */
@@ -62,7 +123,7 @@ export async function assertModel(store: LogStore, model: Model): Promise<void> 
   }
 }
 
-function termAt(model: Model, at: number): number | undefined {
+export function termAt(model: Model, at: number): number | undefined {
   if (model.snapshot?.meta.index === at) return model.snapshot.meta.term;
   return model.entries.find((one) => one.index === at)?.term;
 }

@@ -17,6 +17,9 @@ export class Rig {
   readonly #stores: LogStore[] = [];
   readonly #volatile = new Map<string, LogStore>();
 
+  /** What the case could not test, although it has passed. */
+  readonly gaps: string[] = [];
+
   constructor(options: ConformanceOptions) {
     this.#create = options.create;
     this.#durable = options.durable !== false;
@@ -141,6 +144,16 @@ export async function assertLog(store: LogStore, expected: readonly Entry[]): Pr
   assert.equal(store.lastIndex(), last.index);
   assert.deepEqual(plain((await store.lastEntry())!), plain(last));
   assertEntries(await store.slice(first.index, last.index, Number.MAX_SAFE_INTEGER), expected);
+}
+
+/** Returns the code of the error with which the promise rejects, or `none`. */
+export async function codeOf(promise: Promise<unknown>): Promise<string> {
+  try {
+    await promise;
+    return 'none';
+  } catch (error) {
+    return error instanceof HoldfastError ? error.code : `not a HoldfastError: ${String(error)}`;
+  }
 }
 
 export async function assertRejects(

@@ -1,0 +1,53 @@
+/** The files that a crash leaves. */
+import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { FileChange } from './trace.ts';
+
+/** The content of a file, as the last of a chain of changes. */
+export interface Content {
+  readonly previous: Content | undefined;
+  readonly change: FileChange;
+  /** Equal keys mean equal bytes. */
+  readonly key: number;
+}
+
+export interface Image {
+  /** Parents come before their subdirectories. */
+  readonly directories: readonly string[];
+  /** An empty file has no content. */
+  readonly files: ReadonlyMap<string, Content | undefined>;
+  /** The calls whose effect is missing, as text, for each file or directory. */
+  readonly lost: readonly string[];
+}
+
+/** Equal keys mean equal images. */
+export function keyOf({ directories, files }: Image): string {
+  return [...directories, ...[...files].map(([path, one]) => `${path} ${one?.key}`)].join('\n');
+}
+
+/** Returns the bytes up to the last one that was ever written. A preallocated file has more. */
+function writtenBytes(content: Content | undefined): Buffer {
+  const changes: FileChange[] = [];
+  for (let one = content; one !== undefined && one.change.size > 0; one = one.previous) {
+    changes.push(one.change);
+  }
+  const result = Buffer.alloc(Math.max(0, ...changes.map(({ at, bytes }) => at + bytes.length)));
+  let end = 0;
+  for (const { size, at, bytes } of changes.toReversed()) {
+    if (size < end) result.fill(0, size, end);
+    result.set(bytes, at);
+    end = Math.min(size, result.length);
+  }
+  return result.subarray(0, end);
+}
+
+/** Creates the files of the image in an empty directory. */
+export function writeImage({ directories, files }: Image, directory: string): void {
+  for (const path of directories) mkdirSync(join(directory, path), { mode: 0o700 });
+  for (const [path, content] of files) {
+    const bytes = writtenBytes(content);
+    writeFileSync(join(directory, path), bytes, { mode: 0o600 });
+    const size = content?.change.size ?? 0;
+    if (size > bytes.length) truncateSync(join(directory, path), size);
+  }
+}

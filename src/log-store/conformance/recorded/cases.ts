@@ -1,0 +1,178 @@
+/**
+ * The cases that need the preloaded library. A child process works on a store while the library
+ * records its system calls. From that trace come the images of the directory after kills and power
+ * cuts, and the store has to recover from each.
+ */
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '../../../base/index.ts';
+import type { LogStore } from '../../contract.ts';
+import { Child } from '../child.ts';
+import type { ChildTask } from '../child.ts';
+import { writeImage } from '../disk/image.ts';
+import { shimEnvironment } from '../disk/shim.ts';
+import { parseTrace } from '../disk/trace.ts';
+import { applied, contentOf, difference } from '../model.ts';
+import type { Model, Operation } from '../model.ts';
+import type { DurableStoreOptions } from '../options.ts';
+import { Random } from '../random.ts';
+import { assertLog, entries } from '../rig.ts';
+import type { Define, Rig } from '../rig.ts';
+import { CrashPoints, crashText } from './crash-points.ts';
+import type { Crash } from './crash-points.ts';
+import type { FullDiskReport } from './recorded-child.ts';
+import { sample } from './sampling.ts';
+import { scripts } from './scripts.ts';
+import { STEPS, STORE_ID } from './steps.ts';
+
+/** Images that are opened at a time, since a store may wait until a killed owner is silent. */
+const AT_ONCE = 16;
+/** How many images are tried beside the required ones. */
+const LIMITS = { kill: 70, power: 70, faults: 20, long: 2000 };
+
+type Task = Pick<ChildTask, 'type' | 'long'>;
+
+function startChild(options: DurableStoreOptions, task: Task, directory: string): Child {
+  const environment = shimEnvironment(directory, join(directory, 'trace'));
+  return new Child(options, { ...task, directory }, environment);
+}
+
+async function record(rig: Rig, options: DurableStoreOptions, task: Task): Promise<CrashPoints[]> {
+  const home = rig.directory();
+  const child = startChild(options, task, home);
+  await child.said('never said');
+  await child.ended('killed');
+  const runs = parseTrace(readFileSync(join(home, 'trace')));
+  const isFaulty = task.type === 'playFaults';
+  assert.ok(runs.length > 0, 'Node.js did not preload the library: set systemCalls to false');
+  return runs.map((events, number) => new CrashPoints(events, number, isFaulty));
+}
+
+/** What the crash has left behind, such as a torn end, must not harm later calls. */
+async function goesOn(store: LogStore, content: Model): Promise<Model> {
+  let model = content;
+  for (const step of ['emptyEntry', 'vote', 'snapshot'] as const) {
+    const call = STEPS[step](model, new Random(1));
+    await call.run(store);
+    model = applied(model, call.operation as Operation);
+  }
+  return model;
+}
+
+/** Opens the image that all of these crashes leave. */
+async function recovers(rig: Rig, crashes: readonly Crash[]): Promise<void> {
+  const directory = rig.directory();
+  let crash = crashes.find(({ isAfterCall }) => isAfterCall) ?? crashes[0]!;
+  writeImage(crash.image, directory);
+  let stage = 'the store does not open: ';
+  try {
+    const { store, recovered } = await rig.recover(directory);
+    stage = '';
+    const content = await contentOf(store);
+    for (crash of crashes) {
+      const differences = crash.allowed.map((model) => difference(content, model));
+      const part = crash.isAfterCall ? '' : 'neither all of the call is stored nor nothing: ';
+      if (!differences.includes(undefined)) throw new Error(`${part}${differences[0]}`);
+      if (crash.hasId && recovered.storeId !== STORE_ID) throw new Error('the store lost its id');
+    }
+    if (!crashes.some(({ isAfterCall }) => isAfterCall)) {
+      stage = 'the store recovers, but fails after further writes: ';
+      const expected = await goesOn(store, content);
+      await store.close();
+      await store.open({ newStoreId: 'again' });
+      const found = difference(await contentOf(store), expected);
+      if (found !== undefined) throw new Error(found);
+    }
+    await store.close();
+  } catch (error) {
+    throw new Error(`${crashText(crash)}: ${stage}${messageOf(error)}`, { cause: error });
+  }
+  rmSync(directory, { recursive: true, force: true });
+}
+
+/** Throws the first violation in the order of `groups`, or else one that the child has found. */
+async function check(rig: Rig, runs: readonly CrashPoints[], groups: Crash[][]): Promise<void> {
+  for (let at = 0; at < groups.length; at += AT_ONCE) {
+    const some = groups.slice(at, at + AT_ONCE).map((crashes) => recovers(rig, crashes));
+    await Promise.allSettled(some);
+    for (const result of some) await result;
+  }
+  for (const { violation } of runs) if (violation !== undefined) throw new Error(violation);
+}
+
+/** Says which files the library could not observe. */
+function reportInvisible(rig: Rig, runs: readonly CrashPoints[], what: string): void {
+  const names = [...new Set(runs.flatMap(({ invisibleNames }) => [...invisibleNames]))];
+  if (names.length === 0) return;
+  const files = names.slice(0, 3).map((name) => `'${name}'`);
+  rig.gaps.push(
+    `${what} ${files.join(', ')}${names.length > 3 ? ' and others' : ''}. The writes bypass the ` +
+      'C library of this process, as with memory maps, io_uring or another process.',
+  );
+}
+
+async function survivesFaults(
+  rig: Rig,
+  options: DurableStoreOptions,
+  long: boolean,
+): Promise<void> {
+  const runs = await record(rig, options, { type: 'playFaults', long });
+  const afterFaults = runs.map(({ crashes }) => ({
+    crashes: crashes.filter(({ fault }) => fault !== undefined),
+    isRequired: ({ call, fault }: Crash) => fault?.endsWith(call!.text) === true,
+  }));
+  await check(rig, runs, sample(afterFaults, long ? LIMITS.long : LIMITS.faults));
+  reportInvisible(rig, runs, 'short or failed writes to');
+}
+
+async function survivesAFullDisk(rig: Rig, options: DurableStoreOptions): Promise<void> {
+  const home = rig.directory();
+  const child = startChild(options, { type: 'fillDisk' }, home);
+  const report = JSON.parse(await child.line()) as FullDiskReport;
+  await child.ended('killed');
+  const runs = parseTrace(readFileSync(join(home, 'trace'))).map(
+    (events) => new CrashPoints(events, 0, true),
+  );
+  if (report.failed.every((code) => code === 'none') && runs[0]!.invisibleNames.size > 0) {
+    return reportInvisible(rig, runs, 'a full disk under');
+  }
+  assert.deepEqual(report.failed, ['disk-full', 'disk-full']);
+  assert.ok(
+    report.poisoned.every((code) => code.startsWith('disk-')),
+    report.poisoned.join(),
+  );
+  assert.ok([3, 5].includes(report.lastIndex), 'all of a failed write or nothing');
+  await assertLog(await rig.open(join(home, '0')), entries(1, report.lastIndex + 1));
+}
+
+export function defineRecorded(define: Define, options: DurableStoreOptions, long: boolean): void {
+  // The first of the two cases leaves its recording to the second.
+  let spare: CrashPoints[] | undefined;
+  const survives = async (rig: Rig, type: Crash['type']): Promise<void> => {
+    const runs = spare ?? (await record(rig, options, { type: 'playScripts', long }));
+    spare = spare === undefined ? runs : undefined;
+    const all = scripts(long);
+    const chosen = runs.map(({ crashes }, number) => ({
+      crashes: crashes.filter((crash) => crash.type === type),
+      isRequired: ({ isAfterCall, isPartial }: Crash) =>
+        type === 'power' && isAfterCall && !isPartial && all[number]!.isRepetitive !== true,
+    }));
+    await check(rig, runs, sample(chosen, LIMITS[long ? 'long' : type]));
+    if (type === 'kill') reportInvisible(rig, runs, 'a kill in the middle of a write to');
+    else reportInvisible(rig, runs, 'whether the store syncs its directories and');
+  };
+  define('[LOG-1] a kill at any system call leaves all of a write or nothing', (rig) =>
+    survives(rig, 'kill'),
+  );
+  define('[LOG-2] what was acknowledged had been synced: a power cut loses none of it', (rig) =>
+    survives(rig, 'power'),
+  );
+  define(
+    '[LOG-2] [LOG-5] a short write or a failed system call loses nothing acknowledged',
+    (rig) => survivesFaults(rig, options, long),
+  );
+  define('[LOG-5] a full disk fails the write and poisons the store until reopened', (rig) =>
+    survivesAFullDisk(rig, options),
+  );
+}

@@ -1,0 +1,179 @@
+/** Runs in a child process with the preloaded library: calls a store, and reports its progress. */
+import { existsSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { messageOf } from '../../../base/index.ts';
+import type { LogStore } from '../../contract.ts';
+import type { Fault } from '../disk/trace.ts';
+import { contentOf, difference } from '../model.ts';
+import type { CreateStore } from '../options.ts';
+import { codeOf, entries } from '../rig.ts';
+import { History } from './history.ts';
+import type { Begun, Mark } from './history.ts';
+import { FAULT_TARGETS, rarePaths, scripts } from './scripts.ts';
+import type { Line } from './scripts.ts';
+import { STORE_ID } from './steps.ts';
+import type { Step } from './steps.ts';
+
+const FAULTS: readonly Fault[] = ['short', 'torn', 'error'];
+
+/** One new store in a subdirectory, whose calls are recorded. */
+class Run {
+  readonly store: LogStore;
+  readonly #history: History;
+  readonly #traceFile = process.env['HOLDFAST_SHIM_TRACE']!;
+  readonly #control = openSync(this.#traceFile, 'a');
+
+  constructor(create: CreateStore, home: string, number: number) {
+    const directory = join(home, String(number));
+    mkdirSync(directory);
+    writeSync(this.#control, `watch ${directory}`);
+    this.store = create(directory);
+    this.#history = new History(number);
+  }
+
+  mark(mark: Mark): void {
+    writeSync(this.#control, JSON.stringify(mark));
+    this.#history.follow(mark);
+  }
+
+  /** Opens the store for `work`. Returns false if that has found a violation. */
+  async perform(work: () => Promise<void>): Promise<boolean> {
+    try {
+      await this.store.open({ newStoreId: STORE_ID });
+      this.mark({ type: 'opened' });
+      await work();
+      await this.store.close();
+      return true;
+    } catch (error) {
+      this.mark({ type: 'violation', message: messageOf(error).slice(0, 500) });
+      return false;
+    }
+  }
+
+  /** Sends a command to the library. */
+  control(command: `fault ${Fault} ${string}` | 'heal'): void {
+    writeSync(this.#control, command);
+  }
+
+  #begin(step: Step): Begun {
+    this.mark({ type: 'begun', step });
+    return this.#history.calls.at(-1)!;
+  }
+
+  async #finish(call: Begun, midway?: () => Promise<void>): Promise<void> {
+    await call.run(this.store, midway);
+    this.mark({ type: 'resolved', number: call.number });
+  }
+
+  async play(line: Line): Promise<void> {
+    if (typeof line === 'string') return this.#finish(this.#begin(line));
+    if ('duringSnapshot' in line) {
+      const inner = this.#begin(line.duringSnapshot);
+      return this.#finish(this.#begin('largeSnapshot'), () => this.#finish(inner));
+    }
+    const calls: Promise<void>[] = [];
+    for (const step of line.overlapping) {
+      calls.push(this.play(step));
+      // The error is thrown below, and must not count as unhandled until then.
+      calls.at(-1)!.catch(() => {});
+      if (line.pauseMs > 0) await setTimeout(line.pauseMs);
+    }
+    await Promise.all(calls);
+  }
+
+  /** Returns the code of the error, or `none`. */
+  async #attempt(step: Step): Promise<string> {
+    const code = await codeOf(this.play(step));
+    if (code !== 'none') this.mark({ type: 'rejected' });
+    return code;
+  }
+
+  /**
+   * Makes a call with a fault, then a write without one, and opens the store again. Returns false
+   * if all of its system calls have met the fault before, under the same label.
+   */
+  async playWithFault(step: Step, fault: Fault, label: string): Promise<boolean> {
+    this.control(`fault ${fault} ${label}`);
+    const code = await this.#attempt(step);
+    this.control('heal');
+    const isHit = existsSync(`${this.#traceFile}.hit`);
+    if (!isHit && code === 'none') return false;
+    rmSync(`${this.#traceFile}.hit`, { force: true });
+    const isPoisoned = code !== 'none' && !/snapshot/i.test(step);
+    if (isPoisoned && !code.startsWith('disk-')) {
+      throw new Error(`the error must have the code disk-full or disk-failed, but is ${code}`);
+    }
+    if ((await this.#attempt(isPoisoned ? 'writeVote' : 'writeEntry')) === 'none' && isPoisoned) {
+      throw new Error('the write failed, but the store accepted another before it was reopened');
+    }
+    await this.store.close().catch(() => {});
+    this.mark({ type: 'closed' });
+    await this.store.open({ newStoreId: 'again' });
+    const content = await contentOf(this.store);
+    const differences = this.#history.allowed().map((model) => difference(content, model));
+    const position = differences.indexOf(undefined);
+    if (position === -1) throw new Error(`after it was opened again, ${differences[0]}`);
+    this.mark({ type: 'holds', position });
+    return true;
+  }
+}
+
+export async function playScripts(create: CreateStore, home: string, long: boolean): Promise<void> {
+  for (const [number, { lines }] of scripts(long).entries()) {
+    const run = new Run(create, home, number);
+    const isSound = await run.perform(async () => {
+      for (const line of lines) await run.play(line);
+    });
+    if (!isSound) return;
+  }
+}
+
+/** Injects each fault into each system call of each kind of call, one at a time. */
+export async function playFaults(create: CreateStore, home: string, long: boolean): Promise<void> {
+  const maxCalls = long ? 100 : 12;
+  for (const [number, fault] of FAULTS.entries()) {
+    const run = new Run(create, home, number);
+    const isSound = await run.perform(async () => {
+      for (const steps of FAULT_TARGETS) {
+        const target = steps.at(-1)!;
+        for (let call = 1; call <= maxCalls; call++) {
+          for (const step of steps.slice(0, -1)) await run.play(step);
+          if (!(await run.playWithFault(target, fault, target))) break;
+        }
+      }
+      for (const step of rarePaths(long)) await run.playWithFault(step, fault, 'append');
+    });
+    if (!isSound) return;
+  }
+}
+
+export interface FullDiskReport {
+  readonly failed: readonly string[];
+  readonly poisoned: readonly string[];
+  readonly lastIndex: number;
+}
+
+/** Writes to a full disk, then to one with space again. The store is in the subdirectory `0`. */
+export async function fillDisk(create: CreateStore, home: string): Promise<FullDiskReport> {
+  const run = new Run(create, home, 0);
+  const { store } = run;
+  await store.open({ newStoreId: STORE_ID });
+  await store.storeEntries(entries(1, 3));
+  // A mark makes the library look for writes that it has not seen.
+  run.mark({ type: 'opened' });
+  run.control('fault full all');
+  const full = codeOf(store.storeEntries(entries(4, 5)));
+  const queued = codeOf(store.storeEntries(entries(6, 6)));
+  const failed = [await full, await queued];
+  run.control('heal');
+  const poisoned = [
+    await codeOf(store.storeEntries(entries(4, 4))),
+    await codeOf(store.storeMetadata(store.getMetadata())),
+  ];
+  await store.close();
+  const { lastIndex } = await store.open({ newStoreId: 'again' });
+  await store.storeEntries(entries(lastIndex + 1, lastIndex + 1));
+  await store.close();
+  return { failed, poisoned, lastIndex };
+}

@@ -1,0 +1,50 @@
+/**
+ * Chooses the crashes to try. A run has thousands, and most of them resemble others, so the
+ * crashes of a new kind come first.
+ */
+import { keyOf } from '../disk/image.ts';
+import type { Crash } from './crash-points.ts';
+
+export interface RunCrashes {
+  readonly crashes: readonly Crash[];
+  /** Whether the crash must be tried, whatever the limit. */
+  readonly isRequired: (crash: Crash) => boolean;
+}
+
+/** Numbers and random parts in the names of files make no new kind. */
+function masked(text: string): string {
+  return text.replaceAll(/[\da-f]*\d[\da-f-]*/g, '#');
+}
+
+/** The kind of a crash: first by the system call and the loss alone, then also by the method. */
+function kindsOf({ moment, image, call, isAfterCall, fault = '' }: Crash): readonly string[] {
+  const coarse = masked(`${fault} ${isAfterCall ? '' : moment} ${image.lost.join()}`);
+  return [coarse, `${coarse} ${call?.step}`];
+}
+
+/**
+ * Returns groups of crashes that leave the same image, the most important first: the required
+ * ones, and at most `limit` more.
+ */
+export function sample(runs: readonly RunCrashes[], limit: number): Crash[][] {
+  const counts = new Map<string, number>();
+  const groups = new Map<string, { rank: number; readonly crashes: Crash[] }>();
+  for (const [number, { crashes, isRequired }] of runs.entries()) {
+    for (const crash of crashes) {
+      const key = `${number} ${keyOf(crash.image)}`;
+      const group = groups.get(key) ?? { rank: Infinity, crashes: [] };
+      groups.set(key, group);
+      group.crashes.push(crash);
+      const [coarse = 0, fine = 0] = kindsOf(crash).map((kind) => {
+        counts.set(kind, (counts.get(kind) ?? 0) + 1);
+        return counts.get(kind)!;
+      });
+      // Within a rank, the rarer kinds come first.
+      const rank = coarse === 1 ? 1 : 1 + fine + coarse / (coarse + 1);
+      group.rank = Math.min(group.rank, isRequired(crash) ? 0 : rank);
+    }
+  }
+  const ranked = [...groups.values()].toSorted((one, other) => one.rank - other.rank);
+  const required = ranked.filter(({ rank }) => rank === 0).length;
+  return ranked.slice(0, required + limit).map(({ crashes }) => crashes);
+}

@@ -1,0 +1,85 @@
+/** The orders in which recorded processes make their calls. Each script begins with a new store. */
+import type { Step } from './steps.ts';
+
+export type Line =
+  | Step
+  /** Each call is made while the earlier ones may still be under way. */
+  | { readonly overlapping: readonly Step[]; readonly pauseMs: number }
+  /** The call is made, and awaited, in the middle of a large snapshot. */
+  | { readonly duringSnapshot: Step };
+
+export interface Script {
+  readonly lines: readonly Line[];
+  /** Whether it repeats itself, so that only the crashes of a new kind are worth their time. */
+  readonly isRepetitive?: boolean;
+}
+
+/** Reads the names of steps. A wrong name fails every test of the suite itself. */
+function steps(text: string): Step[] {
+  return text.trim().split(/\s+/) as Step[];
+}
+
+function times<T>(count: number, lines: readonly T[]): T[] {
+  return Array.from({ length: count }, () => lines).flat();
+}
+
+const BURST = steps('writeEntry writeEntry writeVote writeEntry truncate append');
+
+/** Every kind of call: in a young log, after a snapshot, and after the store was opened again. */
+const EVERY_CALL: readonly Line[] = [
+  ...steps(`term vote append writeEntry writeVote emptyEntry membership truncate voteAndEntries
+    deleteSuffix replace shorten truncateAll append append snapshot deletePrefix compact
+    vote append truncate snapshot append everything emptySnapshot compact term writeEntry
+    reopen append reopen vote restart truncate reopen snapshot reopen compact
+    manyEntries deleteSuffix replace snapshot deletePrefix snapshot`),
+  { overlapping: BURST, pauseMs: 0 },
+  { overlapping: BURST, pauseMs: 1 },
+];
+
+/** The first call of a new store, and snapshots from a leader that replace the log. */
+const BEGINNINGS: readonly (readonly Line[])[] = [
+  steps('append receivedSnapshot truncateAll append receivedSnapshot reopen writeEntry'),
+  steps('receivedSnapshot writeEntry receivedSnapshot compact voteAndEntries'),
+  [
+    ...steps('reopen voteAndEntries largeSnapshot largeEntry truncate'),
+    { duringSnapshot: 'writeEntry' },
+    'compact',
+  ],
+];
+
+/**
+ * Writes 1.8 MB in each round, and removes them again. Stores then begin new segments, rewrite
+ * their journal, or flush a table.
+ */
+function growth(rounds: number): Step[] {
+  const round = [
+    ...times(12, steps('writeEntry')),
+    ...times(3, steps('largeEntry largeEntry vote')),
+    ...steps('emptySnapshot compact'),
+  ];
+  return times(rounds, round);
+}
+
+export function scripts(long: boolean): Script[] {
+  const random: Script = { lines: times(long ? 30 : 8, steps('random')) };
+  return [
+    ...[EVERY_CALL, ...BEGINNINGS].map((lines) => ({ lines })),
+    ...times(long ? 8 : 1, [random]),
+    { lines: growth(long ? 12 : 3), isRepetitive: true },
+  ];
+}
+
+/** The last step of each meets the faults, and the steps before it prepare the store. */
+export const FAULT_TARGETS: readonly (readonly Step[])[] = [
+  steps('append vote'),
+  steps('append append'),
+  steps('append truncate'),
+  steps('append replace'),
+  steps('append snapshot compact'),
+  steps('append snapshot'),
+];
+
+/** Calls that bring a store to the system calls that it rarely makes, so these meet faults too. */
+export function rarePaths(long: boolean): Step[] {
+  return [...times(40, steps('writeEntry')), ...growth(long ? 12 : 1)];
+}
