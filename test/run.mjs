@@ -95,6 +95,7 @@ const LONG = [
   'test/jepsen-lite/simulation-slow-applying.test.ts',
   'test/jepsen-lite/simulation-upgrade.test.ts',
   'test/jepsen-lite/user-log-store.test.ts',
+  'test/jepsen-lite/user-machines.test.ts',
   'test/jepsen-lite/user-state-machine.test.ts',
   'test/log-store/adapters.test.ts',
   'test/log-store/file-conformance.test.ts',

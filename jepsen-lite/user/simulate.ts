@@ -87,7 +87,9 @@ class MachineRuns {
     if (evidence === undefined) return [];
     const isUnfinished = record.violation?.check === 'liveness';
     const hint = isUnfinished && this.#test.onStart !== undefined ? [NO_HANDLERS] : [];
-    return [...hint, ...(await withBreakpoints(() => explainRun(record, ...evidence)))];
+    const explain = (): Promise<readonly Explanation[]> => explainRun(record, ...evidence);
+    const isDifference = record.violation?.check === 'state-equal';
+    return [...hint, ...(await (isDifference ? withBreakpoints(explain) : explain()))];
   };
 
   readonly run: RunOne = async (simulation) => {
