@@ -9,6 +9,7 @@ import { jobMutants } from './job-mutants.ts';
 import { levelMutants } from './level-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { registryMutants } from './registry-mutants.ts';
+import { repeatMutants } from './repeat-mutants.ts';
 import { replicaMutants } from './replica-mutants.ts';
 import { replicationMutants } from './replication-mutants.ts';
 import { rightsMutants } from './rights-mutants.ts';
@@ -19,6 +20,7 @@ const numbered = [
   ...replicationMutants,
   ...serviceMutants,
   ...callMutants,
+  ...repeatMutants,
   ...registryMutants,
   ...levelMutants,
   ...clusterMutants,

@@ -16,6 +16,8 @@ import { takeBytes } from './frame-bytes.ts';
 import type { LateCommands } from './late-commands.ts';
 import type { Life } from './life.ts';
 import type { SimulatedNode } from './node.ts';
+import type { ResponseFault } from './response-faults.ts';
+import { partsOf, type RetrySafety, type SentPart } from './retry-safety.ts';
 import type { World } from './world.ts';
 
 const batch = new OutgoingBatch(Number.MAX_SAFE_INTEGER);
@@ -39,6 +41,10 @@ export interface ConnectionHost {
   acceptedDamage(): void;
   /** Absent if no command arrives more than once. */
   readonly lateCommands?: () => LateCommands;
+  /** Absent if the client's commands are not checked. */
+  readonly retrySafety?: RetrySafety;
+  /** Absent if every response arrives once. */
+  readonly faultOf?: (response: Response) => ResponseFault | undefined;
   /** As whom the client acts; undefined if it may do everything, as a node may. */
   readonly login?: number | undefined;
   /** The welcome has the id of the cluster, which the proof of a login needs. */
@@ -57,6 +63,9 @@ export class ClientConnection implements Channel {
   readonly #events: EndpointEvents;
   readonly #address: string;
   readonly #lateCommands: LateCommands | undefined;
+  /** The commands without a response, by the ids of their requests. */
+  readonly #proposed = new Map<number, readonly SentPart[]>();
+  #losesResponses = false;
   #node: SimulatedNode | undefined = undefined;
   #channel: Channel | undefined = undefined;
   #toNode: ClientStream | undefined = undefined;
@@ -135,7 +144,12 @@ export class ClientConnection implements Channel {
       if (this.#host.nodeAt(this.#address) !== undefined) this.reset('connection reset');
       return;
     }
-    this.#lateCommands?.sent(request);
+    if (request.type === 'propose') {
+      const parts = partsOf(request.command);
+      this.#proposed.set(request.id, parts);
+      this.#host.retrySafety?.sent(parts);
+      this.#lateCommands?.sent(request);
+    }
     frameRequest(batch, this.#isForged(request) ? forged(request) : request);
     this.#toNode.send(takeBytes(batch));
   }
@@ -145,10 +159,24 @@ export class ClientConnection implements Channel {
   }
 
   #answer(response: Response): void {
-    this.#lateCommands?.answered(response);
-    if (this.#closed || this.#toClient === undefined) return;
+    const parts = this.#proposed.get(response.id);
+    this.#proposed.delete(response.id);
+    if (parts !== undefined) {
+      this.#host.retrySafety?.responded(parts, response);
+      this.#lateCommands?.answered(response, parts);
+    }
+    if (this.#closed || this.#toClient === undefined || this.#losesResponses) return;
+    const { world, faultOf } = this.#host;
+    const fault = faultOf?.(response);
+    if (fault?.type === 'lost') {
+      this.#losesResponses = true;
+      world.after(fault.delayMs, () => this.reset('connection reset'));
+      return;
+    }
     frameResponse(batch, response);
-    this.#toClient.send(takeBytes(batch));
+    const bytes = takeBytes(batch);
+    this.#toClient.send(bytes);
+    if (fault !== undefined) world.after(fault.delayMs, () => this.#toClient?.send(bytes));
   }
 
   /** Closes the connection from the client's side. */

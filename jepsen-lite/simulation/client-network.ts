@@ -1,5 +1,5 @@
 /** The clients of a run, their connections, and the faults that hit them. */
-import type { Channel } from '../../src/protocol/index.ts';
+import type { Channel, Response } from '../../src/protocol/index.ts';
 import type { EndpointEvents } from '../../src/client/link/link.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
 import { GUEST } from '../../src/registry/index.ts';
@@ -10,6 +10,8 @@ import type { SimulatedCluster } from './cluster.ts';
 import { LateCommands } from './late-commands.ts';
 import { AFTER_WAKING_MS, Clock, Life } from './life.ts';
 import { randomByMoment } from './random.ts';
+import type { ResponseFault } from './response-faults.ts';
+import { RetrySafety } from './retry-safety.ts';
 
 interface SimulatedClient {
   readonly life: Life;
@@ -26,6 +28,8 @@ export class ClientNetwork {
   readonly #cluster: SimulatedCluster;
   readonly #clients: SimulatedClient[] = [];
   readonly #beside: SimulatedClient[] = [];
+  /** Undefined while every response arrives once. */
+  responseFaults: ((response: Response) => ResponseFault | undefined) | undefined = undefined;
 
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster;
@@ -63,10 +67,15 @@ export class ClientNetwork {
     );
     const again = randomByMoment(seed, `late commands of ${name}`, () => world.now);
     const hasLate = cluster.configuration.extras?.includes('lateCommands') === true;
-    const lateCommands = hasLate ? () => new LateCommands(cluster, again) : undefined;
+    const retrySafety = new RetrySafety(cluster.violations);
+    const retries = {
+      retrySafety,
+      faultOf: (response: Response) => this.#faultOf(response),
+      ...(hasLate && { lateCommands: () => new LateCommands(cluster, again, retrySafety) }),
+    };
     const open = (address: string, events: EndpointEvents): Channel => {
       const connection = new ClientConnection(
-        { ...host, login: client.login, ...(lateCommands && { lateCommands }) },
+        { ...host, ...retries, login: client.login },
         life,
         address,
         events,
@@ -95,6 +104,12 @@ export class ClientNetwork {
       },
     };
     return client;
+  }
+
+  #faultOf(response: Response): ResponseFault | undefined {
+    const fault = this.responseFaults?.(response);
+    if (fault?.type === 'lost') this.#cluster.sometimes.met('responseLost');
+    return fault;
   }
 
   #host(connections: Set<ClientConnection>, random: () => number): ConnectionHost {

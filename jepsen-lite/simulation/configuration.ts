@@ -4,7 +4,7 @@ import type { NodeSettings } from '../../src/node/index.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
 import type { RegistryLimits } from '../../src/registry/index.ts';
 import { MACHINES_LEVEL } from '../../src/registry/language/codec/machine.ts';
-import { drawExtras, type Extra } from '../faults/extras.ts';
+import { drawExtras, REPEATS, type Extra } from '../faults/extras.ts';
 import { TRUSTED_CLOCKS_APART } from '../faults/draw-faults.ts';
 import { simulatedWorkloads as workloads } from '../workloads/index.ts';
 import { Dice, randomFor } from './random.ts';
@@ -113,7 +113,9 @@ const JOBS = 'machine-jobs';
 
 const APART_FROM_FIRST: readonly Extra[] = ['founding', 'settings', 'certificates'];
 
+const SMALL_CHUNK_BYTES = 4_096;
 const LARGE_CHUNK_BYTES = 262_144;
+const SHORT_LOG_ENTRIES = 60;
 const LONG_LOG_ENTRIES = 100_000;
 
 /** Workloads that are expected to pass. */
@@ -173,8 +175,8 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
     clockRates: Array.from({ length: nodes }, () => 1 + clocksApart * dice.between(-1, 1)),
   };
   const isOwn = wishes.hasMachines === true;
-  const drawnExtras = drawExtras(new Dice(randomFor(seed, 'extras')));
-  const extras = wishes.extras ?? drawnExtras.filter((extra) => !isOwn || extra !== 'founding');
+  const leftOut = [...(isOwn ? ['founding'] : []), ...(workload in workloads ? [] : REPEATS)];
+  const extras = wishes.extras ?? drawExtras(seed).filter((extra) => !leftOut.includes(extra));
   // Nodes of the first release found clusters by other rules, and exchange neither their timing
   // settings nor the members that they know.
   const mayBeMixed = !APART_FROM_FIRST.some((extra) => extras.includes(extra));
@@ -184,14 +186,7 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
   const releases = new Dice(randomFor(seed, 'releases with machines'));
   const needsNewest = [...ETCD.names, ...OUTCOMES.names, EXTREMES, ETCD_WATCH].includes(workload);
   const isNew = isOwn || needsNewest || ((hasMachines || hasRights) && releases.chance(0.5));
-  if (extras.includes('memory')) {
-    // A large state in small chunks would take longer than the log is kept for a follower.
-    drawn.settings = { ...settings, snapshotChunkBytes: LARGE_CHUNK_BYTES };
-  }
-  if (extras.includes('slowApplying')) {
-    // Otherwise a restarted node finds nearly everything in its snapshot.
-    drawn.settings = { ...drawn.settings, snapshotEveryEntries: LONG_LOG_ENTRIES };
-  }
+  drawn.settings = withExtras(settings, extras);
   if (hasMachines || hasRights || needsNewest) {
     // Otherwise a cluster that is founded under faults could use them only when the run is over.
     drawn.settings = { ...drawn.settings, levelDelayMs: 2 * (settings.electionTimeoutMs ?? 0) };
@@ -200,6 +195,22 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
     ...drawn,
     ...(isMixed && mayBeMixed && !isNew && drawLevels(ofLevels, drawn)),
     ...(extras.length > 0 && { extras }),
+  };
+}
+
+/** Changes the settings of snapshots where an extra needs that. */
+function withExtras(drawn: Partial<NodeSettings>, extras: readonly Extra[]): Partial<NodeSettings> {
+  return {
+    ...drawn,
+    // Otherwise few runs send a snapshot in several chunks.
+    ...(extras.includes('lateMessages') && {
+      snapshotEveryEntries: Math.min(drawn.snapshotEveryEntries!, SHORT_LOG_ENTRIES),
+      snapshotChunkBytes: SMALL_CHUNK_BYTES,
+    }),
+    // A large state in small chunks would take longer than the log is kept for a follower.
+    ...(extras.includes('memory') && { snapshotChunkBytes: LARGE_CHUNK_BYTES }),
+    // Otherwise a restarted node finds nearly everything in its snapshot.
+    ...(extras.includes('slowApplying') && { snapshotEveryEntries: LONG_LOG_ENTRIES }),
   };
 }
 
@@ -231,7 +242,7 @@ function drawSettings(dice: Dice, slowness: number): Partial<NodeSettings> {
     snapshotEveryEntries: 5 + dice.below(dice.pick([20, 100, 1_000])),
     // With 0, a follower that lacks a single entry is sent a snapshot.
     trailingEntries: Math.max(0, dice.below(40) - 20),
-    snapshotChunkBytes: dice.pick([4_096, 16_384, LARGE_CHUNK_BYTES]),
+    snapshotChunkBytes: dice.pick([SMALL_CHUNK_BYTES, 16_384, LARGE_CHUNK_BYTES]),
     maxAppendBytes: isSmall ? 1 + dice.below(400) : 65_536,
     maxInflightMessages: 1 + dice.below(16),
     maxCachedBytes: isSmall ? dice.below(1_000) : 1_048_576,

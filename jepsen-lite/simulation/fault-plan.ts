@@ -6,11 +6,13 @@ import { drawBackups } from '../faults/backups.ts';
 import { drawCertificateFaults } from '../faults/certificates.ts';
 import { drawCopies } from '../faults/copies.ts';
 import { drawFaults } from '../faults/draw-faults.ts';
+import { REPEATS } from '../faults/extras.ts';
 import type { Fault } from '../faults/fault.ts';
 import { drawFoundingFaults } from '../faults/founding-faults.ts';
 import { drawFrozenOwners } from '../faults/frozen-owners.ts';
 import { drawFullMemory } from '../faults/full-memory.ts';
 import { drawFrozenLeaders, drawSlowLinks } from '../faults/late-leaders.ts';
+import { drawLeaderChanges } from '../faults/leader-changes.ts';
 import { drawLostJournals } from '../faults/lost-journals.ts';
 import { drawNeighbourFaults } from '../faults/neighbour-faults.ts';
 import { drawOlderCopies } from '../faults/older-copies.ts';
@@ -35,7 +37,8 @@ export function faultsOf(seed: number, configuration: Configuration, workload: W
   const { electionTimeoutMs = 1_000 } = settings;
   const clocksMayPart = workload.trustsClocks !== true;
   const targets = { nodes, clients, faultsMs, electionTimeoutMs, clocksMayPart };
-  const areAlone = extras.length > 0 && new Dice(randomFor(seed, 'alone')).chance(EXTRAS_ALONE);
+  const mayBeAlone = extras.some((extra) => !REPEATS.includes(extra));
+  const areAlone = mayBeAlone && new Dice(randomFor(seed, 'alone')).chance(EXTRAS_ALONE);
   const faults = areAlone ? [] : drawFaults(new Dice(randomFor(seed, 'faults')), targets);
   const older = nodes.filter((_, i) => (newestLevels[i] ?? NEWEST_LEVEL) < NEWEST_LEVEL);
   if (older.length > 0) {
@@ -84,6 +87,9 @@ export function faultsOf(seed: number, configuration: Configuration, workload: W
   }
   if (extras.includes('slowLinks')) {
     faults.push(...drawSlowLinks(new Dice(randomFor(seed, 'slowLinks')), targets));
+  }
+  if (extras.some((extra) => REPEATS.includes(extra))) {
+    faults.push(...drawLeaderChanges(new Dice(randomFor(seed, 'leader changes')), targets));
   }
   if (extras.includes('settings')) {
     const { heartbeatMs = electionTimeoutMs / 5, tickMs = electionTimeoutMs / 10 } = settings;

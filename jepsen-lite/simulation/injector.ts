@@ -32,6 +32,7 @@ import type { InjectedFault, NodeDisk } from './run-record.ts';
 
 /** A crash that should hit an unfinished write waits for one by looking this many times. */
 const PENDING_LOOKS = 40;
+import { startRepeats } from './repeats.ts';
 
 /**
  * The effect of a fault: the nodes it hit, and how to undo it; or the reason why it did nothing.
@@ -66,6 +67,7 @@ export class FaultInjector {
   readonly #beside: FaultInjector | undefined;
   readonly #entries: Entry[] = [];
   #isOver = false;
+  #stopRepeats: (() => void) | undefined = undefined;
 
   constructor(
     cluster: SimulatedCluster,
@@ -84,6 +86,7 @@ export class FaultInjector {
   /** Starts the faults; `atMs` of each counts from here. */
   begin(faults: readonly Fault[]): void {
     const { world } = this.#cluster;
+    this.#stopRepeats = startRepeats(this.#cluster, this.#clients);
     for (const fault of faults) {
       const injector = (this.#isBeside(fault) ? this.#beside : undefined) ?? this;
       world.after(fault.atMs, () => injector.#carryOut(fault));
@@ -98,6 +101,7 @@ export class FaultInjector {
   /** Stops beginning and undoing faults. Those that are in effect stay until they are healed. */
   end(): void {
     this.#isOver = true;
+    this.#stopRepeats?.();
     this.#beside?.end();
   }
 

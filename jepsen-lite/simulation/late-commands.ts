@@ -2,9 +2,9 @@
  * Commands that were answered arrive once more at some node, as if that node had been frozen since
  * a client tried it first. The registry has to recognise them, however late they are.
  */
-import { decodeCommand } from '../../src/registry/index.ts';
 import type { Request, Response } from '../../src/protocol/index.ts';
 import type { SimulatedCluster } from './cluster.ts';
+import type { RetrySafety, SentPart } from './retry-safety.ts';
 
 type Proposal = Extract<Request, { type: 'propose' }>;
 
@@ -13,45 +13,47 @@ const SHARE = 0.2;
 /** They come after one latency, or up to so many. */
 const MOST_LATENCIES = 300;
 
-/** The client had its answer long ago. */
-function nobody(): void {}
-
 export class LateCommands {
   readonly #cluster: SimulatedCluster;
   readonly #random: () => number;
+  readonly #safety: RetrySafety;
   /** Commands without an answer, by the ids of their requests. */
   readonly #open = new Map<number, Proposal>();
 
   /** For one connection of a client. */
-  constructor(cluster: SimulatedCluster, random: () => number) {
+  constructor(cluster: SimulatedCluster, random: () => number, safety: RetrySafety) {
     this.#cluster = cluster;
     this.#random = random;
+    this.#safety = safety;
   }
 
-  sent(request: Request): void {
-    if (request.type !== 'propose' || this.#random() >= SHARE) return;
-    // Without a number a command cannot be recognised, so clients send it only once.
-    if (decodeCommand(request.command).header.sequence > 0) this.#open.set(request.id, request);
+  sent(request: Proposal): void {
+    if (this.#random() < SHARE) this.#open.set(request.id, request);
   }
 
-  answered({ id, type }: Response): void {
+  answered({ id }: Response, parts: readonly SentPart[]): void {
     const request = this.#open.get(id);
     this.#open.delete(id);
-    // Of a refused command the client may have been told that it never happens.
-    if (request === undefined || type !== 'ok') return;
+    // A command without a number or without a kept result would be applied as a new one.
+    if (request === undefined || !parts.every((part) => this.#safety.isDone(part))) return;
     const { world, network } = this.#cluster;
     const latencyMs = network.latencyMs(this.#random);
-    world.after(latencyMs * MOST_LATENCIES ** this.#random(), () => this.#arrives(request));
+    world.after(latencyMs * MOST_LATENCIES ** this.#random(), () => this.#arrives(request, parts));
   }
 
-  #arrives(request: Proposal): void {
+  #arrives(request: Proposal, parts: readonly SentPart[]): void {
     const { places, sometimes, world } = this.#cluster;
     const nodes = [...places.values()].flatMap(({ node }) => (node?.isStarted ? [node] : []));
     const node = nodes[Math.floor(this.#random() * nodes.length)];
     if (node === undefined) return;
     sometimes.met('commandCameAgain');
     node.life.run(() => {
-      const channel = node.openChannel?.({ response: nobody, closed: nobody });
+      const channel = node.openChannel?.({
+        response: (response) => {
+          if (response.id === request.id) this.#safety.responded(parts, response);
+        },
+        closed: () => {},
+      });
       channel?.send(request);
       world.after(request.timeoutMs, () => node.life.run(() => channel?.close()));
     });

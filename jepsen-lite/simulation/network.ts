@@ -6,8 +6,10 @@ import type { NodeId } from '../../src/raft/index.ts';
 import type { WeatherFault } from '../faults/fault.ts';
 import type { CertificateCheck } from './certificates.ts';
 import { decodeMessage, encodeMessage, withFlippedBit } from './frame-bytes.ts';
+import { LateMessages } from './late-messages.ts';
 import type { SentMessage } from './message-log.ts';
 import type { Life } from './life.ts';
+import type { Dice } from './random.ts';
 import type { World } from './world.ts';
 
 export type Weather = Pick<WeatherFault, 'loss' | 'duplicate' | 'delayMs' | 'corrupt'>;
@@ -74,7 +76,7 @@ export interface LinkSession {
 }
 
 /** A frame in transit. */
-interface Parcel {
+export interface Parcel {
   readonly link: Link;
   readonly session: LinkSession;
   readonly sent: SentMessage;
@@ -131,6 +133,7 @@ export class SimulatedNetwork {
   readonly #hits = { cut: new Map<string, number>(), slow: new Map<string, number>() };
   /** The number of messages that bad weather has lost, delayed, damaged or repeated. */
   weatherHits = 0;
+  #late: LateMessages | undefined = undefined;
 
   constructor(world: World, options: NetworkOptions) {
     this.world = world;
@@ -188,8 +191,18 @@ export class SimulatedNetwork {
     this.#weather = weather ?? CALM;
   }
 
+  /** From now on, copies of messages arrive late; see `LateMessages`. */
+  repeatLate(dice: Dice, electionTimeoutMs: number, onCopy: () => void): void {
+    this.#late = new LateMessages(this.world, dice, electionTimeoutMs, (parcel) => {
+      if (this.#late === undefined) return;
+      onCopy();
+      this.#arrive(parcel);
+    });
+  }
+
   /** Ends all network faults. */
   healAll(): void {
+    this.#late = undefined;
     this.#cuts.clear();
     this.#slow.clear();
     this.#narrow.clear();
@@ -245,6 +258,7 @@ export class SimulatedNetwork {
     const { from, to } = message;
     const bytes = encodeMessage(message);
     const sent = observer.sent(message);
+    if (this.#late?.holdsBack({ link, session, sent, bytes, isDamaged: false }) === true) return;
     if (this.stops(from, to)) {
       observer.lost(from, to, 'cut');
       return;

@@ -9,7 +9,7 @@ import { isMember, isVoter } from './membership.ts';
 import type { Progress } from './progress.ts';
 import type { LeaderRole } from './roles.ts';
 import { snapshotIndexOf, statusOf } from './status.ts';
-import type { LogIndex, NodeId, Role, Term } from './types.ts';
+import type { LogIndex, Message, NodeId, Role, Term } from './types.ts';
 
 /** The state of the previous moment. The object is reused, since checks are frequent. */
 class Moment {
@@ -56,6 +56,22 @@ class Moment {
   }
 }
 
+/** The parts of the state that messages change, as text. */
+function effectsOfMessages(core: Core): string {
+  const { term, votedFor, leader, commitIndex, electionElapsed, log, out } = core;
+  const outputs = [out.reads.length, out.snapshotChunks.length];
+  const common = [term, votedFor, leader, commitIndex, electionElapsed, log.lastIndex, outputs];
+  return [core.role.type, common, effectsOnRole(core)].join(' ');
+}
+
+function effectsOnRole({ role }: Core): readonly unknown[] {
+  if (role.type === 'follower') return [role.campaignWhenDurable];
+  if (role.type !== 'leader') return [role.votes.granted.size, role.votes.refused.size];
+  return [...role.progress.values()].map(({ state, match, next, ackedRound, lastReplyTick }) =>
+    [state.type, match, next, ackedRound, lastReplyTick].join('/'),
+  );
+}
+
 export class InvariantChecker {
   readonly #core: Core;
   readonly #hold: Hold;
@@ -69,6 +85,18 @@ export class InvariantChecker {
     };
     this.#before.look(core);
     this.check();
+  }
+
+  /**
+   * For a message of an earlier term, returns the check to run after it: the message may get a
+   * response, but changes nothing. Only a rejected pre-vote counts, since its sender may lag.
+   */
+  untouchedBy(message: Message): (() => void) | undefined {
+    const isRejection = message.type === 'preVoteResponse' && !message.granted;
+    if (message.term >= this.#core.term || isRejection) return undefined;
+    const before = effectsOfMessages(this.#core);
+    const rule = `${message.type} of an earlier term changes nothing`;
+    return () => this.#hold(effectsOfMessages(this.#core) === before, rule);
   }
 
   check(): void {

@@ -146,7 +146,9 @@ export class Raft {
 
   /** Returns why the message was ignored; undefined when it was not. */
   step(message: Message): string | undefined {
+    const untouched = this.#checker?.untouchedBy(message);
     const ignored = receive(this.#core, message);
+    untouched?.();
     this.#checker?.check();
     return ignored;
   }

@@ -1,0 +1,83 @@
+/**
+ * A client beside those of the workload, which makes several calls at a time. So every run with
+ * repeats has batches, writes that finish out of order, reads and a watch. `RetrySafety` checks
+ * its commands, and its values give a snapshot several chunks.
+ */
+import { HoldfastError } from '../../src/base/index.ts';
+import type { ClientNetwork } from './client-network.ts';
+import type { SimulatedCluster } from './cluster.ts';
+import type { Dice } from './random.ts';
+
+const PREFIX = 'bursts/';
+const KEYS = 8;
+const VALUE = 'x'.repeat(700);
+const MOST_CALLS = 4;
+
+export class BurstClient {
+  readonly #cluster: SimulatedCluster;
+  readonly #client: ReturnType<ClientNetwork['addBeside']>;
+  readonly #dice: Dice;
+  readonly #stop = new AbortController();
+
+  constructor(cluster: SimulatedCluster, clients: ClientNetwork, dice: Dice) {
+    this.#cluster = cluster;
+    this.#dice = dice;
+    // A client of a single node often calls a follower, which has to forward its calls.
+    this.#client = clients.addBeside('bursts', [dice.pick([...cluster.founders.keys()])]);
+  }
+
+  start(electionTimeoutMs: number): void {
+    void this.#repeat(electionTimeoutMs, () => this.#burst());
+    void this.#repeat(electionTimeoutMs, () => this.#watch());
+    this.#cluster.world.wake();
+  }
+
+  stop(): void {
+    this.#stop.abort();
+  }
+
+  async #repeat(mostPauseMs: number, work: () => Promise<void>): Promise<void> {
+    while (!this.#stop.signal.aborted) {
+      await work().catch((error: unknown) => this.#failed(error));
+      const pauseMs = mostPauseMs * this.#dice.between(0.1, 1);
+      await new Promise<void>((resolve) => this.#client.life.setTimer(pauseMs, resolve));
+    }
+  }
+
+  #failed(error: unknown): void {
+    if (error instanceof HoldfastError) return;
+    this.#cluster.violations.report('workload', `the client of bursts failed: ${String(error)}`);
+  }
+
+  async #burst(): Promise<void> {
+    const calls = Array.from({ length: 1 + this.#dice.below(MOST_CALLS) }, () =>
+      this.#call().catch((error: unknown) => this.#failed(error)),
+    );
+    await Promise.all(calls);
+  }
+
+  async #call(): Promise<void> {
+    const { registry } = this.#client;
+    const options = { signal: this.#stop.signal };
+    const key = `${PREFIX}${this.#dice.below(KEYS)}`;
+    const share = this.#dice.random();
+    if (share < 0.5) await registry.put(key, VALUE, options);
+    else if (share < 0.6) await registry.delete(key, options);
+    // The registry rejects this for a key that has a value, and has to keep that rejection.
+    else if (share < 0.7) await registry.increment(key, 1, options);
+    else await registry.get(key, options);
+  }
+
+  /** Every write changes one key, so each event has a later revision than the one before. */
+  async #watch(): Promise<void> {
+    let last = 0;
+    const options = { prefix: PREFIX, signal: this.#stop.signal };
+    for await (const { revision } of this.#client.registry.watch(options)) {
+      if (revision <= last) {
+        const text = `a watch delivered revision ${revision} after revision ${last}`;
+        this.#cluster.violations.report('watch', text);
+      }
+      last = revision;
+    }
+  }
+}

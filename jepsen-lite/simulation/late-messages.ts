@@ -1,0 +1,87 @@
+/**
+ * Messages between nodes arrive again, or for the first time, long after they were sent: in later
+ * terms, over new connections, and after restarts of either node.
+ */
+import type { PeerMessage } from '../../src/transport/index.ts';
+import type { LinkSession, Parcel } from './network.ts';
+import type { Dice } from './random.ts';
+import type { World } from './world.ts';
+
+/** These types make up most of the traffic, so a smaller share of them is repeated. */
+const FREQUENT: ReadonlySet<PeerMessage['type']> = new Set([
+  'appendRequest',
+  'appendResponse',
+  'heartbeatRequest',
+  'heartbeatResponse',
+]);
+const SHARES = { frequent: 0.04, rare: 0.4 };
+/** The messages that are kept for each receiver and type. A new one replaces a random one. */
+const KEPT = 8;
+/** The share of the kept messages that do not arrive on time. */
+const HELD_BACK = 0.1;
+/** The delay of a copy, in election timeouts. */
+const DELAY = { least: 0.01, most: 20 };
+
+interface Copy {
+  readonly parcel: Parcel;
+  readonly route: string;
+}
+
+export class LateMessages {
+  readonly #world: World;
+  readonly #dice: Dice;
+  readonly #electionTimeoutMs: number;
+  readonly #deliver: (parcel: Parcel) => void;
+  readonly #kept = new Map<string, Copy[]>();
+  readonly #routes = new WeakMap<LinkSession, string>();
+  /** By route, the last message. A copy takes the connection of that message. */
+  readonly #latest = new Map<string, Parcel>();
+
+  constructor(
+    world: World,
+    dice: Dice,
+    electionTimeoutMs: number,
+    deliver: (parcel: Parcel) => void,
+  ) {
+    this.#world = world;
+    this.#dice = dice;
+    this.#electionTimeoutMs = electionTimeoutMs;
+    this.#deliver = deliver;
+  }
+
+  /** Called for every message. Returns whether it is held back, so that only copies may arrive. */
+  holdsBack(parcel: Parcel): boolean {
+    const dice = this.#dice;
+    const { to, type } = parcel.sent.message;
+    const copy = { parcel, route: this.#routeOf(parcel.session) };
+    this.#latest.set(copy.route, parcel);
+    const share = FREQUENT.has(type) ? SHARES.frequent : SHARES.rare;
+    if (dice.chance(share)) {
+      this.#send(copy, this.#electionTimeoutMs * dice.magnitude(DELAY.least, DELAY.most));
+    }
+    const kept = this.#kept.get(`${to} ${type}`) ?? [];
+    this.#kept.set(`${to} ${type}`, kept);
+    // An old message overtakes a new one of its type, so it arrives when the receiver expects one.
+    if (kept.length > 0 && dice.chance(share)) this.#send(dice.pick(kept), 0);
+    if (!dice.chance(2 * share)) return false;
+    kept[Math.min(kept.length, dice.below(KEPT))] = copy;
+    return dice.chance(HELD_BACK);
+  }
+
+  /** A handshake proves the stores at both ends, so no copy reaches a node with another store. */
+  #routeOf(session: LinkSession): string {
+    const { sender, target } = session;
+    const route =
+      this.#routes.get(session) ??
+      [sender.id, sender.storeId, target.id, target.identity()?.storeId].join(' ');
+    this.#routes.set(session, route);
+    return route;
+  }
+
+  #send({ parcel, route }: Copy, delayMs: number): void {
+    this.#world.after(delayMs, () => {
+      const { link, session } = this.#latest.get(route)!;
+      this.#deliver({ ...parcel, link, session });
+    });
+  }
+}

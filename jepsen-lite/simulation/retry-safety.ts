@@ -1,0 +1,119 @@
+/**
+ * Checks the numbered commands of one client, and the results that nodes return for them. It needs
+ * no workload, so it notices a command that ran twice even if no history would show it.
+ */
+import type { Response } from '../../src/protocol/index.ts';
+import {
+  decodeCommand,
+  decodeResult,
+  splitResults,
+  type RegistryResult,
+} from '../../src/registry/language/index.ts';
+import type { DecodedCommand } from '../../src/registry/language/codec/command.ts';
+import type { Violations } from './violations.ts';
+
+/** The registry returns these errors without looking for a kept result, or without keeping one. */
+const NOT_KEPT: ReadonlySet<string> = new Set([
+  'session-expired',
+  'sequence-too-old',
+  'overloaded',
+  'not-logged-in',
+]);
+
+interface NumberedCommand {
+  readonly bytes: Uint8Array;
+  /** The kept result, once a node has returned it. */
+  result?: string;
+}
+
+interface SessionRecord {
+  /** The highest number that the client has acknowledged in a request. */
+  acknowledged: number;
+  readonly commands: Map<number, NumberedCommand>;
+}
+
+/** A command that was sent alone, or as a part of a batch. */
+export interface SentPart extends DecodedCommand {
+  readonly bytes: Uint8Array;
+}
+
+export function partsOf(command: Uint8Array): readonly SentPart[] {
+  const whole = partOf(command);
+  return whole.command.type === 'joined' ? whole.command.commands.map(partOf) : [whole];
+}
+
+function partOf(bytes: Uint8Array): SentPart {
+  return { ...decodeCommand(bytes), bytes };
+}
+
+/** Returns the result of each part; undefined where the response had no room for it. */
+function resultsOf(
+  parts: readonly SentPart[],
+  payload: Uint8Array,
+): (RegistryResult | undefined)[] {
+  return splitResults(payload, parts.length).map((bytes, at) => {
+    const { command, header } = parts[at]!;
+    return bytes.length === 0 ? undefined : decodeResult(bytes, { command, node: header.node });
+  });
+}
+
+export class RetrySafety {
+  readonly #violations: Violations;
+  readonly #sessions = new Map<number, SessionRecord>();
+
+  constructor(violations: Violations) {
+    this.#violations = violations;
+  }
+
+  /** A client uses a number for one command, and never sends a number that it has acknowledged. */
+  sent(parts: readonly SentPart[]): void {
+    for (const part of parts) {
+      const { session: id, sequence, acknowledged } = part.header;
+      if (sequence === 0) continue;
+      const session = this.#sessions.get(id) ?? { acknowledged: 0, commands: new Map() };
+      this.#sessions.set(id, session);
+      if (sequence <= session.acknowledged)
+        this.#report(part, 'was sent after it was acknowledged');
+      session.acknowledged = Math.max(session.acknowledged, acknowledged);
+      const first = session.commands.get(sequence);
+      if (first === undefined) session.commands.set(sequence, { bytes: part.bytes });
+      else if (Buffer.compare(first.bytes, part.bytes) !== 0) {
+        this.#report(part, 'has the number of another command');
+      }
+    }
+  }
+
+  /** Every copy of a command gets the same result, until the client has acknowledged it. */
+  responded(parts: readonly SentPart[], response: Response): void {
+    if (response.type !== 'ok') return;
+    resultsOf(parts, response.payload).forEach((result, at) => {
+      if (parts[at]!.header.sequence > 0 && result !== undefined) this.#check(parts[at]!, result);
+    });
+  }
+
+  /** Whether a node has returned a kept result, so that a copy of the command must do nothing. */
+  isDone({ header }: SentPart): boolean {
+    return this.#sessions.get(header.session)?.commands.get(header.sequence)?.result !== undefined;
+  }
+
+  #check(part: SentPart, result: RegistryResult): void {
+    const { header } = part;
+    const session = this.#sessions.get(header.session)!;
+    if (result.type === 'error' && NOT_KEPT.has(result.code)) {
+      const isEarly = result.code === 'sequence-too-old' && header.sequence > session.acknowledged;
+      if (isEarly) this.#report(part, 'was rejected as acknowledged, which it was not');
+      return;
+    }
+    // The level of the cluster decides how much of a result is encoded.
+    const text =
+      result.type === 'error' ? result.code : `${result.type} at revision ${result.revision}`;
+    const command = session.commands.get(header.sequence)!;
+    command.result ??= text;
+    if (command.result !== text) this.#report(part, `returned ${command.result}, and then ${text}`);
+  }
+
+  #report({ header, command }: SentPart, what: string): void {
+    const name = `${command.type} number ${header.sequence} of session ${header.session}`;
+    this.#violations.report('exactly-once', `${name} ${what}`);
+  }
+}
