@@ -1,0 +1,68 @@
+/** The code that is mutated, in three groups, and the tests that may kill its mutants. */
+import { readdirSync, readFileSync } from 'node:fs';
+
+/** A path that ends with a slash is a folder. A sample takes as many mutants from each group. */
+export const GROUPS = {
+  raft: ['src/raft/'],
+  commands: ['src/registry/commands/'],
+  retries: [
+    'src/client/calls/persistently',
+    'src/client/calls/registry-calls',
+    'src/client/calls/sequencer',
+    'src/client/link/cluster-link',
+    'src/client/link/connection',
+    'src/client/link/joined-calls',
+    'src/client/link/pending-call',
+    'src/client/link/placed-watch',
+    'src/client/sessions/renewals',
+    'src/client/watches/watch-stream',
+    'src/node/calls/forward-receiver',
+    'src/node/calls/forward-sender',
+    'src/node/calls/proposals',
+    'src/node/snapshots/snapshot-receiver',
+    'src/node/snapshots/snapshot-sender',
+    'src/registry/apply',
+    'src/registry/joined',
+    'src/registry/queries/resumption',
+    'src/registry/store/dedup-window',
+    'src/server/watches/watcher',
+    'src/transport/tcp/backoff',
+    'src/transport/tcp/peer-link',
+  ],
+};
+/** This file only asserts, so a correct core cannot show that one of its checks is missing. */
+const LEFT_OUT = ['src/raft/invariants.js'];
+/** For each module of `src`, how the paths of its tests begin. They are tried in this order. */
+const TESTS = {
+  raft: ['raft/', 'node/'],
+  registry: ['registry/', 'machine/'],
+  client: ['client/'],
+  node: ['node/'],
+  server: ['server/watch', 'client/watch'],
+  transport: ['transport/tcp', 'transport/transports'],
+};
+
+/** Returns the files of a group, as paths within the build. */
+export function filesOf(group) {
+  const paths = GROUPS[group].flatMap((path) =>
+    path.endsWith('/') ? readdirSync(path).map((name) => path + name) : [`${path}.ts`],
+  );
+  return built(paths.filter((path) => path.endsWith('.ts'))).filter(
+    (path) => !LEFT_OUT.includes(path),
+  );
+}
+
+/** Returns the test files of `npm test` for a mutated file, in lists that are tried in turn. */
+export function testsFor(file) {
+  const runner = readFileSync('test/run.mjs', 'utf8');
+  const paths = readdirSync('test', { recursive: true })
+    .map((name) => `test/${name}`)
+    .filter((path) => path.endsWith('.test.ts') && !runner.includes(`'${path}'`));
+  return TESTS[file.split('/')[1]].map((start) =>
+    built(paths.filter((path) => path.startsWith(`test/${start}`))),
+  );
+}
+
+function built(paths) {
+  return paths.map((path) => path.replace(/\.ts$/, '.js')).toSorted();
+}
