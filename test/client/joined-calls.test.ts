@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { getEventListeners } from 'node:events';
 import { test } from 'node:test';
 import { decodeCommand, encodeCommand } from '../../src/registry/index.ts';
 import { NO_SESSION } from '../../src/registry/language/basics.ts';
@@ -211,4 +212,11 @@ test('[API-540] a result that aborts a signal does not hide that a write was sen
   }
   await time.advance(200);
   assert.deepEqual(outcomes, ['unknown', 'unknown']);
+});
+
+test('[API-19] a write of a batch leaves no listener on its signal', async () => {
+  const { time, registry } = await joining();
+  const { signal } = new AbortController();
+  await time.until(Promise.all(['a', 'b'].map((key) => registry.put(key, '1', { signal }))));
+  assert.deepEqual(getEventListeners(signal, 'abort'), []);
 });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ScheduleOptions } from '../../src/machine/index.ts';
+import { GUEST, NODE } from '../../src/registry/index.ts';
 import { refused, resultOf, type Rig } from '../registry/rig.ts';
 import {
   calendarRig,
@@ -236,4 +237,13 @@ test('[SM-203] a rule without a date is a dead letter, and a malformed one is re
     const result = rig.do(commandOf({ schedule: ['job', when, NOTE] }));
     assert.match(refused(result, 'invalid-command'), /five or six fields/);
   }
+});
+
+test('[SM-200] the caller is a node only for the commands of a node', () => {
+  const rig = calendarRig('2027-01-10T12:00:00Z');
+  for (const login of [GUEST, NODE]) resultOf(rig.do(commandOf(NOTE), { login }), 'machine');
+  assert.deepEqual(
+    callsOf(rig).map(({ type }) => type),
+    ['client', 'node'],
+  );
 });

@@ -1,8 +1,11 @@
 /** Quotas count the keys that machines change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Revision, TxnOp } from '../../src/registry/index.ts';
-import { bytes, refused, resultOf, type Rig } from '../registry/rig.ts';
+import { DefinedGuest } from '../../src/machine/guest.ts';
+import { ofType } from '../../src/machine/index.ts';
+import { encodeCommand } from '../../src/machine/messages.ts';
+import type { Guest, Revision, TxnOp } from '../../src/registry/index.ts';
+import { bytes, refused, resultOf, Rig } from '../registry/rig.ts';
 import { commandTo, rigWith } from './keys-machine.ts';
 import { commandOf, notesOf, run, scriptedRig } from './support/scripted.ts';
 
@@ -31,4 +34,36 @@ test('[SM-134] a machine keeps to quotas, and only its timers go beyond them', (
   rig.time += 100;
   rig.tick();
   assert.equal(rig.machine.use.quotas.all()[0]!.keys, 2);
+});
+
+/** A short command makes it store a long value in one of three ways. */
+function growing(): Guest {
+  return new DefinedGuest({
+    writes: [''],
+    event: ofType<string>(),
+    state: () => ({}),
+    apply(_, [way, length]: readonly [string, number], { keys, emit, after }) {
+      const value = 'x'.repeat(length);
+      if (way === 'key') keys.put('key', value);
+      else if (way === 'event') emit('topic', value);
+      else after(100, [value, 0]);
+    },
+  });
+}
+
+test('[SRV-60] keys, events and timers of a machine count against the memory limit', () => {
+  for (const way of ['key', 'event', 'timer']) {
+    const rig = new Rig({}, () => new Map([['m', growing()]]));
+    rig.raise();
+    rig.do({ type: 'setMemoryLimit', limit: { heapBytes: 150_000, totalBytes: 150_000 } });
+    const grow = (length: number) =>
+      rig.do({
+        type: 'machine',
+        machine: 'm',
+        needs: 1,
+        body: encodeCommand([way, length], undefined),
+      });
+    resultOf(grow(10), 'machine');
+    refused(grow(200_000), 'state-full');
+  }
 });

@@ -214,3 +214,16 @@ test('[SM-50] a restored replica has the answers of transactions with machines',
   assert.deepEqual(copy.do(command, header), answer);
   assert.ok(copy.restored(copy.snapshot()).snapshot().equals(copy.snapshot()));
 });
+
+test('[SM-75] a machine in a transaction reads the keys that were there before', () => {
+  const rig = rigWith();
+  rig.put('open/a', 'before');
+  const read = [
+    put('open/b', 'new'),
+    call([
+      ['get', 'open/a'],
+      ['get', 'open/b'],
+    ]),
+  ];
+  assert.deepEqual(outcomeOf(rig, txn(read)), ['new', ['before', 'new']]);
+});

@@ -173,3 +173,37 @@ test('[SM-118] while memory is short, no timer and no topic is added, and timers
   force(rig, {}, true);
   for (const script of grows) run(rig, script);
 });
+
+test('[SM-110] a machine with an invalid name or version does not come in force', () => {
+  const rig = rigOf({ orders: 1 });
+  for (const versions of [{ '': 1 }, { orders: 0 }])
+    assert.equal(force(rig, versions).type, 'error');
+});
+
+test('[SM-211] the trial of a migration changes nothing, and its command lasts', () => {
+  const counter = new DefinedGuest({
+    version: 2,
+    state: () => ({ migrations: 0 }),
+    migrate: { 2: (state) => void (state.migrations += 1) },
+    apply(state, fails: boolean) {
+      if (fails) throw new Error('as it was told');
+      return state.migrations;
+    },
+  });
+  const rig = new Rig({}, () => new Map([['m', counter]]));
+  rig.raise({ withMachines: false });
+  force(rig, { m: 1 });
+  const send = (fails: boolean): RegistryResult =>
+    rig.do({ type: 'machine', machine: 'm', needs: 1, body: encodeBody(fails, undefined) });
+  const { leaderSide } = rig.machine;
+  leaderSide.elected(rig.time);
+  const cluster = { isAgreed: true, level: 4, stateShare: 0, machines: new Map([['m', 2]]) };
+  // The first command of a new leader sets the limits.
+  rig.applyBytes(leaderSide.due(rig.time, cluster)!);
+  const due = leaderSide.due(rig.time, cluster)!;
+  assert.equal(decodeCommand(due).command.type, 'migrateMachine');
+  assert.equal(versionIn(send(false)), 0);
+  rig.applyBytes(due);
+  assert.equal(send(true).type, 'error');
+  assert.equal(versionIn(send(false)), 1);
+});

@@ -4,8 +4,6 @@ import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
 import { MemoryLogStore } from '../../src/log-store/index.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
-import { CallClock, defaultSettings } from '../../src/node/index.ts';
-import { Instruments } from '../../src/node/runtime/instruments.ts';
 import type { Answer } from '../../src/node/index.ts';
 import { DiskWriter } from '../../src/node/disk/disk-writer.ts';
 import { encodeWork, firstIdOfLife } from '../../src/node/calls/forward-codec.ts';
@@ -29,23 +27,11 @@ import type {
 } from '../../src/raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../src/transport/index.ts';
 import { bytes } from './support/machine.ts';
-import { Life } from '../../jepsen-lite/simulation/life.ts';
+import { runtimeOf } from './support/runtime.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 
 const A = 'a' as NodeId;
 const B = 'b' as NodeId;
-
-function runtimeOf(world: World): Runtime {
-  return {
-    id: A,
-    settings: defaultSettings,
-    environment: new Life(world, 'a'),
-    instruments: new Instruments(),
-    clock: new CallClock(),
-    post: (completion) => completion(),
-    schedule: () => {},
-  };
-}
 
 /** A core that plays the role it is told to. */
 class ActingRaft extends Raft {
@@ -457,4 +443,24 @@ test('[NODE-52] a broken invariant stops the node before anything more is writte
   await cluster.world.until('the others go on', () => {
     return cluster.running().some(({ node }) => node.status().role === 'leader');
   });
+});
+
+test('[NODE-6] a caller whose time has run out gets no second answer', () => {
+  const raft = new ActingRaft();
+  const proposals = new Proposals(runtimeOf(new World()), raft, () => 0, unavailable);
+  const answers: string[] = [];
+  const [first, term] = [10 as LogIndex, 5 as Term];
+  raft.proposed = { type: 'appended', firstIndex: first, term, count: 2 };
+  const holder = { command: new Uint8Array(100_000) };
+  const long = { ...waiter('long', answers), command: holder.command, holder };
+  proposals.lead([waiter('early', answers, 5), long]);
+  proposals.expire(5);
+  const entries = [bytes('early'), new Uint8Array(100_000)].map((data, i) =>
+    makeEntry((first + i) as LogIndex, term, 0, 'command', data),
+  );
+  proposals.encoded(entries);
+  assert.equal(holder.command, entries[1]!.data, 'the bytes of the caller are released');
+  for (const { index } of entries) proposals.applied(index, term, bytes('r'));
+  assert.deepEqual(answers, ['early timeout unknown', 'long ok']);
+  assert.deepEqual([proposals.length, proposals.bytes], [0, 0]);
 });

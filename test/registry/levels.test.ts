@@ -178,3 +178,23 @@ test('[LEVEL-24] a raise to a level that was reached already changes nothing', (
     assert.ok(one.snapshot().equals(whole));
   }
 });
+
+test('[LEVEL-22] only a comparison with a token finds a place by its old key', () => {
+  const rig = new Rig();
+  rig.raise();
+  const session = rig.open();
+  const token = rig.token('jobs', session);
+  const start = queueKey('jobs', session);
+  const holds = (
+    target: 'createRevision' | 'version',
+    operator: 'equal' | 'greater',
+    operand: number,
+  ) => {
+    const compares = [{ start, end: `${start}\0`, target, operator, operand }];
+    return resultOf(rig.do({ type: 'txn', compares, success: [], failure: [] }), 'txn').succeeded;
+  };
+  assert.equal(holds('createRevision', 'equal', token), true);
+  assert.equal(holds('createRevision', 'equal', 0), true, 'no key of a client has this name');
+  assert.equal(holds('createRevision', 'greater', 1), false);
+  assert.equal(holds('version', 'equal', 1), false);
+});

@@ -112,6 +112,8 @@ test('[SM-138] names of users may have a colon from level 4 on, and the role roo
   const user = { id: 0, name: 'ops:pw', roles: [], maxSessions: 0, writesPerSecond: 0 };
   const put = older.do({ type: 'putUser', at: older.machine.rights.at, user });
   assert.match(refused(put, 'invalid-argument'), /no colon/);
+  const plain = { ...user, name: 'ops' };
+  resultOf(older.do({ type: 'putUser', at: older.machine.rights.at, user: plain }), 'rights');
   const rig = new RightsRig();
   rig.putUser({ name: 'system:master' });
   assert.equal(rig.rights.userNamed('system:master')?.name, 'system:master');
@@ -265,6 +267,8 @@ test('[SM-137] nobody keeps nodes busy with logins that take very much to check'
     { ...usual, ...cost, log2N: 19 },
     { ...usual, ...cost, log2N: 0 },
     { ...usual, ...cost, parallelism: 9 },
+    { ...usual, ...cost, parallelism: 0 },
+    { ...usual, ...cost, blockSize: 0 },
     { ...usual, ...cost, salt: new Uint8Array(1_000_000) },
     { ...usual, ...cost, stored: new Uint8Array(1_000_000) },
     { type: 'token', stored: hash, server: new Uint8Array(31) },
@@ -341,4 +345,9 @@ test('[ETCD-766] a user is not added if one of its logins is rejected', () => {
     [id + 1, id + 2],
   );
   assert.equal(rig.rights.records.lastId, id + 2);
+});
+
+test('[SM-121] a user that does not exist cannot be dropped', () => {
+  const rig = new RightsRig();
+  assert.equal(rig.do({ type: 'dropUser', at: rig.rights.at, id: 99 }).type, 'error');
 });

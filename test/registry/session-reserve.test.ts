@@ -21,3 +21,19 @@ test('[SRV-60] a state far beyond its limit admits a few small sessions, to shri
   refused(rig.do(opening(0)), 'state-full');
   assert.notEqual(rig.delete('long/0', sessions[0]!.session).type, 'error');
 });
+
+test('[SRV-60] without memory for results, a session still has one write at a time', () => {
+  const rig = new Rig();
+  rig.raise();
+  const session = rig.open();
+  const write = (sequence: number, acknowledged: number) =>
+    rig.do({ type: 'tick' }, { session, sequence, acknowledged });
+  resultOf(write(1, 0), 'done');
+  // The kept result of an idle session takes all memory that is reserved for results.
+  rig.do({ type: 'tick' }, { session: rig.open(), sequence: 1 });
+  rig.put('long', 'x'.repeat(500_000));
+  resultOf(rig.do({ type: 'setMemoryLimit', limit: { heapBytes: 1, totalBytes: 1 } }), 'done');
+  refused(write(2, 0), 'overloaded');
+  resultOf(write(1, 0), 'done');
+  resultOf(write(2, 1), 'done');
+});

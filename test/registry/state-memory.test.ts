@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeCommand, type RegistryCommand, type SessionId } from '../../src/registry/index.ts';
+import type { StateMemory } from '../../src/registry/store/state-memory.ts';
 import { bytes, NONE, Rig } from './rig.ts';
 
 const LIMIT = 100_000;
@@ -101,4 +102,16 @@ test('[SRV-60] a full state repeats the answer to a write that it took before', 
   rig.do(command, { session, sequence: 1 });
   assert.ok(growth(rig, command, 0, { session, sequence: 1 })! > 0);
   assert.equal(growth(rig, command, 0, { session, sequence: 2 }), undefined);
+});
+
+test('[SRV-60] a kept result counts until it is acknowledged, and once if it is repeated', () => {
+  const rig = new Rig();
+  const session = rig.open();
+  const bytesAfter = (sequence: number, acknowledged: number): number => {
+    rig.do({ type: 'tick' }, { session, sequence, acknowledged });
+    return (rig.machine.memory as StateMemory).resultBytes;
+  };
+  const one = bytesAfter(1, 0);
+  assert.ok(one > 0);
+  assert.deepEqual([bytesAfter(1, 0), bytesAfter(2, 0), bytesAfter(3, 2)], [one, 2 * one, one]);
 });

@@ -359,3 +359,26 @@ test('[REG-63] a range is selected, sorted, then cut, as a plain list would be',
     { numRuns: 150 },
   );
 });
+
+test('a transaction that is sent again returns its values after they were compacted', () => {
+  const rig = new Rig();
+  const session = rig.open();
+  rig.put('a', 'first');
+  const read: TxnCommand = {
+    type: 'txn',
+    compares: [],
+    success: [{ type: 'get', key: 'a' }],
+    failure: [],
+  };
+  const send = () => {
+    const [result] = resultOf(rig.do(read, { session, sequence: 1 }), 'txn').results;
+    return result !== undefined && 'view' in result && textOf(result.view.record);
+  };
+  assert.equal(send(), 'first');
+  for (let i = 0; i < 10; i++) {
+    rig.put('a', `later ${i}`);
+    rig.machine.skipEvents();
+    rig.do({ type: 'compact', revision: rig.machine.revision });
+  }
+  assert.equal(send(), 'first');
+});

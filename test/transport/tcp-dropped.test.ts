@@ -48,6 +48,11 @@ test('[NET-21] a peer whose queue overflowed is seen again: it is not gone', asy
   assert.deepEqual(told, ['seen x', 'lost x', 'seen x']);
 });
 
+test('[NET-21] nor is it gone when the queue of its small messages overflows', async () => {
+  await sendUntilLost({ ...forward('a', 'x', PAYLOAD), kind: 'leaderQuery' } as PeerMessage);
+  assert.deepEqual(told, ['seen x', 'lost x', 'seen x']);
+});
+
 test('[NET-22] a loss of snapshot chunks does not make the peer be gone', async () => {
   await sendUntilLost(snapshotChunk('a', 'x', PAYLOAD));
   assert.deepEqual(told, ['seen x', 'lost x', 'seen x']);

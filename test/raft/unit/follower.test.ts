@@ -310,3 +310,36 @@ test('[RAFT-79] a node that may not campaign ignores an order to do so', () => {
   wiped.step({ type: 'timeoutNowRequest', ...fromB });
   assert.equal(wiped.role, 'follower');
 });
+
+test('a later term is written to the disk, also without a vote', () => {
+  const raft = follower();
+  raft.step(beat);
+  assert.deepEqual(raft.takeOutput().persist?.metadata, { term: 1, votedFor: undefined });
+});
+
+test('a node starts in the term of its log if its stored term is older', () => {
+  const stored = { snapshot: snapshotAt(4, 3, ABC), firstIndex: at(5), lastIndex: at(4) };
+  assert.equal(new Raft(optionsOf(A), { ...fresh(ABC), ...stored }).term, 3);
+});
+
+test('a pre-vote that a majority rejects is over', () => {
+  const raft = follower();
+  tickTimes(raft, ELECTION_TICKS);
+  assert.equal(raft.role, 'preCandidate');
+  const rejection = { type: 'preVoteResponse', to: A, term: raft.term, granted: false } as const;
+  for (const from of [B, C]) raft.step({ ...rejection, from });
+  assert.equal(raft.role, 'follower');
+});
+
+test('a snapshot is not installed if the log has reached it while it was saved', () => {
+  const raft = follower();
+  const content = { snapshot: snapshotAt(2, 1, ABC), offset: 0, data: new Uint8Array(1) };
+  const last = { type: 'snapshotChunkRequest', ...fromB, ...content, last: true } as const;
+  raft.step(append(0, 1, 1));
+  drain(raft);
+  raft.step(last);
+  raft.step({ ...beat, commit: at(2) });
+  drain(raft);
+  raft.snapshotChunkStaged(last, { nextOffset: 1, complete: true });
+  assert.ok(drain(raft).every(({ restore }) => restore === undefined));
+});

@@ -230,3 +230,50 @@ test('[RAFT-83] the only voter confirms reads and holds its lease by itself', ()
   assert.equal(raft.leaseReadIndex(), 1);
   assert.equal(raft.commitIndex, 1);
 });
+
+/** The types of the messages to `c` in each of the next ticks. Both followers answer heartbeats. */
+function sentToC(raft: Raft, ticks: number): string[] {
+  return Array.from({ length: ticks }, () => {
+    raft.tick();
+    const sent = sentBy(drain(raft));
+    for (const request of sent) {
+      if (request.type !== 'heartbeatRequest') continue;
+      const { to, round, term } = request;
+      raft.step({ type: 'heartbeatResponse', from: to, to: A, term, round });
+    }
+    return typesOf([...sent, ...sentBy(drain(raft))].filter(({ to }) => to === C)).join();
+  });
+}
+
+test('an idle leader sends one heartbeat in each interval, and nothing else', () => {
+  assert.deepEqual(sentToC(settled(), 4), ['', 'heartbeatRequest', '', 'heartbeatRequest']);
+});
+
+test('a follower that is unreachable gets no appends until it responds', () => {
+  const raft = settled();
+  raft.peerUnreachable(C);
+  raft.propose(bytes(1), 0);
+  assert.deepEqual(
+    sentBy(drain(raft)).map(({ to }) => to),
+    [B],
+  );
+  assert.deepEqual(sentToC(raft, 2), ['', 'heartbeatRequest,appendRequest']);
+});
+
+test('an idle leader may sleep until its heartbeat, but not during a transfer', () => {
+  const raft = settled();
+  assert.equal(raft.ticksUntilDue, 2);
+  raft.transfer(B);
+  assert.equal(raft.ticksUntilDue, 1);
+});
+
+test('entries leave the memory when they are applied, if the cache is full', () => {
+  const raft = settled({ maxCachedBytes: 0 });
+  raft.peerUnreachable(C);
+  raft.propose(bytes(50), 0);
+  drain(raft);
+  accept(raft, B, 2);
+  drain(raft);
+  raft.step({ type: 'heartbeatResponse', from: C, to: A, term: raft.term, round: 1 });
+  assert.equal(drain(raft).flatMap(({ fetch }) => fetch).length, 1);
+});

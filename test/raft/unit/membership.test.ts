@@ -70,6 +70,7 @@ test('[RAFT-10] a change that keeps the voters takes one step', () => {
 test('[RAFT-10] a target must give each node one role, and no other node a member record', () => {
   assert.equal(isWellFormed(target(['a', 'b'], ['c'], ['c'])), true);
   assert.equal(isWellFormed(target(['a', 'a'])), false);
+  assert.equal(isWellFormed(target(['a'], ['b'], ['b', 'b'])), false);
   assert.equal(isWellFormed(target(['a'], ['a'])), false);
   assert.equal(isWellFormed(target(['a'], [], ['a'])), false);
   assert.equal(isWellFormed({ ...target(['a', 'b']), members: membersOf(['a']) }), false);
@@ -141,6 +142,8 @@ test('[RAFT-11] bytes that are damaged, too long or of another kind are refused'
   }
   assert.throws(() => decodeMembership(Uint8Array.of(...bytes, 0)), /left over/);
   assert.throws(() => decodeMembership(Uint8Array.of(1, ...bytes.subarray(1))), /version 1/);
+  const newer = Uint8Array.of(99, 1, 0);
+  assert.throws(() => decodeMembership(newer), { name: 'NewerFormatError' });
   const empty = encodeMembership(emptyMembership);
   assert.equal(sameMembership(decodeMembership(empty), emptyMembership), true);
 });
@@ -216,4 +219,22 @@ test('[RAFT-71] a node without a snapshot has an empty membership', () => {
   const history = new MembershipHistory({ ...fresh(ABC), snapshot: undefined });
   assert.equal(history.current, emptyMembership);
   assert.equal(foundingSnapshot(ABC).index, 0);
+});
+
+test('memberships differ if any one of their lists or members does', () => {
+  const one = { ...clusterOf('a', 'b', 'c', 'd'), voters: ids('a', 'b'), learners: ids('c') };
+  const moved = { ...one.members, d: { address: 'elsewhere:1', storeId: 'disk-d' } };
+  const changes: readonly Partial<Membership>[] = [
+    { clusterId: 'other' },
+    { voters: ids('a', 'd') },
+    { outgoing: ids('a') },
+    { learners: ids('d') },
+    { promotable: ids('c') },
+    { members: membersOf(['a', 'b', 'c', 'd', 'e']) },
+    { members: moved },
+  ];
+  assert.equal(sameMembership(one, { ...one }), true);
+  for (const change of changes) {
+    assert.equal(sameMembership(one, { ...one, ...change }), false, JSON.stringify(change));
+  }
 });

@@ -8,6 +8,7 @@ import {
   A,
   ELECTION_TICKS,
   accept,
+  at,
   clusterOf,
   drain,
   newLeader,
@@ -90,4 +91,34 @@ test('[RAFT-76] when a newer snapshot replaces the one being sent, the newer is 
   raft.snapshotChunkSent(first!, 'failed');
   const [next] = readsOf(drain(raft));
   assert.deepEqual([next?.to, next?.offset, next?.snapshot.index], [C, 0, 5]);
+});
+
+test('[RAFT-76] a late or repeated response does not move a transfer', () => {
+  const { raft, outputs } = leaderWithSnapshot();
+  const offsetsAfter = (snapshotIndex: number, nextOffset: number): number[] => {
+    const position = { snapshotIndex: at(snapshotIndex), nextOffset, installed: false };
+    raft.step({ type: 'snapshotChunkResponse', from: C, to: A, term: raft.term, ...position });
+    return readsOf(drain(raft)).map(({ offset }) => offset);
+  };
+  raft.snapshotChunkSent(readsOf(outputs)[0]!, 'sent');
+  assert.deepEqual(offsetsAfter(3, 70), [], 'it is about another snapshot');
+  assert.deepEqual(offsetsAfter(4, 10), [10]);
+  assert.deepEqual(offsetsAfter(4, 10), [], 'the next chunk is being read');
+});
+
+test('[RAFT-76] a follower that is silent gets no further chunks', () => {
+  const { raft, outputs } = leaderWithSnapshot();
+  raft.snapshotChunkSent(readsOf(outputs)[0]!, 'sent');
+  for (let tick = 0; tick < 3 * ELECTION_TICKS; tick++) {
+    raft.tick();
+    accept(raft, B, 4);
+    assert.deepEqual(readsOf(drain(raft)), []);
+  }
+  assert.equal(readsOf([...heartbeat(raft), ...heartbeat(raft)]).length, 1);
+});
+
+test('[RAFT-76] a chunk that cannot be read is tried again after a heartbeat', () => {
+  const { raft, outputs } = leaderWithSnapshot();
+  raft.snapshotChunkSent(readsOf(outputs)[0]!, 'failed');
+  assert.deepEqual([readsOf(heartbeat(raft)).length, readsOf(heartbeat(raft)).length], [0, 1]);
 });

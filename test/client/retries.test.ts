@@ -1,0 +1,58 @@
+/** When a call that a node has rejected is sent again, and how it ends. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { PendingCall, type CallHost } from '../../src/client/link/pending-call.ts';
+import { RenewalRequest } from '../../src/client/sessions/renewals.ts';
+import { failure, harness } from './support/harness.ts';
+
+for (const [rejection, code] of [
+  ['no-leader', 'no-quorum'],
+  ['quarantined', 'quarantined'],
+  ['removed-node', 'removed-node'],
+  ['wiped-node', 'wiped-node'],
+] as const) {
+  test(`a write rejected with ${rejection} pauses, and ends with ${code}`, async () => {
+    const { time, cluster, registry } = harness({ endpoints: ['a:1'] });
+    await time.until(registry.put('first', 'v'));
+    cluster.latencyMs = () => 0;
+    cluster.leader = '';
+    const sentAtMs: number[] = [];
+    cluster.fateOf = ({ type }) => {
+      if (type !== 'propose') return { type: 'served' };
+      sentAtMs.push(time.now());
+      return { type: 'refused', code: rejection };
+    };
+    const error = await time.until(failure(registry.put('a', '1', { timeout: '1s' })));
+    assert.deepEqual([error.code, error.outcome], [code, 'not-applied']);
+    assert.ok(sentAtMs[1]! - sentAtMs[0]! >= 5, `it was sent at ${sentAtMs.join(', ')}`);
+  });
+}
+
+test('[API-540] a write without a number that is rejected at once is not applied', async () => {
+  const { time, registry } = harness();
+  const error = await time.until(failure(registry.openSession({ ttl: '1ms' })));
+  assert.equal(error.outcome, 'not-applied');
+});
+
+test('a call that is told to wait is sent again once, after that time', () => {
+  const pauses: (number | undefined)[] = [];
+  const host = { now: () => 0, again: (_call, _pause, ms) => void pauses.push(ms) } as CallHost;
+  const call = { request: { type: 'status' }, repeatable: true, timeoutMs: 1_000 } as const;
+  const outcome = { answered: () => assert.fail('answered'), failed: assert.fail };
+  const pending = new PendingCall(call, 1_000, host, outcome);
+  const error = { code: 'overloaded', message: '', outcome: 'not-applied', leader: '' } as const;
+  pending.response({ type: 'error', id: 1, ...error, fields: { retryAfterMs: 300 } });
+  assert.deepEqual(pauses, [300]);
+});
+
+test('a renewal is given up once all of its sessions have ended', () => {
+  let signal!: AbortSignal;
+  const link = { call: (call: { signal: AbortSignal }) => new Promise(() => ({ signal } = call)) };
+  const session = { id: 1, deadlineMs: 1, renewing: () => {} };
+  const request = new RenewalRequest([session, session] as never);
+  void request.send({ link, environment: { now: () => 0 } } as never);
+  request.ended();
+  assert.equal(signal.aborted, false);
+  request.ended();
+  assert.equal(signal.aborted, true);
+});

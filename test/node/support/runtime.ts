@@ -1,0 +1,19 @@
+/** The runtime of the node `a`, for parts that are tested without a turn loop. */
+import { Life } from '../../../jepsen-lite/simulation/life.ts';
+import type { World } from '../../../jepsen-lite/simulation/world.ts';
+import { CallClock, defaultSettings } from '../../../src/node/index.ts';
+import { Instruments } from '../../../src/node/runtime/instruments.ts';
+import type { Runtime } from '../../../src/node/runtime/runtime.ts';
+import type { NodeId } from '../../../src/raft/index.ts';
+
+export function runtimeOf(world: World): Runtime {
+  return {
+    id: 'a' as NodeId,
+    settings: defaultSettings,
+    environment: new Life(world, 'a'),
+    instruments: new Instruments(),
+    clock: new CallClock(),
+    post: (completion) => completion(),
+    schedule: () => {},
+  };
+}
