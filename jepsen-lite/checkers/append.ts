@@ -117,7 +117,7 @@ function present<T>(value: T | undefined): T[] {
   return value === undefined ? [] : [value];
 }
 
-export const append: Checker = ruleChecker({
+const rules = ruleChecker({
   name: 'append',
   promise: 'lists only grow, in one order that all reads agree on, each element once',
   view: (history) => {
@@ -134,3 +134,26 @@ export const append: Checker = ruleChecker({
     return { appends, reads: all.reduce((sum, part) => sum + part.reads.length, 0) };
   },
 });
+
+/** Says which element was appended to a list twice, if one was. */
+function repeatedIn(history: readonly Operation[]): string | undefined {
+  const appended = new Set<string>();
+  for (const operation of history) {
+    const { f, type, key = '', value = null } = operation;
+    if (f !== 'append' || type === 'fail') continue;
+    const id = JSON.stringify([key, value]);
+    if (appended.has(id)) return `${describeOperation(operation)} repeats an element`;
+    appended.add(id);
+  }
+  return undefined;
+}
+
+export const append: Checker = {
+  ...rules,
+  check(history, options) {
+    const verdict = rules.check(history, options);
+    const repeated = repeatedIn(history);
+    if (repeated === undefined) return verdict;
+    return { type: 'unknown', why: `${repeated}, so reads do not tell whose it is` };
+  },
+};

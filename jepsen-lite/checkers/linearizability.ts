@@ -109,7 +109,7 @@ interface Times {
   readonly deadlineMs: number;
 }
 
-function timesOf(options: CheckOptions): Times {
+export function timesOf(options: CheckOptions): Times {
   const now = options.now ?? (() => performance.now());
   return { now, deadlineMs: now() + (options.timeLimitMs ?? DEFAULT_TIME_LIMIT_MS) };
 }

@@ -3,7 +3,7 @@ import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
 import { inversionOf } from './order-groups.ts';
 import { inEach, ruleChecker, type Contradiction, type Rule } from './rules.ts';
-import { byKey } from './values.ts';
+import { byKey, endOf } from './values.ts';
 import type { Checker } from './verdict.ts';
 
 /** The operations of one set. Elements are told apart by their JSON text. */
@@ -71,17 +71,41 @@ function isRefused({ type, output }: Operation): boolean {
   return type === 'ok' && output === false;
 }
 
+/** The calls that may have added an element first. One that returned `true` did. */
+function mayBeFirst(all: readonly Operation[]): readonly Operation[] {
+  const first = all.find(isAccepted);
+  return first === undefined ? all.filter((one) => !isRefused(one)) : [first];
+}
+
+function isAccepted({ type, output }: Operation): boolean {
+  return type === 'ok' && output === true;
+}
+
 /** If an add is refused because the element exists, another call added it. */
 const refusedForOthers: Rule<SetHistory> = ({ adds }) => {
   for (const [element, all] of adds) {
+    const others = all.filter((one) => !isRefused(one));
     for (const refused of all) {
       if (!isRefused(refused)) continue;
-      if (all.some((other) => other !== refused && other.call <= refused.return!)) continue;
+      if (others.some((other) => other.call <= refused.return!)) continue;
       const message =
         `${describeOperation(refused)} was refused because ${element} exists, though no other ` +
         'call added it: its own first attempt did, and was not recognised';
       return contradiction(message, refused);
     }
+  }
+  return undefined;
+};
+
+/** Only the first add of an element returns `true`. */
+const acceptedOnce: Rule<SetHistory> = ({ adds }) => {
+  for (const [element, all] of adds) {
+    const first = all.find(isAccepted);
+    if (first === undefined) continue;
+    const other = all.find((one) => one !== first && (isAccepted(one) || endOf(one) < first.call));
+    if (other === undefined) continue;
+    const [a, b] = [describeOperation(first), describeOperation(other)];
+    return contradiction(`${a} found ${element} missing, though ${b} added it too`, first, other);
   }
   return undefined;
 };
@@ -132,8 +156,7 @@ const inTime: Rule<SetHistory> = ({ adds, reads }) => {
 /** If several calls added the element, the earliest possible one counts. */
 function firstAdd(all: readonly Operation[]): Operation[] {
   if (all.length === 1) return [...all];
-  const call = all.reduce((least, one) => Math.min(least, one.call), Infinity);
-  const first = all.find((one) => one.call === call)!;
+  const first = mayBeFirst(all).reduce((least, one) => (one.call < least.call ? one : least));
   const end = all.reduce((least, one) => Math.min(least, one.return ?? Infinity), Infinity);
   return [{ ...first, return: end === Infinity ? null : end }];
 }
@@ -174,7 +197,7 @@ export const set: Checker = ruleChecker({
     [...parts.values()].some(
       ({ reads, adds }) => reads.length > 0 || [...adds.values()].flat().some(isRefused),
     ),
-  rules: [once, noPhantom, refusedForOthers, oneOrder, inTime].map(inEach),
+  rules: [once, noPhantom, refusedForOthers, acceptedOnce, oneOrder, inTime].map(inEach),
   counts: ({ parts }) => {
     const all = [...parts.values()];
     const adds = all.reduce((sum, part) => sum + part.adds.size, 0);

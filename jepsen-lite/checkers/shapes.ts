@@ -72,7 +72,10 @@ const registers: Shapes = {
   append: free,
 };
 
-const balances = record(number, 'is an object: { name: balance }');
+const BALANCES = 'is an object: { name: balance }';
+const [byName, byNumber] = [record(number, BALANCES), list(number, BALANCES)];
+/** Some of Jepsen's tests number the accounts, and read them as a list. */
+const balances: Shape = (value) => (Array.isArray(value) ? byNumber : byName)(value);
 const bank: Shapes = {
   accounts: { value: balances },
   transfer: {

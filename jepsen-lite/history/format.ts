@@ -73,17 +73,20 @@ function timingFault({
 /** A further rule for operations; it returns the broken rule, or undefined. */
 export type LineRule = (operation: Operation) => string | undefined;
 
-/**
- * Parses a line to an operation; unknown fields are kept.
- * @throws HistoryError with the first rule that it breaks
- */
-export function parseLine(text: string, line: number, rule?: LineRule): Operation {
-  let json: unknown;
+/** @throws HistoryError */
+export function parseJson(text: string, line: number): unknown {
   try {
-    json = JSON.parse(text);
+    return JSON.parse(text);
   } catch (error) {
     throw new HistoryError(line, `not JSON: ${error instanceof Error ? error.message : ''}`);
   }
+}
+
+/**
+ * Checks that a value is an operation; unknown fields are kept.
+ * @throws HistoryError with the first rule that it breaks
+ */
+export function operationOf(json: unknown, line: number, rule?: LineRule): Operation {
   const operation = json as Operation;
   const fault = faultOf(json) ?? rule?.(operation);
   if (fault !== undefined) throw new HistoryError(line, fault);

@@ -1,13 +1,17 @@
-/** Reads histories: JSON lines, empty lines allowed, and what Jepsen records. */
+/** Reads histories: JSON lines with empty lines allowed, a JSON array, and what Jepsen records. */
 import { createReadStream } from 'node:fs';
-import { HistoryError, parseLine, type LineRule } from './format.ts';
-import { beginsJepsen } from './jepsen/events.ts';
-import { parseJepsen } from './jepsen/operations.ts';
+import { TextDecoder } from 'node:util';
+import { HistoryError, operationOf, parseJson, type LineRule } from './format.ts';
+import { beginsJepsen, eventOf, eventsOf, type Event } from './jepsen/events.ts';
+import { pairEvents } from './jepsen/operations.ts';
+import { isJson, jsonValues } from './json-values.ts';
 import { checkProcesses } from './order.ts';
 import type { Operation } from './operation.ts';
 
 /** Bytes that are read at once. */
 const CHUNK = 1 << 20;
+/** A first line that begins an array, or an object that is no whole operation. */
+const BEGINS_DOCUMENT = /^\s*(?:\[|\{(?!.*"call"\s*:.*\}\s*$))/;
 
 /**
  * Parses the operations of a text, in its order.
@@ -16,7 +20,7 @@ const CHUNK = 1 << 20;
  */
 export function parseHistory(text: string, rule?: LineRule): Operation[] {
   const reader = new Reader(rule);
-  for (const line of text.split('\n')) reader.take(line);
+  for (const line of text.replace(/^\uFEFF/, '').split('\n')) reader.take(line);
   return reader.end();
 }
 
@@ -28,16 +32,22 @@ export function parseHistory(text: string, rule?: LineRule): Operation[] {
 export async function readHistory(path: string, rule?: LineRule): Promise<Operation[]> {
   const reader = new Reader(rule);
   let rest = '';
-  for await (const chunk of createReadStream(path, {
-    encoding: 'utf8',
-    highWaterMark: CHUNK,
-  })) {
-    const lines = (rest + (chunk as string)).split('\n');
+  let decoder: TextDecoder | undefined;
+  for await (const chunk of createReadStream(path, { highWaterMark: CHUNK })) {
+    decoder ??= new TextDecoder(encodingOf(chunk as Buffer));
+    const lines = decoder.decode(chunk as Buffer, { stream: true }).split('\n');
+    lines[0] = rest + lines[0]!;
     rest = lines.pop()!;
     for (const line of lines) reader.take(line);
   }
-  reader.take(rest);
+  reader.take(rest + (decoder?.decode() ?? ''));
   return reader.end();
+}
+
+/** Windows PowerShell redirects output as UTF-16, with a byte order mark. */
+function encodingOf([first, second]: Uint8Array): string {
+  if (first === 0xff && second === 0xfe) return 'utf-16le';
+  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8';
 }
 
 /**
@@ -55,8 +65,8 @@ class Reader {
   readonly #lines: number[] = [];
   readonly #rule: LineRule | undefined;
   #line = 0;
-  /** The lines so far, if the file holds events of Jepsen's, which may take several lines each. */
-  #jepsen: string[] | undefined;
+  /** The lines so far, unless each line is one operation. */
+  #document: string[] | undefined;
 
   constructor(rule: LineRule | undefined) {
     this.#rule = rule;
@@ -64,32 +74,51 @@ class Reader {
 
   take(text: string): void {
     this.#line++;
-    if (this.#jepsen !== undefined) {
-      this.#jepsen.push(text);
+    if (this.#document !== undefined) {
+      this.#document.push(text);
       return;
     }
     if (text.trim() === '') return;
-    if (this.#history.length === 0 && beginsJepsen(text)) {
-      this.#jepsen = [...Array<string>(this.#line - 1).fill(''), text];
+    if (this.#history.length === 0 && (BEGINS_DOCUMENT.test(text) || beginsJepsen(text))) {
+      this.#document = [...Array<string>(this.#line - 1).fill(''), text];
       return;
     }
-    this.#history.push(parseLine(text, this.#line, this.#rule));
-    this.#lines.push(this.#line);
+    this.#add(parseJson(text, this.#line), this.#line);
   }
 
   end(): Operation[] {
-    if (this.#jepsen === undefined) checkProcesses(this.#history, this.#lines);
-    else this.#endJepsen(this.#jepsen);
+    const events = this.#document && this.#readDocument(this.#document.join('\n'));
+    if (events === undefined) checkProcesses(this.#history, this.#lines);
+    else this.#addEvents(events);
     linesRead.set(this.#history, this.#lines);
     return this.#history;
   }
 
-  #endJepsen(lines: readonly string[]): void {
-    for (const { operation, line } of parseJepsen(lines.join('\n'))) {
+  #add(json: unknown, line: number): void {
+    this.#history.push(operationOf(json, line, this.#rule));
+    this.#lines.push(line);
+  }
+
+  /** Returns the events if the text has Jepsen's, and otherwise adds its operations. */
+  #readDocument(text: string): Iterable<Event> | undefined {
+    if (!isJson(text)) return eventsOf(text);
+    const values = jsonValues(text);
+    if (values.some(({ value }) => isInvocation(value))) return values.map(eventOf);
+    for (const { value, line } of values) this.#add(value, line);
+    return undefined;
+  }
+
+  #addEvents(events: Iterable<Event>): void {
+    for (const { operation, line } of pairEvents(events)) {
       const fault = this.#rule?.(operation);
       if (fault !== undefined) throw new HistoryError(line, fault);
       this.#history.push(operation);
       this.#lines.push(line);
     }
   }
+}
+
+function isInvocation(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null || 'call' in value) return false;
+  return 'type' in value && value.type === 'invoke';
 }

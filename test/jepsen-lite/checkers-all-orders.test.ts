@@ -4,13 +4,15 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { append } from '../../jepsen-lite/checkers/append.ts';
 import { bank } from '../../jepsen-lite/checkers/bank.ts';
 import { lock } from '../../jepsen-lite/checkers/lock.ts';
 import { register } from '../../jepsen-lite/checkers/register.ts';
+import { set } from '../../jepsen-lite/checkers/set.ts';
 import type { Checker, Verdict } from '../../jepsen-lite/checkers/verdict.ts';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { hasOrder, isOrder, type SlowObject } from './support/all-orders.ts';
-import { typeOf } from './support/operations.ts';
+import { done, open, typeOf } from './support/operations.ts';
 import { oneOf, randomOf, smallHistory, type Random } from './support/small-histories.ts';
 import {
   accounts,
@@ -162,4 +164,60 @@ test('[CHECK-27] locks without tokens are judged as all orders judge them', () =
     assert.equal(typeOf(lock.check(history)), expected, told(history));
     return expected;
   });
+});
+
+/** The elements of a set or list, in the order in which they were added. */
+const slowElements: SlowObject<readonly unknown[]> = {
+  initial: [],
+  step(elements, { f, type, value, output }) {
+    if (f === 'read')
+      return type === 'info' || JSON.stringify(output) === JSON.stringify(elements)
+        ? elements
+        : undefined;
+    if (f === 'append') return [...elements, value];
+    const isNew = !elements.includes(value);
+    if (output === !isNew) return undefined;
+    return isNew ? [...elements, value].toSorted((a, b) => Number(a) - Number(b)) : elements;
+  },
+};
+
+for (const [checker, f] of [
+  [set, 'add'],
+  [append, 'append'],
+] as const) {
+  test(`[CHECK-27] ${checker.name} judges as all orders do`, () => {
+    forEachHistory((random) => {
+      let appended = 0;
+      const element = (): number => (f === 'add' ? oneOf(random, [1, 2, 3]) : ++appended);
+      const { history } = smallHistory(random, {
+        most: 8,
+        plan: () => (random() < 0.5 ? { f: 'read' } : { f, value: element() }),
+        object: () => {
+          let elements = slowElements.initial;
+          return (plan) => {
+            if (plan.f === 'read') return elements;
+            const isNew = !elements.includes(plan.value);
+            elements = slowElements.step(elements, open(0, f, 0, plan))!;
+            return f === 'add' && random() < 0.7 ? isNew : null;
+          };
+        },
+        wrong: (_, { f: called, output }) => {
+          if (called !== 'read') return f === 'add' ? output === false : null;
+          const some = [1, 2, 3].filter(() => random() < 0.5);
+          return f === 'append' && random() < 0.5 ? some.toReversed() : some;
+        },
+        isWrite: () => false,
+      });
+      if (!history.some(({ type }) => type === 'ok')) return 'unknown';
+      const expected = hasOrder(slowElements, history) ? 'ok' : 'illegal';
+      assert.equal(typeOf(checker.check(history)), expected, told(history));
+      return expected;
+    });
+  });
+}
+
+test('[CHECK-27] a list to which one element was appended twice is not judged', () => {
+  const appends = [0, 1].map((process) => done(process, 'append', [0, 1], { value: 7 }));
+  const history = [...appends, done(0, 'read', [2, 3], { output: [7] })];
+  assert.equal(append.check(history).type, 'unknown');
 });

@@ -134,7 +134,8 @@ const rows: Readonly<Record<string, readonly Row[]>> = {
     ],
     [
       { f: 'read', output: { a: 4 } },
-      [{ output: [4] }, 'read: output is an object: { name: balance }, not [4]'],
+      [{ output: 4 }, 'read: output is an object: { name: balance }, not 4'],
+      [{ output: [4, null] }, 'read: output.1 is a number, not null'],
     ],
   ],
   lock: locks,

@@ -1,19 +1,24 @@
-/** Transactions: an example of each anomaly, stores of known isolation, and small histories. */
+/** Transactions: an example of each anomaly, and stores of known isolation. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { IsolationLevel } from '../../jepsen-lite/checkers/transactions/anomaly.ts';
 import { transactions } from '../../jepsen-lite/checkers/transactions/transactions.ts';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
-import { hasOrder } from './support/all-orders.ts';
-import { assertIllegal, assertOk, done, open, typeOf } from './support/operations.ts';
-import { oneOf, randomOf, type Random } from './support/small-histories.ts';
-import { carryOut, runTransactions, type StoreOptions } from './support/transaction-store.ts';
+import { assertIllegal, assertOk, done, open } from './support/operations.ts';
+import { randomOf } from './support/small-histories.ts';
+import { runTransactions, type StoreOptions } from './support/transaction-store.ts';
 
 type Step = readonly [string, string, unknown];
 
 /** All at once, unless the times say otherwise. */
 function txn(steps: readonly Step[], times: readonly [number, number] = [0, 9]): Operation {
   return done(0, 'txn', times, { value: steps, output: steps });
+}
+
+/** Takes steps such as `r x [1]`. */
+function txnOf(...steps: string[]): Operation {
+  const words = steps.map((step) => step.split(' '));
+  return txn(words.map(([f, key, value]): Step => [f!, key!, JSON.parse(value!)]));
 }
 
 function aborted(...steps: Step[]): Operation {
@@ -182,6 +187,39 @@ const EXAMPLES: readonly (readonly [IsolationLevel, string, readonly Operation[]
       'the 1 that T1 wrote to x before T2 began to write 2), but T2 had ended before T3 began',
     [txn([['w', 'x', 1]], [0, 1]), txn([['w', 'x', 2]], [2, 3]), txn([['r', 'x', 1]], [4, 5])],
   ],
+  [
+    'read-uncommitted',
+    'future read, which read-uncommitted forbids: T1 read 1 in x before it wrote that',
+    [txnOf('r x [1]', 'append x 1')],
+  ],
+  [
+    'read-uncommitted',
+    'contradictory orders, which read-uncommitted forbids: T2 read 2 in x, but not after the 1 ' +
+      'that T1 had appended first',
+    [txnOf('append x 1', 'append x 2'), txnOf('r x [2]')],
+  ],
+  [
+    'read-uncommitted',
+    'dirty write (G0), which read-uncommitted forbids: T1 comes before T2 (T2 appended 2 to x ' +
+      'later), and T2 comes before T1 (T1 appended 1 to y later)',
+    [
+      txnOf('append x 1', 'append y 1'),
+      txnOf('append x 2', 'append y 2'),
+      txnOf('r x [1]', 'r y [2]'),
+    ],
+  ],
+  [
+    'snapshot-isolation',
+    'read skew (G-single), which snapshot-isolation forbids: T1 comes before T2 (T2 appended 2 ' +
+      'to y later), and T2 comes before T1 (T2 read x as [], without the 1 that T1 appended)',
+    [txnOf('append x 1', 'append y 1'), txnOf('r x []', 'append y 2'), txnOf('r y [1]')],
+  ],
+  [
+    'snapshot-isolation',
+    'a cycle in every order of writes, which snapshot-isolation forbids: whether T1 or T2 wrote ' +
+      'z first, the dependencies among T1, T2 are circular',
+    [txnOf('r x []', 'append y 1', 'append z 1'), txnOf('r y []', 'append x 2', 'append z 2')],
+  ],
 ];
 
 const LEVELS: readonly IsolationLevel[] = [
@@ -242,64 +280,32 @@ test('[CHECK-411] values written twice, and histories without reads, prove nothi
   const why = 'T1 and T2 both write 1 to x, so reads do not tell whose it is';
   assert.deepEqual(twice, { type: 'unknown', why });
   assert.equal(transactions.check([txn([['w', 'x', 1]])]).type, 'unknown');
+  assert.equal(transactions.check([txnOf('w x null'), txnOf('r x null')]).type, 'unknown');
   assert.equal(transactions.check([done(0, 'get', [0, 1])]).type, 'unknown');
 });
 
 test('[CHECK-411] clocks that were apart excuse what happened within their difference', () => {
   const stale = [txn([['append', 'x', 1]], [0, 1]), txn([['r', 'x', []]], [3, 4])];
   assert.equal(transactions.check(stale, { skewMs: 1 }).type, 'illegal');
-  assertOk(transactions, stale, { skewMs: 3 });
+  assertOk(transactions, [stale[0]!, { ...stale[1]!, process: 1 }], { skewMs: 3 });
+  const message =
+    'against the order of time, which strict-serializable forbids: T1 comes before T2 (process 0 ' +
+    'called them in this order), and T2 comes before T1 (T2 read x as [], without the 1 that T1 ' +
+    'appended)';
+  assertIllegal(transactions, stale, message, { skewMs: 3 });
 });
 
-const MODEL = { initial: '{}', step: carryOut };
-
-function smallRun(random: Random, hasLists: boolean): Operation[] {
-  const history = runTransactions(random, {
-    transactions: 2 + Math.floor(random() * 6),
-    clients: 2 + Math.floor(random() * 3),
-    keys: 1 + Math.floor(random() * 3),
-    isolation: oneOf(random, ['serial', 'snapshot', 'committed'] as const),
-    hasLists,
-    unknown: 0.1,
-    aborted: 0.1,
-  });
-  return random() < 0.3 ? history.map((one) => spoiled(random, one)) : history;
-}
-
-/** Some reads show less than was there. */
-function spoiled(random: Random, operation: Operation): Operation {
-  if (operation.type !== 'ok') return operation;
-  const output = (operation.output as readonly Step[]).map(([f, key, value]) => {
-    const isChanged = f === 'r' && random() < 0.2;
-    const less = Array.isArray(value) ? (value as unknown[]).slice(0, -1) : null;
-    return [f, key, isChanged ? less : value];
-  });
-  return { ...operation, output };
-}
-
-function withoutTimes(operation: Operation): Operation {
-  return { ...operation, call: 0, return: operation.return === null ? null : 1 };
-}
-
-for (const hasLists of [true, false]) {
-  const what = hasLists ? 'lists' : 'registers';
-  test(`[CHECK-412] small histories of ${what} are judged as all orders do`, () => {
-    const met = { legal: 0, illegal: 0, missed: 0 };
-    for (let seed = 1; seed <= 1_500; seed++) {
-      const history = smallRun(randomOf(seed), hasLists);
-      for (const level of ['serializable', 'strict-serializable'] as const) {
-        const isTimed = level === 'strict-serializable';
-        const isLegal = hasOrder(MODEL, isTimed ? history : history.map(withoutTimes));
-        const verdict = typeOf(transactions.check(history, { level }));
-        if (isLegal) assert.equal(verdict, 'ok', `seed ${seed}, ${level}`);
-        met[isLegal ? 'legal' : verdict === 'illegal' ? 'illegal' : 'missed']++;
-      }
-    }
-    assert.ok(met.legal > 1_000 && met.illegal > 200, JSON.stringify(met));
-    // The order of a register's values is only partly known.
-    assert.ok(met.missed <= (hasLists ? 0 : met.illegal / 30), JSON.stringify(met));
-  });
-}
+test('[CHECK-412] a search for the order of writes that reaches its time limit is unknown', () => {
+  const history = [
+    txn([['w', 'x', 1]], [0, 1]),
+    txn([['w', 'x', 2]], [2, 3]),
+    txn([['r', 'x', 1]], [4, 5]),
+  ];
+  let clock = 0;
+  const options = { level: 'serializable', now: () => (clock += 10) } as const;
+  assert.equal(transactions.check(history, options).type, 'ok');
+  assert.equal(transactions.check(history, { ...options, timeLimitMs: 5 }).type, 'unknown');
+});
 
 /** The verdicts on runs of a store with this isolation. */
 function verdictsOf(isolation: StoreOptions['isolation'], level: IsolationLevel): Set<string> {

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { register } from '../../jepsen-lite/checkers/register.ts';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
-import { parseHistory, readHistory } from '../../jepsen-lite/history/read.ts';
+import { linesOf, parseHistory, readHistory } from '../../jepsen-lite/history/read.ts';
 import { HistoryWriter } from '../../jepsen-lite/history/write.ts';
 import { Recorder } from '../../jepsen-lite/real/recorder.ts';
 import { ClientRecord } from '../../jepsen-lite/workloads/client-record.ts';
@@ -152,3 +152,35 @@ test('[CHECK-3] writing to an unwritable file fails at the end', () =>
     await assert.rejects(HistoryWriter.create(join(directory, 'none', 'h')), { code: 'ENOENT' });
     await assert.rejects(readHistory(join(directory, 'none')), { code: 'ENOENT' });
   }));
+
+test('[CHECK-1] a history may be one JSON array, indented, and saved on Windows', async () => {
+  const history = parseHistory(`${LINE}\n${LINE.replace(':3,', ':4,').replace('k1', 'é]}')}`);
+  const indented = JSON.stringify(history, null, 2);
+  const objects = history.map((one) => JSON.stringify(one, null, 2)).join('\n');
+  assert.deepEqual(linesOf(parseHistory(indented)), [2, 12]);
+  await inDirectory(async (directory) => {
+    const path = join(directory, 'history.json');
+    for (const text of [JSON.stringify(history), indented, objects]) {
+      const marked = `\uFEFF${text.replaceAll('\n', '\r\n')}`;
+      assert.deepEqual(parseHistory(marked), history);
+      const wide = (): Buffer => Buffer.from(marked, 'utf16le');
+      for (const bytes of [text, marked, wide(), wide().swap16()]) {
+        await writeFile(path, bytes);
+        assert.deepEqual(await readHistory(path), history);
+      }
+    }
+  });
+});
+
+test('[CHECK-2] a broken array is rejected with the line of its element', () => {
+  for (const [text, message] of [
+    [`[\n${LINE},\n${LINE.slice(0, -1)}`, 'line 3: not JSON: what begins here has no end'],
+    [`[\n${LINE}`, 'line 2: the history ends without its ]'],
+    [`[${LINE}]\n[]`, 'line 2: a value after the ] that ends the history'],
+    [`[${LINE},\n7]`, 'line 2: a line is one JSON object'],
+    [`[${LINE},\n{"f":put}]`, /^line 2: not JSON/],
+    [`[${LINE},\n${LINE}]`, 'line 2: process 3 calls before its operation in line 1 has returned'],
+  ] as const) {
+    assert.throws(() => parseHistory(text), { name: 'HistoryError', message });
+  }
+});

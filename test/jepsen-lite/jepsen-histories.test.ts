@@ -1,8 +1,10 @@
 /** Histories that Jepsen recorded: EDN's syntax, and events that become operations. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { bank } from '../../jepsen-lite/checkers/bank.ts';
 import { mutex } from '../../jepsen-lite/checkers/mutex.ts';
 import { register } from '../../jepsen-lite/checkers/register.ts';
+import { shapeFault } from '../../jepsen-lite/checkers/shapes.ts';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { linesOf, parseHistory } from '../../jepsen-lite/history/read.ts';
 
@@ -143,4 +145,33 @@ test('[CHECK-31] an event whose value does not fit the model is refused with its
   assert.throws(() => parseHistory(`${CALL}\n{:type :invoke :process 1 :value 3}`, neverThree), {
     message: 'line 2: not 3',
   });
+});
+
+const BANK = [
+  { type: 'invoke', f: 'read', process: 0 },
+  { type: 'ok', f: 'read', process: 0, value: { 0: 7, 1: 0 } },
+  { type: 'info', f: 'start', process: 'nemesis', value: 'cuts "}]" off' },
+  { type: 'invoke', f: 'transfer', process: 0, value: { from: 0, to: 1, amount: 3 } },
+  { type: 'ok', f: 'transfer', process: 0, value: { amount: 3, from: 0, to: 1 } },
+  { type: 'invoke', f: 'transfer', process: 0, value: { from: 1, to: 0, amount: 4 } },
+  { type: 'fail', f: 'transfer', process: 0, value: ['negative', 1, -1] },
+  { type: 'invoke', f: 'read', process: 1 },
+  { type: 'ok', f: 'read', process: 1, value: [4, 3] },
+];
+
+function bankOf(text: string): readonly Operation[] {
+  return parseHistory(text, (operation) => shapeFault('bank', operation));
+}
+
+test("[CHECK-410] Jepsen's bank histories are judged, as JSON and as EDN", () => {
+  const lines = BANK.map((event) => JSON.stringify(event)).join('\n');
+  const edn = lines.replaceAll(/"(\d)":/g, '$1 ').replaceAll(/"(\w+)":/g, ':$1 ');
+  for (const text of [lines, edn, JSON.stringify(BANK), JSON.stringify(BANK, null, 2)]) {
+    assert.deepEqual(bankOf(text), bankOf(lines));
+  }
+  assert.deepEqual(linesOf(bankOf(`[${lines.replaceAll('\n', ',\n')}]`)), [1, 4, 6, 8]);
+  assert.equal(bank.check(bankOf(lines)).type, 'ok');
+  for (const wrong of ['[4,4]', '[7,0]', '[8,-1]']) {
+    assert.equal(bank.check(bankOf(lines.replace('[4,3]', wrong))).type, 'illegal', wrong);
+  }
 });

@@ -19,6 +19,7 @@ interface Kind {
 
 export type AnomalyKind =
   | 'garbage'
+  | 'future'
   | 'duplicate'
   | 'order'
   | 'G0'
@@ -34,6 +35,7 @@ export type AnomalyKind =
 
 export const KINDS: Readonly<Record<AnomalyKind, Kind>> = {
   garbage: { title: 'garbage read', from: 'read-uncommitted' },
+  future: { title: 'future read', from: 'read-uncommitted' },
   duplicate: { title: 'an element twice', from: 'read-uncommitted' },
   order: { title: 'contradictory orders', from: 'read-uncommitted' },
   G0: { title: 'dirty write (G0)', from: 'read-uncommitted' },
@@ -55,7 +57,7 @@ export interface Anomaly {
 }
 
 /** The first anomaly of a kind, and how many there are. */
-export interface Finding extends Anomaly {
+interface Finding extends Anomaly {
   readonly kind: AnomalyKind;
   readonly count: number;
 }

@@ -1,58 +1,60 @@
 /** Derives from the reads of each key which transactions must come before which. */
 import { endOf } from '../values.ts';
-import { RW, RW_ON, WR, WW, type Graph } from './graph.ts';
+import { lastWrites, type Committed } from './committed.ts';
+import { PROCESS, RW, RW_ON, WR, WW, type Graph } from './graph.ts';
 import type { KeyHistory, Read, Write } from './key-history.ts';
 import { longestRead } from './reads.ts';
+import { countWhile } from './time-order.ts';
 import { idOf, type Transaction } from './transaction.ts';
 
 /** Up to this many pairs are linked one by one. */
 const FEW_PAIRS = 64;
 
-/** @param happened the writes that certainly took effect, in any order */
-export function linkKey(graph: Graph, history: KeyHistory, happened: readonly Write[]): void {
-  if (history.isList) linkList(graph, history, happened);
-  else linkRegister(graph, history, happened);
+/** @param committed the transactions that certainly took effect */
+export function linkKey(graph: Graph, history: KeyHistory, committed: Committed): void {
+  if (history.isList) linkList(graph, history, committed);
+  else linkRegister(graph, history, committed);
 }
 
-/** The write of a value, unless it was aborted: then it has no place in the order. */
-function writeOf({ writes }: KeyHistory, value: unknown): Write | undefined {
+/** The write of a value, if it was committed. Others have no place in the order. */
+function writeOf({ writes }: KeyHistory, value: unknown, committed: Committed): Write | undefined {
   const write = writes.get(idOf(value));
-  return write?.by.operation.type === 'fail' ? undefined : write;
+  return write !== undefined && committed.has(write.by) ? write : undefined;
 }
 
 /** The longest read gives the order of all that it shows. Other appends come later. */
-function linkList(graph: Graph, history: KeyHistory, happened: readonly Write[]): void {
-  const { reads } = history;
-  const order = longestRead(history)?.values.map((value) => writeOf(history, value)) ?? [];
-  for (const [i, newer] of order.entries()) {
-    const older = order[i - 1];
+function linkList(graph: Graph, history: KeyHistory, committed: Committed): void {
+  const values = longestRead(history)?.values ?? [];
+  const order = values.map((value) => writeOf(history, value, committed));
+  const shown = new Set(order);
+  const unread = lastWrites(history, committed).filter((write) => !shown.has(write));
+  let older: Write | undefined;
+  for (const newer of order) {
     if (older !== undefined && newer !== undefined) graph.link(older.by.at, newer.by.at, WW, newer);
+    older = newer ?? older;
   }
+  if (older !== undefined) for (const one of unread) graph.link(older.by.at, one.by.at, WW, one);
   const whole: Read[] = [];
-  for (const read of reads) {
-    const newest = writeOf(history, read.values.at(-1));
+  for (const read of history.reads) {
+    const newest = writeOf(history, read.values.at(-1), committed);
     if (newest !== undefined) graph.link(newest.by.at, read.by.at, WR, newest);
     const next = order[read.values.length];
     if (next !== undefined) graph.link(read.by.at, next.by.at, RW, next);
     else if (read.values.length === order.length) whole.push(read);
   }
-  const shown = new Set(order);
-  linkAll(
-    graph,
-    whole,
-    happened.filter((write) => !shown.has(write)),
-  );
+  linkAll(graph, whole, unread);
 }
 
 /** The first value comes before all writes, and what a transaction read before what it wrote. */
-function linkRegister(graph: Graph, history: KeyHistory, happened: readonly Write[]): void {
+function linkRegister(graph: Graph, history: KeyHistory, committed: Committed): void {
+  const happened = lastWrites(history, committed);
   const readersOf = new Map<unknown, Read[]>();
   for (const read of history.reads) {
     const id = idOf(read.values[0]);
     const readers = readersOf.get(id);
     if (readers === undefined) readersOf.set(id, [read]);
     else readers.push(read);
-    const source = writeOf(history, read.values[0]);
+    const source = writeOf(history, read.values[0], committed);
     if (source === undefined) continue;
     graph.link(source.by.at, read.by.at, WR, source);
     if (read.written !== undefined) graph.link(source.by.at, read.by.at, WW, read.written);
@@ -101,7 +103,7 @@ function linkAll(graph: Graph, readers: readonly Read[], writers: readonly Write
   for (const write of writers) graph.link(junction, write.by.at, RW_ON, write);
   let hasUpdate = false;
   for (const { by } of readers) {
-    if (!writing.has(by)) graph.link(by.at, junction, RW, writers[0]!);
+    if (!writing.has(by)) graph.link(by.at, junction, RW, writers[0]);
     else if (!hasUpdate) {
       // Two of them would have lost an update, which is found without these links.
       hasUpdate = true;
@@ -117,12 +119,14 @@ function linkAll(graph: Graph, readers: readonly Read[], writers: readonly Write
 export function linkInTime(
   graph: Graph,
   history: KeyHistory,
-  happened: readonly Write[],
+  committed: Committed,
   skewNs: number,
 ): void {
   const { reads, isList } = history;
   if (isList || reads.length === 0) return;
-  const later = happened.toSorted((a, b) => a.by.operation.call - b.by.operation.call);
+  const later = lastWrites(history, committed).toSorted(
+    (a, b) => a.by.operation.call - b.by.operation.call,
+  );
   const placeOf = new Map(later.map((write, place) => [write.by, place]));
   // Each junction leads to the write of its place, and to the next junction.
   const junctions = later.map(() => graph.junction());
@@ -132,9 +136,9 @@ export function linkInTime(
   }
   const calls = later.map(({ by }) => by.operation.call);
   for (const { by, values } of reads) {
-    const source = writeOf(history, values[0]);
+    const source = writeOf(history, values[0], committed);
     if (source === undefined) continue;
-    let place = countUpTo(calls, endOf(source.by.operation) + skewNs);
+    let place = countWhile(calls, (call) => call <= endOf(source.by.operation) + skewNs);
     const own = placeOf.get(by);
     if (own !== undefined && own >= place) {
       // Writes before its own are linked one by one, up to one that ended before it began.
@@ -145,17 +149,23 @@ export function linkInTime(
       }
       place = own + 1;
     }
-    if (place < later.length) graph.link(by.at, junctions[place]!, RW, later[place]!);
+    if (place < later.length) graph.link(by.at, junctions[place]!, RW, later[place]);
   }
 }
 
-/** How many of the sorted numbers are at most `limit`. */
-function countUpTo(numbers: readonly number[], limit: number): number {
-  let [low, high] = [0, numbers.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (numbers[middle]! <= limit) low = middle + 1;
-    else high = middle;
+/**
+ * A process calls one transaction after another, whatever the clocks say. Pairs that the times
+ * order already need no edge, and a transaction that takes no time is a note, not a call.
+ */
+export function linkProcesses(graph: Graph, committed: Committed, skewNs: number): void {
+  const calls = [...committed].filter(({ operation }) => operation.call !== operation.return);
+  const lastOf = new Map<number, Transaction>();
+  for (const next of calls.toSorted((a, b) => a.operation.call - b.operation.call)) {
+    const { process, call } = next.operation;
+    const last = lastOf.get(process);
+    lastOf.set(process, next);
+    if (last === undefined) continue;
+    const end = endOf(last.operation);
+    if (end <= call && call <= end + skewNs) graph.link(last.at, next.at, PROCESS, undefined);
   }
-  return low;
 }

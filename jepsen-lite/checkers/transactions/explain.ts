@@ -4,6 +4,7 @@ import { WR, WW, type Edges } from './graph.ts';
 import type { KeyHistory, Write } from './key-history.ts';
 import type { LateWay } from './time-order.ts';
 import { idOf, type Transaction } from './transaction.ts';
+import type { Conflict } from './write-order.ts';
 
 /** A longer way has some steps in the middle left out, and counted. */
 const MOST_TOLD = 12;
@@ -12,7 +13,8 @@ interface Step {
   readonly from: Transaction;
   readonly to: Transaction;
   readonly kind: number;
-  readonly cause: Write;
+  /** Undefined if only the order of one process's calls links the two. */
+  readonly cause: Write | undefined;
   /** The transaction that wrote what `from` read, if only the times show that it is older. */
   readonly source?: Transaction | undefined;
 }
@@ -48,6 +50,18 @@ export function lateAnomaly(known: Known, { from, way }: LateWay): Anomaly {
   return { text, transactions: steps.flatMap(namedIn) };
 }
 
+/** Writes that fit into no order, though the reads leave it open. */
+export function writeOrderAnomaly({ pairs, transactions }: Conflict): Anomaly {
+  const choices = pairs.slice(0, MOST_TOLD).map((pair) => {
+    const [a, b] = pair.map(({ first }) => first).toSorted((x, y) => x.at - y.at);
+    return `whether ${a!.name} or ${b!.name} wrote ${pair[0].key} first`;
+  });
+  if (pairs.length > MOST_TOLD) choices.push(`so on for ${pairs.length - MOST_TOLD} more`);
+  const names = [...transactions].toSorted((a, b) => a.at - b.at).map(({ name }) => name);
+  const text = `${choices.join(', and ')}, the dependencies among ${names.join(', ')} are circular`;
+  return { text, transactions: [...transactions, ...pairs.flat().map(({ first }) => first)] };
+}
+
 function namedIn({ from, to, source }: Step): readonly Transaction[] {
   return source === undefined ? [from, to] : [from, to, source];
 }
@@ -60,7 +74,7 @@ function stepsOf({ edges, all, keys }: Known, start: number, way: readonly numbe
     // What leads into a junction is told with the edge that leads out of it.
     const next = all[to[edge]!];
     if (next === undefined) continue;
-    const step = { from, to: next, kind: kinds[edge]!, cause: causes[edge]! };
+    const step = { from, to: next, kind: kinds[edge]!, cause: causes[edge] };
     steps.push({ ...step, source: olderSource(step, keys) });
     from = next;
   }
@@ -71,7 +85,7 @@ function olderSource(
   { from, to, kind, cause }: Step,
   keys: ReadonlyMap<string, KeyHistory>,
 ): Transaction | undefined {
-  if (kind === WW || kind === WR || cause.isAppend) return undefined;
+  if (kind === WW || kind === WR || cause === undefined || cause.isAppend) return undefined;
   const [seen, replaced] = [readOf(from, cause.key), readOf(to, cause.key)];
   if (seen === null || idOf(seen) === idOf(replaced)) return undefined;
   return keys.get(cause.key)?.writes.get(idOf(seen))?.by;
@@ -93,6 +107,7 @@ function told(steps: readonly Step[]): string {
 }
 
 function reasonOf({ from, to, kind, cause, source }: Step): string {
+  if (cause === undefined) return `process ${to.operation.process} called them in this order`;
   const { key, value, isAppend } = cause;
   const wrote = isAppend ? 'appended' : 'wrote';
   if (kind === WW) return `${to.name} ${wrote} ${shown(value)} to ${key} later`;

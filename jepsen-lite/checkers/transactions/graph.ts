@@ -10,7 +10,9 @@ export const WR = 2;
 export const RW = 4;
 /** The second half of an `RW` that leads through a junction. */
 export const RW_ON = 8;
-export const EVERY: number = WW | WR | RW | RW_ON;
+/** One process called both, one after the other. */
+export const PROCESS = 16;
+export const EVERY: number = WW | WR | RW | RW_ON | PROCESS;
 
 /**
  * Nodes are numbers: first the transactions, then *junctions*. Many readers that come before many
@@ -22,15 +24,15 @@ export class Graph {
   readonly #from: number[] = [];
   readonly #to: number[] = [];
   readonly #kinds: number[] = [];
-  readonly #causes: Write[] = [];
+  readonly #causes: (Write | undefined)[] = [];
 
   constructor(transactions: number) {
     this.transactions = transactions;
     this.#nodes = transactions;
   }
 
-  /** @param cause the write that the later transaction read, made, or had yet to make */
-  link(from: number, to: number, kind: number, cause: Write): void {
+  /** @param cause the write that the later transaction read, made, or had yet to make, if any */
+  link(from: number, to: number, kind: number, cause: Write | undefined): void {
     if (from === to) return;
     this.#from.push(from);
     this.#to.push(to);
@@ -48,12 +50,12 @@ export class Graph {
     for (let node = 0; node < this.#nodes; node++) first[node + 1]! += first[node]!;
     const next = first.slice();
     const [to, kinds] = [new Int32Array(this.#to.length), new Uint8Array(this.#to.length)];
-    const causes = Array.from<Write>({ length: this.#to.length });
+    const causes = Array.from<Write | undefined>({ length: this.#to.length });
     for (const [i, from] of this.#from.entries()) {
       const edge = next[from]!++;
       to[edge] = this.#to[i]!;
       kinds[edge] = this.#kinds[i]!;
-      causes[edge] = this.#causes[i]!;
+      causes[edge] = this.#causes[i];
     }
     return { transactions: this.transactions, nodes: this.#nodes, first, to, kinds, causes };
   }
@@ -66,5 +68,5 @@ export interface Edges {
   readonly first: Int32Array;
   readonly to: Int32Array;
   readonly kinds: Uint8Array;
-  readonly causes: readonly Write[];
+  readonly causes: readonly (Write | undefined)[];
 }

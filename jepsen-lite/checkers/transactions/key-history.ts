@@ -8,6 +8,8 @@ export interface Write {
   readonly isAppend: boolean;
   /** Whether the same transaction wrote to the key again, so that others may not see this value. */
   isReplaced: boolean;
+  /** The same transaction's write to the key before this one. */
+  readonly previous: Write | undefined;
 }
 
 /** What a transaction saw of a key that others had written. */
@@ -18,6 +20,8 @@ export interface Read {
   readonly values: readonly unknown[];
   /** The transaction's first write to the key after this read. */
   written: Write | undefined;
+  /** A write that the read shows, though the transaction made it only later. */
+  future?: Write;
 }
 
 export interface KeyHistory {
@@ -75,10 +79,13 @@ function collectWrites(by: Transaction, keys: Map<string, KeyHistory>): string |
       const [appends, writes] = isAppend ? [by, first.by] : [first.by, by];
       return `${appends.name} appends to ${key}, but ${writes.name} writes it as a register`;
     }
-    const write = { by, key, value, isAppend, isReplaced: false };
+    if (!isAppend && value === null) {
+      return `${by.name} writes null to ${key}, which reads cannot tell from no value`;
+    }
+    const previous = last.get(key);
+    const write = { by, key, value, isAppend, isReplaced: false, previous };
     history.isList = isAppend;
-    const before = last.get(key);
-    if (before !== undefined) before.isReplaced = true;
+    if (previous !== undefined) previous.isReplaced = true;
     last.set(key, write);
     history.writes.set(idOf(value), write);
   }
@@ -88,7 +95,7 @@ function collectWrites(by: Transaction, keys: Map<string, KeyHistory>): string |
 /** What a transaction knows of one key from its steps so far. */
 interface Known {
   last: Access;
-  read: Read | undefined;
+  readonly reads: Read[];
   readonly written: Write[];
 }
 
@@ -102,7 +109,7 @@ function collectReads(
     const history = keys.get(access.key)!;
     const known = knownOf.get(access.key);
     if (known === undefined) {
-      const first = { last: access, read: undefined, written: [] };
+      const first = { last: access, reads: [], written: [] };
       knownOf.set(access.key, first);
       follow(first, access, history, by);
       continue;
@@ -114,21 +121,32 @@ function collectReads(
 
 /** Returns false if a read does not fit what the transaction knew. */
 function follow(known: Known, { f, value }: Access, history: KeyHistory, by: Transaction): boolean {
-  const { read, written } = known;
+  const { reads, written } = known;
   if (f !== 'read') {
     const write = history.writes.get(idOf(value))!;
     written.push(write);
-    if (read !== undefined) read.written ??= write;
+    for (const read of reads) {
+      read.written ??= write;
+      if (shows(read.values, write)) read.future ??= write;
+    }
     return true;
   }
-  const values = withoutOwn(valuesOf(history, value), written);
-  if (values === undefined) return false;
-  // A register that the transaction has written shows nothing of others.
-  if (written.length > 0 && !written[0]!.isAppend) return true;
-  if (read !== undefined && areSame(values, read.values)) return true;
-  known.read = { by, key: history.key, values, written: written[0] };
-  history.reads.push(known.read);
-  return read === undefined;
+  const whole = valuesOf(history, value);
+  const others = withoutOwn(whole, written);
+  if (others !== undefined) {
+    // A register that the transaction has written shows nothing of others.
+    if (written.length > 0 && !history.isList) return true;
+    if (reads.length > 0 && areSame(others, reads.at(-1)!.values)) return true;
+  }
+  // Weak levels allow a read that misses the transaction's own writes, but not every value in it.
+  const read = { by, key: history.key, values: others ?? whole, written: others && written[0] };
+  history.reads.push(read);
+  return reads.push(read) === 1 && others !== undefined;
+}
+
+function shows(values: readonly unknown[], write: Write): boolean {
+  const id = idOf(write.value);
+  return values.some((value) => idOf(value) === id);
 }
 
 function valuesOf({ isList, writes }: KeyHistory, value: unknown): readonly unknown[] {
@@ -137,7 +155,7 @@ function valuesOf({ isList, writes }: KeyHistory, value: unknown): readonly unkn
   return mayBeList && Array.isArray(value) ? (value as unknown[]) : [value];
 }
 
-/** What is left without the transaction's own writes; undefined if these are not at the end. */
+/** What is left without the transaction's own writes; undefined unless just these end it. */
 function withoutOwn(
   values: readonly unknown[],
   written: readonly Write[],
@@ -148,7 +166,8 @@ function withoutOwn(
   if (rest < 0 || own.some((write, i) => idOf(write.value) !== idOf(values[rest + i]))) {
     return undefined;
   }
-  return rest === 0 ? [] : values.slice(0, rest);
+  const others = values.slice(0, rest);
+  return own.some((write) => shows(others, write)) ? undefined : others;
 }
 
 /** Whether two lists have the same elements. */

@@ -26,9 +26,18 @@ export function longestRead({ reads }: KeyHistory): Read | undefined {
 export function findInReads(history: KeyHistory, findings: Findings): void {
   const longest = longestRead(history);
   if (longest === undefined) return;
-  if (history.isList) findTwice(longest, findings);
+  if (history.isList) {
+    findTwice(longest, findings);
+    findSkipped(history, longest, findings);
+  }
   for (const read of history.reads) {
-    const { by, key, values } = read;
+    const { by, key, values, future } = read;
+    if (future !== undefined) {
+      findings.add('future', () => {
+        const text = `${by.name} read ${shown(future.value)} in ${key} before it wrote that`;
+        return { text, transactions: [by] };
+      });
+    }
     // Other reads of a list are beginnings of the longest one.
     for (const value of read === longest ? values : values.slice(-1)) {
       findSource(read, value, history.writes.get(idOf(value)), findings);
@@ -75,6 +84,22 @@ function findTwice({ by, key, values }: Read, findings: Findings): void {
     const text = `${by.name} read ${shown(values[twice])} twice in ${key}`;
     return { text, transactions: [by] };
   });
+}
+
+/** A list has the appends of one transaction in the order of its steps, and skips none. */
+function findSkipped({ writes }: KeyHistory, { by, key, values }: Read, findings: Findings): void {
+  const met = new Set<Write | undefined>();
+  for (const value of values) {
+    const write = writes.get(idOf(value));
+    met.add(write);
+    const previous = write?.previous;
+    if (previous === undefined || met.has(previous)) continue;
+    findings.add('order', () => {
+      const earlier = `the ${shown(previous.value)} that ${previous.by.name} had appended first`;
+      const text = `${by.name} read ${shown(value)} in ${key}, but not after ${earlier}`;
+      return { text, transactions: [previous.by, by] };
+    });
+  }
 }
 
 function findOtherOrder(read: Read, longest: Read, findings: Findings): void {

@@ -64,3 +64,14 @@ function inOrder({ nodes, first, to }: Edges): Int32Array {
   }
   return order.subarray(0, count);
 }
+
+/** How many of the sorted numbers come before the first one that fails the test. */
+export function countWhile(numbers: readonly number[], holds: (one: number) => boolean): number {
+  let [low, high] = [0, numbers.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (holds(numbers[middle]!)) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

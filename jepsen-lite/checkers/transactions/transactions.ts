@@ -1,9 +1,11 @@
 /**
  * Transactions over lists and registers, judged by their dependencies: after Adya's definition of
  * isolation levels, and Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from
- * Experimental Observations".
+ * Experimental Observations". If the dependencies have no forbidden cycle but leave the order of
+ * some writes open, a history passes only once a search has found such an order.
  */
 import type { Operation } from '../../history/operation.ts';
+import { timesOf } from '../linearizability.ts';
 import {
   knownCheckOptions,
   provesNothing,
@@ -12,15 +14,26 @@ import {
   type Contradiction,
   type Verdict,
 } from '../verdict.ts';
-import { Findings, KINDS, type AnomalyKind, type Finding } from './anomaly.ts';
+import { Findings, KINDS, type Anomaly, type AnomalyKind, type IsolationLevel } from './anomaly.ts';
+import { chainsOf, type Chain } from './chains.ts';
+import { committedOf, lastWrites, type Committed } from './committed.ts';
 import { cyclesOf, type Cycle } from './cycles.ts';
-import { linkInTime, linkKey } from './dependencies.ts';
-import { cycleAnomaly, lateAnomaly } from './explain.ts';
+import { linkInTime, linkKey, linkProcesses } from './dependencies.ts';
+import { cycleAnomaly, lateAnomaly, writeOrderAnomaly } from './explain.ts';
 import { Graph, type Edges } from './graph.ts';
-import { observationsOf, type KeyHistory, type Write } from './key-history.ts';
-import { findInReads, longestRead, misread } from './reads.ts';
+import { observationsOf, type KeyHistory } from './key-history.ts';
+import { findInReads, misread } from './reads.ts';
+import { Schedule } from './schedule.ts';
 import { lateWay } from './time-order.ts';
-import { idOf, transactionsOf, type Transaction } from './transaction.ts';
+import { transactionsOf, type Transaction } from './transaction.ts';
+import { searchWriteOrder } from './write-order.ts';
+
+interface Facts {
+  readonly all: readonly Transaction[];
+  readonly keys: ReadonlyMap<string, KeyHistory>;
+  readonly committed: Committed;
+  readonly skewNs: number;
+}
 
 const NS_PER_MS = 1e6;
 
@@ -34,6 +47,7 @@ export const transactions: Checker = {
 };
 
 function judge(history: readonly Operation[], options: CheckOptions): Verdict {
+  const { now, deadlineMs } = timesOf(options);
   const all = transactionsOf(history);
   if (all.length === 0) {
     return { type: 'unknown', why: 'the history has none of the operations to check: txn' };
@@ -43,27 +57,42 @@ function judge(history: readonly Operation[], options: CheckOptions): Verdict {
   const findings = new Findings(options.level ?? 'strict-serializable');
   for (const one of misreads) findings.add('internal', () => misread(one));
   for (const key of keys.values()) findInReads(key, findings);
-  findInOrder(all, keys, findings, (options.skewMs ?? 0) * NS_PER_MS);
-  const found = findings.all;
-  const reads = [...keys.values()].reduce((sum, key) => sum + key.reads.length, 0);
-  if (found.length === 0) {
-    if (reads === 0) return provesNothing('an answered read of what others may write');
-    return { type: 'ok', how: 'rules', checked: { transactions: all.length, reads } };
+  const committed = committedOf(all, findings.isForbidden('G1a') ? keys.values() : []);
+  const facts = { all, keys, committed, skewNs: (options.skewMs ?? 0) * NS_PER_MS };
+  const edges = findInOrder(facts, findings);
+  const [first, ...further] = findings.all.map(({ kind, count, ...anomaly }) => {
+    const { title, from } = KINDS[kind];
+    return contradictionOf(count === 1 ? title : `${title} (the first of ${count})`, from, anomaly);
+  });
+  if (first !== undefined) {
+    return { type: 'illegal', ...first, ...(further.length > 0 && { further }) };
   }
-  const [first, ...further] = found.map(contradictionOf);
-  return { type: 'illegal', ...first!, ...(further.length > 0 && { further }) };
+  const reads = [...keys.values()].reduce((sum, key) => sum + key.reads.length, 0);
+  if (reads === 0) return provesNothing('an answered read of what others may write');
+  const checked = { transactions: all.length, reads };
+  const chains = openChains(facts, findings.level);
+  if (chains.length === 0) return { type: 'ok', how: 'rules', checked };
+  const schedule = new Schedule(edges, all, findings.level, facts.skewNs);
+  const order = searchWriteOrder(schedule, chains, () => now() > deadlineMs);
+  if (order.type === 'none') {
+    const anomaly = writeOrderAnomaly(order.conflict);
+    return {
+      type: 'illegal',
+      ...contradictionOf('a cycle in every order of writes', findings.level, anomaly),
+    };
+  }
+  if (order.type === 'found') return { type: 'ok', how: 'search', checked };
+  const why = 'no order of the writes was found, nor a proof of none, within the time limit';
+  return { type: 'unknown', why: `${why}; lists that are read often show that order` };
 }
 
-/** Looks for transactions that fit into no order, and then into none that their times allow. */
-function findInOrder(
-  all: readonly Transaction[],
-  keys: ReadonlyMap<string, KeyHistory>,
-  findings: Findings,
-  skewNs: number,
-): void {
+/**
+ * Looks for transactions that fit into no order, and then into none that their times allow. Returns
+ * the dependencies.
+ */
+function findInOrder({ all, keys, committed, skewNs }: Facts, findings: Findings): Edges {
   const graph = new Graph(all.length);
-  const happened = writesThatHappened(keys, findings);
-  for (const key of keys.values()) linkKey(graph, key, happened.get(key) ?? []);
+  for (const key of keys.values()) linkKey(graph, key, committed);
   const add = (edges: Edges, { kind, way }: Cycle): void => {
     findings.add(kind, () => cycleAnomaly({ edges, all, keys }, way));
   };
@@ -71,51 +100,39 @@ function findInOrder(
   const edges = graph.edges();
   const cycles = cyclesOf(edges, isWanted);
   for (const cycle of cycles) add(edges, cycle);
-  if (cycles.length > 0 || !findings.isForbidden('real-time')) return;
-  for (const key of keys.values()) linkInTime(graph, key, happened.get(key) ?? [], skewNs);
+  if (cycles.length > 0 || !findings.isForbidden('real-time')) return edges;
+  for (const key of keys.values()) linkInTime(graph, key, committed, skewNs);
+  linkProcesses(graph, committed, skewNs);
   const inTime = graph.edges();
   const cyclesInTime = cyclesOf(inTime, isWanted);
   for (const { way } of cyclesInTime) add(inTime, { kind: 'real-time', way });
-  if (cyclesInTime.length > 0) return;
-  const late = lateWay(inTime, all, skewNs);
+  const late = cyclesInTime.length === 0 ? lateWay(inTime, all, skewNs) : undefined;
   if (late !== undefined) {
     findings.add('real-time', () => lateAnomaly({ edges: inTime, all, keys }, late));
   }
+  return inTime;
 }
 
-/** The last write to each key of every transaction that certainly took effect. */
-function writesThatHappened(
-  keys: ReadonlyMap<string, KeyHistory>,
-  findings: Findings,
-): ReadonlyMap<KeyHistory, readonly Write[]> {
-  const happened = new Set<Transaction>();
-  // Who reads a value knows that it was committed, unless dirty reads are allowed.
-  for (const key of findings.isForbidden('G1a') ? keys.values() : []) {
-    const longest = longestRead(key);
-    for (const read of key.reads) {
-      for (const value of read === longest ? read.values : read.values.slice(-1)) {
-        const write = key.writes.get(idOf(value));
-        if (write !== undefined) happened.add(write.by);
-      }
-    }
-  }
-  const last = new Map<KeyHistory, readonly Write[]>();
-  for (const key of keys.values()) {
-    const writes = [...key.writes.values()].filter(({ by, isReplaced }) => {
-      const { type } = by.operation;
-      return !isReplaced && (type === 'ok' || (type === 'info' && happened.has(by)));
-    });
-    last.set(key, writes);
-  }
-  return last;
+/**
+ * The chains of the keys on whose order of writes the verdict still depends. Below snapshot
+ * isolation, any order that keeps the dependencies will do. Above it, that holds for lists.
+ */
+function openChains({ keys, committed }: Facts, level: IsolationLevel): Chain[][] {
+  if (level === 'read-uncommitted' || level === 'read-committed') return [];
+  return [...keys.values()]
+    .filter(({ isList }) => !isList || level === 'snapshot-isolation')
+    .map((key) => chainsOf(key, lastWrites(key, committed)))
+    .filter((chains) => chains.length > 1);
 }
 
-function contradictionOf({ kind, text, transactions: named, count }: Finding): Contradiction {
-  const { title, from } = KINDS[kind];
-  const more = count === 1 ? '' : ` (the first of ${count})`;
+function contradictionOf(
+  title: string,
+  level: IsolationLevel,
+  { text, transactions: named }: Anomaly,
+): Contradiction {
   const inOrder = [...new Set(named)].toSorted((a, b) => a.at - b.at);
   return {
-    message: `${title}${more}, which ${from} forbids: ${text}`,
+    message: `${title}, which ${level} forbids: ${text}`,
     operations: inOrder.map(({ operation }) => operation),
     names: inOrder.map(({ name }) => name),
   };

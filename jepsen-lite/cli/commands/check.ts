@@ -47,7 +47,7 @@ export function addCheckCommand(program: Command): void {
   program
     .command('check')
     .description('check a recorded history against a model')
-    .argument('<files...>', 'histories: JSON lines, one operation a line, or what Jepsen recorded')
+    .argument('<files...>', 'histories: JSON lines, a JSON array, or what Jepsen recorded')
     .requiredOption('--model <name>', `one of ${Object.keys(checkers).join(', ')}`)
     .option('--time-limit <duration>', 'how long to search before giving up', DEFAULT_TIME_LIMIT)
     .option('--skew <duration>', 'the largest difference between clocks (0 by default)')
@@ -71,7 +71,7 @@ continues under another process number). f is get, put, cas (its value is [from,
 ... The optional field "revision" is the revision that a write created, or that a read saw. The
 check first tries the order of these revisions, which takes seconds for a million lines. Without
 revisions it has to search for an order; exit code 3 means that it reached the time limit.
-Jepsen's history.edn is read as it is, and so is a log with its lines of operations.
+Jepsen's history is read as it is: as EDN, as JSON, or as a log with its lines of operations.
 Times in another unit work, too, and are shown as they are.
 
 Models:

@@ -1,4 +1,4 @@
-/** The events of Jepsen's histories: as EDN in `history.edn`, or as lines of a log. */
+/** The events of Jepsen's histories: as EDN in `history.edn`, as JSON, or as lines of a log. */
 import { HistoryError } from '../format.ts';
 import { EdnReader, nameOf, type Placed } from './edn.ts';
 
@@ -36,7 +36,8 @@ function* writtenEvents(text: string): Generator<Event> {
   for (const element of new EdnReader(text).elements()) yield eventOf(element);
 }
 
-function eventOf({ value: element, line }: Placed): Event {
+/** @throws HistoryError if the value is no event */
+export function eventOf({ value: element, line }: Placed): Event {
   if (typeof element !== 'object' || element === null || Array.isArray(element)) {
     const example = '{:type :invoke, :process 0, :f :read, :value nil}';
     throw new HistoryError(line, `an event is a map, such as ${example}`);

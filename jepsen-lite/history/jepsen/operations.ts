@@ -5,7 +5,7 @@
 import { HistoryError } from '../format.ts';
 import type { Operation } from '../operation.ts';
 import { nameOf } from './edn.ts';
-import { eventsOf, type Event } from './events.ts';
+import type { Event } from './events.ts';
 
 /** Events without a time are a millisecond apart. */
 const STEP_NS = 1e6;
@@ -26,11 +26,11 @@ interface Call {
 }
 
 /**
- * Parses the operations of clients, in the order of their calls.
+ * Returns the operations of clients, in the order of their calls.
  * @throws HistoryError for the first event that breaks a rule
  */
-export function parseJepsen(text: string): PlacedOperation[] {
-  const events = [...eventsOf(text)].filter(({ process }) => Number.isInteger(process));
+export function pairEvents(all: Iterable<Event>): PlacedOperation[] {
+  const events = [...all].filter(({ process }) => Number.isInteger(process));
   return operationsOf(haveTuples(events) ? events.map(withoutTuple) : events);
 }
 
@@ -81,6 +81,8 @@ function ended({ event, at }: Call, end?: Event, now = at): Operation {
 
 function resultOf(f: string, called: unknown, result: unknown): unknown {
   if (READS.has(f)) return result;
+  // A transfer that lacks the money is a `fail`, so an `ok` only repeats the call, in any form.
+  if (f === 'transfer') return result === false ? false : null;
   return JSON.stringify(called) === JSON.stringify(result) ? null : result;
 }
 

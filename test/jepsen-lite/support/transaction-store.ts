@@ -90,18 +90,3 @@ export function runTransactions(random: Random, options: StoreOptions): Operatio
   }
   return history;
 }
-
-/** Transactions as a sequential object, for a search over all orders. */
-export function carryOut(state: string, { type, value, output }: Operation): string | undefined {
-  const store = JSON.parse(state) as Record<string, unknown>;
-  const steps = (type === 'ok' ? output : value) as readonly Step[];
-  for (const [f, key, result] of steps) {
-    const before = store[key] ?? null;
-    if (f === 'append') store[key] = [...((before ?? []) as unknown[]), result];
-    else if (f === 'w') store[key] = result;
-    else if (type === 'ok' && JSON.stringify(before ?? []) !== JSON.stringify(result ?? [])) {
-      return undefined;
-    }
-  }
-  return JSON.stringify(store);
-}
