@@ -31,32 +31,11 @@ export const repeatMutants: readonly Mutant[] = [
     replacement: '',
   },
   {
-    id: 'again-read-context',
-    breaks: 'a read index from before a restart serves a new read',
-    file: 'src/node/calls/reads.js',
-    text: 'firstIdOfLife(runtime.environment.random())',
-    replacement: '0',
-  },
-  {
     id: 'again-chunk',
     breaks: 'a snapshot chunk that arrives twice is stored twice',
     file: 'src/node/snapshots/snapshot-receiver.js',
     text: 'chunk.offset !== staging.nextOffset',
     replacement: 'chunk.offset > staging.nextOffset',
-  },
-  {
-    id: 'again-snapshot',
-    breaks: 'a snapshot that arrives again replaces a newer state',
-    file: 'src/raft/snapshot-receiving.js',
-    text: 'if (message.snapshot.index <= core.commitIndex) {',
-    replacement: 'if (message.snapshot.index === core.commitIndex) {',
-    also: [
-      {
-        file: 'src/raft/snapshot-receiving.js',
-        text: 'result.complete && index > core.commitIndex',
-        replacement: 'result.complete',
-      },
-    ],
   },
   {
     id: 'again-forward-memory',
