@@ -91,9 +91,9 @@ test('[CONF-12] a node shows the new certificate where it connects itself', asyn
   assert.deepEqual(shown, [serialOf(first), serialOf(second)]);
 });
 
+const endOf = ({ cert }: CertificateTexts): number => Date.parse(new X509Certificate(cert).validTo);
+
 test('[CONF-18] after a renewal the end is that of the new certificate', () => {
-  const endOf = ({ cert }: CertificateTexts): number =>
-    Date.parse(new X509Certificate(cert).validTo);
   const tls = new RenewableTls(pair('ended'));
   assert.equal(tls.expiresAt, endOf(pair('ended')));
   tls.renew(first, { id: 'a', address: '127.0.0.1:7400' });

@@ -15,13 +15,13 @@ const skip = process.env['HOLDFAST_LONG'] === undefined;
 
 /** What a budget reaches changes only with the core, or with what counts as a step. */
 const SIZES: readonly (readonly [Plan, number])[] = [
-  [{ isEmpty: true, timeouts: 1 }, 172],
-  [{ commands: 1, slowWrites: 2 }, 165],
+  [{ isEmpty: true, timeouts: 1 }, 133],
+  [{ commands: 1, slowWrites: 2 }, 114],
 ];
 const LARGE_SIZES: typeof SIZES = [
-  [{ timeouts: 1, commands: 1 }, 9847],
-  [{ isEmpty: true, timeouts: 2 }, 56350],
-  [{ timeouts: 1, commands: 1, crashes: 1 }, 70953],
+  [{ timeouts: 1, commands: 1 }, 7261],
+  [{ isEmpty: true, timeouts: 2 }, 43804],
+  [{ timeouts: 1, commands: 1, crashes: 1 }, 58400],
 ];
 
 async function checkSizes(sizes: typeof SIZES): Promise<void> {

@@ -19,7 +19,7 @@ function refusedIn({ history }: RunRecord): number {
 }
 
 test('[JEPSEN-440] rights count from the revision on that changed them', async () => {
-  const record = await passed(3, { ...SHORT, extras: [] });
+  const record = await passed(7, { ...SHORT, extras: [] });
   assert.ok(refusedIn(record) > 50, `${refusedIn(record)} refused calls`);
 });
 

@@ -55,7 +55,7 @@ export function filesOf(group) {
 /** Returns the test files of `npm test` for a mutated file, in lists that are tried in turn. */
 export function testsFor(file) {
   const runner = readFileSync('test/run.mjs', 'utf8');
-  const paths = readdirSync('test', { recursive: true })
+  const paths = readdirSync('test', { recursive: true, encoding: 'utf8' })
     .map((name) => `test/${name}`)
     .filter((path) => path.endsWith('.test.ts') && !runner.includes(`'${path}'`));
   return TESTS[file.split('/')[1]].map((start) =>
