@@ -69,8 +69,10 @@ function shownWithLocks({ start, end }: KeyRange, event: KeyEvent): KeyEvent | u
   return { ...event, record: renamed(record, key), previous: previous && renamed(previous, key) };
 }
 
+/** Copies the value: the event may be encoded after the store has reused that memory. */
 function renamed(record: KeyRecord, key: string): KeyRecord {
-  const { value, createRevision, modRevision, version, session, expiresAt, node, time } = record;
+  const { createRevision, modRevision, version, session, expiresAt, node, time } = record;
+  const value = new Uint8Array(record.value);
   return { key, value, createRevision, modRevision, version, session, expiresAt, node, time };
 }
 
