@@ -383,6 +383,27 @@ test('[NODE-83] after each turn the clock can move on, even if the next is due a
   assert.deepEqual(delays, [1, 1, 1, 3]);
 });
 
+test('[NODE-83] a stall is measured even if a heartbeat postpones the timer that is late', () => {
+  const runtime = runtimeOf(new World());
+  let now = 0;
+  const environment = {
+    ...runtime.environment,
+    now: () => now,
+    defer: (callback: () => void) => callback(),
+    setTimer: () => () => {},
+  };
+  const { delays } = runtime.instruments;
+  const observed: number[] = [];
+  delays.observe = (seconds) => void observed.push(seconds);
+  const loop: Loop = new Loop(environment, delays, {
+    turn: () => loop.postpone(),
+    nextTurnAt: () => now + 120,
+    failed: (error) => assert.fail(String(error)),
+  });
+  for (now of [0, 80, 160, 780]) loop.schedule();
+  assert.deepEqual(observed, [0.5]);
+});
+
 test('[NODE-19] entries of earlier terms do not yet make a leader of the leader side', () => {
   const raft = new ActingRaft();
   const told: string[] = [];

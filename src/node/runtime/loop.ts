@@ -81,10 +81,13 @@ export class Loop {
     const stays = this.#postpones ? this.#timerDueAt === dueAt : this.#timerDueAt <= dueAt;
     this.#postpones = false;
     if (stays || this.#stopped) return;
+    const now = this.#environment.now();
+    // After a stall, a heartbeat may be read before the timer that is late goes off.
+    if (now > this.#timerDueAt) this.#delays.observe((now - this.#timerDueAt) / 1000);
     this.#cancelTimer?.();
     this.#timerDueAt = dueAt;
     // Timers drop fractions. One that goes off too early would find nothing due, and be set again.
-    const delayMs = Math.max(1, Math.ceil(dueAt - this.#environment.now()));
+    const delayMs = Math.max(1, Math.ceil(dueAt - now));
     this.#cancelTimer = this.#environment.setTimer(delayMs, () => {
       this.#timerDueAt = Infinity;
       if (this.#stopped) return;
