@@ -4,7 +4,8 @@ import { connect, Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/
 import { SETTINGS } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 
-const SMALL_SNAPSHOTS = { ...SETTINGS, snapshotEveryBytes: 100_000 };
+/** The timeout is longer than a timer of Node.js can be. Such a timer would go off at once. */
+const SMALL_SNAPSHOTS = { ...SETTINGS, snapshotEveryBytes: 100_000, stopTimeoutMs: 2 ** 32 };
 
 function start(store: MemoryLogStore): Promise<HoldfastNode> {
   return Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store, settings: SMALL_SNAPSHOTS });

@@ -1,5 +1,6 @@
 /** Lets a node that stops use its remaining time for a snapshot. */
 import type { Raft } from '../../raft/index.ts';
+import { MAX_TIMER_MS } from '../../system/index.ts';
 import { DEFAULT_STOP_TIMEOUT_MS } from '../runtime/defaults.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { SnapshotSaver } from './snapshot-saver.ts';
@@ -15,7 +16,8 @@ export function saveLastSnapshot(
   signal: AbortSignal | undefined,
 ): Promise<void> | undefined {
   const { environment, id, settings } = runtime;
-  const withinMs = (settings.stopTimeoutMs ?? DEFAULT_STOP_TIMEOUT_MS) - RESERVE_MS;
+  const { stopTimeoutMs = DEFAULT_STOP_TIMEOUT_MS } = settings;
+  const withinMs = Math.min(stopTimeoutMs - RESERVE_MS, MAX_TIMER_MS);
   const verdict = saver.verdictAtStop(withinMs);
   if (verdict === 'needless' || signal?.aborted === true) return undefined;
   const remedy = 'Its next start takes longer; a higher stopTimeoutMs gives it more time';
