@@ -1,4 +1,5 @@
 /** Exit codes, and errors as one line on stderr, for people or for scripts. */
+import { constants } from 'node:os';
 import { HoldfastError, oneLine, printableJson, messageOf } from '../base/index.ts';
 import type { ErrorCode } from '../base/index.ts';
 
@@ -20,6 +21,11 @@ export const EXIT = {
   /** There is no such command to run under a lock. */
   notFound: 127,
 } as const;
+
+/** The exit code that shells report for a process that a signal has ended. */
+export function exitCodeOfSignal(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
+}
 
 /** Ends the command with this exit code; `message`, when there is one, goes to stderr. */
 export class ExitError extends Error {

@@ -11,7 +11,7 @@ export interface StopRequest {
   /** Is aborted at the same moment. */
   readonly signal: AbortSignal;
   /** Resolves at a second signal. Unless this is called, that signal kills the process. */
-  askedAgain(): Promise<string>;
+  askedAgain(): Promise<NodeJS.Signals>;
   /** Restores the default handling of signals. */
   end(): void;
 }
@@ -23,9 +23,9 @@ export function listenForStop(): StopRequest {
     askedAtMs = Math.min(askedAtMs, performance.now());
     abort.abort(why);
   };
-  let resolveAgain: ((why: string) => void) | undefined;
-  const repeated = (why: string): void => {
-    if (performance.now() - askedAtMs > SAME_REQUEST_MS) resolveAgain?.(why);
+  let resolveAgain: ((signal: NodeJS.Signals) => void) | undefined;
+  const repeated = (signal: NodeJS.Signals): void => {
+    if (performance.now() - askedAtMs > SAME_REQUEST_MS) resolveAgain?.(signal);
   };
   const disconnected = (): void => stop('its parent is gone');
   // After `nohup` the end of the terminal is no reason to stop.

@@ -2,17 +2,15 @@
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { closeSync, openSync } from 'node:fs';
-import { constants } from 'node:os';
 import { HoldfastError } from '../base/index.ts';
 import type { HeldLock, Registry, Session } from '../client/index.ts';
 import { machineMoment } from '../system/index.ts';
-import { EXIT, errorLine, ExitError } from './exit.ts';
+import { EXIT, errorLine, exitCodeOfSignal, ExitError } from './exit.ts';
 import { CommandGuard } from './guarded-command.ts';
 import { ownTerminalSession, signalAll, statOf, type LockedProcesses } from './locked-processes.ts';
 import { ignoresHangUp } from './nohup.ts';
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
-const SIGNALLED = 128;
 /** How long the end of a session may take; afterwards it expires by itself. */
 const CLOSE_MS = 500;
 
@@ -37,7 +35,7 @@ export function interruptible(what: string): Interruptible {
   const controller = new AbortController();
   let interruption: ExitError | undefined;
   const stop = (signal: NodeJS.Signals): void => {
-    const code = SIGNALLED + constants.signals[signal];
+    const code = exitCodeOfSignal(signal);
     interruption ??= new ExitError(code, `interrupted by ${signal} before ${what}`);
     controller.abort();
   };
@@ -128,7 +126,7 @@ export function runUnderLock(
         const why = reason instanceof Error ? errorLine(reason) : 'it could not be renewed';
         reject(new ExitError(EXIT.unknown, `the lock is lost, so the command was killed: ${why}`));
       } else {
-        resolve(code ?? SIGNALLED + (signal === null ? 0 : constants.signals[signal]));
+        resolve(code ?? exitCodeOfSignal(signal!));
       }
     });
   });

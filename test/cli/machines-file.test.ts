@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { runCli, startCli } from './run-cli.ts';
 
@@ -55,6 +56,26 @@ test('[SM-225] `serve` runs the machines of a file, and `recover` reads their st
   const recovered = await runCli([...recover, '--abandon', clusterId]);
   assert.equal(recovered.code, 0, recovered.stderr);
   await serve(async () => assert.equal(await machine('show', 'sum', 'sum'), '7\n'));
+});
+
+test('[NODE-88] a second signal ends `serve` even if it cannot kill the process', async (t) => {
+  // The listener disarms the signal, as the kernel does for process 1 of a container.
+  const start = `export function start(node) {
+    process.on('SIGTERM', () => {});
+    void node.machine(sum).effects(() => new Promise(() => console.log('handling')));
+    void node.machine(sum).propose(1);
+  }`;
+  const file = written('deaf.mjs', `${SUM}export const machines = { sum };\n${start}`);
+  const listen = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const flags = ['--id', 'a', '--listen', listen, '--store', 'memory', '--machines', file];
+  const node = startCli(['serve', ...flags]);
+  t.after(() => node.kill('SIGKILL'));
+  await node.printed(/handling/);
+  node.kill('SIGTERM');
+  await node.printed(/stops: SIGTERM/);
+  await delay(300);
+  node.kill('SIGTERM');
+  assert.equal((await node.result).code, 143);
 });
 
 test('[SM-225] a wrong file of machines is named, with what is wrong in it', async () => {

@@ -9,7 +9,7 @@ import { withServeFlags } from '../config/flags.ts';
 import type { Config } from '../config/load.ts';
 import { makeDirectory } from '../../log-store/directory.ts';
 import { whileLocked } from '../data-lock.ts';
-import { EXIT, exitCodeOf, withExitCode } from '../exit.ts';
+import { EXIT, exitCodeOf, exitCodeOfSignal, withExitCode } from '../exit.ts';
 import { examples } from '../help.ts';
 import { loadMachines, startMachines } from '../machines-file.ts';
 import { NodeLog } from '../node-log.ts';
@@ -153,7 +153,9 @@ async function startNode(
 function dieWhenAskedAgain(stopRequest: StopRequest): void {
   void stopRequest.askedAgain().then((signal) => {
     stopRequest.end();
-    return process.kill(process.pid, signal);
+    process.kill(process.pid, signal);
+    // The signal does not end process 1 of a container, or a process with another listener.
+    return process.exit(exitCodeOfSignal(signal));
   });
 }
 
