@@ -4,11 +4,17 @@ import { connect, Holdfast, MemoryLogStore, type HoldfastNode } from '../../src/
 import { SETTINGS } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 
-/** The timeout is longer than a timer of Node.js can be. Such a timer would go off at once. */
-const SMALL_SNAPSHOTS = { ...SETTINGS, snapshotEveryBytes: 100_000, stopTimeoutMs: 2 ** 32 };
+const SAVING_AT_STOP = {
+  ...SETTINGS,
+  // On a busy machine, a snapshot would otherwise become due before the stop.
+  snapshotEveryEntries: 1e6,
+  snapshotEveryBytes: 1e9,
+  // A timer of Node.js that is this long would go off at once.
+  stopTimeoutMs: 2 ** 32,
+};
 
 function start(store: MemoryLogStore): Promise<HoldfastNode> {
-  return Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store, settings: SMALL_SNAPSHOTS });
+  return Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store, settings: SAVING_AT_STOP });
 }
 
 async function write(node: HoldfastNode, count: number): Promise<void> {
