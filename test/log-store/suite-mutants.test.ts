@@ -82,6 +82,16 @@ describe('[LOG-22] mutants of the reference store', { concurrency: 4 }, () => {
     await find(CASES['power cut'])({ diagnostic: (text) => said.push(text) });
     assert.match(said.join(), /^not tested: whether the store syncs .*'1\.journal'/);
   });
+  test('a store with relative and absolute symbolic links passes', async () => {
+    const linked = `const [real, between] = ['real', 'between'].map((name) => join(this.#directory, name));
+      fs.mkdirSync(real, { recursive: true });
+      for (const link of [between, this.#snapshots]) fs.rmSync(link, { force: true });
+      fs.symlinkSync(real, between);
+      fs.symlinkSync('between', this.#snapshots);`;
+    const source = referenceSource().replace(/fs\.mkdirSync\(.*/, linked);
+    assert.notEqual(source, referenceSource());
+    await (await suiteFor(source))(CASES['power cut'])();
+  });
   for (const { name, source } of mutants()) {
     test(name, async () => {
       const verdict = table.get(name) ?? 'a row in the table';

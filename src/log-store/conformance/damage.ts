@@ -128,7 +128,7 @@ async function keepsItsFraming(rig: Rig): Promise<void> {
   const name = relative(original, file);
   for (const offset of offsets) {
     const directory = rig.directory();
-    cpSync(original, directory, { recursive: true });
+    cpSync(original, directory, { recursive: true, verbatimSymlinks: true });
     const bytes = readFileSync(file);
     bytes[offset]! ^= 0x10;
     writeFileSync(join(directory, name), bytes);

@@ -9,7 +9,7 @@
  */
 import type { Content, Image } from './image.ts';
 import { ROOT } from './trace.ts';
-import type { DirectoryEntry, FileChange, TraceEvent } from './trace.ts';
+import type { DirectoryEntry, FileChange, Symlink, TraceEvent } from './trace.ts';
 
 /** A file has content, and a directory has entries. */
 interface State {
@@ -29,6 +29,8 @@ interface Inode {
   durable: State;
   unsynced: Unsynced[];
   hasFailedSync: boolean;
+  /** A symbolic link never changes, so it is as durable as its name. */
+  link?: Symlink;
 }
 
 /** Names the call that has changed the entries of a directory. */
@@ -90,6 +92,9 @@ export class DiskModel {
         break;
       case 'list':
         this.#list(inode, event.entries);
+        break;
+      case 'symlink':
+        inode.link = event.link;
         break;
       case 'data':
       case 'unseen': {
@@ -154,6 +159,7 @@ export class DiskModel {
   #image(stateOf: (inode: Inode) => State): Image {
     const directories: string[] = [];
     const files = new Map<string, Content | undefined>();
+    const links = new Map<string, Symlink>();
     const lost: string[] = [];
     const visit = (id: number, path: string, isDirectory: boolean): void => {
       const inode = this.#inode(id);
@@ -162,14 +168,15 @@ export class DiskModel {
         const calls = [...new Set(inode.unsynced.map(({ call }) => call))].slice(-3).join(', ');
         lost.push(`${isDirectory ? 'directory ' : ''}'${path}' (${calls})`);
       }
-      if (!isDirectory) files.set(path, state.content);
+      if (inode.link !== undefined) links.set(path, inode.link);
+      else if (!isDirectory) files.set(path, state.content);
       else if (id !== ROOT) directories.push(path);
       for (const one of state.entries ?? []) {
         visit(one.id, id === ROOT ? one.name : `${path}/${one.name}`, one.isDirectory);
       }
     };
     visit(ROOT, '.', true);
-    return { directories, files, lost };
+    return { directories, files, links, lost };
   }
 
   /** The image with one file or directory in another state than its current one. */

@@ -1,7 +1,7 @@
 /** The files that a crash leaves. */
-import { mkdirSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FileChange } from './trace.ts';
+import type { FileChange, Symlink } from './trace.ts';
 
 /** The content of a file, as the last of a chain of changes. */
 export interface Content {
@@ -16,13 +16,18 @@ export interface Image {
   readonly directories: readonly string[];
   /** An empty file has no content. */
   readonly files: ReadonlyMap<string, Content | undefined>;
+  readonly links: ReadonlyMap<string, Symlink>;
   /** The calls whose effect is missing, as text, for each file or directory. */
   readonly lost: readonly string[];
 }
 
 /** Equal keys mean equal images. */
-export function keyOf({ directories, files }: Image): string {
-  return [...directories, ...[...files].map(([path, one]) => `${path} ${one?.key}`)].join('\n');
+export function keyOf({ directories, files, links }: Image): string {
+  return [
+    ...directories,
+    ...[...files].map(([path, one]) => `${path} ${one?.key}`),
+    ...[...links].map(([path, { target }]) => `${path} -> ${target}`),
+  ].join('\n');
 }
 
 /** Returns the bytes up to the last one that was ever written. A preallocated file has more. */
@@ -42,12 +47,15 @@ function writtenBytes(content: Content | undefined): Buffer {
 }
 
 /** Creates the files of the image in an empty directory. */
-export function writeImage({ directories, files }: Image, directory: string): void {
+export function writeImage({ directories, files, links }: Image, directory: string): void {
   for (const path of directories) mkdirSync(join(directory, path), { mode: 0o700 });
   for (const [path, content] of files) {
     const bytes = writtenBytes(content);
     writeFileSync(join(directory, path), bytes, { mode: 0o600 });
     const size = content?.change.size ?? 0;
     if (size > bytes.length) truncateSync(join(directory, path), size);
+  }
+  for (const [path, { target, isFromRoot }] of links) {
+    symlinkSync(isFromRoot ? join(directory, target) : target, join(directory, path));
   }
 }

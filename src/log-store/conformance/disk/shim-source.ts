@@ -101,14 +101,23 @@ static void path_of(int fd, char *path) {
   path[length > 0 ? length : 0] = 0;
 }
 
+static void record_link(struct file *f) {
+  char target[PATH_MAX] = "";
+  if (readlinkat(f->fd, "", target, sizeof target - 1) < 0) return;
+  const char *text = is_ours(target) ? relative(target) : target;
+  emit("symlink", f->id, is_ours(target), 0, text, strlen(text));
+}
+
+/* The status is that of the path, and is brought up to date if the file is new. */
 static struct file *file_at(const char *path, struct stat *status) {
-  if (stat(path, status)) return NULL;
   for (struct file *f = files; f; f = f->next)
     if (f->inode == status->st_ino) return f;
-  int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+  int mode = S_ISLNK(status->st_mode) ? O_PATH | O_NOFOLLOW : O_RDONLY | O_NONBLOCK;
+  int fd = open(path, mode | O_CLOEXEC);
   if (fd < 0 || fstat(fd, status)) return NULL;
   struct file *f = (struct file *)calloc(1, sizeof *f);
   *f = (struct file){.next = files, .inode = status->st_ino, .id = ++file_count, .fd = fd};
+  if (S_ISLNK(status->st_mode)) record_link(f);
   return files = f;
 }
 
@@ -116,7 +125,7 @@ static struct file *file_of(int fd) {
   char link[64];
   struct stat status;
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-  return file_at(link, &status);
+  return fstat(fd, &status) ? NULL : file_at(link, &status);
 }
 
 static void resize(struct file *f) {
@@ -153,7 +162,7 @@ static void compare(struct file *f, const char *type) {
 static void scan(const char *path, int is_thorough) {
   struct stat status;
   struct dirent **items;
-  struct file *directory = file_at(path, &status);
+  struct file *directory = stat(path, &status) ? NULL : file_at(path, &status);
   int count = directory ? scandir(path, &items, NULL, alphasort) : -1;
   if (count < 0) return;
   char *listing = (char *)malloc(count * (NAME_MAX + 16) + 1), child[PATH_MAX];
@@ -162,10 +171,12 @@ static void scan(const char *path, int is_thorough) {
     const char *name = items[i]->d_name;
     snprintf(child, sizeof child, "%s/%s", path, name);
     if (!strcmp(name, ".") || !strcmp(name, "..") || lstat(child, &status)) continue;
-    int is_directory = S_ISDIR(status.st_mode);
-    struct file *f = is_directory || S_ISREG(status.st_mode) ? file_at(child, &status) : NULL;
+    int is_directory = S_ISDIR(status.st_mode), is_link = S_ISLNK(status.st_mode);
+    if (!is_directory && !is_link && !S_ISREG(status.st_mode)) continue;
+    struct file *f = file_at(child, &status);
     if (!f || f->is_owner_file) continue;
     size += sprintf(listing + size, "%d %c %s/", f->id, is_directory ? 'd' : 'f', name);
+    if (is_link) continue;
     if (is_directory) scan(child, is_thorough);
     else if (is_thorough || (size_t)status.st_size != f->size ||
              memcmp(&status.st_mtim, &f->changed, sizeof f->changed)) compare(f, "unseen");

@@ -24,6 +24,12 @@ export interface DirectoryEntry {
   readonly isDirectory: boolean;
 }
 
+export interface Symlink {
+  readonly target: string;
+  /** Whether the target was an absolute path in the watched directory, and is relative to that. */
+  readonly isFromRoot: boolean;
+}
+
 export type TraceEvent =
   /** A call begins. `id` is 0 for calls that take a path. */
   | { readonly type: 'call'; readonly id: number; readonly name: string; readonly path: string }
@@ -32,6 +38,7 @@ export type TraceEvent =
   /** A file has changed without an intercepted call. */
   | { readonly type: 'unseen'; readonly id: number; readonly change: FileChange }
   | { readonly type: 'list'; readonly id: number; readonly entries: readonly DirectoryEntry[] }
+  | { readonly type: 'symlink'; readonly id: number; readonly link: Symlink }
   /** A sync begins, ends or fails. `number` identifies it. */
   | {
       readonly type: 'sync' | 'synced' | 'sync-failed';
@@ -65,6 +72,8 @@ function eventOf(type: string, [id = 0, a = 0, b = 0]: number[], bytes: Buffer):
       return { type, id, change: { size: a, at: b, bytes } };
     case 'list':
       return { type, id, entries: entriesOf(bytes.toString()) };
+    case 'symlink':
+      return { type, id, link: { target: bytes.toString(), isFromRoot: a === 1 } };
     case 'sync':
     case 'synced':
     case 'sync-failed':
