@@ -1,6 +1,7 @@
 /** Reaches the nodes of `holdfast serve` as a network client does, past the proxies. */
-import { connect, HoldfastError, statusOf, type HoldfastClient } from '../../src/client/index.ts';
-import type { Comparison, MemberChanges, NodeAccess, SeenStatus } from './node-access.ts';
+import { connect, HoldfastError, statusOf } from '../../src/client/index.ts';
+import type { HoldfastClient, StatusReport } from '../../src/client/index.ts';
+import type { Comparison, MemberChanges, NodeAccess } from './node-access.ts';
 import type { ProcessCluster } from './process-cluster.ts';
 
 const STATUS_MS = 1_000;
@@ -10,13 +11,16 @@ const PROGRESS_KEY = 'jepsen-lite/progress';
 
 export class NetworkAccess implements NodeAccess {
   readonly #cluster: ProcessCluster;
+  readonly #isUpgraded: () => boolean;
   #admin: Promise<HoldfastClient> | undefined = undefined;
 
-  constructor(cluster: ProcessCluster) {
+  /** @param isUpgraded whether the newest versions of all machines have to come into force */
+  constructor(cluster: ProcessCluster, isUpgraded = (): boolean => false) {
     this.#cluster = cluster;
+    this.#isUpgraded = isUpgraded;
   }
 
-  async status(id: string): Promise<SeenStatus | undefined> {
+  async status(id: string): Promise<StatusReport | undefined> {
     const { clusterName } = this.#cluster;
     const endpoints = [this.#cluster.endpoint(id)];
     const [answer] = await statusOf({ endpoints, clusterName, requestTimeout: STATUS_MS });
@@ -71,9 +75,21 @@ export class NetworkAccess implements NodeAccess {
       };
     }
     const others = members.filter(({ state }) => state !== 'equal');
-    if (others.length === 0) return { type: 'equal' };
+    if (others.length === 0) return await this.#versionsOf(ids);
     const why = others.map(({ id, state, note }) => `${id} is ${state} ${note}`).join('; ');
     return { type: 'open', why };
+  }
+
+  async #versionsOf(ids: readonly string[]): Promise<Comparison> {
+    if (!this.#isUpgraded()) return { type: 'equal' };
+    for (const id of ids) {
+      const status = await this.status(id);
+      if (status === undefined) return { type: 'open', why: `${id} does not respond` };
+      const old = status.machines?.find(({ version, newest }) => version < newest);
+      if (old === undefined) continue;
+      return { type: 'open', why: `the newer version of ${old.name} is not in force: ${old.waitsFor}` };
+    }
+    return { type: 'equal' };
   }
 
   /** Returns undefined if the cluster does not answer, or answers with an error. */

@@ -1,4 +1,5 @@
 /** The options of a run on real processes. */
+import type { ClusterTest } from '../user/cluster-test.ts';
 import type { CreateWorkload } from '../workloads/workload.ts';
 import type { FaultGroup } from './fault-groups.ts';
 import type { MachineModule } from './own-machine/own-machine.ts';
@@ -15,8 +16,8 @@ export interface RealOptions {
   readonly workload: CreateWorkload;
   /** The nodes have this state machine instead of the registry; `workload` is that of its test. */
   readonly machine?: MachineModule;
-  /** The module of a test whose machines the nodes have beside the registry. */
-  readonly besides?: string;
+  /** A test whose machines the nodes have beside the registry. */
+  readonly besides?: MachineModule<ClusterTest>;
   readonly store: 'sqlite' | 'level' | 'file' | 'memory';
   /** Founding nodes, 3 by default. */
   readonly nodes?: number;

@@ -23,7 +23,7 @@ import { ALL_GROUPS, kindsForMachines, kindsOf } from './fault-groups.ts';
 import { realEtcd } from './etcd-client.ts';
 import { FaultSchedule } from './fault-schedule.ts';
 import { FirstLevel } from './first-level.ts';
-import { FullMemory, SMALL_MEMORY } from './full-memory.ts';
+import { FullMemory } from './full-memory.ts';
 import { Guard } from './guard.ts';
 import { Healing } from './healing.ts';
 import { FaultInjector } from './injector.ts';
@@ -33,18 +33,18 @@ import { RealNodeConnections } from './node-connections.ts';
 import { Observer } from './observer.ts';
 import { OldDisks } from './old-disks.ts';
 import { Operator } from './operator.ts';
-import type { RealOptions, Settings } from './options.ts';
+import type { RealOptions } from './options.ts';
 import { ProcessCluster } from './process-cluster.ts';
-import {
-  MACHINE_SETTINGS,
-  NOT_FOR_MACHINES,
+import { NOT_FOR_MACHINES,
   OwnMachine,
   programOf,
 } from './own-machine/own-machine.ts';
+import { RollingUpgrade } from './own-machine/rolling-upgrade.ts';
 import { PeerProxies } from './proxies.ts';
 import { RealClient } from './real-client.ts';
 import { Recorder, RecordingContext, type ContextParts } from './recorder.ts';
 import { drawRound } from './round-faults.ts';
+import { ELECTION_TIMEOUT_MS, settingsOf, TRAILING_ENTRIES } from './settings.ts';
 import { SnapshotTrials } from './snapshot-trials.ts';
 
 const DEFAULT_NODES = 3;
@@ -58,18 +58,8 @@ const END_MS = 60_000;
 const PATIENT_MS = 20_000;
 const REQUEST_MS = 2_000;
 const POLL_MS = 50;
-const ELECTION_TIMEOUT_MS = 400;
 /** An election, and time in which the new leader does something. */
 const LEAST_REIGN_MS = 3 * ELECTION_TIMEOUT_MS;
-/** Small and frequent snapshots, so that they are taken and sent during other events. */
-const TRAILING_ENTRIES = 10;
-const SETTINGS: Settings = {
-  electionTimeoutMs: ELECTION_TIMEOUT_MS,
-  snapshotEveryEntries: 50,
-  trailingEntries: TRAILING_ENTRIES,
-  snapshotChunkBytes: 4_096,
-  checkInvariants: true,
-};
 const PRELOAD = new URL('./child-preload.js', import.meta.url).href;
 
 /**
@@ -100,6 +90,8 @@ class RealRun {
   readonly own: OwnMachine | undefined;
   /** Undefined for a cluster that begins at the newest level. */
   readonly firstLevel: FirstLevel | undefined;
+  /** Undefined without an earlier version of a user's code. */
+  readonly #upgrade: RollingUpgrade | undefined;
   readonly #options: RealOptions;
   readonly #workload: Workload;
   readonly #cluster: ProcessCluster;
@@ -135,15 +127,12 @@ class RealRun {
     const now = (): number => recorder.now();
     const violations = new Violations(now);
     const founders = options.nodes ?? DEFAULT_NODES;
-    this.own =
-      options.machine &&
-      new OwnMachine(options.machine, {
-        cluster,
-        founders: cluster.ids.slice(0, founders),
-        now,
-        isJoining: (id) => lives.place(id).isJoining,
-      });
-    const access = this.own?.access ?? new NetworkAccess(cluster);
+    const { machine, besides } = options;
+    const ids = cluster.ids.slice(0, founders);
+    this.#upgrade = (machine ?? besides)?.test.earlier && new RollingUpgrade(ids, now);
+    const isUpgraded = (): boolean => this.#upgrade?.isDone ?? machine !== undefined;
+    this.own = machine && new OwnMachine(machine, { cluster, founders: ids, now, isUpgraded });
+    const access = this.own?.access ?? new NetworkAccess(cluster, isUpgraded);
     const observer = new Observer(cluster.ids, access, now);
     const random = randomFor(options.seed, 'operator');
     const living = { cluster, founders, observer, troubles, violations, now, random };
@@ -209,12 +198,16 @@ class RealRun {
         [ROUTES_VARIABLE]: JSON.stringify(proxies?.routesOf(id) ?? {}),
       }),
       onExit: (id, code) => run?.exited(id, code),
-      ...programOf(options, () => run?.own),
+      ...programOf(options, () => run),
     });
     const endpoints = new Map(cluster.ids.map((id) => [id, cluster.endpoint(id)]));
     proxies = await PeerProxies.open(endpoints, randomFor(seed, 'network'));
     run = new RealRun(options, { cluster, proxies, recorder: new Recorder(), troubles });
     return run;
+  }
+
+  startsEarlier(id: string): boolean {
+    return this.#upgrade?.startsNewer(id, this.#lives.place(id).isJoining) === false;
   }
 
   exited(id: string, code: number | null): void {
@@ -334,8 +327,9 @@ class RealRun {
   /** Lets every node start from a snapshot. After the last round this completes an upgrade, too. */
   async #startAgain(isLast: boolean): Promise<void> {
     const { faults = ALL_GROUPS } = this.#options;
-    const isUpgraded = isLast && this.own?.finishUpgrade() === true;
-    if (!isUpgraded && !faults.includes('kill')) return;
+    const upgrade = isLast ? this.#upgrade : undefined;
+    upgrade?.finish();
+    if (upgrade === undefined && !faults.includes('kill')) return;
     await this.#phase('snapshots', async () => {
       await this.#snapshotTrials.run();
       await this.#healing.healAll();
@@ -354,7 +348,7 @@ class RealRun {
       kinds: this.#kinds,
       clocksMayPart: this.#workload.trustsClocks !== true,
     };
-    const restarts = this.own?.restarts(round * roundMs, faultsMs, allMs) ?? [];
+    const restarts = this.#upgrade?.restarts(round * roundMs, faultsMs, allMs) ?? [];
     const can = {
       fillMemory: this.own === undefined,
       reinstall: this.#workload.hasLogins === true,
@@ -428,7 +422,7 @@ class RealRun {
     const durationMs = this.#recorder.now();
     const happened = this.#schedule.records(durationMs).toSorted((a, b) => a.fromMs - b.fromMs);
     const sizes = `--time ${faultsMs}ms --nodes ${nodes} --clients ${clients}`;
-    const file = machine?.file ?? besides;
+    const file = (machine ?? besides)?.file;
     const what = file === undefined ? `--workload ${name}` : `--machine ${file}`;
     const kinds = `${what} --faults ${faults.join()}`;
     return {
@@ -479,13 +473,6 @@ class RealRun {
       ...(whyNot === undefined ? [] : [`disks that are slow, stuck, full or fail: ${whyNot}`]),
     ];
   }
-}
-
-/** Each setting once, with the value that is in force. */
-function settingsOf({ faults = ALL_GROUPS, machine }: RealOptions): readonly string[] {
-  const memory = faults.includes('memory') ? SMALL_MEMORY : {};
-  const settings = { ...SETTINGS, ...(machine === undefined ? memory : MACHINE_SETTINGS) };
-  return Object.entries(settings).map(([name, value]) => `${name}=${value}`);
 }
 
 const NOT_TESTED: string[] = [

@@ -46,7 +46,9 @@ export class SnapshotTrials {
   async #startFromSnapshot(id: string): Promise<void> {
     const { lives, observer } = this.#parts;
     const hasSnapshot = (): boolean => (observer.status(id)?.snapshotIndex ?? 0) > 0;
-    if (!(await this.#until(hasSnapshot))) return;
+    // A node without a snapshot restarts too, since that may complete an upgrade.
+    await this.#until(hasSnapshot);
+    if (this.#parts.isOver()) return;
     await lives.kill(id);
     lives.start(id);
     await this.#appliesMore(id);

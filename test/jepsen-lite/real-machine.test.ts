@@ -6,12 +6,14 @@ import type { DoorCall } from '../../jepsen-lite/real/own-machine/node-door.ts';
 import { NodeDoors } from '../../jepsen-lite/real/own-machine/node-doors.ts';
 import { RollingUpgrade } from '../../jepsen-lite/real/own-machine/rolling-upgrade.ts';
 import { runReal } from '../../jepsen-lite/real/run-real.ts';
+import { clusterWorkloadOf } from '../../jepsen-lite/user/cluster-test.ts';
 import {
   loadMachineTest,
   workloadOf,
   type MachineTest,
 } from '../../jepsen-lite/user/machine-test.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
+import upgraded from './support/upgraded-test.ts';
 
 const BROKEN = fileURLToPath(new URL('./support/broken-queue.js', import.meta.url));
 
@@ -61,6 +63,23 @@ test('[REAL-401] nodes are upgraded one after another, and those that join start
   const other = new RollingUpgrade(['a', 'b'], () => now);
   other.finish();
   assert.deepEqual([other.startsNewer('a', false), other.isDone], [true, true]);
+});
+
+test('[REAL-401] machines beside the registry begin with earlier, and are upgraded', async () => {
+  const file = fileURLToPath(new URL('./support/upgraded-test.js', import.meta.url));
+  const { violation, history } = await runReal({
+    seed: 1,
+    besides: { file, test: upgraded },
+    workload: () => clusterWorkloadOf(upgraded),
+    store: 'file',
+    nodes: 2,
+    clients: 1,
+    faultsMs: 600,
+    faults: [],
+  });
+  assert.equal(violation, undefined);
+  const outputs = history.filter(({ type }) => type === 'ok').map(({ output }) => output);
+  assert.deepEqual([outputs[0], ...outputs.slice(-2)], ['earlier code', 'newer code', 2]);
 });
 
 const MISTAKES: readonly (readonly [flags: readonly string[], complaint: RegExp])[] = [

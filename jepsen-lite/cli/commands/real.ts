@@ -11,7 +11,7 @@ import { usualStoreKind } from '../../../src/cli/store-choice.ts';
 import { ALL_GROUPS, MACHINE_GROUPS, type FaultGroup } from '../../real/fault-groups.ts';
 import { legsOfAll, type Leg } from '../../real/legs.ts';
 import type { RealOptions } from '../../real/options.ts';
-import { NOT_FOR_MACHINES, type MachineModule } from '../../real/own-machine/own-machine.ts';
+import { NOT_FOR_MACHINES } from '../../real/own-machine/own-machine.ts';
 import { runReal } from '../../real/run-real.ts';
 import { outcomeOf, type RunRecord } from '../../simulation/run-record.ts';
 import {
@@ -125,9 +125,7 @@ async function real(flags: RealFlags, format: Format): Promise<void> {
     if (outcomeOf(record) !== 'passed') shown ??= record;
     await writeHistory(record, historyFile(record, flags));
     tell(record, format, signal.aborted);
-    if (leg.machine !== undefined && format !== 'json') tellOfMachine(record, leg.machine);
-    const isNotUpgraded = leg.besides !== undefined && test?.earlier !== undefined;
-    if (isNotUpgraded && format !== 'json') printText('  left out: earlier (simulate tests it)');
+    if (test !== undefined && format !== 'json') tellOfMachine(record, test);
     if (signal.aborted || (record.violation !== undefined && flags.keepGoing !== true)) break;
   }
   progress.end(`${tally.runs} of ${counted(legs.length, 'run')} done`);
@@ -151,11 +149,11 @@ function tell(record: RunRecord, format: Format, isInterrupted: boolean): void {
   if (outcomeOf(record) !== 'passed') printText(`  a similar run: ${record.replay}`);
 }
 
-function tellOfMachine(record: RunRecord, { test }: MachineModule): void {
+function tellOfMachine(record: RunRecord, test: MachineTest | ClusterTest): void {
   const isUpgraded = test.earlier !== undefined && outcomeOf(record) === 'passed';
   if (isUpgraded)
     printText('  all nodes were upgraded under faults, and the newer version came into force');
-  printText(`  left out: ${NOT_FOR_MACHINES.join('; ')}`);
+  if (!isClusterTest(test)) printText(`  left out: ${NOT_FOR_MACHINES.join('; ')}`);
 }
 
 type OwnTest = MachineTest | ClusterTest | undefined;
@@ -184,7 +182,7 @@ function legsOf(
   const faultsMs = durationOption('--time', flags.time);
   if (flags.machine !== undefined && test !== undefined) {
     if (isClusterTest(test)) {
-      const besides = flags.machine;
+      const besides = { file: flags.machine, test };
       return [{ seed, faultsMs, besides, workload: () => clusterWorkloadOf(test) }];
     }
     const machine = { file: flags.machine, test };

@@ -1,9 +1,9 @@
 /**
  * The process of a node with state machines. Takes the arguments of `holdfast serve` that a
  * `ProcessCluster` gives. With `--machine FILE` the node has the state machine of a user's test,
- * which the run calls over IPC; `--earlier` selects the earlier version of the code. With
- * `--workload NAME` it has the machines of this workload beside the registry, and with `--besides
- * FILE` those of a user's test.
+ * which the run calls over IPC. With `--workload NAME` it has the machines of this workload beside
+ * the registry, and with `--besides FILE` those of a user's test. `--earlier` selects the earlier
+ * version of a test's code.
  */
 import { parseArgs } from 'node:util';
 import { HoldfastError, messageOf } from '../../../src/base/index.ts';
@@ -110,7 +110,8 @@ async function start(): Promise<StateMachineNode | HoldfastNode> {
     },
   };
   if (besides !== '') {
-    const { machines, onStart } = await importTest<ClusterTest>(besides);
+    const test = await importTest<ClusterTest>(besides);
+    const { machines, onStart } = (values.earlier ? test.earlier : undefined) ?? test;
     const node = await Holdfast.start({ ...options, machines });
     Promise.resolve(onStart?.(node)).catch(fail);
     return node;

@@ -2,53 +2,61 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Registry } from '../../../src/client/index.ts';
-import type { CrashFault } from '../../faults/fault.ts';
 import type { MachineCalls, MachineContext } from '../../user/machine-client.ts';
 import type { MachineTest } from '../../user/machine-test.ts';
 import { explainRun, violationByRepetition } from '../../explain/explain-run.ts';
 import type { RunRecord } from '../../simulation/run-record.ts';
-import type { RealOptions, Settings } from '../options.ts';
+import type { RealOptions } from '../options.ts';
 import type { ProcessCluster, ProcessClusterOptions } from '../process-cluster.ts';
 import { RecordingContext, type ContextParts } from '../recorder.ts';
 import { DoorAccess } from './door-access.ts';
 import type { DoorAnswer, DoorOpened } from './node-door.ts';
 import type { MachineNote } from './machine-notes.ts';
 import { NodeDoors } from './node-doors.ts';
-import { RollingUpgrade } from './rolling-upgrade.ts';
 import { RunNotes } from './run-notes.ts';
 
 const NODE_MAIN = fileURLToPath(new URL('./node-main.js', import.meta.url));
 
 const cliOf = (): string => NODE_MAIN;
 
+interface ProgramRun {
+  readonly own: OwnMachine | undefined;
+  /** Whether the node starts with the earlier version of the code now. */
+  startsEarlier(id: string): boolean;
+}
+
 /** The program that nodes with state machines run instead of `holdfast serve`. */
 export function programOf(
   { machine, besides, workload }: Pick<RealOptions, 'machine' | 'besides' | 'workload'>,
-  own: () => OwnMachine | undefined,
+  run: () => ProgramRun | undefined,
 ): Pick<ProcessClusterOptions, 'cliOf' | 'argumentsOf' | 'onMessage'> {
+  const version = (id: string): string[] => (run()?.startsEarlier(id) ? ['--earlier'] : []);
   if (machine !== undefined) {
     return {
       cliOf,
-      argumentsOf: (id) => own()?.argumentsOf(id) ?? [],
-      onMessage: (id, message) => own()?.received(id, message),
+      argumentsOf: (id) => ['--machine', machine.file, ...version(id)],
+      onMessage: (id, message) => run()?.own?.received(id, message),
     };
   }
-  if (besides !== undefined) return { cliOf, argumentsOf: () => ['--besides', besides] };
+  if (besides !== undefined) {
+    return { cliOf, argumentsOf: (id) => ['--besides', besides.file, ...version(id)] };
+  }
   const { name, machines } = workload();
   return machines === undefined ? {} : { cliOf, argumentsOf: () => ['--workload', name] };
 }
 
 /** A test, and the module that has it as its default export. */
-export interface MachineModule {
+export interface MachineModule<Test = MachineTest> {
   readonly file: string;
-  readonly test: MachineTest;
+  readonly test: Test;
 }
 
 export interface OwnMachineParts {
   readonly cluster: ProcessCluster;
   readonly founders: readonly string[];
   readonly now: () => number;
-  readonly isJoining: (id: string) => boolean;
+  /** Whether all nodes run the newest version of the user's code. */
+  readonly isUpgraded: () => boolean;
 }
 
 /** What such a run leaves out, since it needs the registry. */
@@ -56,8 +64,6 @@ export const NOT_FOR_MACHINES: readonly string[] = [
   'pauses and lost connections of clients (yours call nodes in their processes)',
   'a full memory for the state (only the registry limits it)',
 ];
-/** The cluster goes over to a newer version while the run lasts. */
-export const MACHINE_SETTINGS: Settings = { levelDelayMs: 1_000, snapshotChunkBytes: 65_536 };
 
 /** How long a node may take to send its state. */
 const STATE_MS = 10_000;
@@ -70,28 +76,15 @@ export class OwnMachine {
   readonly #module: MachineModule;
   readonly #parts: OwnMachineParts;
   readonly #doors: NodeDoors;
-  readonly #upgrade: RollingUpgrade | undefined;
   readonly #notes = new RunNotes();
   #isOver = false;
 
   constructor(module: MachineModule, parts: OwnMachineParts) {
-    const { founders, now, cluster } = parts;
+    const { cluster, isUpgraded } = parts;
     this.#module = module;
     this.#parts = parts;
     this.#doors = new NodeDoors(cluster);
-    const upgrade = module.test.earlier && new RollingUpgrade(founders, now);
-    this.#upgrade = upgrade;
-    this.access = new DoorAccess({
-      doors: this.#doors,
-      ids: cluster.ids,
-      isUpgraded: () => upgrade?.isDone !== false,
-    });
-  }
-
-  /** Further arguments for a node that starts now. */
-  argumentsOf(id: string): readonly string[] {
-    const isNewer = this.#upgrade?.startsNewer(id, this.#parts.isJoining(id)) !== false;
-    return ['--machine', this.#module.file, ...(isNewer ? [] : ['--earlier'])];
+    this.access = new DoorAccess({ doors: this.#doors, ids: cluster.ids, isUpgraded });
   }
 
   /** Must be called with each message of a node's process. */
@@ -124,17 +117,6 @@ export class OwnMachine {
   exited(id: string): void {
     this.#doors.ended(id);
     this.#notes.ended(id);
-  }
-
-  /** See `RollingUpgrade`. */
-  restarts(fromMs: number, roundMs: number, faultsMs: number): readonly CrashFault[] {
-    return this.#upgrade?.restarts(fromMs, roundMs, faultsMs) ?? [];
-  }
-
-  /** See `RollingUpgrade`. Returns whether the nodes have to be started again for it. */
-  finishUpgrade(): boolean {
-    this.#upgrade?.finish();
-    return this.#upgrade !== undefined;
   }
 
   /** @param timeoutMs how long a call waits for its answer */
