@@ -114,7 +114,10 @@ function remedyOf(cause: Cause, haveOwnModules: boolean): string {
     case 'environment':
       return 'read the value before you propose, and put it into the command';
     case 'locale':
-      return "use the UTC methods of dates, and name locale and time zone: ('en', { timeZone })";
+      return (
+        "use the UTC methods of dates, and name locale and time zone: ('en', { timeZone }); " +
+        'if the result is the same on all nodes, name the use in the option harmless'
+      );
     case 'version':
       return `let the new rule begin with: if (context.version >= ${circumstance.earlier + 1})`;
     case 'restore':

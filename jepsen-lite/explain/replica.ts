@@ -4,7 +4,7 @@ import { isBytes, messageOf } from '../../src/base/index.ts';
 import type { AppliedCommand, StateMachine } from '../../src/node/index.ts';
 import { knownVersion } from '../../src/node/runtime/machine-version.ts';
 import { beginSnapshot } from '../../src/node/snapshots/snapshot-cut.ts';
-import { watchImportedNumbers, whilePatched } from './ambient/patches.ts';
+import { watchImportedNumbers, whileDateIsPatched, whilePatched } from './ambient/patches.ts';
 import { WatchedCall, type Phase, type Surroundings, type Use } from './ambient/watched-call.ts';
 import { oneChunk } from './contents.ts';
 import { isMigration } from './guest-replica.ts';
@@ -20,6 +20,8 @@ export interface ReplicaOrder {
   readonly kept?: number;
   /** Restarts from a snapshot before each command, or rarely if the state is large. */
   readonly isRestarted?: boolean;
+  /** Leaves the constructor `Date` as it is, and so does not watch it. */
+  readonly keepsDate?: boolean;
 }
 
 export interface ReplicaTrace {
@@ -45,10 +47,11 @@ export async function runReplica(
   create: () => StateMachine,
   order: ReplicaOrder,
 ): Promise<ReplicaTrace> {
-  return await whilePatched(() => {
+  const work = (): Promise<ReplicaTrace> => {
     watchImportedNumbers();
     return applyAll(new WatchedMachine(create, order.surroundings), order);
-  });
+  };
+  return await whilePatched(order.keepsDate === true ? work : () => whileDateIsPatched(work));
 }
 
 /** Adds uses by their texts. A place that was once seen to be for logging stays so. */

@@ -58,7 +58,7 @@ const MOST_DIFFERENCES = 5;
 const MOST_USES = 3;
 /** What is tried in place of the usual values. The extremes cross every deadline and threshold. */
 const OTHER_VALUES: Readonly<Record<Kind, readonly Partial<Surroundings>[]>> = {
-  clock: [{ clock: 'other' }, { clock: 'past' }, { clock: 'future' }],
+  clock: [{ clock: 'other' }, { clock: 'past' }, { clock: 'future' }, { clock: 'present' }],
   chance: [{ chance: 'other' }, { chance: 'lowest' }, { chance: 'highest' }],
   environment: [{ isElsewhere: true }],
   locale: [{ isElsewhere: true }],
@@ -66,7 +66,12 @@ const OTHER_VALUES: Readonly<Record<Kind, readonly Partial<Surroundings>[]>> = {
 
 /** Returns the first circumstance that makes replicas differ. */
 export async function findCause(options: TwinOptions): Promise<Cause | undefined> {
-  return options.commands.length === 0 ? undefined : await new Twins(options).run();
+  if (options.commands.length === 0) return undefined;
+  const cause = await new Twins(options).run();
+  if (cause === undefined || cause.uses.length > 0) return cause;
+  // The proxy of `Date` fails `value.constructor === Date`, so it may have made the difference.
+  const run: RunReplica = (order, isEarlier) => options.run({ ...order, keepsDate: true }, isEarlier);
+  return await new Twins({ ...options, run }).run();
 }
 
 class Twins {
@@ -123,7 +128,9 @@ class Twins {
   }
 
   #ambient(type: Kind): readonly Pair[] {
-    return OTHER_VALUES[type].map((other) => this.#pair({ type }, { ...USUAL, ...other }));
+    // An altered date or order nearly always has an effect, also where no real locale would.
+    const usual = { ...USUAL, trusted: this.#options.harmless };
+    return OTHER_VALUES[type].map((other) => this.#pair({ type }, { ...usual, ...other }));
   }
 
   /** Runs a replica of the newer code, whose commands begin after `begin` others. */

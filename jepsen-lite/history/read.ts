@@ -11,7 +11,7 @@ import type { Operation } from './operation.ts';
 /** Bytes that are read at once. */
 const CHUNK = 1 << 20;
 /** A first line that begins an array, or an object that is no whole operation. */
-const BEGINS_DOCUMENT = /^\s*(?:\[|\{(?!.*"call"\s*:.*\}\s*$))/;
+const BEGINS_DOCUMENT = /^\s*(?:\[|\{(?!(?=.*"call"\s*:).*\}\s*$))/s;
 
 /**
  * Parses the operations of a text, in its order.

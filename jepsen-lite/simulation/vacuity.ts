@@ -13,8 +13,12 @@ const LACK_TEXTS: Readonly<Record<Lack, string>> = {
 
 /** If this many faults all fail to act, chance does not explain it. */
 const SEVERAL_FAULTS = 3;
-/** The names of reads. Every other call may be a write. */
-const READ = /^(get|read|query|list|range|scan|watch)(?![a-z])/;
+/** The first words of the names of reads. Every other call may be a write. */
+const READ = /^(get|read|query|list|range|scan|watch)$/i;
+/** A later word that makes a write of it, as in `getAndSet` or `list-push`. */
+const WRITE = /^(and|or|write|set|put|add|append|insert|push|pop|update|delete|remove)$/i;
+/** The output `false` of these calls means that they changed nothing. */
+const CONDITIONAL: ReadonlySet<string> = new Set(['cas', 'add', 'transfer']);
 
 /** Empty if the run tested something, or found a violation. */
 export function lacksOf(record: RunRecord): readonly Lack[] {
@@ -50,6 +54,9 @@ export function failingCalls(history: readonly Operation[]): readonly string[] {
 }
 
 /** A note takes no time, and is no call. */
-function isWrite({ type, f, call, return: end }: Operation): boolean {
-  return type === 'ok' && end !== call && !READ.test(f);
+function isWrite({ type, f, value, output, call, return: end }: Operation): boolean {
+  if (type !== 'ok' || end === call || (output === false && CONDITIONAL.has(f))) return false;
+  if (f === 'txn' && Array.isArray(value)) return value.some((step) => Object(step)[0] !== 'r');
+  const [first = '', ...others] = f.split(/[^a-zA-Z]+|(?<=[a-z])(?=[A-Z])/);
+  return !READ.test(first) || others.some((word) => WRITE.test(word));
 }

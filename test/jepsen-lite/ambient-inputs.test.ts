@@ -19,7 +19,7 @@ async function causeOf(
   stateMachine: () => StateMachine,
   { command = 'c1', harmless = [] as readonly string[] } = {},
 ): Promise<string> {
-  const commands = [1, 2, 3].map((index) => {
+  const commands = [1, 2, 3, 4, 5, 6, 7].map((index) => {
     return { command: Buffer.from(command), context: { index, term: 1, time: index, version: 1 } };
   });
   const run = inThisThread({ stateMachine });
@@ -46,6 +46,8 @@ function named(phase: string, name: string): RegExp {
 
 type Case = readonly [name: string, work: () => unknown];
 
+const UTC_FORMAT = new Intl.DateTimeFormat('en', { timeZone: 'UTC' });
+
 const USES: readonly (readonly [cause: RegExp, ...Case[]])[] = [
   [
     /depends on the clock/,
@@ -57,6 +59,8 @@ const USES: readonly (readonly [cause: RegExp, ...Case[]])[] = [
     ['process.hrtime.bigint()', () => process.hrtime.bigint()],
     ['process.uptime()', () => process.uptime()],
     ['os.uptime()', () => os.uptime()],
+    ['dateTimeFormat.format()', () => UTC_FORMAT.format()],
+    ['dateTimeFormat.formatToParts()', () => UTC_FORMAT.formatToParts()],
   ],
   [
     /depends on random numbers/,
@@ -71,6 +75,8 @@ const USES: readonly (readonly [cause: RegExp, ...Case[]])[] = [
     ['process.env.MODE', () => process.env['MODE']],
     ['process.env.PATH', () => env['PATH']],
     ['process.env.MODE', () => 'MODE' in process.env],
+    ['process.env.MODE', () => Object.hasOwn(process.env, 'MODE')],
+    ['process.env', () => Object.getOwnPropertyNames(process.env)],
     ['process.pid', () => process.pid],
     ['process.pid', () => pid % 2],
     ['process.platform', () => process.platform],
@@ -162,6 +168,8 @@ const HARMLESS: readonly (() => unknown)[] = [
   () => Date.parse('2020-01-01T10:00:00+02:00') + Date.parse('2020-01-01T10:00:00.000Z'),
   () => new Date(5).toLocaleString('en', { timeZone: 'UTC' }),
   () => 'a'.localeCompare('b', 'en'),
+  () => UTC_FORMAT.format(5),
+  () => void os.tmpdir(),
   () => crypto.createHash('sha1').update('a').digest('hex'),
   () => console.log('applied', { at: new Date(5) }),
   () => console.error(`${new Date().toISOString()} ${pid} ${process.pid} applied`),
@@ -185,6 +193,11 @@ test('[KIT-441] a line in the log does not excuse a use that has an effect', asy
   const logging = (work: () => unknown): (() => StateMachine) =>
     returning(() => [work(), console.log('applied')][0]);
   assert.match(await causeOf(logging(() => Date.now() > 1e12)), named('apply', 'Date.now()'));
+  const hour = Math.floor(Date.now() / 3.6e6);
+  const isOpen = (): boolean => Math.abs(Date.now() / 3.6e6 - hour) < 2;
+  assert.match(await causeOf(logging(isOpen)), named('apply', 'Date.now()'));
+  const isSunday = (): boolean => new Date().getUTCDay() === 0;
+  assert.match(await causeOf(logging(isSunday)), /false with one time, true with another/);
   assert.match(await causeOf(logging(() => hostname() === '?')), named('apply', 'os.hostname()'));
   assert.match(await causeOf(returning(() => env['LOG_ALL'] ?? '')), /reads process\.env\.LOG_ALL/);
 });
@@ -205,6 +218,34 @@ test('[KIT-441] a use that the test calls harmless counts only if it has an effe
     ),
     /on the clock/,
   );
+});
+
+test('[KIT-441] a use of the time zone that the test calls harmless is trusted', async () => {
+  const daysInMonth = returning(() => new Date(2024, 2, 0).getDate());
+  assert.match(await causeOf(daysInMonth), /time zone[^]*option harmless/);
+  const harmless = ['new Date(local time)', 'date.getDate()'];
+  assert.equal(await causeOf(daysInMonth, { harmless }), 'none');
+});
+
+test('[KIT-441] a serializer may recognize dates by their constructor', async () => {
+  assert.equal(await whilePatched(async () => Date), Date);
+  class Dated extends Counters {
+    since: unknown = new Date(5);
+    override apply(): Uint8Array {
+      return Buffer.from(typeof this.since);
+    }
+    override async *snapshot(): AsyncIterable<Uint8Array> {
+      const isDate = Object(this.since).constructor === Date;
+      yield Buffer.from(JSON.stringify([isDate, this.since]));
+    }
+    override async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+      for await (const chunk of chunks) {
+        const [isDate, since] = JSON.parse(Buffer.from(chunk).toString());
+        this.since = isDate === true ? new Date(since) : since;
+      }
+    }
+  }
+  assert.equal(await causeOf(() => new Dated()), 'none');
 });
 
 const inputs = (): unknown[] => [Date, Date.now, process.env, hostname, pid, console.log];

@@ -36,6 +36,23 @@ test('[KIT-445] a real run without a successful write is unknown, in all that it
   assert.deepEqual(runJson({ ...sound, harness: 'real' })['testedNothing'], []);
 });
 
+test('[KIT-445] a call counts as a write by its whole name, its steps and its output', () => {
+  const isWrite = (call: Partial<Operation>): boolean =>
+    countsOf({ ...sound, history: [{ ...put, ...call }] }).lacks.length === 0;
+  const read = ['r', 'x', null];
+  const writes = [
+    ...['getAndSet', 'get-or-create', 'list_push', 'ready'].map((f) => ({ f })),
+    { f: 'cas', output: true },
+    { f: 'txn', value: [read, ['append', 'x', 1]] },
+  ];
+  const others = [
+    ...['getBalance', 'read-all', 'GET', 'listOrders'].map((f) => ({ f })),
+    { f: 'cas', output: false },
+    { f: 'txn', value: [read] },
+  ];
+  assert.deepEqual([...writes, ...others].filter(isWrite), writes);
+});
+
 test('[KIT-445] a real run may miss two faults by chance, but not three', () => {
   const short = { ...sound, harness: 'real', faults: [idle, idle] } as const;
   assert.match(outcomeLine(short), /: passed, but tested nothing: no fault acted; /);

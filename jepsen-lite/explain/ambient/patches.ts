@@ -4,17 +4,17 @@
  */
 import { syncBuiltinESMExports } from 'node:module';
 import { format } from 'node:util';
-import { PROCESS_VALUES, SOURCES, type Source } from './sources.ts';
+import { FORMAT_NOW, PROCESS_VALUES, SOURCES, type Source } from './sources.ts';
 import { currentCall, stopTracking } from './watched-call.ts';
 
 type Undo = () => void;
+type During = <T>(work: () => Promise<T>) => Promise<T>;
 type Callable = (...given: unknown[]) => unknown;
 
 const CONSOLE_METHODS = ['log', 'info', 'warn', 'error', 'debug', 'trace'];
 
-/** Replicas of several runs may be at work at once. */
-let users = 0;
-let undos: readonly Undo[] = [];
+const isDate = ({ key }: Source): boolean => key === 'Date';
+
 /** While it is set, modules that import a number by name get a stand-in for it. */
 let givesStandIns = false;
 
@@ -22,26 +22,37 @@ let givesStandIns = false;
  * The proxies are in place during the work. A module that is loaded meanwhile and keeps one, as in
  * `const { env } = process`, stays watched.
  */
-export async function whilePatched<T>(work: () => Promise<T>): Promise<T> {
-  if (users++ === 0) {
-    undos = [
-      ...SOURCES.map(patchFunction),
-      ...PROCESS_VALUES.map(patchValue),
-      patchEnvironment(),
-      ...CONSOLE_METHODS.map((key) => patchOutput(console, key)),
-      ...[process.stdout, process.stderr].map((stream) => patchOutput(stream, 'write')),
-    ];
-    syncBuiltinESMExports();
-  }
-  try {
-    return await work();
-  } finally {
-    if (--users === 0) {
-      for (const undo of undos.toReversed()) undo();
+export const whilePatched: During = shared(() => [
+  stopTracking,
+  ...SOURCES.filter((source) => !isDate(source)).map(patchFunction),
+  ...PROCESS_VALUES.map(patchValue),
+  patchEnvironment(),
+  patchFormat(),
+  ...CONSOLE_METHODS.map((key) => patchOutput(console, key)),
+  ...[process.stdout, process.stderr].map((stream) => patchOutput(stream, 'write')),
+]);
+
+/** No module may keep this proxy, since serializers compare `Date` with a value's constructor. */
+export const whileDateIsPatched: During = shared(() => SOURCES.filter(isDate).map(patchFunction));
+
+/** Replicas of several runs may be at work at once, so the last one undoes the patches. */
+function shared(patch: () => readonly Undo[]): During {
+  let users = 0;
+  let undos: readonly Undo[] = [];
+  return async (work) => {
+    if (users++ === 0) {
+      undos = patch();
       syncBuiltinESMExports();
-      stopTracking();
     }
-  }
+    try {
+      return await work();
+    } finally {
+      if (--users === 0) {
+        for (const undo of undos.toReversed()) undo();
+        syncBuiltinESMExports();
+      }
+    }
+  };
 }
 
 /** Until the patches end, `import { pid } from 'node:process'` is watched, too. */
@@ -73,8 +84,20 @@ function patchFunction(source: Source): Undo {
   return replace(source.owner, source.key, { value, writable: true });
 }
 
+/** The method `format` of a `DateTimeFormat` comes from a getter. */
+function patchFormat(): Undo {
+  const { prototype } = Intl.DateTimeFormat;
+  const own = Object.getOwnPropertyDescriptor(prototype, 'format')!;
+  return replace(prototype, 'format', {
+    get(): Callable {
+      const bound = own.get!.call(this) as Callable;
+      return (...given) => call(FORMAT_NOW, given, (all) => bound(...all));
+    },
+  });
+}
+
 function call(
-  source: Source,
+  source: Omit<Source, 'owner' | 'key'>,
   given: readonly unknown[],
   real: (given: readonly unknown[]) => unknown,
 ): unknown {
@@ -137,6 +160,11 @@ function patchEnvironment(): Undo {
   const value = new Proxy(env, {
     get,
     has: (target, key) => get(target, key) !== undefined,
+    ownKeys: (target) => read('env', Reflect.ownKeys(target)) as (string | symbol)[],
+    getOwnPropertyDescriptor: (target, key) => {
+      get(target, key);
+      return Reflect.getOwnPropertyDescriptor(target, key);
+    },
     set: (target, key, given) => Reflect.set(target, key, given),
   });
   Object.setPrototypeOf(env, new Proxy(prototype, { get }));

@@ -77,11 +77,23 @@ function hrtimeOf(ms: number, [since]: Arguments): readonly number[] {
 const NOW: Partial<Source> = { fake: (fakes) => fakes.now() };
 const TEMPORAL_NOW = Object(Reflect.get(globalThis, 'Temporal')).Now as object | undefined;
 
+/** Without a date, a `DateTimeFormat` formats the present. */
+export const FORMAT_NOW: Omit<Source, 'owner' | 'key'> = {
+  name: 'dateTimeFormat.format()',
+  kind: 'clock',
+  isAmbient: ([date]) => date === undefined,
+  fake: (fakes, real) => real([fakes.now()]),
+};
+
 const CLOCKS: readonly Source[] = [
   ...sources('clock', ['Date.', Date], 'now', NOW),
   ...sources('clock', ['new ', globalThis], 'Date', {
     isAmbient: (given) => given.length === 0,
     fake: (fakes, real) => real([fakes.now()]),
+  }),
+  ...sources('clock', ['', Intl.DateTimeFormat.prototype], 'formatToParts', {
+    ...FORMAT_NOW,
+    name: 'dateTimeFormat.formatToParts()',
   }),
   ...sources('clock', ['performance.', performance], 'now', NOW),
   ...sources('clock', ['process.hrtime.', process.hrtime], 'bigint', {

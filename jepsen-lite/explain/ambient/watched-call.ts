@@ -7,11 +7,13 @@ import { callSite, type CallSite } from './call-site.ts';
 import type { Fakes, Kind } from './sources.ts';
 
 export interface Surroundings {
-  readonly clock: 'usual' | 'other' | 'past' | 'future';
+  readonly clock: 'usual' | 'other' | 'past' | 'present' | 'future';
   /** `lowest` and `highest` are about the first number of each command, so that loops end. */
   readonly chance: 'usual' | 'other' | 'lowest' | 'highest';
   /** Whether the environment, the locale and the time zone seem to be others. */
   readonly isElsewhere: boolean;
+  /** The uses of the locale and the time zone that keep their values even so. */
+  readonly trusted?: readonly string[] | undefined;
 }
 
 export const USUAL: Surroundings = { clock: 'usual', chance: 'usual', isElsewhere: false };
@@ -27,7 +29,7 @@ export interface Use {
   readonly text: string;
   /** The position of the command among those of the replica; undefined outside of commands. */
   readonly command: number | undefined;
-  /** It seems to be for logging, so it counts only if another value changes an effect. */
+  /** It seems to be for logging or a temporary file, so it counts only if it changes an effect. */
   readonly isAside: boolean;
 }
 
@@ -42,14 +44,17 @@ interface SeenUse extends Use {
 }
 
 const HOUR_MS = 3_600_000;
-/** When each clock begins, and how far it advances with each reading. */
+/**
+ * When each clock begins, and how far it advances with each command and each reading. The commands
+ * of the future meet every hour and every day of the week.
+ */
 const CLOCKS = {
-  usual: { fromMs: Date.UTC(2030, 0, 1), stepMs: 1 },
-  other: { fromMs: Date.UTC(2030, 0, 2, 0, 0, 12, 346), stepMs: 1 },
-  past: { fromMs: HOUR_MS, stepMs: 1 },
-  future: { fromMs: Date.UTC(2999, 5, 15, 13), stepMs: 1_000 * HOUR_MS },
+  usual: { fromMs: Date.UTC(2030, 0, 1), commandMs: 1_000, stepMs: 1 },
+  other: { fromMs: Date.UTC(2030, 0, 2, 0, 0, 12, 346), commandMs: 1_000, stepMs: 1 },
+  past: { fromMs: HOUR_MS, commandMs: 1_000, stepMs: 1 },
+  future: { fromMs: Date.UTC(2999, 5, 15, 13), commandMs: 25 * HOUR_MS, stepMs: 1_000 * HOUR_MS },
 } as const;
-const MS_PER_COMMAND = 1_000;
+const { now: realNow } = Date;
 /** Stacks are expensive, so only the first uses of each input in a call are looked at. */
 const MOST_STACKS = 4;
 const LOG_SWITCH = /^process\.env\.(\w*_)?(DEBUG|LOG|LOGGING|VERBOSE|TRACE|COLOR)(_\w*)?$/;
@@ -128,11 +133,12 @@ export class WatchedCall implements Fakes {
     // What a constructor keeps shows in the snapshots, and the rest is its own business.
     if (phase === 'constructor') return value;
     const isSwitch = LOG_SWITCH.test(name) || (name === 'process.env.NODE_ENV' && !!site.library);
-    const isAside = site.isInLogger || isSwitch;
+    const isAside = site.isInLogger || isSwitch || name === 'os.tmpdir()';
     const text = useText(phase, name, site);
     this.uses.push({ kind, name, text, command: this.#command, isAside, value });
-    const isAltered = this.isFaked && this.#surroundings.isElsewhere;
-    return isAltered && (kind === 'environment' || kind === 'locale') ? altered(value) : value;
+    const { isElsewhere, trusted = [] } = this.#surroundings;
+    const mayDiffer = kind === 'environment' || (kind === 'locale' && !trusted.includes(name));
+    return this.isFaked && isElsewhere && mayDiffer ? altered(value) : value;
   }
 
   /** Earlier readings of a clock, and values that the line contains, were for this line. */
@@ -146,8 +152,10 @@ export class WatchedCall implements Fakes {
   }
 
   now(): number {
-    const { fromMs, stepMs } = CLOCKS[this.#surroundings.clock];
-    return fromMs + this.#index * MS_PER_COMMAND + this.#readings++ * stepMs;
+    const { clock } = this.#surroundings;
+    if (clock === 'present') return realNow();
+    const { fromMs, commandMs, stepMs } = CLOCKS[clock];
+    return fromMs + this.#index * commandMs + this.#readings++ * stepMs;
   }
 
   /** From 0 to below 1; the same for the same command, place in it, and surroundings. */
