@@ -70,7 +70,8 @@ export async function findCause(options: TwinOptions): Promise<Cause | undefined
   const cause = await new Twins(options).run();
   if (cause === undefined || cause.uses.length > 0) return cause;
   // The proxy of `Date` fails `value.constructor === Date`, so it may have made the difference.
-  const run: RunReplica = (order, isEarlier) => options.run({ ...order, keepsDate: true }, isEarlier);
+  const run: RunReplica = (order, isEarlier) =>
+    options.run({ ...order, keepsDate: true }, isEarlier);
   return await new Twins({ ...options, run }).run();
 }
 

@@ -87,7 +87,10 @@ export class NetworkAccess implements NodeAccess {
       if (status === undefined) return { type: 'open', why: `${id} does not respond` };
       const old = status.machines?.find(({ version, newest }) => version < newest);
       if (old === undefined) continue;
-      return { type: 'open', why: `the newer version of ${old.name} is not in force: ${old.waitsFor}` };
+      return {
+        type: 'open',
+        why: `the newer version of ${old.name} is not in force: ${old.waitsFor}`,
+      };
     }
     return { type: 'equal' };
   }

@@ -35,10 +35,7 @@ import { OldDisks } from './old-disks.ts';
 import { Operator } from './operator.ts';
 import type { RealOptions } from './options.ts';
 import { ProcessCluster } from './process-cluster.ts';
-import { NOT_FOR_MACHINES,
-  OwnMachine,
-  programOf,
-} from './own-machine/own-machine.ts';
+import { NOT_FOR_MACHINES, OwnMachine, programOf } from './own-machine/own-machine.ts';
 import { RollingUpgrade } from './own-machine/rolling-upgrade.ts';
 import { PeerProxies } from './proxies.ts';
 import { RealClient } from './real-client.ts';

@@ -18,9 +18,17 @@ const UPGRADE_SETTINGS: Settings = { levelDelayMs: 1_000 };
 const MACHINE_SETTINGS: Settings = { ...UPGRADE_SETTINGS, snapshotChunkBytes: 65_536 };
 
 /** Each setting once, with the value that is in force. */
-export function settingsOf({ faults = ALL_GROUPS, machine, besides }: RealOptions): readonly string[] {
+export function settingsOf({
+  faults = ALL_GROUPS,
+  machine,
+  besides,
+}: RealOptions): readonly string[] {
   const memory = faults.includes('memory') ? SMALL_MEMORY : {};
   const upgrade = besides?.test.earlier && UPGRADE_SETTINGS;
-  const settings = { ...SETTINGS, ...upgrade, ...(machine === undefined ? memory : MACHINE_SETTINGS) };
+  const settings = {
+    ...SETTINGS,
+    ...upgrade,
+    ...(machine === undefined ? memory : MACHINE_SETTINGS),
+  };
   return Object.entries(settings).map(([name, value]) => `${name}=${value}`);
 }

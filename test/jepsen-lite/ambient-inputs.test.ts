@@ -189,6 +189,8 @@ test('[KIT-441] given dates, named locales and logging raise no alarm', async ()
   assert.equal(await causeOf(withFile, { command: '"a"' }), 'none');
 });
 
+const isSunday = (): boolean => new Date().getUTCDay() === 0;
+
 test('[KIT-441] a line in the log does not excuse a use that has an effect', async () => {
   const logging = (work: () => unknown): (() => StateMachine) =>
     returning(() => [work(), console.log('applied')][0]);
@@ -196,7 +198,6 @@ test('[KIT-441] a line in the log does not excuse a use that has an effect', asy
   const hour = Math.floor(Date.now() / 3.6e6);
   const isOpen = (): boolean => Math.abs(Date.now() / 3.6e6 - hour) < 2;
   assert.match(await causeOf(logging(isOpen)), named('apply', 'Date.now()'));
-  const isSunday = (): boolean => new Date().getUTCDay() === 0;
   assert.match(await causeOf(logging(isSunday)), /false with one time, true with another/);
   assert.match(await causeOf(logging(() => hostname() === '?')), named('apply', 'os.hostname()'));
   assert.match(await causeOf(returning(() => env['LOG_ALL'] ?? '')), /reads process\.env\.LOG_ALL/);

@@ -36,9 +36,10 @@ test('[KIT-445] a real run without a successful write is unknown, in all that it
   assert.deepEqual(runJson({ ...sound, harness: 'real' })['testedNothing'], []);
 });
 
+const isWrite = (call: Partial<Operation>): boolean =>
+  countsOf({ ...sound, history: [{ ...put, ...call }] }).lacks.length === 0;
+
 test('[KIT-445] a call counts as a write by its whole name, its steps and its output', () => {
-  const isWrite = (call: Partial<Operation>): boolean =>
-    countsOf({ ...sound, history: [{ ...put, ...call }] }).lacks.length === 0;
   const read = ['r', 'x', null];
   const writes = [
     ...['getAndSet', 'get-or-create', 'list_push', 'ready'].map((f) => ({ f })),

@@ -83,7 +83,8 @@ describe('[LOG-22] mutants of the reference store', { concurrency: 4 }, () => {
     assert.match(said.join(), /^not tested: whether the store syncs .*'1\.journal'/);
   });
   test('a store with relative and absolute symbolic links passes', async () => {
-    const linked = `const [real, between] = ['real', 'between'].map((name) => join(this.#directory, name));
+    const linked = `const real = join(this.#directory, 'real');
+      const between = join(this.#directory, 'between');
       fs.mkdirSync(real, { recursive: true });
       for (const link of [between, this.#snapshots]) fs.rmSync(link, { force: true });
       fs.symlinkSync(real, between);

@@ -1,4 +1,4 @@
-/** The test of a machine beside the registry whose results name its code and the version in force. */
+/** A machine beside the registry, whose results name its code and the version in force. */
 import type { ClusterClient, ClusterTest } from '../../../jepsen-lite/index.ts';
 import { defineStateMachine } from '../../../src/index.ts';
 
@@ -13,8 +13,18 @@ const second = defineStateMachine({
 
 async function call({ invoke, machine }: ClusterClient): Promise<void> {
   const calls = machine(second);
-  await invoke('query', {}, () => calls.query(), (output) => ({ output }));
-  await invoke('add', {}, () => calls.propose(1), ({ result }) => ({ output: result }));
+  await invoke(
+    'query',
+    {},
+    () => calls.query(),
+    (output) => ({ output }),
+  );
+  await invoke(
+    'add',
+    {},
+    () => calls.propose(1),
+    ({ result }) => ({ output: result }),
+  );
 }
 
 const upgraded: ClusterTest = {
