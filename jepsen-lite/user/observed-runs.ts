@@ -124,8 +124,7 @@ export async function runBeside(
   });
   const writes = [...logs.values()].reduce((sum, { kept }) => sum + kept, 0);
   // Clients whose calls all work may write to the registry alone, which the history shows.
-  const isKnown =
-    writes > 0 || (logs.size > 0 && failingCalls(simulated.record.history).length > 0);
+  const isKnown = writes > 0 || failingCalls(simulated.record.history).length > 0;
   const result = isKnown ? changed(simulated, { writes }) : simulated;
   const ofMachine = async ([machine, log]: [string, GuestLog]): Promise<RunEvidence> => {
     const earlier = test.earlier?.machines[machine];
