@@ -43,8 +43,9 @@ for (const entry of ['src/cli/main.js', 'jepsen-lite/cli/main.js']) {
 
 test('[CLI-125] checking a history does not load the code of a cluster', () => {
   const loaded = [...loadedWith('jepsen-lite/cli/commands/check.js')];
-  assert.ok(loaded.includes('zod'), 'it follows imports');
-  const clusters = /^src\/(?:client\/index|embed|node|server)\b|^jepsen-lite\/(?:simulation|real)/;
+  assert.ok(loaded.includes('commander'), 'it follows imports');
+  const clusters =
+    /^zod$|^src\/(?:client\/index|embed|node|server)\b|^jepsen-lite\/(?:simulation|real)/;
   assert.deepEqual(
     loaded.filter((name) => clusters.test(name)),
     [],

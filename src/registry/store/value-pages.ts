@@ -8,8 +8,8 @@ export const MAX_PAGE_VALUE: number = 16 * 1024;
 /** Sizes of slots are multiples of this. An array of its own takes more beside a value. */
 const SLOT_STEP = 256;
 /**
- * The first pages of a state are ordinary arrays. V8 starts a major collection after 64 MiB of
- * those, which frees the pages of any state that an earlier restore has replaced.
+ * The first pages of a state are ordinary arrays. V8 counts those towards a major collection, which
+ * frees the pages of states that restores have replaced. It may take several restores to start one.
  */
 const ORDINARY_PAGES = (80 * MIB) / PAGE_BYTES;
 
