@@ -43,7 +43,7 @@ for (const entry of ['src/cli/main.js', 'jepsen-lite/cli/main.js']) {
 
 test('[CLI-125] checking a history does not load the code of a cluster', () => {
   const loaded = [...loadedWith('jepsen-lite/cli/commands/check.js')];
-  assert.ok(loaded.includes('commander'), 'it follows imports');
+  assert.ok(loaded.includes('jepsen-lite/checkers/register.js'), 'it follows imports');
   const clusters =
     /^zod$|^src\/(?:client\/index|embed|node|server)\b|^jepsen-lite\/(?:simulation|real)/;
   assert.deepEqual(
