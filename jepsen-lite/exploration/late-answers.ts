@@ -3,7 +3,7 @@
  * whatever time they come. So each is delivered as soon as it is one, which saves most states.
  */
 import type { Message, Role } from '../../src/raft/index.ts';
-import { hold } from './finding.ts';
+import { hold, RuleBroken } from './finding.ts';
 import type { NodeView } from './node-view.ts';
 import type { Nodes } from './nodes.ts';
 
@@ -26,7 +26,8 @@ export function isLateAnswer(nodes: Nodes, message: number, receiver: number): b
   const view = nodes.view(receiver);
   const answer = nodes.message(message);
   if (!isOver(answer, view)) return false;
-  const { node, sent } = nodes.after(receiver, 'message', message);
+  const { node, sent, finding } = nodes.after(receiver, 'message', message);
+  if (finding !== undefined) throw new RuleBroken(finding.check, finding.message);
   hold(node === receiver && sent.length === 0, 'late-answer', () => {
     const late = `a late ${answer.type} of term ${answer.term} from ${answer.from}`;
     return `${late} has changed ${view.id} in term ${view.term}`;
