@@ -1,8 +1,9 @@
-/** SPEC.md and the tests name the same rules, and the pages for contributors name real files. */
+/** The pages of rules and the tests name the same ids, and contributors' pages name real files. */
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { ruleIds } from './tidy/rules.ts';
 import { sourceFiles } from './tidy/sources.ts';
 
 const AREAS = [
@@ -107,20 +108,15 @@ function idsInTests(): Set<string> {
   return ids;
 }
 
-function idsInSpec(): string[] {
-  const lines = readFileSync('SPEC.md', 'utf8').split('\n');
-  return lines.flatMap((line) => /^- \*\*\[([A-Z]+\d?-?\d+)\]\*\*/.exec(line)?.[1] ?? []);
-}
-
-test('SPEC.md lists each rule once', () => {
-  const listed = idsInSpec();
+test('each rule is listed once', () => {
+  const listed = ruleIds();
   const repeated = listed.filter((id, i) => listed.indexOf(id) !== i);
   assert.deepEqual(repeated, []);
   assert.ok(listed.length > 0);
 });
 
-test('every rule in SPEC.md is carried by a test, and every id in a test is listed', () => {
-  const [listed, tested] = [new Set(idsInSpec()), idsInTests()];
+test('every rule is carried by a test, and every id in a test is listed', () => {
+  const [listed, tested] = [new Set(ruleIds()), idsInTests()];
   assert.deepEqual(
     [...listed].filter((id) => !tested.has(id)),
     [],
@@ -134,7 +130,7 @@ test('every rule in SPEC.md is carried by a test, and every id in a test is list
 });
 
 test('the rules that took the place of retired ones are listed, and retired ones are not', () => {
-  const listed = new Set(idsInSpec());
+  const listed = new Set(ruleIds());
   for (const [id, exact] of Object.entries(RETIRED)) {
     assert.ok(!listed.has(id), id);
     for (const one of exact.split(' ')) assert.ok(listed.has(one), `${one}, for ${id}`);

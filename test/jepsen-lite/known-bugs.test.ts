@@ -1,6 +1,6 @@
 /**
  * Checks that the evidence named on the page of known bugs exists. `spec.test.ts` checks that tests
- * have the ids of SPEC.md.
+ * have the ids of the rules.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { checkers } from '../../jepsen-lite/checkers/index.ts';
 import { EXTRAS } from '../../jepsen-lite/faults/extras.ts';
 import { mutants } from '../../jepsen-lite/mutants/index.ts';
 import { simulatedWorkloads } from '../../jepsen-lite/workloads/index.ts';
+import { ruleIds } from '../tidy/rules.ts';
 
 /** The first group of each match. */
 function named(text: string, pattern: RegExp): string[] {
@@ -16,10 +17,7 @@ function named(text: string, pattern: RegExp): string[] {
 }
 
 const KINDS: readonly (readonly [named: (line: string) => string[], there: readonly string[]])[] = [
-  [
-    (line) => named(line, /\[([A-Z]+-\d+)\]/g),
-    named(readFileSync('SPEC.md', 'utf8'), /^- \*\*\[([A-Z]+-\d+)\]\*\*/gm),
-  ],
+  [(line) => named(line, /\[([A-Z]+-\d+)\]/g), ruleIds()],
   [
     (line) => {
       const lists = named(line, /scenarios? ((?:`[\w-]+`(?:, | and )?)+)/g);
@@ -63,14 +61,14 @@ test('[KIT-20] the tests, scenarios and planted bugs that known-bugs.md names ex
 });
 
 test('[KIT-410] each group of promises has a row, and what the rows name exists', () => {
-  const spec = readFileSync('SPEC.md', 'utf8').split('# Part 2', 1)[0]!;
+  const spec = readFileSync('SPEC.md', 'utf8');
   const page = readFileSync('docs/fault-testing/planted-bugs.md', 'utf8');
   const table = page.slice(page.indexOf('| promises |')).split('\n\n', 1)[0]!;
   const rows = named(table, /^\| (.*) \|$/gm).slice(1);
   const cells = rows.map((row) => row.split('|').map((cell) => cell.trim()));
   assert.deepEqual(
     cells.map(([group]) => group),
-    named(spec.slice(spec.indexOf('# Part 1')), /^## (.*)$/gm),
+    named(spec, /^## (.*)$/gm),
   );
   const nouns = new Set<string>([
     ...Object.keys(simulatedWorkloads),
