@@ -16,3 +16,32 @@ export function drawLeaderChanges(dice: Dice, targets: FaultTargets): Fault[] {
   }
   return faults;
 }
+
+/**
+ * Nodes return to a role that they had before, so an old message meets a state like the one that it
+ * was meant for. A leader hands over and takes over again, while the requests of one follower are
+ * still on their way to it. Then a follower restarts twice within one term.
+ */
+export function drawReturns(dice: Dice, targets: FaultTargets): Fault[] {
+  const { electionTimeoutMs, faultsMs, nodes } = targets;
+  if (nodes.length < 3) return [];
+  const faults: Fault[] = [];
+  const ms = (timeouts: number): number => Math.round(electionTimeoutMs * timeouts);
+  for (let atMs = ms(dice.between(1, 4)); atMs < faultsMs; atMs += ms(dice.between(8, 12))) {
+    const [leader, follower, other] = dice.shuffled(nodes) as [string, string, string];
+    const at = (timeouts: number, lasts = 0): Pick<Fault, 'atMs' | 'forMs'> => ({
+      atMs: atMs + ms(timeouts),
+      forMs: ms(lasts),
+    });
+    const restart = { type: 'crash', node: follower, whilePending: false, power: false } as const;
+    faults.push(
+      { type: 'transfer', ...at(0), to: leader },
+      { type: 'slowLink', ...at(0.3, 1.2), from: follower, to: leader, delayMs: ms(2) },
+      { type: 'transfer', ...at(1.3), to: other },
+      { type: 'transfer', ...at(1.9), to: leader },
+      { ...restart, ...at(4, 0.2) },
+      { ...restart, ...at(5.5, 0.7) },
+    );
+  }
+  return faults.filter(({ atMs }) => atMs < faultsMs);
+}

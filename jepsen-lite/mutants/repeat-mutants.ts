@@ -5,6 +5,9 @@
 import type { Mutant } from './mutant.ts';
 
 const DISPATCH = 'src/raft/dispatch.js';
+const SNAPSHOT_RECEIVING = 'src/raft/snapshot-receiving.js';
+const FORWARD_RECEIVER = 'src/node/calls/forward-receiver.js';
+const FORWARD_SENDER = 'src/node/calls/forward-sender.js';
 
 export const repeatMutants: readonly Mutant[] = [
   {
@@ -24,11 +27,45 @@ export const repeatMutants: readonly Mutant[] = [
     replacement: 'timeoutNowRequest: (core, m) => handleTimeoutNow(core, { from: core.leader }),',
   },
   {
+    id: 'again-vote',
+    breaks: 'a vote request that arrives again is granted before the vote is durable',
+    file: 'src/raft/elections.js',
+    text: 'const free = ',
+    replacement:
+      'if (core.votedFor === message.from) {\n' +
+      "  const response = { type: 'voteResponse', term: core.term, granted: true };\n" +
+      '  return void core.out.sendNow.push({ ...response, from: core.id, to: message.from });\n' +
+      '}\n' +
+      'const free = ',
+    explored: { isEmpty: true, timeouts: 1, repeats: 1, slowWrites: 1 },
+  },
+  {
     id: 'again-read-response',
     breaks: 'a read index that arrives again serves the reads that began since',
     file: 'src/raft/reads.js',
     text: ' || !forwardedReads.has(message.context)',
     replacement: '',
+  },
+  {
+    id: 'again-read-context',
+    breaks: 'a read index from before a restart serves a new read',
+    file: 'src/node/calls/reads.js',
+    text: 'firstIdOfLife(runtime.environment.random())',
+    replacement: '0',
+  },
+  {
+    id: 'again-snapshot',
+    breaks: 'a snapshot that arrives again replaces a newer state',
+    file: SNAPSHOT_RECEIVING,
+    text: 'if (message.snapshot.index <= core.commitIndex) {',
+    replacement: 'if (message.snapshot.index === core.commitIndex) {',
+    also: [
+      {
+        file: SNAPSHOT_RECEIVING,
+        text: 'result.complete && index > core.commitIndex',
+        replacement: 'result.complete',
+      },
+    ],
   },
   {
     id: 'again-chunk',
@@ -38,18 +75,39 @@ export const repeatMutants: readonly Mutant[] = [
     replacement: 'chunk.offset > staging.nextOffset',
   },
   {
+    id: 'again-forward-term',
+    breaks: 'a leader accepts a forwarded request of an earlier term',
+    file: FORWARD_RECEIVER,
+    text: ' || this.#raft.term !== work.term',
+    replacement: '',
+  },
+  {
     id: 'again-forward-memory',
     breaks: 'a leader remembers only the last few forwarded requests',
-    file: 'src/node/calls/forward-receiver.js',
+    file: FORWARD_RECEIVER,
     text: 'taken.ids.add(requestId);',
     replacement: 'taken.ids.add(requestId).delete(requestId - 16);',
   },
   {
     id: 'again-forward-id',
     breaks: 'a restarted follower uses the ids of its forwarded requests again',
-    file: 'src/node/calls/forward-sender.js',
+    file: FORWARD_SENDER,
     text: 'firstIdOfLife(runtime.environment.random())',
     replacement: '0',
+  },
+  {
+    id: 'again-renewal',
+    breaks: 'the response to a forwarded renewal that arrives again counts for the next renewal',
+    file: FORWARD_SENDER,
+    text: 'const { requestId, result } = response;',
+    replacement:
+      'let { requestId, result } = response;\n' +
+      "const isRenewal = (id) => this.#outstanding.get(id)?.kind === 'leaderQuery';\n" +
+      'this.renewals ??= new Set();\n' +
+      'if (isRenewal(requestId)) this.renewals.add(requestId);\n' +
+      'else if (this.renewals.has(requestId)) {\n' +
+      '  requestId = [...this.#outstanding.keys()].find(isRenewal) ?? requestId;\n' +
+      '}',
   },
   {
     id: 'again-unlock',

@@ -29,6 +29,9 @@ export class BurstClient {
   start(electionTimeoutMs: number): void {
     void this.#repeat(electionTimeoutMs, () => this.#burst());
     void this.#repeat(electionTimeoutMs, () => this.#watch());
+    if (this.#cluster.configuration.extras?.includes('lateMessages') === true) {
+      void this.#repeat(electionTimeoutMs, () => this.#renewTwice());
+    }
     this.#cluster.world.wake();
   }
 
@@ -66,6 +69,18 @@ export class BurstClient {
     // The registry rejects this for a key that has a value, and has to keep that rejection.
     else if (share < 0.7) await registry.increment(key, 1, options);
     else await registry.get(key, options);
+  }
+
+  /** Renews a session before and after its end, so that the two responses have to differ. */
+  async #renewTwice(): Promise<void> {
+    const { registry } = this.#client;
+    const options = { signal: this.#stop.signal };
+    const session = await registry.openSession({ keepAlive: false, ...options });
+    await session.keepAlive(options);
+    await registry.closeSession(session.id, options);
+    await session.keepAlive(options);
+    const text = `session ${session.id} was renewed after it was closed`;
+    this.#cluster.violations.report('sessions', text);
   }
 
   /** Every write changes one key, so each event has a later revision than the one before. */

@@ -12,7 +12,7 @@ import { drawFoundingFaults } from '../faults/founding-faults.ts';
 import { drawFrozenOwners } from '../faults/frozen-owners.ts';
 import { drawFullMemory } from '../faults/full-memory.ts';
 import { drawFrozenLeaders, drawSlowLinks } from '../faults/late-leaders.ts';
-import { drawLeaderChanges } from '../faults/leader-changes.ts';
+import { drawLeaderChanges, drawReturns } from '../faults/leader-changes.ts';
 import { drawLostJournals } from '../faults/lost-journals.ts';
 import { drawNeighbourFaults } from '../faults/neighbour-faults.ts';
 import { drawOlderCopies } from '../faults/older-copies.ts';
@@ -90,6 +90,9 @@ export function faultsOf(seed: number, configuration: Configuration, workload: W
   }
   if (extras.some((extra) => REPEATS.includes(extra))) {
     faults.push(...drawLeaderChanges(new Dice(randomFor(seed, 'leader changes')), targets));
+  }
+  if (extras.includes('lateMessages')) {
+    faults.push(...drawReturns(new Dice(randomFor(seed, 'returns')), targets));
   }
   if (extras.includes('settings')) {
     const { heartbeatMs = electionTimeoutMs / 5, tickMs = electionTimeoutMs / 10 } = settings;

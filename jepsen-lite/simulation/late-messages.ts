@@ -3,7 +3,7 @@
  * terms, over new connections, and after restarts of either node.
  */
 import type { PeerMessage } from '../../src/transport/index.ts';
-import type { LinkSession, Parcel } from './network.ts';
+import type { LinkSession, Parcel, Station } from './network.ts';
 import type { Dice } from './random.ts';
 import type { World } from './world.ts';
 
@@ -21,6 +21,8 @@ const KEPT = 8;
 const HELD_BACK = 0.1;
 /** The delay of a copy, in election timeouts. */
 const DELAY = { least: 0.01, most: 20 };
+/** The delay of a repeated snapshot, which matters only until the receiver saves its next one. */
+const SNAPSHOT_DELAY = { least: 0.02, most: 1 };
 
 interface Copy {
   readonly parcel: Parcel;
@@ -36,6 +38,10 @@ export class LateMessages {
   readonly #routes = new WeakMap<LinkSession, string>();
   /** By route, the last message. A copy takes the connection of that message. */
   readonly #latest = new Map<string, Parcel>();
+  /** By receiver and type, the first message to the receiver's latest process. */
+  readonly #first = new Map<string, Copy>();
+  /** By receiving process, the chunks since the start of the last snapshot transfer. */
+  readonly #chunks = new WeakMap<Station, Copy[]>();
 
   constructor(
     world: World,
@@ -55,10 +61,10 @@ export class LateMessages {
     const { to, type } = parcel.sent.message;
     const copy = { parcel, route: this.#routeOf(parcel.session) };
     this.#latest.set(copy.route, parcel);
+    this.#repeatFirst(`${to} ${type}`, copy);
+    this.#repeatSnapshot(copy);
     const share = FREQUENT.has(type) ? SHARES.frequent : SHARES.rare;
-    if (dice.chance(share)) {
-      this.#send(copy, this.#electionTimeoutMs * dice.magnitude(DELAY.least, DELAY.most));
-    }
+    if (dice.chance(share)) this.#send(copy, this.#drawDelayMs(DELAY));
     const kept = this.#kept.get(`${to} ${type}`) ?? [];
     this.#kept.set(`${to} ${type}`, kept);
     // An old message overtakes a new one of its type, so it arrives when the receiver expects one.
@@ -66,6 +72,35 @@ export class LateMessages {
     if (!dice.chance(2 * share)) return false;
     kept[Math.min(kept.length, dice.below(KEPT))] = copy;
     return dice.chance(HELD_BACK);
+  }
+
+  /**
+   * The first message to a restarted node is overtaken by the first one to its previous process.
+   * A node that numbers its requests from the same start again would confuse the two.
+   */
+  #repeatFirst(key: string, copy: Copy): void {
+    const first = this.#first.get(key);
+    if (first?.parcel.session.target === copy.parcel.session.target) return;
+    this.#first.set(key, copy);
+    if (first !== undefined) this.#send(first, 0);
+  }
+
+  /** A whole snapshot arrives again, in order. Copies of single chunks would never complete one. */
+  #repeatSnapshot(copy: Copy): void {
+    const { sent, session } = copy.parcel;
+    const { message } = sent;
+    if (message.type !== 'snapshotChunkRequest') return;
+    if (message.offset === 0) this.#chunks.set(session.target, []);
+    const chunks = this.#chunks.get(session.target) ?? [];
+    chunks.push(copy);
+    if (!message.last) return;
+    this.#chunks.delete(session.target);
+    const delayMs = this.#drawDelayMs(SNAPSHOT_DELAY);
+    for (const chunk of chunks) this.#send(chunk, delayMs);
+  }
+
+  #drawDelayMs({ least, most }: typeof DELAY): number {
+    return this.#electionTimeoutMs * this.#dice.magnitude(least, most);
   }
 
   /** A handshake proves the stores at both ends, so no copy reaches a node with another store. */

@@ -3,8 +3,12 @@ import { REPEATS } from '../faults/extras.ts';
 import { BurstClient } from './burst-client.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
+import type { SimulatedNode } from './node.ts';
 import { Dice, randomByMoment } from './random.ts';
 import { responseFaults } from './response-faults.ts';
+
+/** How often new processes are looked for, in election timeouts. */
+const POLL_SHARE = 0.1;
 
 /** Returns the function that stops the clients' part. Late messages end when the network heals. */
 export function startRepeats(cluster: SimulatedCluster, clients: ClientNetwork): () => void {
@@ -13,7 +17,9 @@ export function startRepeats(cluster: SimulatedCluster, clients: ClientNetwork):
   const { electionTimeoutMs = 1_000 } = settings;
   const diceOf = (purpose: string): Dice =>
     new Dice(randomByMoment(seed, purpose, () => world.now));
+  const stop = new AbortController();
   if (extras.includes('lateMessages')) {
+    readAfterStarts(cluster, electionTimeoutMs * POLL_SHARE, stop.signal);
     const onCopy = (): void => sometimes.met('messageLate');
     network.repeatLate(diceOf('late messages'), electionTimeoutMs, onCopy);
   }
@@ -28,5 +34,24 @@ export function startRepeats(cluster: SimulatedCluster, clients: ClientNetwork):
   return () => {
     clients.responseFaults = undefined;
     bursts?.stop();
+    stop.abort();
   };
+}
+
+/**
+ * Reads once at each process right after its start, when it is most likely behind. Clients connect
+ * too late for that. The read is checked like any other.
+ */
+function readAfterStarts(cluster: SimulatedCluster, pollMs: number, signal: AbortSignal): void {
+  const known = new WeakSet<SimulatedNode>();
+  const poll = (): void => {
+    if (signal.aborted) return;
+    for (const node of cluster.running()) {
+      if (!node.isStarted || known.has(node)) continue;
+      known.add(node);
+      node.life.run(() => node.raft.readBarrier('linearizable', () => {}));
+    }
+    cluster.world.after(pollMs, poll);
+  };
+  poll();
 }
