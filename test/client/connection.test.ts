@@ -1,6 +1,6 @@
 /** One connection, with responses that arrive twice or after their calls were given up. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mock, test } from 'node:test';
 import { Connection } from '../../src/client/link/connection.ts';
 import type { EndpointEvents, WatchSubscriber } from '../../src/client/link/link.ts';
 import { PlacedWatch } from '../../src/client/link/placed-watch.ts';
@@ -8,7 +8,7 @@ import type { ClientEnvironment } from '../../src/client/time/environment.ts';
 
 const ignore = (): void => {};
 
-function connecting() {
+function connecting(onOpen: (node: EndpointEvents) => void = ignore) {
   const seen: string[] = [];
   const timers = new Set<() => void>();
   const setTimer = (_: number, fire: () => void) => {
@@ -17,11 +17,13 @@ function connecting() {
   };
   const environment = { now: () => 0, setTimer } as ClientEnvironment;
   let node!: EndpointEvents;
+  const close = mock.fn();
   const connection = new Connection({
     address: 'a:1',
     open: (_, events) => {
       node = events;
-      return { send: ({ type, id }) => seen.push(`${type} ${id}`), close: ignore };
+      onOpen(node);
+      return { send: ({ type, id }) => seen.push(`${type} ${id}`), close };
     },
     environment,
     events: { opened: ignore, closed: () => seen.push('closed'), leader: ignore, arrival: ignore },
@@ -36,7 +38,7 @@ function connecting() {
       lost: () => seen.push('lost'),
     });
   const respond = (id: number): void => node.response({ type: 'ok', id, payload: Buffer.alloc(0) });
-  return { connection, environment, node, send, respond, seen, timers };
+  return { close, connection, environment, node, send, respond, seen, timers };
 }
 
 function connected(): ReturnType<typeof connecting> {
@@ -81,7 +83,27 @@ test('a connection that ends loses each call once, and keeps neither calls nor t
   assert.equal(connection.isIdle, true);
 });
 
-test('a watch that is renewed cancels its request, and sends a new one', () => {
+test('a connection that ends while its channel is opened closes that channel', () => {
+  const { close, seen } = connecting((node) => node.closed('refused'));
+  assert.deepEqual([close.mock.callCount(), seen], [1, ['closed']]);
+});
+
+test('a watch whose node stops is detached, and placed again after a pause', () => {
+  const { connection, environment, node, seen, timers } = connected();
+  const subscriber = {
+    request: (id: number) => ({ type: 'watch', id }),
+    detached: () => void seen.push('detached'),
+  } as WatchSubscriber;
+  const place = (one: PlacedWatch): void => connection.send(one);
+  const random = { ...environment, random: () => 0 };
+  new PlacedWatch(subscriber, random, { place, refused: ignore, closed: ignore }).resume();
+  node.response({ type: 'watchEnded', id: 1, code: 'stopped', message: '', resumeFrom: 0 });
+  assert.deepEqual(seen, ['watch 1', 'detached']);
+  for (const fire of timers) fire();
+  assert.deepEqual(seen, ['watch 1', 'detached', 'watch 2']);
+});
+
+test('a watch that is renewed or moves to another connection cancels its request', () => {
   const { connection, environment, seen } = connected();
   const subscriber = { request: (id: number) => ({ type: 'watch', id }) } as WatchSubscriber;
   const host = {
@@ -92,7 +114,10 @@ test('a watch that is renewed cancels its request, and sends a new one', () => {
   const watch = new PlacedWatch(subscriber, environment, host);
   watch.resume();
   watch.renew();
-  assert.deepEqual(seen, ['watch 1', 'cancel 1', 'watch 2']);
+  watch.leave(connection);
+  assert.deepEqual(seen.splice(0), ['watch 1', 'cancel 1', 'watch 2']);
+  watch.leave(connected().connection);
+  assert.deepEqual([seen, watch.isPlaced], [['cancel 2'], false]);
 });
 
 test('a connection that has ended ignores what still arrives', () => {

@@ -1,8 +1,15 @@
 /** When a call that a node has rejected is sent again, and how it ends. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { CallOptions } from '../../src/client/api/common.ts';
+import { NO_SESSION, type ClientSessions } from '../../src/client/calls/acting-session.ts';
+import { RegistryCalls } from '../../src/client/calls/registry-calls.ts';
+import { Sequencer } from '../../src/client/calls/sequencer.ts';
 import { PendingCall, type CallHost } from '../../src/client/link/pending-call.ts';
 import { RenewalRequest } from '../../src/client/sessions/renewals.ts';
+import { registrySettings } from '../../src/client/values/settings.ts';
+import { encodeCommand, type SessionId } from '../../src/registry/index.ts';
+import { BARE_HEADER } from '../../src/registry/language/codec/command.ts';
 import { failure, harness } from './support/harness.ts';
 
 for (const [rejection, code] of [
@@ -56,3 +63,51 @@ test('a renewal is given up once all of its sessions have ended', () => {
   request.ended();
   assert.equal(signal.aborted, true);
 });
+
+test('a call is rejected at once if it would have to wait beyond its deadline', () => {
+  const codes: string[] = [];
+  const host = { now: () => 0, settled: () => {} } as unknown as CallHost;
+  const call = { request: { type: 'status' }, repeatable: true, timeoutMs: 300 } as const;
+  const failed = ({ code }: { code: string }): void => void codes.push(code);
+  const pending = new PendingCall(call, 300, host, { answered: () => assert.fail(), failed });
+  const error = { code: 'overloaded', message: '', outcome: 'not-applied', leader: '' } as const;
+  pending.response({ type: 'error', id: 1, ...error, fields: { retryAfterMs: 300 } });
+  pending.lost('it has ended already');
+  assert.deepEqual(codes, ['overloaded']);
+});
+
+for (const [wait, window, maxWindow] of [
+  ["room in the client's window", 1, 2],
+  ["room in the registry's window", 2, 1],
+] as const) {
+  test(`a write that ends while it waits for ${wait} is never applied`, async () => {
+    const { time, cluster, link, registry } = harness();
+    const { id } = await time.until(registry.openSession({ ttl: '1m' }));
+    cluster.raise();
+    cluster.apply(encodeCommand(BARE_HEADER, { type: 'changeLimits', limits: { maxWindow } }));
+    const sessions = { isOpenHere: () => false } as unknown as ClientSessions;
+    const calls = new RegistryCalls(link, time, registrySettings({}), () => sessions);
+    const session = { ...NO_SESSION, session: id as SessionId, sequencer: new Sequencer(window) };
+    const write = (key: string, options?: CallOptions): Promise<unknown> =>
+      calls.proposeAs({ type: 'delete', key }, session, calls.deadline(options));
+    const { revision } = cluster.registry;
+    for (const key of ['timeout', 'aborted']) await time.until(registry.put(key, ''));
+    for (const end of ['timeout', 'aborted']) {
+      cluster.fateOf = () => ({ type: 'held' });
+      const first = write('first');
+      await time.advance(10);
+      cluster.fateOf = () => ({ type: 'served' });
+      const stop = new AbortController();
+      const timeout = end === 'timeout' ? '50ms' : '5s';
+      const ended = failure(write(end, { timeout, signal: stop.signal }));
+      await time.advance(100);
+      if (end === 'aborted') stop.abort();
+      cluster.held.pop()!();
+      await time.until(first);
+      const { code, outcome } = await time.until(ended);
+      assert.deepEqual([code, outcome], [end, 'not-applied']);
+    }
+    await time.advance(100);
+    assert.equal(cluster.registry.revision, revision + 2);
+  });
+}

@@ -85,6 +85,16 @@ test('[SM-213] a reset has a postponed timer tried at once, and a run at its dat
   assert.deepEqual(duesOf(rig), ['01-10T13:00', '01-11T01:00']);
 });
 
+test('[SM-213] a reset never moves the date forward', () => {
+  const rig = calendarRig('2027-01-10T12:00:00Z');
+  run(rig, NOTE);
+  setClock(rig, '2027-01-12T12:00:00Z');
+  resultOf(resetDate(rig, '2027-01-12T12:01:00Z'), 'done');
+  setClock(rig, '2027-01-11T12:00:00Z');
+  run(rig, NOTE);
+  assert.equal(callsOf(rig).at(-1)!.date!.slice(0, 10), '2027-01-11');
+});
+
 test("[SM-213] a reset is rejected unless the client's clock confirms the leader's", () => {
   const rig = calendarRig('2027-01-10T12:00:00Z');
   run(rig, NOTE);
@@ -184,6 +194,16 @@ test('[SM-202] runs that an outage missed happen once, all, or not at all', () =
   }
 });
 
+test('[SM-202] a run that may be skipped takes place up to a minute late', () => {
+  const runs = ['01:01:00.000', '01:01:00.001'].map((time) => {
+    const rig = scheduled('2027-01-10T12:00:00Z', { ...BERLIN, missed: 'skip' });
+    setClock(rig, `2027-01-11T${time}Z`);
+    rig.tick();
+    return duesOf(rig).length;
+  });
+  assert.deepEqual(runs, [1, 0]);
+});
+
 test('[SM-202] a schedule that is set again keeps its next run, unless its rule changes', () => {
   const rig = scheduled('2027-01-10T12:00:00Z', BERLIN);
   const { revision } = rig.machine;
@@ -194,6 +214,14 @@ test('[SM-202] a schedule that is set again keeps its next run, unless its rule 
   run(rig, { unschedule: 'job' });
   runUntil(rig, '2027-01-20T12:00:00Z');
   assert.deepEqual(duesOf(rig), ['01-10T18:00']);
+});
+
+test('[SM-202] a schedule takes a new command, also at the limit of timers', () => {
+  const rig = scheduled('2027-01-10T12:00:00Z', BERLIN, { note: 'old' });
+  rig.do({ type: 'changeLimits', limits: { maxMachineTimers: 1 } });
+  run(rig, { schedule: ['job', BERLIN, NOTE] });
+  runUntil(rig, '2027-01-11T12:00:00Z');
+  assert.deepEqual(duesOf(rig), ['01-11T01:00']);
 });
 
 test('[SM-202] a run can end its own schedule, and one that throws does not', () => {

@@ -4,7 +4,9 @@ import { test } from 'node:test';
 import { DefinedGuest } from '../../src/machine/guest.ts';
 import { SortedMap, StateMap, type CommandContext } from '../../src/machine/index.ts';
 import { hashOfText } from '../../src/machine/state/digest.ts';
-import { resultOf, Rig } from '../registry/rig.ts';
+import { refused, resultOf, Rig } from '../registry/rig.ts';
+import { digestsOf } from './support/calendar.ts';
+import { commandOf, notesOf, scriptedRig } from './support/scripted.ts';
 
 const firstState = () => ({
   map: new StateMap<string, unknown>(),
@@ -103,4 +105,26 @@ test('[SM-210] one character of a short text counts, and four in a row of 256', 
       assert.notEqual(hashOfText(text), hashOfText('x'.repeat(length)));
     }
   }
+});
+
+test('[SM-210] rejected commands have one digest, whatever they changed before they threw', () => {
+  const rig = scriptedRig();
+  for (const note of ['a', 'b']) {
+    for (const fails of [false, true]) rig.do(commandOf({ note, put: [[note, '']], fails }));
+  }
+  const [applied, first, , second] = digestsOf(rig);
+  assert.equal(first, second);
+  assert.notEqual(first, applied);
+});
+
+test('[SM-210] a replica whose digest differs rejects queries, until that is accepted', () => {
+  const rig = scriptedRig();
+  rig.do(commandOf({ note: 'a' }));
+  const machines = [{ machine: 'm', indexes: [rig.index], digests: [1] }];
+  resultOf(rig.do({ type: 'checkMachines', machines }), 'done');
+  assert.throws(() => notesOf(rig), /did something else at log index/);
+  assert.deepEqual(notesOf(rig, 'n'), []);
+  refused(rig.do({ type: 'acceptMachine', machine: 'other' }), 'no-such-machine');
+  resultOf(rig.do({ type: 'acceptMachine', machine: 'm' }), 'done');
+  assert.deepEqual(notesOf(rig), ['1000 a']);
 });

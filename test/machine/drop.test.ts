@@ -149,3 +149,15 @@ test('[SM-105] the effects of a dropped machine are not acknowledged again and a
   await sleep(200);
   assert.equal(calls, 1);
 });
+
+test('[SM-101] a replica is no longer suspect once the machine that differed is dropped', () => {
+  const rig = scriptedRig();
+  run(rig, { note: 'a' });
+  rig.do({
+    type: 'checkMachines',
+    machines: [{ machine: 'm', indexes: [rig.index], digests: [1] }],
+  });
+  assert.equal(rig.machine.isSuspect, true);
+  drop(rig);
+  assert.equal(rig.machine.isSuspect, false);
+});

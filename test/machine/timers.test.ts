@@ -10,7 +10,7 @@ import {
 } from '../../src/registry/index.ts';
 import { defineStateMachine, ofType, type CommandContext } from '../../src/machine/index.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
-import { timerId } from '../../src/registry/language/reserved-keys.ts';
+import { SKIPPED_PREFIX, timerId } from '../../src/registry/language/reserved-keys.ts';
 import { refused, resultOf, textOf } from '../registry/rig.ts';
 import {
   commandOf,
@@ -274,4 +274,24 @@ test('[SM-93] the ids of timers have the order of their age', () => {
   const ids = numbers.flatMap((index) => numbers.map((number) => timerId(index, number)));
   assert.deepEqual(ids.toSorted(), ids);
   assert.equal(new Set(ids).size, ids.length);
+});
+
+test('[SKIP-3] [SKIP-5] a skipped timer leaves a record with its command, and others fire', () => {
+  const rig = scriptedRig();
+  const { set } = run(rig, { after: ['skipped', 'fired'].map((note) => [1, { note }]) });
+  const parts = { begin: (part: unknown) => (part === `t${set[0]}` ? 'token' : undefined) };
+  rig.machine.apply(partOf({}), { index: ++rig.index, term: 1, time: ++rig.time, parts });
+  rig.tick();
+  assert.deepEqual(notesOf(rig), ['1001 fired']);
+  assert.deepEqual(rig.machine.skippedEntries, ['token']);
+  assert.match(textOf(rig.get(`${SKIPPED_PREFIX}token`))!, /^timer \w+ of m: .*"skipped"/);
+});
+
+test('[SM-97] the timers of one command may be larger than a value, while memory lasts', () => {
+  const rig = scriptedRig();
+  rig.do({ type: 'changeLimits', limits: { maxValueBytes: 1_000 } });
+  const after = Array.from({ length: 200 }, () => [1e6, { note: 'x'.repeat(900) }] as const);
+  assert.equal(run(rig, { after }).set.length, 200);
+  rig.do({ type: 'setMemoryLimit', limit: { heapBytes: 400_000, totalBytes: 400_000 } });
+  assert.match(refused(rig.do(commandOf({ after })), 'state-full'), /number of its timers/);
 });

@@ -227,3 +227,39 @@ test('[SM-75] a machine in a transaction reads the keys that were there before',
   ];
   assert.deepEqual(outcomeOf(rig, txn(read)), ['new', ['before', 'new']]);
 });
+
+test('[SM-77] a machine sees the owner and the version that an operation gives a key', () => {
+  const reader = new DefinedGuest({
+    state: () => ({}),
+    apply: (_, key: string, { keys }) => [keys.get(key)?.session ?? 0, keys.get(key)?.version],
+  });
+  const rig = new Rig({}, () => new Map([['m', reader]]));
+  rig.raise();
+  const session = rig.open();
+  const read: TxnOp = { type: 'machine', machine: 'm', needs: 1, body: encodeBody('k', undefined) };
+  const owned = { ...put('k', '1'), ephemeral: true };
+  const kept = { ...put('k', '1'), type: 'leasePut', lease: undefined, isSession: false } as TxnOp;
+  const ops: TxnOp[] = [owned, { type: 'increment', key: 'k', by: 1 }, kept, put('k', '1')];
+  assert.deepEqual(
+    ops.map((op) => outcomeOf(rig, txn([op, read]), session)[1]),
+    [session, session, session, 0].map((owner, at) => [owner, at + 1]),
+  );
+});
+
+test('[SM-77] a key that a machine deletes is gone, also if the machine has just put it', () => {
+  const rig = rigWith();
+  rig.put('open/old', 'x');
+  const from = rig.machine.revision + 1;
+  const calls: Calls = [
+    ['delete', 'open/old'],
+    ['put', 'open/new', 'x'],
+    ['delete', 'open/new'],
+  ];
+  answersOf(rig, calls);
+  assert.deepEqual(rig.list('open/'), []);
+  const events = rig.events(from, 'open/').flatMap((revision) => revision.events);
+  assert.deepEqual(
+    events.map(({ type, record }) => `${type} ${record.key}`),
+    ['delete open/old'],
+  );
+});

@@ -207,3 +207,28 @@ test('[SM-211] the trial of a migration changes nothing, and its command lasts',
   assert.equal(send(true).type, 'error');
   assert.equal(versionIn(send(false)), 1);
 });
+
+test('[SM-211] a migration that fails changes nothing, and one that is repeated runs once', () => {
+  let fails = true;
+  const migrate = (state: { migrations: number }): void => {
+    state.migrations += 1;
+    if (fails) throw new Error('as it was told');
+  };
+  const counter = new DefinedGuest({
+    version: 2,
+    state: () => ({ migrations: 0 }),
+    migrate: { 2: migrate },
+    apply: ({ migrations }, _: Command, { version }) => [migrations, version],
+  });
+  const rig = new Rig({}, () => new Map([['m', counter]]));
+  rig.raise({ withMachines: false });
+  force(rig, { m: 1 });
+  const migrated = (): unknown => {
+    resultOf(rig.do({ type: 'migrateMachine', machine: 'm', version: 2 }), 'done');
+    return versionIn(call(rig, 'm', {}));
+  };
+  assert.deepEqual(migrated(), [0, 1]);
+  fails = false;
+  assert.deepEqual(migrated(), [1, 2]);
+  assert.deepEqual(migrated(), [1, 2]);
+});

@@ -35,7 +35,7 @@ const LEFT_OUT = ['src/raft/invariants.js'];
 /** For each module of `src`, how the paths of its tests begin. They are tried in this order. */
 const TESTS = {
   raft: ['raft/', 'node/'],
-  registry: ['registry/', 'machine/'],
+  registry: ['registry/', 'machine/', 'server/login-e'],
   client: ['client/'],
   node: ['node/'],
   server: ['server/watch', 'client/watch'],

@@ -164,3 +164,66 @@ test('[NODE-12] [NODE-13] a forwarded call ends once, and is retried only if tha
     for (let step = 0; step < 200; step++) model.step();
   }
 });
+
+/** A sender whose leader is `b`, with the numbers of commands in the requests that it sends. */
+function sending() {
+  const runtime = runtimeOf(new World());
+  const state = { term: 1, requests: [] as ForwardRequest[], outcomes: [] as string[] };
+  const sender = new ForwardSender(runtime, {
+    send: (request) => void state.requests.push(request),
+    term: () => state.term as Term,
+    leader: () => PEERS[0],
+    settledIndex: () => 0,
+    isSilent: () => false,
+    unavailable: () => assert.fail(),
+    unasked: () => assert.fail(),
+    retry: () => assert.fail(),
+  });
+  const done = (answer: Answer): void => {
+    state.outcomes.push(answer.type === 'ok' ? 'ok' : answer.error.outcome);
+  };
+  const rest = { done, deadline: 1e9, holder: undefined, batch: undefined, slot: 0, arrivedAt: 0 };
+  const send = (...lengths: number[]): void => {
+    const waiters = lengths.map((length) => ({ command: new Uint8Array(length), ...rest }));
+    sender.send('propose', PEERS[0]!, waiters);
+  };
+  const sent = (): number[] =>
+    state.requests.splice(0).map(({ payload }) => decodeWork(payload).commands.length);
+  return { ...runtime.settings, sender, state, send, sent };
+}
+
+test('forwarded commands are split into requests by their size and their number', () => {
+  const { maxAppendBytes, send, sent } = sending();
+  send(1, maxAppendBytes - 1, 1, 1, maxAppendBytes + 1, 1);
+  assert.deepEqual(sent(), [2, 2, 1, 1]);
+  send(...Array.from({ length: 4_097 }, () => 0));
+  assert.deepEqual(sent(), [4_096, 1]);
+});
+
+test('[NODE-12] a request is repeated only in its term, and while it has no response', () => {
+  const { electionTimeoutMs, sender, state, send, sent } = sending();
+  send(1, 1);
+  send(1);
+  const { requestId, from: to, to: from } = state.requests[0]!;
+  const repeated = (timeouts: number): number[] => {
+    sender.tick(timeouts * electionTimeoutMs);
+    return sent();
+  };
+  assert.deepEqual([sent(), repeated(0.9), repeated(1.1), repeated(2)], [[2, 1], [], [2, 1], []]);
+  sender.reached(PEERS[1]!);
+  assert.deepEqual(repeated(2), []);
+  const payload = encodeAnswers([{ slot: 0, answer: ANSWERS[0]![0] }], 4);
+  sender.received({
+    type: 'forwardResponse',
+    from,
+    to,
+    requestId,
+    result: { type: 'ok', payload },
+  });
+  sender.reached(from);
+  assert.deepEqual(repeated(2), [1]);
+  state.term = 2;
+  assert.deepEqual(repeated(9), []);
+  sender.failAll('the node stops');
+  assert.deepEqual([state.outcomes, sender.length], [['ok', 'unknown', 'unknown'], 0]);
+});

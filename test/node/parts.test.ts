@@ -129,6 +129,8 @@ test('[NODE-12] nor is it taken twice after a thousand restarts of another node'
   }
   assert.equal(taken.length, 3_001);
   assert.equal(taken.filter((id) => id === 1).length, 1);
+  forwards.received({ ...request(firstIdOfLife(1 / 4_096), 5), from: 'c' as NodeId });
+  assert.equal(taken.length, 3_002, 'the memory is bounded, so the oldest start is forgotten');
 });
 
 test('[NODE-12] a refusal is given only for what was certainly never taken', () => {
@@ -471,17 +473,18 @@ test('[NODE-6] a caller whose time has run out gets no second answer', () => {
   const proposals = new Proposals(runtimeOf(new World()), raft, () => 0, unavailable);
   const answers: string[] = [];
   const [first, term] = [10 as LogIndex, 5 as Term];
-  raft.proposed = { type: 'appended', firstIndex: first, term, count: 2 };
+  raft.proposed = { type: 'appended', firstIndex: first, term, count: 3 };
   const holder = { command: new Uint8Array(100_000) };
   const long = { ...waiter('long', answers), command: holder.command, holder };
-  proposals.lead([waiter('early', answers, 5), long]);
+  const forwarded = { ...waiter('forwarded', answers), command: holder.command };
+  proposals.lead([waiter('early', answers, 5), long, forwarded]);
   proposals.expire(5);
-  const entries = [bytes('early'), new Uint8Array(100_000)].map((data, i) =>
+  const entries = [bytes('early'), holder.command.slice(), holder.command.slice()].map((data, i) =>
     makeEntry((first + i) as LogIndex, term, 0, 'command', data),
   );
   proposals.encoded(entries);
   assert.equal(holder.command, entries[1]!.data, 'the bytes of the caller are released');
   for (const { index } of entries) proposals.applied(index, term, bytes('r'));
-  assert.deepEqual(answers, ['early timeout unknown', 'long ok']);
+  assert.deepEqual(answers, ['early timeout unknown', 'long ok', 'forwarded ok']);
   assert.deepEqual([proposals.length, proposals.bytes], [0, 0]);
 });

@@ -62,6 +62,8 @@ function receiving() {
       events.push(`${snapshot.index} ${complete ? 'complete' : `wants ${nextOffset}`}`);
     },
   } as Raft;
+  const timers: (() => void)[] = [];
+  scene.runtime.environment.setTimer = (_, fire) => (timers.push(fire), () => {});
   const receiver = new SnapshotReceiver(scene.runtime, raft, store);
   const chunk = (index: number, offset: number, timeouts = 1): Promise<string[]> => {
     const part = { offset, data: bytes(CONTENT[offset]!), last: offset === CONTENT.length - 1 };
@@ -70,6 +72,7 @@ function receiving() {
   };
   return {
     chunk,
+    timers: () => scene.after(0, () => timers.forEach((fire) => fire())),
     sync: () => scene.after(0, disk.sync),
     stop: () => scene.after(0, () => receiver.stop()),
   };
@@ -88,6 +91,13 @@ test('[NODE-28] a chunk that is repeated or early is not stored, in any phase', 
   assert.deepEqual(await chunk(5, 1), ['5 wants 0']);
   assert.deepEqual(await sync(), ['5 saved abc', '5 complete']);
   assert.deepEqual(await chunk(5, 2), ['5 wants 0']);
+});
+
+test('[NODE-28] a last chunk that is early gets its response after a pause', async () => {
+  const { chunk, timers } = receiving();
+  await chunk(5, 0);
+  assert.deepEqual(await chunk(5, 2, 0), []);
+  assert.deepEqual(await timers(), ['5 wants 1']);
 });
 
 test('[NODE-26] another snapshot ends a transfer, unless its last chunk has arrived', async () => {

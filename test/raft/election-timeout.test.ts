@@ -72,3 +72,27 @@ test('[RAFT-120] a restarted node keeps to the timeout in its log', () => {
   assert.equal(core.take('voteResponse')[0]?.granted, true);
   assert.equal(core.raft.status().votedFor, 'b' as NodeId);
 });
+
+/** After how many ticks the core grants its vote. */
+function votesAfter(core: LoneCore): number {
+  for (let ticks = 0; ticks < 100; ticks++) {
+    core.step(voteRequest('b', 9, 9, 9));
+    if (core.take('voteResponse')[0]?.granted === true) return ticks;
+    core.tick();
+  }
+  return Infinity;
+}
+
+test('[RAFT-120] a leader that raises the timeout and is deposed votes at once', () => {
+  const core = settledLeader().do((raft) => changeTimeout(raft, 40));
+  assert.equal(votesAfter(core.step(heartbeatResponse('c', 3, 1))), 0);
+});
+
+test('[RAFT-120] the promises of others bind a restarted node, unless a timeout is named', () => {
+  const toldPromises = { ticksOf: () => undefined, longestTicks: 30 };
+  const { membership } = settledLeader().do((raft) => changeTimeout(raft, 20)).raft;
+  const started = (isRestarted: boolean, more = {}): LoneCore =>
+    new LoneCore({ voters: VOTERS, options: { pacesOf, toldPromises, isRestarted }, ...more });
+  const cores = [started(false), started(true), started(true, { membership })];
+  assert.deepEqual(cores.map(votesAfter), [0, 30, 20]);
+});

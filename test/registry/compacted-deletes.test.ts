@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { finish, MIB } from '../../src/base/index.ts';
-import type { Revision } from '../../src/registry/index.ts';
+import { decodeEvents, type Revision, type RevisionEvents } from '../../src/registry/index.ts';
 import { CompactedDeletes } from '../../src/registry/store/compacted-deletes.ts';
 import { refused, Rig } from './rig.ts';
 
@@ -20,11 +20,15 @@ test('[ETCD-762] the summary of deletes is bounded, and misses none', () => {
   assert.equal(deletes.mayHave({ start: '', end: undefined }, keys.length + 1), false);
 });
 
-function resumes({ machine }: Rig, start: string, from: number, wantsPuts = true): boolean {
+function resumptionOf({ machine }: Rig, start: string, from: number, wantsPuts: boolean) {
   const reader = machine.openReader([machine.compactRevision])!;
   const resumption = finish(reader.resume({ start, end: `${start}\0`, from, wantsPuts }));
   reader.close();
-  return resumption !== undefined;
+  return resumption;
+}
+
+function resumes(rig: Rig, start: string, from: number, wantsPuts = true): boolean {
+  return resumptionOf(rig, start, from, wantsPuts) !== undefined;
 }
 
 test('[ETCD-762] snapshots carry the compacted deletes, which are noted from level 4 on', () => {
@@ -46,6 +50,30 @@ test('[ETCD-762] snapshots carry the compacted deletes, which are noted from lev
     [resumes(copy, 'busy', from), resumes(copy, 'busy', from, false)],
     [false, true],
   );
+});
+
+test('[ETCD-762] a watch of one old key resumes, though the summary covers that key', () => {
+  const rig = new Rig({ historyRevisions: 1 });
+  rig.raise();
+  const [kept, gone] = ['kept', 'gone'].map((end) => end.padStart(200, '.')) as [string, string];
+  for (const key of [gone, kept]) rig.put(key, '');
+  const from = rig.machine.revision;
+  rig.delete(gone);
+  for (let i = 0; i < 3; i++) rig.put('busy', '');
+  assert.deepEqual([resumes(rig, kept, from), resumes(rig, gone, from)], [true, false]);
+});
+
+test('[ETCD-762] a watch resumes with the puts of its first revision, and loses none', () => {
+  const rig = new Rig({ historyRevisions: 1 });
+  rig.raise();
+  rig.put('k', 'v');
+  const from = rig.machine.revision;
+  for (let i = 0; i < 3; i++) rig.put('busy', '');
+  const resumed = (revision: number) => resumptionOf(rig, 'k', revision, true);
+  assert.equal(resumed(from - 1), undefined);
+  const [{ revision, events }] = decodeEvents(resumed(from)!.payload!) as [RevisionEvents];
+  assert.deepEqual([revision, events.map(({ record }) => record.key)], [from, ['k']]);
+  assert.deepEqual(resumed(from + 1), { next: rig.machine.revision + 1, payload: undefined });
 });
 
 function takenOver(): Rig {

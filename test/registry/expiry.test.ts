@@ -200,3 +200,9 @@ test('[REG-15] a replica restored while keys are due goes on like the others', (
   assert.ok(copy.snapshot().equals(rig.snapshot()));
   assert.deepEqual(usersKeys(copy), ['kept']);
 });
+
+test('[REG-7] a command may name a deleted key while very many keys are due', () => {
+  const rig = crowded();
+  rig.delete('kept');
+  assert.equal(resultOf(rig.put('kept', '2'), 'key').view.record?.version, 1);
+});

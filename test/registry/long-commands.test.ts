@@ -164,3 +164,29 @@ test('[SRV-52] an error after a pause is no refusal either', () => {
   });
   assert.throws(() => steps.next(), { name: 'HoldfastError', code: 'internal' });
 });
+
+test('a transaction takes steps if any of its parts may take long', () => {
+  const replicas = new Replicas();
+  replicas.raise();
+  for (let i = 0; i < KEYS; i++) replicas.put(`k/${i}`);
+  const range = { start: 'k/', end: 'k0' };
+  const empty = { type: 'txn', compares: [], success: [], failure: [] } as const;
+  const get = { type: 'get', key: 'k/1' } as const;
+  const read = {
+    type: 'range',
+    ...range,
+    limit: 0,
+    keysOnly: true,
+    revision: 0 as Revision,
+  } as const;
+  const absent = { target: 'version', operator: 'equal', operand: 0 } as const;
+  const parts = [
+    { success: [get] },
+    { success: [get, read] },
+    { success: [{ ...empty, success: [read] }] },
+    { compares: [{ ...absent, start: 'k/1', end: 'k/1\0' }], failure: [read] },
+    { compares: [{ ...absent, ...range }] },
+  ];
+  const areLong = parts.map((part) => replicas.apply({ ...empty, ...part }).steps > 0);
+  assert.deepEqual(areLong, [false, true, true, true, true]);
+});

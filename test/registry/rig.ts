@@ -48,6 +48,11 @@ export interface PutOptions {
   readonly by?: SessionId;
 }
 
+interface RaiseOptions {
+  readonly withMachines?: boolean;
+  readonly level?: number;
+}
+
 export class Rig {
   readonly machine: RegistryStateMachine;
   /** Log index of the last command. */
@@ -70,9 +75,9 @@ export class Rig {
     return this.machine.apply(command, { index: this.index, term: 1, time: this.time });
   }
 
-  /** Raises the cluster to the newest level, and puts all machines of this program in force. */
-  raise({ withMachines = true }: { readonly withMachines?: boolean } = {}): void {
-    this.machine.levelRaised(NEWEST_LEVEL, { index: this.index, term: 1, time: this.time });
+  /** Raises the cluster, by default to the newest level, and puts all machines in force. */
+  raise({ withMachines = true, level = NEWEST_LEVEL }: RaiseOptions = {}): void {
+    this.machine.levelRaised(level, { index: this.index, term: 1, time: this.time });
     const { known } = this.machine.machines;
     if (withMachines && known.size > 0)
       this.do({ type: 'setMachines', versions: known, mayGrow: true });

@@ -292,6 +292,7 @@ test('[SM-126] a replica tells who made a revision, with a session or without on
     owners.map(({ name }) => name),
     ['ada', 'ada', '', ''],
   );
+  assert.deepEqual(owners[3], owners[2], 'a node is no user');
   const changes = { type: 'changes', start: 'a', end: undefined, limit: 0 } as const;
   const none = 0 as Revision;
   const listed = answerOf(rig.ask({ ...changes, before: none, after: none }), 'changes');

@@ -12,14 +12,17 @@ function opening(metadataBytes: number): RegistryCommand {
 }
 
 test('[SRV-60] a state far beyond its limit admits a few small sessions, to shrink it', () => {
-  const rig = new Rig();
-  rig.raise();
-  for (let i = 0; i < 10; i++) rig.put(`long/${i}`, 'x'.repeat(500_000));
-  rig.do({ type: 'setMemoryLimit', limit: { heapBytes: LIMIT_BYTES, totalBytes: LIMIT_BYTES } });
-  refused(rig.do(opening(2000)), 'state-full');
-  const sessions = Array.from({ length: 10 }, () => resultOf(rig.do(opening(0)), 'session'));
-  refused(rig.do(opening(0)), 'state-full');
-  assert.notEqual(rig.delete('long/0', sessions[0]!.session).type, 'error');
+  for (const smaller of ['heapBytes', 'totalBytes']) {
+    const rig = new Rig();
+    rig.raise();
+    for (let i = 0; i < 10; i++) rig.put(`long/${i}`, 'x'.repeat(500_000));
+    const limit = { heapBytes: 2 * LIMIT_BYTES, totalBytes: 2 * LIMIT_BYTES };
+    rig.do({ type: 'setMemoryLimit', limit: { ...limit, [smaller]: LIMIT_BYTES } });
+    refused(rig.do(opening(2000)), 'state-full');
+    const sessions = Array.from({ length: 10 }, () => resultOf(rig.do(opening(0)), 'session'));
+    refused(rig.do(opening(0)), 'state-full');
+    assert.notEqual(rig.delete('long/0', sessions[0]!.session).type, 'error');
+  }
 });
 
 test('[SRV-60] without memory for results, a session still has one write at a time', () => {

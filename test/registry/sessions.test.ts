@@ -35,6 +35,23 @@ test('[SESS-1] a session is named by the log index that opened it', () => {
   ]);
 });
 
+test('[SESS-1] a session keeps what it was opened with, also through a snapshot', () => {
+  const rig = new Rig();
+  const given = { ttlMs: 5000, label: 'label', metadata: bytes('metadata'), trapExits: true };
+  rig.do({ type: 'openSession', ...given });
+  for (const replica of [rig, rig.restored(rig.snapshot())]) {
+    const listed = answerOf(replica.ask({ type: 'sessions', after: 0, limit: 0 }), 'sessions');
+    assert.deepEqual(listed.sessions, [{ id: 1, ...given, openedAt: 1000, keys: 0 }]);
+  }
+});
+
+test('[SESS-5] numbers that arrive in reverse order all keep their results', () => {
+  const rig = new Rig();
+  const session = rig.open();
+  const sendAll = () => Array.from({ length: 40 }, (_, i) => numbered(rig, session, 40 - i, 0));
+  assert.deepEqual(sendAll(), sendAll());
+});
+
 test('[SESS-1] [SESS-16] TTL, label, metadata and number of sessions have limits', () => {
   const rig = new Rig(LIMITS);
   const open = (ttlMs: number, label = '', metadata = NONE) =>

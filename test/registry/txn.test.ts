@@ -382,3 +382,20 @@ test('a transaction that is sent again returns its values after they were compac
   }
   assert.equal(send(), 'first');
 });
+
+test('each operator compares a key or a range below, at and above its operand', () => {
+  const rig = sample();
+  const holds = (...args: Parameters<typeof compare>): boolean =>
+    resultOf(rig.do(txn([compare(...args)], [])), 'txn').succeeded;
+  const operators = ['less', 'equal', 'greater', 'notEqual'] as const;
+  const holding = (operand: number, end?: string): string =>
+    operators.filter((operator) => holds('version', 'a', operator, operand, end)).join(' ');
+  assert.deepEqual(
+    [2, 3, 4].map((operand) => holding(operand)),
+    ['greater notEqual', 'equal', 'less notEqual'],
+  );
+  assert.deepEqual(
+    [0, 1, 2, 3, 4].map((operand) => holding(operand, 'z')),
+    ['greater notEqual', '', 'notEqual', '', 'less notEqual'],
+  );
+});

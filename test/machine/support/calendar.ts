@@ -1,6 +1,6 @@
 /** A replica with the scripted machines whose leader has a clock, and does what is due. */
 import { decodeApplied, encodeMessage } from '../../../src/machine/messages.ts';
-import { decodeTimer, type TimerHeader } from '../../../src/registry/index.ts';
+import { decodeCommand, decodeTimer, type TimerHeader } from '../../../src/registry/index.ts';
 import { answerOf, resultOf, type Rig } from '../../registry/rig.ts';
 import { notesOf, scriptedRig } from './scripted.ts';
 
@@ -24,6 +24,19 @@ export function settle(rig: Rig): void {
     rig.applyBytes(command);
   }
   throw new Error('the leader proposes without end');
+}
+
+/** Elects this replica, and returns the digests that it appends to the log. */
+export function digestsOf(rig: Rig): readonly number[] {
+  const { leaderSide } = rig.machine;
+  const digests: number[] = [];
+  leaderSide.elected(rig.time);
+  for (let due = leaderSide.due(rig.time); due !== undefined; due = leaderSide.due(rig.time)) {
+    const { command } = decodeCommand(due);
+    if (command.type === 'checkMachines') digests.push(...command.machines[0]!.digests);
+    rig.applyBytes(due);
+  }
+  return digests;
 }
 
 /** Lets cluster time pass up to a date, stopping wherever the leader has something to do. */

@@ -1,4 +1,5 @@
 /** A state machine whose commands say what it does, in the log of the registry without nodes. */
+import { NEWEST_LEVEL } from '../../../src/base/index.ts';
 import {
   encodeCommand,
   type Guest,
@@ -75,9 +76,9 @@ const bothMachines = (): ReadonlyMap<string, Guest> =>
   ]);
 
 /** Each replica has the machines `m` and `n`. */
-export function scriptedRig(): Rig {
+export function scriptedRig(level: number = NEWEST_LEVEL): Rig {
   const rig = new Rig({}, bothMachines);
-  rig.raise();
+  rig.raise({ level });
   return rig;
 }
 

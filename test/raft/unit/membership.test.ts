@@ -148,6 +148,22 @@ test('[RAFT-11] bytes that are damaged, too long or of another kind are refused'
   assert.equal(sameMembership(decodeMembership(empty), emptyMembership), true);
 });
 
+/** Decodes the bytes of a changed membership, in which the first `from` is replaced. */
+function decodeEdited(changed: Partial<Membership>, from = '', to = ''): Membership {
+  const text = Buffer.from(encodeMembership({ ...ABC, ...changed })).toString('latin1');
+  return decodeMembership(Buffer.from(text.replace(from, to), 'latin1'));
+}
+
+test('[RAFT-11] bytes that contradict themselves are rejected', () => {
+  assert.throws(() => decodeEdited({}, '\x01c', '\x01b'), /out of order/);
+  assert.throws(() => decodeEdited({}, '\x01c', '\x01d'), /not those named/);
+  assert.throws(() => decodeEdited({ promotable: ids('a') }), /only learners/);
+  // The bytes begin with the version and the level.
+  assert.throws(() => decodeEdited({ level: 2 }, '\x03\x02', '\x03\x03'), /version 3 at level 3/);
+  const newer = { name: 'NewerFormatError' };
+  assert.throws(() => decodeEdited({ level: 3 }, '\x04\x03', '\x04\x63'), newer);
+});
+
 test('[RAFT-11] the encoding is the one that earlier releases wrote', () => {
   const bytes = encodeMembership(foundingMembership('k', membersOf(['a'])));
   assert.deepEqual(

@@ -122,3 +122,9 @@ test('[RAFT-76] a chunk that cannot be read is tried again after a heartbeat', (
   raft.snapshotChunkSent(readsOf(outputs)[0]!, 'failed');
   assert.deepEqual([readsOf(heartbeat(raft)).length, readsOf(heartbeat(raft)).length], [0, 1]);
 });
+
+test('[RAFT-76] a chunk that takes long to read is not requested again', () => {
+  const { raft } = leaderWithSnapshot();
+  const reads = Array.from({ length: 3 * ELECTION_TICKS }, () => readsOf(heartbeat(raft)));
+  assert.deepEqual(reads.flat(), []);
+});

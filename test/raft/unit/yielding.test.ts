@@ -220,3 +220,20 @@ test('[RAFT-99] a state machine is behind by the time since it was up to date', 
   delay.note(at(1), at(1), 70);
   assert.ok(delay.ticks(70) >= 20, 'an older message says nothing');
 });
+
+test('[RAFT-98] a follower is not behind because an entry has just been committed', () => {
+  const raft = followerAt(LAST);
+  const log = { prevIndex: at(LAST), prevTerm: inTerm(1), entries: [command(LAST + 1, 1)] };
+  const header = { from: B, to: A, term: inTerm(1), round: 3, commit: at(LAST + 1) };
+  raft.step({ type: 'appendRequest', ...header, ...log });
+  assert.equal(raft.isBehind, false);
+});
+
+test('[RAFT-98] a node is behind as soon as its first leader has committed more', () => {
+  const raft = new Raft(optionsOf(A), fresh(ABC));
+  raft.applied(at(0));
+  raft.tick();
+  const log = { prevIndex: at(0), prevTerm: inTerm(0), entries: [command(1, 1)], commit: at(1) };
+  raft.step({ type: 'appendRequest', from: B, to: A, term: inTerm(1), round: 1, ...log });
+  assert.equal(raft.isBehind, true);
+});
