@@ -1,3 +1,4 @@
+export { backoffMs, jitteredBackoffMs, type Backoff } from './backoff.ts';
 export type { Brand } from './brand.ts';
 export {
   bytesToByteString,
@@ -17,6 +18,7 @@ export * from './error-fields.ts';
 export * from './errors.ts';
 export { FieldReader, FieldWriter } from './fields.ts';
 export { finish } from './finish.ts';
+export { Heap } from './heap.ts';
 export { IdTable } from './id-table.ts';
 export { isBytes, plainBytes } from './is-bytes.ts';
 export { isPromise } from './is-promise.ts';

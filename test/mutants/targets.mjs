@@ -6,6 +6,7 @@ export const GROUPS = {
   raft: ['src/raft/'],
   commands: ['src/registry/commands/'],
   retries: [
+    'src/base/backoff',
     'src/client/calls/persistently',
     'src/client/calls/registry-calls',
     'src/client/calls/sequencer',
@@ -26,7 +27,6 @@ export const GROUPS = {
     'src/registry/queries/resumption',
     'src/registry/store/dedup-window',
     'src/server/watches/watcher',
-    'src/transport/tcp/backoff',
     'src/transport/tcp/peer-link',
   ],
 };
@@ -34,6 +34,7 @@ export const GROUPS = {
 const LEFT_OUT = ['src/raft/invariants.js'];
 /** For each module of `src`, how the paths of its tests begin. They are tried in this order. */
 const TESTS = {
+  base: ['base/'],
   raft: ['raft/', 'node/'],
   registry: ['registry/', 'machine/', 'server/login-e'],
   client: ['client/'],

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
-import { Backoff } from '../../src/transport/tcp/backoff.ts';
 import { encodePeerMessage } from '../../src/transport/message-codec.ts';
 import { QueueLimit } from '../../src/transport/tcp/queue-limit.ts';
 import {
@@ -325,16 +324,6 @@ test('[NET-16] a peer that connects by itself is dialed at once', async () => {
     a.transport.send(heartbeat('a', 'b', 1));
     return again.recorder.received.length > 0;
   });
-});
-
-test('[NET-16] pauses double up to the longest, are jittered, and start over', () => {
-  const longest = new Backoff(20, 500, () => 1);
-  const delays = Array.from({ length: 7 }, () => longest.nextDelayMs());
-  assert.deepEqual(delays, [20, 40, 80, 160, 320, 500, 500]);
-  longest.reset();
-  assert.equal(longest.nextDelayMs(), 20);
-  const shortest = new Backoff(20, 500, () => 0);
-  assert.deepEqual([shortest.nextDelayMs(), shortest.nextDelayMs()], [10, 20]);
 });
 
 test('[NET-28] a malformed address is reported, not thrown', async () => {

@@ -1,10 +1,9 @@
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, jitteredBackoffMs, type Backoff } from '../../base/index.ts';
 import { PASSING } from '../link/errors.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import { backoffMs, pause, type StopSignal } from '../time/waiting.ts';
+import { pause, type StopSignal } from '../time/waiting.ts';
 
-const FIRST_PAUSE_MS = 20;
-const MAX_PAUSE_MS = 1_000;
+const RETRY_BACKOFF: Backoff = { firstMs: 20, maxMs: 1_000 };
 
 /**
  * Repeats `work` after growing pauses while `mayPass` accepts its error, until `signal` aborts.
@@ -21,11 +20,8 @@ export async function persistently<T>(
       return await work();
     } catch (error) {
       if (!mayPass(error)) throw error;
-      await pause(
-        backoffMs(failures, FIRST_PAUSE_MS, MAX_PAUSE_MS, environment),
-        environment,
-        signal,
-      );
+      const delayMs = jitteredBackoffMs(RETRY_BACKOFF, failures, environment.random());
+      await pause(delayMs, environment, signal);
       if (signal.aborted) throw error;
     }
   }

@@ -1,6 +1,5 @@
 import { PlacedWatch, type PlacedWatchHost } from './placed-watch.ts';
-import { HoldfastError, limitFields, type ErrorCode } from '../../base/index.ts';
-import { backoffMs } from '../time/waiting.ts';
+import { HoldfastError, jitteredBackoffMs, limitFields, type Backoff, type ErrorCode } from '../../base/index.ts';
 import { observed } from './call-events.ts';
 import type { ClusterPin } from './cluster-pin.ts';
 import type { Connection } from './connection.ts';
@@ -41,8 +40,7 @@ export interface ClusterLinkOptions {
   readonly silenceMs: number;
 }
 
-const FIRST_PAUSE_MS = 10;
-const MAX_PAUSE_MS = 500;
+const RETRY_BACKOFF: Backoff = { firstMs: 10, maxMs: 500 };
 /**
  * Part of the remaining time that the node may use, so that its error, which says more than a
  * timeout, arrives in time.
@@ -343,7 +341,7 @@ export class ClusterLink implements Link {
       return;
     }
     const { environment } = this.#options;
-    const delayMs = pauseMs ?? backoffMs(call.failures, FIRST_PAUSE_MS, MAX_PAUSE_MS, environment);
+    const delayMs = pauseMs ?? jitteredBackoffMs(RETRY_BACKOFF, call.failures, environment.random());
     call.pausing(
       environment.setTimer(delayMs, () => {
         call.pauseEnded();

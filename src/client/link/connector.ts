@@ -1,6 +1,5 @@
-import { fieldsOf, type ErrorFields } from '../../base/index.ts';
+import { backoffMs, fieldsOf, jitteredBackoffMs, type Backoff, type ErrorFields } from '../../base/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import { backoffMs } from '../time/waiting.ts';
 import type { ClusterPin } from './cluster-pin.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
 import type { Endpoints } from './endpoints.ts';
@@ -44,8 +43,7 @@ interface Refusal {
  * many times the usual. New attempts before that would only add to its work.
  */
 export const MOST_PATIENCE = 8;
-const FIRST_BACKOFF_MS = 25;
-const MAX_BACKOFF_MS = 1_000;
+const RETRY_BACKOFF: Backoff = { firstMs: 25, maxMs: 1_000 };
 /** A node that closes a connection sooner than this counts as having refused the client. */
 const SHORT_LIFE_MS = 100;
 /** A leader that could not be reached is not tried again for this long. */
@@ -268,7 +266,7 @@ export class Connector {
     this.#markClusterLost(true);
     const { endpoints, environment, events } = this.#options;
     void endpoints.rediscover();
-    const delayMs = backoffMs(this.#failedRounds++, FIRST_BACKOFF_MS, MAX_BACKOFF_MS, environment);
+    const delayMs = jitteredBackoffMs(RETRY_BACKOFF, this.#failedRounds++, environment.random());
     this.#cancelBackoff = environment.setTimer(delayMs, () => {
       this.#cancelBackoff = undefined;
       this.#seek();
@@ -280,12 +278,13 @@ export class Connector {
     const { open, environment, connectTimeoutMs, silenceMs } = this.#options;
     // While there is a main connection, this attempt must not hold up others for long.
     const rounds = this.#main === undefined ? this.#failedRounds : 0;
+    const timeouts = { firstMs: connectTimeoutMs, maxMs: MOST_PATIENCE * connectTimeoutMs };
     const connection = new Connection({
       address,
       open,
       environment,
       connectTimeoutMs,
-      answerTimeoutMs: connectTimeoutMs * Math.min(2 ** rounds, MOST_PATIENCE),
+      answerTimeoutMs: backoffMs(timeouts, rounds),
       silenceMs,
       events: this.#connectionEvents,
     });

@@ -1,7 +1,6 @@
-import type { HoldfastError } from '../../base/index.ts';
+import { jitteredBackoffMs, type Backoff, type HoldfastError } from '../../base/index.ts';
 import { finishes, type Request, type Response } from '../../protocol/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import { backoffMs } from '../time/waiting.ts';
 import type { Connection, Exchange } from './connection.ts';
 import { errorFromWire, PASSING } from './errors.ts';
 import type { WatchAttachment, WatchSubscriber } from './link.ts';
@@ -15,8 +14,7 @@ export interface PlacedWatchHost {
   closed(watch: PlacedWatch): void;
 }
 
-const FIRST_PAUSE_MS = 20;
-const MAX_PAUSE_MS = 1_000;
+const RETRY_BACKOFF: Backoff = { firstMs: 20, maxMs: 1_000 };
 
 /**
  * A watch and its current connection. After a lost connection the watch is placed on the next one,
@@ -116,7 +114,7 @@ export class PlacedWatch implements Exchange, WatchAttachment {
 
   #placeLater(): void {
     const environment = this.#environment;
-    const delayMs = backoffMs(this.#failures++, FIRST_PAUSE_MS, MAX_PAUSE_MS, environment);
+    const delayMs = jitteredBackoffMs(RETRY_BACKOFF, this.#failures++, environment.random());
     this.#cancelPause = environment.setTimer(delayMs, () => {
       this.#cancelPause = undefined;
       this.#host.place(this);

@@ -1,4 +1,4 @@
-import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
+import { backoffMs, byteStringToBytes, HoldfastError, type Backoff } from '../../base/index.ts';
 import {
   decodeAnswer,
   encodeQuery,
@@ -38,8 +38,8 @@ import type { CommandResult, QueryAnswer } from '../calls/answers.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
-/** Maximum pause between two queries to a tree that is being hashed. */
-const MAX_PAUSE_MS = 100;
+/** The pauses between queries to a tree that is being hashed. */
+const POLL_BACKOFF: Backoff = { firstMs: 1, maxMs: 100 };
 
 /** The key to read, as of which revision, and whether with its value. */
 export interface AskedRecord {
@@ -154,7 +154,7 @@ export class ClientHashTree implements HashTree {
       node,
       ask: (query) => this.#ask(node, query, each()),
       pause: async (round) => {
-        await pause(Math.min(2 ** round, MAX_PAUSE_MS), environment, all.signal);
+        await pause(backoffMs(POLL_BACKOFF, round), environment, all.signal);
         if (all.signal?.aborted === true) throw abortError(all.signal, 'the comparison');
         if (environment.now() < all.deadlineMs) return;
         throw new HoldfastError('timeout', `${node} did not list its keys in time`);

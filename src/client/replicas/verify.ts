@@ -2,7 +2,7 @@
  * Compares all replicas at one log index: locks the hash trees, reads the root of each, and lists
  * the differences.
  */
-import { HoldfastError } from '../../base/index.ts';
+import { backoffMs, HoldfastError, type Backoff } from '../../base/index.ts';
 import type { MemberStatus } from '../../protocol/index.ts';
 import type { ClientHashTree } from './hash-tree.ts';
 import type { MemberCalls } from '../link/member-calls.ts';
@@ -39,8 +39,7 @@ export interface VerifySettings {
 export const MEMBER_QUERY_MS = 2_000;
 /** Maximum time to list the differences of one member. */
 const COMPARE_MS = 60_000;
-const FIRST_PAUSE_MS = 5;
-const MAX_PAUSE_MS = 250;
+const POLL_BACKOFF: Backoff = { firstMs: 5, maxMs: 250 };
 /** Number of failures in a row after which a member counts as unreachable. */
 const MAX_FAILURES = 3;
 /**
@@ -279,8 +278,7 @@ export class Verify {
   }
 
   #pause(round: number, signal: AbortSignal | undefined): Promise<void> {
-    const delayMs = Math.min(FIRST_PAUSE_MS * 2 ** Math.min(round, 16), MAX_PAUSE_MS);
-    return pause(delayMs, this.#host.members.environment, signal);
+    return pause(backoffMs(POLL_BACKOFF, round), this.#host.members.environment, signal);
   }
 
   #throwIfAborted(): void {

@@ -147,21 +147,6 @@ export function pause(
   });
 }
 
-/**
- * Returns a pause that doubles with each failure, from `firstMs` to `maxMs`. The result is a random
- * value between half of that and all of it, so that clients that failed together do not all retry
- * together.
- */
-export function backoffMs(
-  failures: number,
-  firstMs: number,
-  maxMs: number,
-  environment: ClientEnvironment,
-): number {
-  const ceiling = Math.min(maxMs, firstMs * 2 ** Math.min(failures, 30));
-  return ceiling * (0.5 + environment.random() / 2);
-}
-
 /** Resolves when the promise has settled, or after `maxMs` if that comes first. */
 export function settledWithin(
   promise: PromiseLike<unknown>,

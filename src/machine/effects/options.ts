@@ -1,5 +1,5 @@
 /** What a handler of effects gets, and the options of `effects`. */
-import { HoldfastError, optionNames, refuseUnknownOptions } from '../../base/index.ts';
+import { backoffMs, HoldfastError, optionNames, refuseUnknownOptions, type Backoff } from '../../base/index.ts';
 import type { Duration } from '../../client/index.ts';
 import { parseDuration } from '../../client/values/arguments.ts';
 import type { EffectLimits } from '../../embed/index.ts';
@@ -61,8 +61,7 @@ const NAMES = optionNames<EffectOptions<unknown>>({
   onError: true,
 });
 const DEFAULT_CONCURRENCY = 16;
-const FIRST_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 30_000;
+const DEFAULT_BACKOFF: Backoff = { firstMs: 100, maxMs: 30_000 };
 
 /** @throws HoldfastError `invalid-argument` */
 export function effectSettings<E>(
@@ -84,14 +83,14 @@ export function effectSettings<E>(
 }
 
 function delaysOf(retryDelay: EffectOptions<never>['retryDelay']): (attempts: number) => number {
-  if (retryDelay === undefined) return doubling;
+  if (retryDelay === undefined) return defaultDelayMs;
   if (typeof retryDelay !== 'function') {
     const ms = delayMs(retryDelay);
     return () => ms;
   }
   return (attempts) =>
     callGuarded('`retryDelay` of `effects`', () => delayMs(retryDelay(attempts))) ??
-    doubling(attempts);
+    defaultDelayMs(attempts);
 }
 
 function delayMs(delay: Duration): number {
@@ -102,8 +101,8 @@ function timerMs(duration: Duration, name: string): number {
   return Math.min(parseDuration(duration, name), MAX_TIMER_MS);
 }
 
-function doubling(attempts: number): number {
-  return Math.min(FIRST_PAUSE_MS * 2 ** (attempts - 1), LONGEST_PAUSE_MS);
+function defaultDelayMs(attempts: number): number {
+  return backoffMs(DEFAULT_BACKOFF, attempts - 1);
 }
 
 function checkCount(name: string, count: number): void {

@@ -1,8 +1,7 @@
-import { HoldfastError } from '../../base/index.ts';
+import { backoffMs, HoldfastError, type Backoff } from '../../base/index.ts';
 import { systemTimers, type TimerSource } from '../../system/index.ts';
 
-const FIRST_PAUSE_MS = 50;
-const LONGEST_PAUSE_MS = 2_000;
+const RETRY_BACKOFF: Backoff = { firstMs: 50, maxMs: 2_000 };
 
 /**
  * Reports to the cluster what became of effects. Reports that are added in one turn, or while a
@@ -42,21 +41,20 @@ export class Reports<Report> {
 
   async #send(): Promise<void> {
     const waiting = this.#waiting;
-    let pauseMs = FIRST_PAUSE_MS;
+    let retries = 0;
     while (waiting.size > 0) {
       await new Promise<void>((resolve) => this.#timers.defer(resolve));
       const batch = this.#nextBatch();
       try {
         await this.#propose(batch.map(([, report]) => report));
         for (const [id, report] of batch) if (waiting.get(id) === report) waiting.delete(id);
-        pauseMs = FIRST_PAUSE_MS;
+        retries = 0;
       } catch (error) {
         // A machine that was dropped has no effects any more.
         if (error instanceof HoldfastError && error.code === 'no-such-machine') waiting.clear();
         // The effects are still pending, and a later leader gives them out again.
         if (this.#isClosed) break;
-        await this.#pause(pauseMs);
-        pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS);
+        await this.#pause(backoffMs(RETRY_BACKOFF, retries++));
       }
     }
     this.#sending = undefined;

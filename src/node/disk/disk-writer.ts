@@ -1,6 +1,6 @@
 /** Writes to the store, one durable write at a time, and sends what waits for them. */
-import { HoldfastError, lacksDescriptors, messageOf } from '../../base/index.ts';
-import type { ErrorCode } from '../../base/index.ts';
+import { backoffMs, HoldfastError, lacksDescriptors, messageOf } from '../../base/index.ts';
+import type { Backoff, ErrorCode } from '../../base/index.ts';
 import { WRITTEN } from '../../log-store/index.ts';
 import type { LogStore, RecoveredLog, WriteBatch } from '../../log-store/index.ts';
 import type {
@@ -13,8 +13,7 @@ import type {
 import { settle } from '../runtime/runtime.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
-const FIRST_RETRY_MS = 100;
-const MAX_RETRY_MS = 5_000;
+const RETRY_BACKOFF: Backoff = { firstMs: 100, maxMs: 5_000 };
 /**
  * The node gives up after this many failed attempts to reopen the store. A full disk does not
  * count.
@@ -59,7 +58,7 @@ export class DiskWriter {
   #failure: HoldfastError | undefined;
   /** What was certainly on the disk before the present write. A store that failed may not know. */
   #durable: Pick<RecoveredLog, 'lastIndex' | 'metadata'>;
-  #retryMs = FIRST_RETRY_MS;
+  #retries = 0;
   #reopenFailures = 0;
   #cancelRetry: (() => void) | undefined;
   #stopped = false;
@@ -147,7 +146,7 @@ export class DiskWriter {
     this.#inFlight = [];
     const wasFailing = this.#failure !== undefined;
     this.#failure = undefined;
-    this.#retryMs = FIRST_RETRY_MS;
+    this.#retries = 0;
     const tookMs = this.#withoutStalls(this.#runtime.environment.now()) - this.#startedAt;
     // The disk works while the rest of this turn runs.
     this.#next();
@@ -169,8 +168,7 @@ export class DiskWriter {
   }
 
   #retryLater(): void {
-    const delayMs = this.#retryMs;
-    this.#retryMs = Math.min(MAX_RETRY_MS, this.#retryMs * 2);
+    const delayMs = backoffMs(RETRY_BACKOFF, this.#retries++);
     this.#cancelRetry = this.#runtime.environment.setTimer(delayMs, () => {
       this.#cancelRetry = undefined;
       if (!this.#stopped) this.#reopen();

@@ -1,17 +1,16 @@
 /** Where this node looks for its peers. */
+import { backoffMs, type Backoff } from '../../base/index.ts';
 import { isMember } from '../../raft/index.ts';
 import type { Membership, NodeId } from '../../raft/index.ts';
 import type { Environment } from '../runtime/contract.ts';
 
-/** How long one address is tried before the next; twice as long each time, up to the maximum. */
-const FIRST_TRY_MS = 1_000;
-const LONGEST_TRY_MS = 8_000;
+/** How long one address is tried before the next. */
+const TRY_BACKOFF: Backoff = { firstMs: 1_000, maxMs: 8_000 };
 
 interface Search {
   /** How many addresses have been tried in vain. */
   readonly tried: number;
   readonly sinceMs: number;
-  readonly tryMs: number;
 }
 
 /**
@@ -52,10 +51,9 @@ export class PeerAddresses {
         this.#searches.delete(id);
         continue;
       }
-      const search = this.#searches.get(id) ?? { tried: 0, sinceMs: now, tryMs: FIRST_TRY_MS };
-      const isOver = now - search.sinceMs >= search.tryMs;
-      const tryMs = Math.min(2 * search.tryMs, LONGEST_TRY_MS);
-      const next = isOver ? { tried: search.tried + 1, sinceMs: now, tryMs } : search;
+      const search = this.#searches.get(id) ?? { tried: 0, sinceMs: now };
+      const isOver = now - search.sinceMs >= backoffMs(TRY_BACKOFF, search.tried);
+      const next = isOver ? { tried: search.tried + 1, sinceMs: now } : search;
       this.#searches.set(id, next);
       isDue ||= isOver;
     }

@@ -2,7 +2,7 @@
  * Fires timers and schedules. From level 4 on none is lost: its command is applied, or the timer is
  * postponed, or it becomes a dead letter.
  */
-import { byteStringToUtf8 } from '../../base/index.ts';
+import { backoffMs, byteStringToUtf8 } from '../../base/index.ts';
 import type { Act, CommandOf } from '../act.ts';
 import type { Caller } from '../guest.ts';
 import { NO_SESSION, type ByteString } from '../language/basics.ts';
@@ -97,9 +97,9 @@ function keepFailed(
   const { machine, header } = timer;
   const attempts = (header.attempts ?? 0) + 1;
   if (TEMPORARY.has(code) || !addDeadLetter(state, runOf(timer, attempts), message)) {
-    const longestMs = Math.max(RETRY.firstMs, RETRY.perTimerMs * store.timers.of(machine));
-    const doubledMs = code === 'locked' ? RETRY.firstMs * 2 ** (attempts - 1) : Infinity;
-    const pauseMs = Math.min(doubledMs, longestMs);
+    const maxMs = Math.max(RETRY.firstMs, RETRY.perTimerMs * store.timers.of(machine));
+    const pauseMs =
+      code === 'locked' ? backoffMs({ firstMs: RETRY.firstMs, maxMs }, attempts - 1) : maxMs;
     // Only the code: a state that is full has no memory for messages.
     const postponed = { ...timer, header: { ...header, attempts, error: code } };
     putDated(state, postponed, state.leaderClock + pauseMs);

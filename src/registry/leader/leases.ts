@@ -1,4 +1,4 @@
-import { MalformedBytesError } from '../../base/index.ts';
+import { Heap, MalformedBytesError } from '../../base/index.ts';
 import { encodeCommand, BARE_HEADER } from '../language/codec/command.ts';
 import { decodeLeaseQuery, encodeLeaseAnswer, splitLeaseLogin } from '../language/codec/lease.ts';
 import { MAX_COMMAND_ITEMS } from '../language/codec/item-limit.ts';
@@ -53,7 +53,7 @@ export class SessionLeases {
   readonly #state: () => RegistryState;
   #leading = false;
   readonly #leases: Map<SessionId, Lease> = new Map();
-  readonly #queue = new LeaseQueue();
+  readonly #queue = new Heap<Lease>((a, b) => a.queuedAt < b.queuedAt);
   /** The latest cluster time that was passed in. */
   #now = 0;
   /** Cluster time of the last proposed tick; -Infinity when there was none since the election. */
@@ -184,8 +184,9 @@ export class SessionLeases {
     const { sessions } = this.#state().store;
     const overdue: SessionId[] = [];
     while (overdue.length < MAX_EXPIRED_TOGETHER) {
-      const lease = this.#queue.popDue(time);
-      if (lease === undefined) break;
+      const lease = this.#queue.first;
+      if (lease === undefined || lease.queuedAt > time) break;
+      this.#queue.pop();
       if (sessions.get(lease.session) === undefined) {
         this.#leases.delete(lease.session);
         continue;
@@ -218,55 +219,5 @@ function readQuery(
   } catch (error) {
     if (!(error instanceof MalformedBytesError)) throw error;
     return { login: GUEST, query: { type: 'keepAlive', sessions: [] } };
-  }
-}
-
-/** A binary heap, ordered by `queuedAt`. */
-class LeaseQueue {
-  #heap: Lease[] = [];
-
-  get size(): number {
-    return this.#heap.length;
-  }
-
-  clear(): void {
-    this.#heap = [];
-  }
-
-  push(lease: Lease): void {
-    const heap = this.#heap;
-    let slot = heap.length;
-    while (slot > 0) {
-      const above = (slot - 1) >>> 1;
-      const parent = heap[above]!;
-      if (parent.queuedAt <= lease.queuedAt) break;
-      heap[slot] = parent;
-      slot = above;
-    }
-    heap[slot] = lease;
-  }
-
-  /** Removes and returns the first lease if its time is not after `time`. */
-  popDue(time: number): Lease | undefined {
-    const heap = this.#heap;
-    const top = heap[0];
-    if (top === undefined || top.queuedAt > time) return undefined;
-    const last = heap.pop()!;
-    if (last !== top) this.#sinkFromTop(last);
-    return top;
-  }
-
-  #sinkFromTop(lease: Lease): void {
-    const heap = this.#heap;
-    let slot = 0;
-    for (;;) {
-      let below = slot * 2 + 1;
-      if (below >= heap.length) break;
-      if (below + 1 < heap.length && heap[below + 1]!.queuedAt < heap[below]!.queuedAt) below++;
-      if (heap[below]!.queuedAt >= lease.queuedAt) break;
-      heap[slot] = heap[below]!;
-      slot = below;
-    }
-    heap[slot] = lease;
   }
 }

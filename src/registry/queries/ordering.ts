@@ -1,4 +1,5 @@
 /** The filters and orders of ranges. */
+import { Heap } from '../../base/index.ts';
 import { compareStored, type KeyVersion } from '../store/key-version.ts';
 import { sortInSteps, type Steps } from '../steps.ts';
 import type { RangeSelection } from '../language/types.ts';
@@ -51,8 +52,10 @@ export class FirstInOrder {
   readonly #order: Order;
   readonly #weightOf: typeof weightOfValue | undefined;
   readonly #count: number;
-  /** With a finite count, this is a binary heap whose root is the last version in the order. */
-  readonly #kept: KeyVersion[] = [];
+  /** The versions kept for a finite count. The heap is reversed: its first is the next to drop. */
+  readonly #best = new Heap<KeyVersion>((a, b) => this.#order(a, b) > 0);
+  /** The versions kept for an infinite count, which needs no heap. */
+  readonly #all: KeyVersion[] = [];
 
   constructor(select: RangeSelection, count: number) {
     const byTarget = orderOf(select);
@@ -63,37 +66,14 @@ export class FirstInOrder {
   }
 
   add(version: KeyVersion): void {
-    const kept = this.#kept;
-    if (this.#count === Infinity) kept.push(version);
-    else if (kept.length < this.#count) this.#insert(version);
-    else if (this.#byTarget(version, kept[0]!) < 0) this.#replaceRoot(version);
+    const best = this.#best;
+    if (this.#count === Infinity) this.#all.push(version);
+    else if (best.size < this.#count) best.push(version);
+    else if (this.#byTarget(version, best.first!) < 0) best.updateAt(0, version);
   }
 
   sorted(): Steps<KeyVersion[]> {
-    return sortInSteps(this.#kept, this.#order, this.#weightOf);
-  }
-
-  #insert(version: KeyVersion): void {
-    const kept = this.#kept;
-    let at = kept.length;
-    while (at > 0) {
-      const parent = (at - 1) >> 1;
-      if (this.#order(kept[parent]!, version) > 0) break;
-      kept[at] = kept[parent]!;
-      at = parent;
-    }
-    kept[at] = version;
-  }
-
-  #replaceRoot(version: KeyVersion): void {
-    const kept = this.#kept;
-    let at = 0;
-    for (let child = 1; child < kept.length; child = 2 * at + 1) {
-      if (child + 1 < kept.length && this.#order(kept[child + 1]!, kept[child]!) > 0) child++;
-      if (this.#order(version, kept[child]!) > 0) break;
-      kept[at] = kept[child]!;
-      at = child;
-    }
-    kept[at] = version;
+    const kept = this.#count === Infinity ? this.#all : this.#best.toArray();
+    return sortInSteps(kept, this.#order, this.#weightOf);
   }
 }

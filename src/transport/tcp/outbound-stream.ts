@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { HoldfastError, MalformedBytesError } from '../../base/index.ts';
+import { HoldfastError, jitteredBackoffMs, MalformedBytesError } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import {
   FrameKind,
@@ -18,7 +18,6 @@ import type { TransportEnvironment } from '../environment.ts';
 import { decodeIdentity, encodeIdentity } from '../identity-codec.ts';
 import { encodePeerMessage } from '../message-codec.ts';
 import { RepeatedNotice } from '../repeated-notice.ts';
-import { Backoff } from './backoff.ts';
 import { dial } from './dial.ts';
 import { writeAnswer } from './life-check.ts';
 import type { TcpLimits, TlsOptions } from './options.ts';
@@ -71,10 +70,11 @@ type State =
  */
 export class OutboundStream {
   readonly #options: OutboundOptions;
-  readonly #backoff: Backoff;
   readonly #notice: RepeatedNotice;
   readonly #queue: QueueLimit;
   #state: State = { type: 'stopped' };
+  /** Retries since a connection last worked. */
+  #retries = 0;
   /** Pings sent since the last frame from the peer. */
   #unanswered = 0;
   #cancelPing: () => void = () => undefined;
@@ -84,9 +84,8 @@ export class OutboundStream {
   #wasOpen = false;
 
   constructor(options: OutboundOptions) {
-    const { limits, environment, handlers } = options;
+    const { handlers } = options;
     this.#options = options;
-    this.#backoff = new Backoff(limits.minRetryMs, limits.maxRetryMs, () => environment.random());
     this.#notice = new RepeatedNotice((line) => handlers.notice(line));
     this.#queue = new QueueLimit(options.maxQueueBytes, () => this.#overflowed());
   }
@@ -319,7 +318,7 @@ export class OutboundStream {
       // On this stream the peer only shows that it is alive, and asks whether this node is.
       frame: ({ kind, head }) => {
         this.#unanswered = 0;
-        this.#backoff.reset();
+        this.#retries = 0;
         if (kind === FrameKind.ping) this.#showLife(head);
       },
       closed: (reason) => this.#closed(socket, reason ?? 'closed by the peer'),
@@ -363,7 +362,13 @@ export class OutboundStream {
     this.#options.lost('closed');
   }
 
-  #retryLater(reason: string, delayMs: number = this.#backoff.nextDelayMs()): void {
+  #nextDelayMs(): number {
+    const { limits, environment } = this.#options;
+    const backoff = { firstMs: limits.minRetryMs, maxMs: limits.maxRetryMs };
+    return jitteredBackoffMs(backoff, this.#retries++, environment.random());
+  }
+
+  #retryLater(reason: string, delayMs: number = this.#nextDelayMs()): void {
     this.#notice.say(`${this.#name()}: ${reason}`);
     const cancelTimer = this.#options.environment.setTimer(delayMs, () => this.#dial());
     this.#state = { type: 'waiting', cancelTimer };

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { HoldfastError, unreachable } from '../../base/index.ts';
+import { backoffMs, HoldfastError, unreachable } from '../../base/index.ts';
 import { ConnectionTracker } from '../../connections/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import { formatAddress, type Refusal } from '../../wire/index.ts';
@@ -19,7 +19,8 @@ import { tryAnew } from './trial-connection.ts';
 
 /** After as many refusals of an unknown peer, this node asks the members whether they know it. */
 const REFUSALS_BEFORE_ASKING = 5;
-const MAX_DOUBLINGS = 10;
+/** The delay before it asks again grows to this many times the first one. */
+const MAX_ASKING_FACTOR = 1024;
 const TOO_EARLY: Refusal = { code: 'no-leader', reason: 'it is still opening its store' };
 const NO_OFFERS: Refusal = {
   code: 'configuration-mismatch',
@@ -198,10 +199,11 @@ export class TcpTransport implements Transport {
    */
   #askMembersSoon(): void {
     if (this.#cancelAsking !== undefined) return;
-    const delayMs = REFUSALS_BEFORE_ASKING * this.#limits.refusedRetryMs * 2 ** this.#timesAsked;
+    const firstMs = REFUSALS_BEFORE_ASKING * this.#limits.refusedRetryMs;
+    const delayMs = backoffMs({ firstMs, maxMs: MAX_ASKING_FACTOR * firstMs }, this.#timesAsked);
     this.#cancelAsking = this.#options.environment.setTimer(delayMs, () => {
       this.#cancelAsking = undefined;
-      this.#timesAsked = Math.min(this.#timesAsked + 1, MAX_DOUBLINGS);
+      this.#timesAsked++;
       for (const link of this.#links.values()) link.connectAnew();
     });
   }
