@@ -1,5 +1,11 @@
 import { PlacedWatch, type PlacedWatchHost } from './placed-watch.ts';
-import { HoldfastError, jitteredBackoffMs, limitFields, type Backoff, type ErrorCode } from '../../base/index.ts';
+import {
+  HoldfastError,
+  jitteredBackoffMs,
+  limitFields,
+  type Backoff,
+  type ErrorCode,
+} from '../../base/index.ts';
 import { observed } from './call-events.ts';
 import type { ClusterPin } from './cluster-pin.ts';
 import type { Connection } from './connection.ts';
@@ -341,7 +347,8 @@ export class ClusterLink implements Link {
       return;
     }
     const { environment } = this.#options;
-    const delayMs = pauseMs ?? jitteredBackoffMs(RETRY_BACKOFF, call.failures, environment.random());
+    const delayMs =
+      pauseMs ?? jitteredBackoffMs(RETRY_BACKOFF, call.failures, environment.random());
     call.pausing(
       environment.setTimer(delayMs, () => {
         call.pauseEnded();

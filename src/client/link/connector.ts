@@ -1,4 +1,10 @@
-import { backoffMs, fieldsOf, jitteredBackoffMs, type Backoff, type ErrorFields } from '../../base/index.ts';
+import {
+  backoffMs,
+  fieldsOf,
+  jitteredBackoffMs,
+  type Backoff,
+  type ErrorFields,
+} from '../../base/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import type { ClusterPin } from './cluster-pin.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';

@@ -5,7 +5,7 @@ import { throwAsUnknown } from '../link/errors.ts';
 import { parseDuration } from '../values/arguments.ts';
 import { textOf } from '../values/records.ts';
 import { type Claim, LockClaims } from './lock-claims.ts';
-import { wholeQueue } from '../calls/reads.ts';
+import { wholeQueue } from './lock-reads.ts';
 import type { LockRequest } from './lock-values.ts';
 import { type Place, type Queued, untilHeld, untilLost } from './lock-waiting.ts';
 import { LossSignal } from './loss-signal.ts';

@@ -1,12 +1,35 @@
 import { UNFILTERED } from '../../protocol/index.ts';
 import type { ByteString } from '../../registry/language/index.ts';
 import type { StopSignal } from '../time/waiting.ts';
-import { appendEvents, type AppendItems, type WatchSubject } from './watch-request.ts';
+import {
+  appendEvents,
+  appendEventsAndProgress,
+  type AppendItems,
+  watchSubject,
+  type WatchSubject,
+} from './watch-request.ts';
 import { WatchStream } from './watch-stream.ts';
-import type { Watch, WatchEvent } from '../api/watches.ts';
+import type {
+  Watch,
+  WatchEvent,
+  WatchOptions,
+  WatchProgress,
+  WatchProgressOptions,
+} from '../api/watches.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 const WITHOUT_PREVIOUS = { ...UNFILTERED, previous: false };
+
+/** See `Registry.watch`. */
+export function watch(
+  calls: RegistryCalls,
+  options: WatchOptions | WatchProgressOptions,
+): Watch | Watch<WatchEvent | WatchProgress> {
+  const { from, ...subject } = watchSubject(options);
+  return options.progress === true
+    ? openWatch(calls, subject, from, options.signal, appendEventsAndProgress)
+    : openWatch(calls, subject, from, options.signal, appendEvents);
+}
 
 /** Opens a watch that yields what `append` makes of each revision. */
 export function openWatch<Item>(

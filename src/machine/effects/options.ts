@@ -1,5 +1,11 @@
 /** What a handler of effects gets, and the options of `effects`. */
-import { backoffMs, HoldfastError, optionNames, refuseUnknownOptions, type Backoff } from '../../base/index.ts';
+import {
+  backoffMs,
+  HoldfastError,
+  optionNames,
+  refuseUnknownOptions,
+  type Backoff,
+} from '../../base/index.ts';
 import type { Duration } from '../../client/index.ts';
 import { parseDuration } from '../../client/values/arguments.ts';
 import type { EffectLimits } from '../../embed/index.ts';

@@ -1,0 +1,101 @@
+/** The calls of the `Registry` that read keys. */
+import { HoldfastError } from '../../base/index.ts';
+import type {
+  ByteString,
+  RangeQuery,
+  RegistryQuery,
+  Revision,
+} from '../../registry/language/index.ts';
+import type { Key } from '../api/common.ts';
+import type {
+  CountOptions,
+  GetOptions,
+  ListOptions,
+  ListPage,
+  RegistryRecord,
+} from '../api/keys.ts';
+import { answerOf, type QueryAnswer } from '../calls/answers.ts';
+import { countAll, countQuery, listQuery, readPage } from '../calls/reads.ts';
+import type { RegistryCalls } from '../calls/registry-calls.ts';
+import { consistencyOf, wholeNumber } from '../values/arguments.ts';
+import { encodeKey, viewToReadRecord } from '../values/records.ts';
+
+export function getKey(
+  calls: RegistryCalls,
+  key: Key,
+  options: GetOptions,
+): Promise<RegistryRecord | undefined> {
+  try {
+    const query = getQuery(encodeKey(key), wholeNumber(options.revision ?? 0, 'revision'));
+    const deadline = calls.deadline(options, 'get');
+    return calls.queryFor(query, consistencyOf(options), deadline, foundRecord);
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+/** Returns the query for a key at a revision; 0 stands for the latest. */
+function getQuery(key: ByteString, revision: number): RegistryQuery {
+  if (revision === 0) return { type: 'get', key };
+  const one = { start: key, end: `${key}\0`, limit: 1, keysOnly: false };
+  return { type: 'range', ...one, revision: revision as Revision };
+}
+
+/** Returns the record in an answer to `getQuery`, or undefined when there is none. */
+function foundRecord(answer: QueryAnswer): RegistryRecord | undefined {
+  if (answer.type === 'range') {
+    const [first] = answer.views;
+    return first === undefined ? undefined : viewToReadRecord(first, answer.time);
+  }
+  const { view, time } = answerOf(answer, 'get');
+  return viewToReadRecord(view, time);
+}
+
+export async function listKeys(calls: RegistryCalls, options: ListOptions): Promise<ListPage> {
+  const isEmpty = options.limit === 0;
+  // In the protocol, 0 stands for no limit.
+  const query = listQuery(isEmpty ? { ...options, limit: 1 } : options);
+  const deadline = calls.deadline(options, 'list');
+  const ask = (part: RangeQuery): Promise<QueryAnswer> =>
+    calls.query(part, consistencyOf(options), deadline);
+  const { views, revision, time, more } = await readPage(query, ask);
+  const records = views
+    .map((view) => viewToReadRecord(view, time))
+    .filter((record) => record !== undefined);
+  return isEmpty
+    ? { records: [], revision, more: records.length > 0 }
+    : { records, revision, more };
+}
+
+export async function countKeys(calls: RegistryCalls, options: CountOptions): Promise<number> {
+  const query = countQuery(options);
+  const deadline = calls.deadline(options, 'count');
+  return countAll(query, (part) => calls.query(part, consistencyOf(options), deadline));
+}
+
+/** Reads all pages of a list, in key order and as of one revision. */
+export async function* allRecords(
+  list: (options: ListOptions) => Promise<ListPage>,
+  options: Omit<ListOptions, 'after'>,
+): AsyncGenerator<RegistryRecord> {
+  if ((options.sortBy ?? 'key') !== 'key' || options.descending === true) {
+    const rule = 'records() gives key order: list() sorts one page';
+    throw new HoldfastError('invalid-argument', rule);
+  }
+  let left = options.limit ?? Infinity;
+  let page = await list(options);
+  // The revision of the first page. Later answers name newer revisions, at which their page was not
+  // read.
+  const asked = options.revision ?? 0;
+  const revision = asked === 0 ? page.revision : asked;
+  while (left > 0) {
+    for (const record of page.records) {
+      if (left-- <= 0) return;
+      yield record;
+    }
+    const last = page.records.at(-1);
+    if (!page.more || last === undefined) return;
+    const limit = left === Infinity ? {} : { limit: left };
+    page = await list({ ...options, ...limit, revision, after: last.keyBytes });
+  }
+}

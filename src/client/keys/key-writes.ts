@@ -1,0 +1,60 @@
+/** The calls of the `Registry` that write one key. */
+import { HoldfastError } from '../../base/index.ts';
+import type { Key, Value } from '../api/common.ts';
+import type { PutOptions, RegistryRecord, WriteOptions } from '../api/keys.ts';
+import { answerOf } from '../calls/answers.ts';
+import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
+import {
+  encodeKey,
+  encodeValue,
+  putViewToReadRecord,
+  viewToReadRecord,
+} from '../values/records.ts';
+import { ttlOf } from '../values/settings.ts';
+
+export function putKey(
+  calls: RegistryCalls,
+  key: Key,
+  value: Value,
+  options: PutOptions,
+): Promise<RegistryRecord> {
+  try {
+    const command = {
+      type: 'put',
+      key: encodeKey(key),
+      value: encodeValue(value),
+      ttlMs: ttlOf(options) ?? calls.settings.defaultTtlMs,
+      ephemeral: options.ephemeral === true,
+      lock: options.lock === true,
+    } as const;
+    const deadline = calls.deadline(options, 'put');
+    const needsSession = command.ephemeral || command.lock;
+    const { session } = options;
+    return calls.proposeFor(command, session, deadline, needsSession, putRecord);
+  } catch (error) {
+    return Promise.reject(error);
+  }
+}
+
+/** Returns the record that a put wrote. */
+function putRecord({ result }: Applied): RegistryRecord {
+  return putViewToReadRecord(answerOf(result, 'key').view);
+}
+
+/** Deletes a key, or removes its TTL. Resolves to undefined if the key does not exist. */
+export async function changeKey(
+  calls: RegistryCalls,
+  type: 'delete' | 'persist',
+  key: Key,
+  options: WriteOptions,
+): Promise<RegistryRecord | undefined> {
+  const command = { type, key: encodeKey(key) } as const;
+  const deadline = calls.deadline(options, 'write');
+  try {
+    const { result } = await calls.propose(command, options.session, deadline, false);
+    return viewToReadRecord(answerOf(result, 'key').view);
+  } catch (error) {
+    if (error instanceof HoldfastError && error.code === 'not-found') return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,116 @@
+/** Reads locks and their queues, as they are now or as they were at a revision. */
+import type { Consistency } from '../../base/index.ts';
+import type {
+  ByteString,
+  LockInfo,
+  LockQueueEntry,
+  PastQuery,
+  Revision,
+} from '../../registry/language/index.ts';
+import type { Key } from '../api/common.ts';
+import type { GetOptions, ReadOptions } from '../api/keys.ts';
+import type { LockPlace, LocksOptions, LocksPage } from '../api/locks.ts';
+import { answerOf, type QueryAnswer } from '../calls/answers.ts';
+import type { RegistryCalls } from '../calls/registry-calls.ts';
+import { reader, revisionIn } from '../history/past-reads.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
+import { consistencyOf, wholeNumber } from '../values/arguments.ts';
+import { encodeKey, pageRange } from '../values/records.ts';
+import { lockDetails, lockPlace } from './lock-values.ts';
+
+/** See `Registry.locks`. */
+export async function listLocks(calls: RegistryCalls, options: LocksOptions): Promise<LocksPage> {
+  const limit = wholeNumber(options.limit ?? 0, 'limit');
+  const range = { ...pageRange(options), limit };
+  const deadline = calls.deadline(options, 'locks');
+  const asked = revisionIn(options);
+  const { locks, revision, more, time } =
+    asked === 0
+      ? answerOf(
+          await calls.query({ type: 'locks', ...range }, consistencyOf(options), deadline),
+          'locks',
+        )
+      : await locksAt(calls, { ...range, revision: asked }, options, deadline);
+  return { locks: locks.map((info) => lockDetails(info, time)), revision, more };
+}
+
+/** See `Registry.lockQueue`. */
+export async function lockQueue(
+  calls: RegistryCalls,
+  name: Key,
+  options: GetOptions,
+): Promise<readonly LockPlace[]> {
+  const key = encodeKey(name, 'name');
+  const deadline = calls.deadline(options, 'readAt');
+  const revision = revisionIn(options);
+  const { queue, time } =
+    revision === 0
+      ? await wholeQueue(calls, key, consistencyOf(options), deadline)
+      : await queueAt(calls, key, revision, options, deadline);
+  return queue.map((entry) => lockPlace(entry, time));
+}
+
+/** A lock's queue, read in pages. It may contain sessions that left the queue during the read. */
+interface WholeQueue {
+  readonly queue: readonly LockQueueEntry[];
+  /** Cluster time of the first page, in ms. */
+  readonly time: number;
+  /** The revision of the first page. Changes to the queue during the read have later revisions. */
+  readonly revision: number;
+}
+
+/** Reads all pages of a lock's queue. */
+export async function wholeQueue(
+  calls: RegistryCalls,
+  name: ByteString,
+  consistency: Consistency,
+  deadline: CallDeadline,
+): Promise<WholeQueue> {
+  return allPlaces((after) =>
+    calls.query({ type: 'lockQueue', name, limit: 0, after }, consistency, deadline),
+  );
+}
+
+/** Reads pages of a lock's queue until it ends. `read` asks for the places after a token. */
+async function allPlaces(read: (after: number) => Promise<QueryAnswer>): Promise<WholeQueue> {
+  let page = answerOf(await read(0), 'lockQueue');
+  const { time, revision } = page;
+  const queue = [...page.queue];
+  while (page.more) {
+    page = answerOf(await read(queue.at(-1)?.token ?? 0), 'lockQueue');
+    for (const place of page.queue) queue.push(place);
+  }
+  return { queue, time, revision };
+}
+
+/** One page of the locks that were held at a revision. */
+async function locksAt(
+  calls: RegistryCalls,
+  range: Pick<Extract<PastQuery, { type: 'pastLocks' }>, 'start' | 'end' | 'limit' | 'revision'>,
+  options: ReadOptions,
+  deadline: CallDeadline,
+): Promise<{ locks: readonly LockInfo[]; revision: Revision; time: number; more: boolean }> {
+  const read = reader(calls, options, deadline);
+  let { start } = range;
+  for (;;) {
+    const answer = answerOf(await read({ ...range, type: 'pastLocks', start }), 'pastLocks');
+    const { locks, revision, time, next } = answer;
+    // A node may have looked at many names without finding a lock that was held.
+    if (locks.length > 0 || next === undefined) {
+      return { locks, revision, time, more: next !== undefined };
+    }
+    start = next;
+  }
+}
+
+/** All places in a lock's queue at a revision. `time` is that at which the revision was made. */
+function queueAt(
+  calls: RegistryCalls,
+  name: string,
+  revision: Revision,
+  options: ReadOptions,
+  deadline: CallDeadline,
+): Promise<WholeQueue> {
+  const read = reader(calls, options, deadline);
+  return allPlaces((after) => read({ type: 'pastQueue', name, revision, after, limit: 0 }));
+}

@@ -1,0 +1,14 @@
+import { answerOf } from '../calls/answers.ts';
+import type { RegistryCalls } from '../calls/registry-calls.ts';
+import type { Commit } from './transaction.ts';
+
+/** Returns the function by which the transactions of one client are sent. */
+export function commitThrough(calls: RegistryCalls): Commit {
+  return async (encode, needsSession, options) => {
+    const command = encode(calls.settings.defaultTtlMs);
+    const deadline = calls.deadline(options);
+    const { session } = options;
+    const { result } = await calls.propose(command, session, deadline, needsSession);
+    return answerOf(result, 'txn');
+  };
+}
