@@ -34,12 +34,18 @@ export {
   defaultSettings,
   type AppliedCommand,
   type ApplyContext,
+  type BasicStateMachine,
   type CommandEvent,
   type ComparedMember,
   type EntryParts,
   type Environment,
   type LeaderSide,
   type LogLevel,
+  type MachineMemory,
+  type MachinePerformance,
+  type MachineRepair,
+  type MachineServerHooks,
+  type MachineVersioning,
   type MachineVersionStatus,
   type NodeSettings,
   type NodeStatus,
@@ -52,11 +58,9 @@ export type { StateEntry } from './base/index.ts';
 export { defaultLimits, type RegistryLimits } from './registry/index.ts';
 
 /*
- * Log stores. `FileLogStore` and `MemoryLogStore` need no driver. For one of your own, extend
- * `BackedLogStore` over
- * - a `BlockMedium` in a `BlockBackend`: bytes under keys, which is the least to write;
- * - a `LogBackend`: entries and snapshots in a form of your own;
- * or implement `LogStore` itself. `holdfast/conformance` checks the result.
+ * Log stores. `FileLogStore` and `MemoryLogStore` need no driver. To write your own, implement
+ * `BlockMedium`, and wrap it: `new BackedLogStore(new BlockBackend(medium))`.
+ * `holdfast/conformance` checks the result.
  */
 export {
   BackedLogStore,
@@ -74,6 +78,8 @@ export {
   verifyBlock,
   verifyChunk,
   verifyRecord,
+  type BasicBlockMedium,
+  type BasicLogStore,
   type Block,
   type BlockChange,
   type BlockMedium,
@@ -85,7 +91,13 @@ export {
   type LogChange,
   type LogDump,
   type LogStore,
+  type LogStoreMaintenance,
+  type LogStoreShortcuts,
+  type LogStoreState,
+  type MediumPerformance,
+  type MediumTailCheck,
   type OpenOptions,
+  type OwnershipCheck,
   type RecordName,
   type RecoveredLog,
   type SnapshotReader,

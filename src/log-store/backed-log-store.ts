@@ -35,6 +35,10 @@ interface OpenState {
   isUnreadable: boolean;
 }
 
+/**
+ * A `LogStore` on top of a `LogBackend`. It checks arguments, orders writes and recovers from a
+ * crash.
+ */
 export class BackedLogStore implements LogStore {
   readonly kind: string;
   readonly #backend: LogBackend;

@@ -3,6 +3,7 @@
  * and decides how to recover, so a backend can rely on valid calls.
  */
 import type { Entry, Metadata } from '../raft/index.ts';
+import type { OwnershipCheck } from './ownership-check.ts';
 import type { StoredSnapshot } from './record-codec.ts';
 
 /** What a backend found when it was opened. */
@@ -39,7 +40,7 @@ export interface LogChange {
  * it returns can return undefined instead of a promise. The write that needs it then finishes in
  * the same tick.
  */
-export interface LogBackend {
+export interface LogBackend extends OwnershipCheck {
   readonly kind: string;
   /**
    * Opens the medium for this process alone, creates or checks its content, verifies every record,
@@ -48,8 +49,6 @@ export interface LogBackend {
    */
   open(newStoreId: string, visit: (entry: Entry) => void): StoredState | Promise<StoredState>;
   commit(change: LogChange): void | Promise<void>;
-  /** Why the medium no longer belongs to this process; undefined while it does. */
-  ownershipLost?(): Error | undefined;
   /**
    * Reads and verifies entries from one index in the log through another: at least one, and then as
    * many as fit into `maxBytes` of data.

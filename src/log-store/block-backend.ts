@@ -30,6 +30,7 @@ import { chunkCount } from './snapshot-shelf.ts';
 /** Two snapshots may be written at the same time. */
 const IDS_LEFT_OUT = 2;
 
+/** A `LogBackend` on top of a `BlockMedium`. It encodes entries in blocks, with checksums. */
 export class BlockBackend implements LogBackend {
   readonly kind: string;
   readonly #medium: BlockMedium;

@@ -1,102 +1,126 @@
 /**
- * What a medium must offer that keeps bytes under keys, such as rows of SQLite, keys of LevelDB, or
- * files. `BlockBackend` makes a log of it.
+ * The contract of a storage driver ("medium"), which keeps bytes under keys: in rows of SQLite, in
+ * LevelDB, or in files. `BlockBackend` builds a Raft log on top of it.
  */
+import type { OwnershipCheck } from './ownership-check.ts';
 
-/** The single records; each is always replaced as a whole. */
-export type RecordName = 'identity' | 'metadata' | 'head' | 'snapshot';
+/**
+ * The methods that every storage driver has. A driver stores three kinds of values, and never needs
+ * to decode them: four named records, blocks of log entries, and chunks of snapshots.
+ *
+ * Every value contains its own checksum, so a driver need not detect damage. It returns the stored
+ * bytes, or throws. Its errors are a `HoldfastError` with the code `disk-full`, `disk-failed`,
+ * `corrupt-data`, `data-in-use` or `data-directory`. `commit` may also throw the system's error.
+ *
+ * Calls never overlap if all methods are synchronous. Otherwise commits still run one at a time,
+ * but reads and calls of `putChunk` can arrive during a commit: `LogBackend` has the exact rules.
+ */
+export interface BasicBlockMedium {
+  /** A short name for status and messages, such as `sqlite`. */
+  readonly kind: string;
+  /**
+   * Opens the storage for this process alone, and creates it if it does not exist. New storage must
+   * make `identity` durable, as the record of that name, before anything else. Returns one sentence
+   * for each thing that it has dropped or repaired.
+   */
+  open(identity: Uint8Array): readonly string[] | Promise<readonly string[]>;
+  /** Writes a change atomically, even across a crash. It is durable when the call has finished. */
+  commit(change: BlockChange): void | Promise<void>;
 
-export interface StoredRecord {
-  readonly name: RecordName;
-  readonly bytes: Uint8Array;
+  /** Returns a record, or undefined if it was never written. */
+  getRecord(name: RecordName): Uint8Array | undefined;
+  /** Returns the block with this key, or undefined if there is none. */
+  readBlock(first: number): Uint8Array | undefined;
+  /** Passes every block to `visit`, lowest key first. It may reuse the bytes after each call. */
+  scanBlocks(visit: (first: number, bytes: Uint8Array) => void): void | Promise<void>;
+
+  /**
+   * Stores one chunk of a new snapshot; `position` counts from 0. The chunk must be durable by the
+   * end of the next `commit`, because that commit may make the snapshot the current one.
+   */
+  putChunk(id: number, position: number, bytes: Uint8Array): void | Promise<void>;
+  /** Returns a chunk, or undefined if there is none. It may reuse the bytes in the next call. */
+  readChunk(id: number, position: number): Uint8Array | undefined;
+  /** Returns the ids of all snapshots that have at least one stored chunk. */
+  snapshotIds(): readonly number[] | Promise<readonly number[]>;
+  /** Deletes all chunks of a snapshot. The deletion need not be durable. */
+  deleteChunks(id: number): void | Promise<void>;
+
+  /** Closes the storage, so that another process can open it. */
+  close(): void | Promise<void>;
+  /**
+   * Deletes what the driver has created, and nothing else. Throws `data-in-use` while a process has
+   * the storage open.
+   */
+  destroy(): void | Promise<void>;
 }
 
-/** Adjacent entries, stored as one value under the index of the first. */
-export interface Block {
-  readonly first: number;
-  readonly last: number;
-  readonly bytes: Uint8Array;
+/**
+ * A storage driver: a `BasicBlockMedium` with its extensions. Every member of an extension is
+ * optional. `new BackedLogStore(new BlockBackend(medium))` makes a `LogStore` of it.
+ */
+export interface BlockMedium
+  extends BasicBlockMedium, OwnershipCheck, MediumTailCheck, MediumPerformance {}
+
+/** An optional part of `BlockMedium`: how the store detects that its newest writes were lost. */
+export interface MediumTailCheck {
+  /**
+   * Whether the driver detects by itself that its newest writes were lost; false by default. If so,
+   * a commit that only appends entries leaves out the record `head`, which says where the log ends.
+   * The store reads this property before each commit.
+   */
+  readonly detectsLostTail?: boolean;
+  /** @deprecated The former name of `detectsLostTail`. */
+  readonly headMayWait?: boolean;
+  /**
+   * The path of an extra file, for a driver that cannot detect the loss by itself. The store notes
+   * there how much it has acknowledged, and compares that with the log when it opens. The driver's
+   * `destroy` must delete the file.
+   */
+  readonly markPath?: string;
 }
 
-/** All blocks from one key through another. */
-export interface KeyRange {
-  readonly from: number;
-  readonly through: number;
-  /** The keys of these blocks, for a medium that cannot remove a range. Never empty. */
-  readonly keys: readonly number[];
+/** An optional part of `BlockMedium`: properties of the driver that let the store do less work. */
+export interface MediumPerformance {
+  /**
+   * Whether `putChunk` no longer needs its bytes once it has finished; false by default. If so, the
+   * store reuses the buffer, which saves much garbage collection.
+   */
+  readonly copiesChunks?: boolean;
+  /**
+   * The number of compacted blocks that one commit may remove, whatever their size. Set it if the
+   * driver removes a block by only marking it. By default the store limits the bytes instead.
+   */
+  readonly mostCleared?: number;
 }
 
-/** One atomic durable write, carried out in the order of the fields. */
+/** One atomic and durable write, applied in the order of the fields. */
 export interface BlockChange {
   readonly records: readonly StoredRecord[];
   readonly removed: readonly KeyRange[];
   readonly added: readonly Block[];
 }
 
-/**
- * Errors and overlapping calls are the same as for `LogBackend`. No calls overlap for a medium
- * whose methods finish before they return; they return undefined instead of a promise. Every value
- * has a checksum of its own, so a medium need not detect damage: it returns the value or throws.
- */
-export interface BlockMedium {
-  readonly kind: string;
-  /**
-   * Whether the medium would detect by itself that the end of its newest writes is lost. A commit
-   * that only appends then has no `head`. Read before each commit. Absent: false.
-   */
-  readonly detectsLostTail?: boolean;
-  /** @deprecated The former name of `detectsLostTail`. */
-  readonly headMayWait?: boolean;
-  /**
-   * The path of a file that says how far the store has acknowledged. For a medium that cannot
-   * detect by itself that its newest writes are missing. `destroy` removes the file.
-   */
-  readonly markPath?: string;
-  /**
-   * Whether `putChunk` needs its bytes only until it has finished. They may then be overwritten,
-   * which saves the garbage collector much work. Absent: false.
-   */
-  readonly copiesChunks?: boolean;
-  /**
-   * How many compacted blocks may be removed with one write, whatever their size: for a medium that
-   * only marks removed blocks. By default the removed bytes are limited.
-   */
-  readonly mostCleared?: number;
-  /**
-   * Opens the medium for this process alone, and creates it when it is new: then the `identity`
-   * record becomes durable before anything else. Returns one sentence for each thing that was
-   * dropped or repaired.
-   */
-  open(identity: Uint8Array): readonly string[] | Promise<readonly string[]>;
-  getRecord(name: RecordName): Uint8Array | undefined;
-  /** Passes every block to `visit`, lowest key first. Its bytes may change after `visit`. */
-  scanBlocks(visit: (first: number, bytes: Uint8Array) => void): void | Promise<void>;
-  readBlock(first: number): Uint8Array | undefined;
-  /**
-   * Why the medium no longer belongs to this process, as `DirectoryLock.lost` tells; undefined
-   * while it does. Asked before each commit, and again before what it wrote is acknowledged. Absent
-   * for a medium that nothing can take away.
-   */
-  ownershipLost?(): Error | undefined;
-  /**
-   * Writes all of the change or nothing, whatever happens. It is durable when the call has
-   * finished.
-   */
-  commit(change: BlockChange): void | Promise<void>;
-  /** The ids of all snapshots of which any chunk is stored. */
-  snapshotIds(): readonly number[] | Promise<readonly number[]>;
-  /**
-   * Stores chunk number `position`, from 0, of a new snapshot. It must be durable by the end of the
-   * next `commit`, which may make the snapshot current.
-   */
-  putChunk(id: number, position: number, bytes: Uint8Array): void | Promise<void>;
-  /** The bytes may change with the next call. */
-  readChunk(id: number, position: number): Uint8Array | undefined;
-  deleteChunks(id: number): void | Promise<void>;
-  close(): void | Promise<void>;
-  /**
-   * Removes what the medium created, and nothing else. Throws `data-in-use` while a process has it
-   * open.
-   */
-  destroy(): void | Promise<void>;
+/** The names of the four records. A write always replaces a record as a whole. */
+export type RecordName = 'identity' | 'metadata' | 'head' | 'snapshot';
+
+/** A record with its new value. */
+export interface StoredRecord {
+  readonly name: RecordName;
+  readonly bytes: Uint8Array;
+}
+
+/** Consecutive log entries, stored as one value. Its key is `first`, the index of the first one. */
+export interface Block {
+  readonly first: number;
+  readonly last: number;
+  readonly bytes: Uint8Array;
+}
+
+/** All blocks with a key between `from` and `through`, both included. */
+export interface KeyRange {
+  readonly from: number;
+  readonly through: number;
+  /** The keys of these blocks, for a driver that cannot delete a range. There is at least one. */
+  readonly keys: readonly number[];
 }

@@ -11,6 +11,7 @@ import type {
   Term,
   TermRun,
 } from '../raft/index.ts';
+import type { OwnershipCheck } from './ownership-check.ts';
 
 export interface OpenOptions {
   /** The id for a new store; an existing store keeps its own. */
@@ -39,9 +40,9 @@ export interface RecoveredLog {
 }
 
 /**
- * Applied atomically in the order of the fields: after a crash either all of it is stored, or
- * nothing. It is refused without any change when entries would leave a gap, or begin at or below
- * the compacted part, or when `compactThrough` is beyond the current snapshot.
+ * One atomic write, applied in the order of the fields. After a crash the store has all of it or
+ * nothing. The store rejects it, and changes nothing, if the entries would leave a gap, if they
+ * begin within the compacted part of the log, or if `compactThrough` is beyond the snapshot.
  */
 export interface WriteBatch {
   readonly metadata?: Metadata | undefined;
@@ -81,81 +82,102 @@ export interface CorruptionDetails {
   readonly index?: LogIndex;
 }
 
-export interface LogStore {
-  /** Short name for status and messages: `sqlite`, `level`, `file`, `memory`, or your own. */
+/**
+ * The core of a `LogStore`: an atomic write, a read of entries, and one current snapshot.
+ *
+ * To write a store, implement `BlockMedium` instead. `BackedLogStore` and `BlockBackend` make a
+ * whole `LogStore` of it.
+ */
+export interface BasicLogStore {
+  /** A short name for status and messages: `sqlite`, `level`, `file`, `memory`, or your own. */
   readonly kind: string;
 
   /**
-   * Opens or creates the store, verifies the checksum of every record, and recovers. Damage inside
-   * the log is reported with its index and never taken for the end of the log. Only a torn last
-   * write that was never acknowledged may be dropped. Rejects with `data-in-use` when another
-   * process has the store open. If the log does not hold the snapshot's index with the snapshot's
-   * term, the snapshot is newer, and the log is discarded (paper section 7).
+   * Opens or creates the store, verifies the checksum of every record, and recovers from a crash.
+   * Rejects with `data-in-use` while another process has the store open.
+   *
+   * It may drop only a torn last write that was never acknowledged. It must report any other damage
+   * with its index, and never mistake it for the end of the log. If the log has no entry with the
+   * snapshot's index and term, the snapshot is newer, and the log is discarded (Raft paper,
+   * section 7).
    */
   open(options: OpenOptions): Promise<RecoveredLog>;
 
   /**
-   * Atomic, and durable when it resolves. Calls take effect in the order in which they are made.
-   * After a failure every later write rejects until the store is opened again.
+   * Writes a batch atomically, and resolves once it is durable. Writes take effect in the order of
+   * the calls. After a failure every later write rejects, until the store is opened again.
    */
   write(batch: WriteBatch): Promise<void>;
 
-  /** Like `write({ entries })`; resolves to the last index. Without entries it does nothing. */
-  storeEntries(entries: readonly Entry[]): Promise<LogIndex>;
-  storeMetadata(metadata: Metadata): Promise<void>;
   /**
-   * Deletes a range, both ends included. It must be at the beginning of the log (compaction) or at
-   * its end (truncation).
-   */
-  deleteRange(from: LogIndex, through: LogIndex): Promise<void>;
-
-  getEntry(index: LogIndex): Promise<Entry | undefined>;
-  /**
-   * Returns the entries `from` to `through`, both included. The result ends when its data exceed
-   * `maxBytes`, but contains at least one entry. Rejects with `compacted` when `from` is no longer
-   * in the log, and with `invalid-argument` when the range goes beyond its end.
+   * Returns the entries `from` to `through`, both included. It stops early where their data would
+   * exceed `maxBytes`, but returns at least one entry. Rejects with `compacted` if `from` is no
+   * longer in the log, and with `invalid-argument` if the range goes beyond the end of the log.
    */
   slice(from: LogIndex, through: LogIndex, maxBytes: number): Promise<readonly Entry[]>;
-  /** Undefined without entries. */
-  lastEntry(): Promise<Entry | undefined>;
-  /**
-   * The index after the last resolved write: that of the last entry, otherwise that of the
-   * snapshot, otherwise 0.
-   */
-  lastIndex(): LogIndex;
-  firstIndex(): LogIndex;
-  /** Whether anything was ever written: entries, metadata or a snapshot. */
-  hasData(): boolean;
-  getMetadata(): Metadata;
 
   /**
-   * Makes a snapshot durable and current; it replaces the previous one, which stays current until
-   * this resolves, even after a crash. The log does not change, and writes may continue meanwhile.
-   * When `chunks` throws, nothing of the snapshot remains, and the call rejects with that error. A
-   * snapshot older than the current one is refused.
+   * Saves a snapshot durably, and makes it the current one. The previous snapshot stays current
+   * until then, even after a crash. The log does not change, and writes may continue meanwhile.
+   * If `chunks` throws, the store discards the new snapshot and rejects with that error. It also
+   * rejects a snapshot that is older than the current one.
    *
    * Copy or write each chunk before you request the next. A store that keeps the chunks works as
    * well, but the node then has to copy them.
    */
   saveSnapshot(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /** The current snapshot, or undefined. */
+
+  /** Opens the current snapshot for reading. Resolves to undefined if there is none. */
   openSnapshot(): Promise<SnapshotReader | undefined>;
 
   /**
-   * Why the open store no longer belongs to this process: another one has taken it over, or its
-   * files are gone. Undefined while it does. A node asks often, and ends when it has lost its
-   * store. Absent for a store that nothing can take away.
-   */
-  ownershipLost?(): Error | undefined;
-
-  /** Everything that can be read, for debugging. */
-  dump(): Promise<LogDump>;
-  /**
-   * Waits for the calls under way. May be repeated; later calls of other methods reject with
-   * `closed`.
+   * Waits for pending calls, and closes the store. It may be called repeatedly. Later calls of
+   * other methods reject with `closed`.
    */
   close(): Promise<void>;
-  /** Removes what the store created, and nothing else. Fails while the store is open. */
+}
+
+/**
+ * Everything that a node needs from its disk: a `BasicLogStore` with its extensions. All members
+ * are required, except for `ownershipLost`.
+ */
+export interface LogStore
+  extends BasicLogStore, LogStoreState, LogStoreShortcuts, LogStoreMaintenance, OwnershipCheck {}
+
+/** A part of `LogStore`: synchronous reads of its state after the last write that has resolved. */
+export interface LogStoreState {
+  /** Returns the index of the first entry, or `lastIndex() + 1` if the log is empty. */
+  firstIndex(): LogIndex;
+  /** Returns the index of the last entry; without entries that of the snapshot, or else 0. */
+  lastIndex(): LogIndex;
+  /** Returns the current term and the vote. */
+  getMetadata(): Metadata;
+  /** Returns whether anything was ever written: entries, metadata or a snapshot. */
+  hasData(): boolean;
+}
+
+/** A part of `LogStore`: short forms of `write` and `slice`. */
+export interface LogStoreShortcuts {
+  /** Does `write({ entries })`, and resolves to the last index. An empty list writes nothing. */
+  storeEntries(entries: readonly Entry[]): Promise<LogIndex>;
+  /** Does `write({ metadata })`. */
+  storeMetadata(metadata: Metadata): Promise<void>;
+  /**
+   * Deletes a range of entries, both ends included. The range must be at the beginning of the log
+   * (compaction) or at its end (truncation).
+   */
+  deleteRange(from: LogIndex, through: LogIndex): Promise<void>;
+  /** Resolves to the entry at an index, or to undefined if the log does not hold it. */
+  getEntry(index: LogIndex): Promise<Entry | undefined>;
+  /** Resolves to the last entry, or to undefined if the log is empty. */
+  lastEntry(): Promise<Entry | undefined>;
+}
+
+/** A part of `LogStore`: inspects or deletes a whole store. */
+export interface LogStoreMaintenance {
+  /** Reads everything that is readable, for debugging. */
+  dump(): Promise<LogDump>;
+  /** Deletes what the store has created, and nothing else. Rejects while the store is open. */
   destroy(): Promise<void>;
 }
 

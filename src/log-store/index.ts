@@ -2,13 +2,17 @@ export * from './contract.ts';
 export type { LogBackend, LogChange, StoredState } from './backend.ts';
 export { BlockBackend } from './block-backend.ts';
 export type {
+  BasicBlockMedium,
   Block,
   BlockChange,
   BlockMedium,
   KeyRange,
+  MediumPerformance,
+  MediumTailCheck,
   RecordName,
   StoredRecord,
 } from './block-medium.ts';
+export type { OwnershipCheck } from './ownership-check.ts';
 export { verifyBlock, verifyChunk, verifyRecord } from './block-verify.ts';
 export { makeDirectory, syncDirectory, unusablePlace } from './directory.ts';
 export { lockPlace, type PlaceLock } from './lock/place-lock.ts';

@@ -15,7 +15,10 @@ export interface StateMachineDefinition<I, R, Q, A, E, V = never>
   extends
     NamedMachine<TypedMachine<I, R, Q, A, V, E>>,
     LocalDefinition<NodeMachine<I, R, Q, A, E, V>> {
-  /** Returns a new state machine for `Holdfast.start`: one for each start of each node. */
+  /**
+   * Returns a new state machine for the option `stateMachine`, which replaces the registry. Each
+   * start of each node needs its own. The option `machines` needs neither `create` nor `use`.
+   */
   readonly create: () => StateMachine;
   /** Returns the typed calls of a node that was started with this state machine. */
   readonly use: (node: MachineHost) => TypedNode<I, R, Q, A, E>;
@@ -50,6 +53,7 @@ const NAMES = optionNames<
  * @throws HoldfastError `invalid-argument` for options that break a rule
  * @example
  * const counters = defineStateMachine({
+ *   name: 'counters',
  *   state: () => ({ counts: new StateMap<string, number>() }),
  *   apply(state, { name, by }: { name: string; by: number }) {
  *     const count = (state.counts.get(name) ?? 0) + by;
@@ -57,8 +61,8 @@ const NAMES = optionNames<
  *     return count;
  *   },
  * });
- * const node = await Holdfast.start({ id, listen, store, stateMachine: counters.create() });
- * const { result } = await counters.use(node).propose({ name: 'visits', by: 1 });
+ * const node = await Holdfast.start({ id, listen, store, machines: { counters } });
+ * const { result } = await node.machine(counters).propose({ name: 'visits', by: 1 });
  */
 export function defineStateMachine<
   S extends object,

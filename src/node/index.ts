@@ -1,6 +1,7 @@
 export * from './runtime/contract.ts';
 export type { CommandEvent } from './runtime/command-events.ts';
 export { defaultSettings } from './runtime/defaults.ts';
+export { pollForLeader } from './calls/poll-for-leader.ts';
 export { replayStore, type ReplayedLog } from './disk/replay.ts';
 export { SKIP_TOKEN } from './disk/skip-token.ts';
 export { isToBeEmptied } from './members/member-upkeep.ts';
@@ -15,6 +16,7 @@ export {
   type Seed,
 } from './founding/seed.ts';
 export { CallClock, type CallStages } from './runtime/call-clock.ts';
+export type { ClusterView, LeaderSide } from './runtime/leader-side.ts';
 export { MachinePace } from './runtime/machine-pace.ts';
 export * from './runtime/state-machine.ts';
 export { systemEnvironment } from './runtime/system-environment.ts';

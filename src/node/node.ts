@@ -20,6 +20,7 @@ import type { Engine } from './engine.ts';
 import { commandReceived } from './runtime/command-events.ts';
 import { encodeChange, encodeTarget } from './calls/forward-codec.ts';
 import type { ForwardKind } from './calls/forward-sender.ts';
+import { pollForLeader } from './calls/poll-for-leader.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { nodeMetrics } from './metrics.ts';
 import { CallClock } from './runtime/call-clock.ts';
@@ -231,22 +232,17 @@ class HoldfastNode implements RaftNode {
   }
 
   waitForLeader(options?: CallOptions): Promise<NodeId> {
-    const { environment } = this.#options;
-    const deadline = this.#deadline(options);
-    return new Promise((resolve, reject) => {
-      const check = (): boolean => {
+    const { environment, settings } = this.#options;
+    return pollForLeader({
+      id: this.id,
+      environment,
+      deadlineMs: this.#deadline(options),
+      intervalMs: settings.tickMs,
+      leader: () => {
         const { engine, refusal } = this.#lifecycle;
-        const leader = engine?.raft.leader;
-        if (refusal !== undefined) reject(refusal);
-        else if (leader !== undefined) resolve(leader);
-        else if (environment.now() < deadline) return false;
-        else reject(new HoldfastError('no-leader', `${this.id} knows no leader yet`));
-        return true;
-      };
-      const poll = (): void => {
-        if (!check()) environment.setTimer(this.#options.settings.tickMs, poll);
-      };
-      poll();
+        if (refusal !== undefined) throw refusal;
+        return engine?.raft.leader;
+      },
     });
   }
 

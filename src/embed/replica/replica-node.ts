@@ -6,10 +6,9 @@ import {
   type BackupOptions,
   type HoldfastClient,
 } from '../../client/index.ts';
-import { pause } from '../../client/time/waiting.ts';
 import { registrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
-import { KeptLog, systemEnvironment } from '../../node/index.ts';
+import { KeptLog, pollForLeader, systemEnvironment } from '../../node/index.ts';
 import type { Environment, LogLevel, NodeStatus } from '../../node/index.ts';
 import { readStoredMember, StoreLock } from '../../replica/index.ts';
 import { refuseAborted, startError } from '../../server/life/start-server.ts';
@@ -162,16 +161,17 @@ class ReplicaNode extends ClientNode {
   async waitForLeader(options?: WaitOptions): Promise<string> {
     const { requestTimeoutMs } = this.#discovery.node.settings;
     const environment = systemClientEnvironment;
-    const deadlineMs = environment.now() + (callOptions(options).timeoutMs ?? requestTimeoutMs);
-    for (;;) {
-      const { leader, role } = this.status();
-      if (role === 'stopped') throw new HoldfastError('stopped', `${this.id} is not running`);
-      if (leader !== undefined) return leader;
-      if (environment.now() >= deadlineMs) {
-        throw new HoldfastError('no-leader', `${this.id} knows no leader yet`);
-      }
-      await pause(LEADER_POLL_MS, environment, undefined);
-    }
+    return await pollForLeader({
+      id: this.id,
+      environment,
+      deadlineMs: environment.now() + (callOptions(options).timeoutMs ?? requestTimeoutMs),
+      intervalMs: LEADER_POLL_MS,
+      leader: () => {
+        const { leader, role } = this.status();
+        if (role === 'stopped') throw new HoldfastError('stopped', `${this.id} is not running`);
+        return leader;
+      },
+    });
   }
 
   async saveSnapshot(): Promise<number> {

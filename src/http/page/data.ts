@@ -8,6 +8,7 @@
  * for an unknown route, 409 when the key has changed since `modRevision`, 410 when history no
  * longer has `at`, 413 when the key or value is too long, 503 when there is no leader or no quorum.
  */
+import type { ReplicaSummary } from '../../base/index.ts';
 
 /**
  * A key, value or name: text, or the bytes in hexadecimal when they are not valid UTF-8. A query
@@ -61,11 +62,7 @@ export interface ReplicasView {
   readonly otherCluster: string;
 }
 
-export interface ReplicaView extends Pick<NodeView, 'id' | 'address' | 'pageUrl'> {
-  readonly role: 'voter' | 'standby' | 'spare';
-  readonly zone: string;
-  readonly state: 'up' | 'filling' | 'unreachable' | 'leaving';
-}
+export interface ReplicaView extends ReplicaSummary, Pick<NodeView, 'pageUrl'> {}
 
 export interface UserView {
   readonly name: string;

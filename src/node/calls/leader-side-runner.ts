@@ -5,7 +5,7 @@ import type { Entry, Raft, Role, Term } from '../../raft/index.ts';
 import type { LeaderService } from './leader-queue.ts';
 import type { Proposals } from './proposals.ts';
 import type { Reads } from './reads.ts';
-import type { ClusterView, LeaderSide } from '../runtime/state-machine.ts';
+import type { ClusterView, LeaderSide } from '../runtime/leader-side.ts';
 import { answerAll, answerWaiter, failure } from '../runtime/waiter.ts';
 import type { Waiter } from '../runtime/waiter.ts';
 

@@ -1,152 +1,90 @@
 /** The contract between a node and the state machine that it replicates. */
-import type { HoldfastError, StateEntry } from '../../base/index.ts';
+import type { StateEntry } from '../../base/index.ts';
+import type { LeaderSide } from './leader-side.ts';
 
-export interface ApplyContext {
-  /** Log index of the command; grows, with gaps. */
-  readonly index: number;
-  readonly term: number;
-  /** Cluster time in ms: the only clock a state machine may use. Never goes back. */
-  readonly time: number;
+/**
+ * The four methods that every replicated state machine has. They take and return bytes. Most
+ * programs use `defineStateMachine` and the option `machines` instead, and implement none of them.
+ *
+ * `apply` must be deterministic, because every replica applies the same commands in the same order
+ * and must reach the same state. It may use only the state, the command and the context: no clock,
+ * no randomness, no I/O, and no iteration order that depends on memory.
+ *
+ * To reject a command, return a result that says so, or throw before you change anything. After an
+ * exception the caller gets `invalid-command`, the entry counts as applied on every replica, and
+ * the node continues.
+ *
+ * Two kinds of exceptions stop the node instead, and it applies the entry again after a restart:
+ * - The process ran out of memory or stack, or a system call failed. Other replicas may succeed.
+ * - The machine found its own state broken, and threw a `HoldfastError` with the code `internal`.
+ */
+export interface BasicStateMachine {
   /**
-   * The version of the state machine in force: see `StateMachine.version`. It is the same on every
-   * replica that applies this command.
+   * Applies one committed command, synchronously, and returns its result. If it returns anything
+   * but bytes, the caller gets `invalid-command`, although the state may have changed.
+   *
+   * Return new bytes each time, because the node passes them on without a copy. Do not modify
+   * `command`, because the log holds the same bytes.
    */
-  readonly version?: number;
-  /** Only for machines that have `StateMachine.skippedEntries`. */
-  readonly parts?: EntryParts;
-}
-
-/** Lets an operator skip one part of an entry, such as one command of a batch. */
-export interface EntryParts {
+  apply(command: Uint8Array, context: ApplyContext): Uint8Array;
+  /** Serves a read from the current state. An exception is passed to the caller. */
+  query(request: Uint8Array): Uint8Array;
   /**
-   * To be called whenever work on a part begins or resumes. 0 is the entry's own command; other
-   * names are numbers, or up to 32 digits and lowercase letters. Returns a token if the part is to
-   * be skipped: the machine then leaves it out, and adds the token to `skippedEntries`.
+   * Takes a point-in-time snapshot. The node reads the chunks later, while it applies more
+   * commands, and they must still show the state at the time of this call. The same state must give
+   * the same bytes on every replica.
+   *
+   * The node splits chunks above 1 MiB. The machine may overwrite a chunk once the next one is
+   * requested. An empty chunk is not stored: yield one during long work to let the node run.
    */
-  begin(part: number | string): string | undefined;
-}
-
-/** A committed command, and where it stands. */
-export interface AppliedCommand {
-  readonly command: Uint8Array;
-  readonly context: ApplyContext;
-}
-
-/** What a state machine is told when it writes or reads a snapshot. */
-export interface SnapshotContext {
-  /**
-   * The version of the state machine in force at this snapshot. Nodes that know no later version
-   * must be able to read it.
-   */
-  readonly version: number;
-}
-
-/** State machines that one state machine contains, by name, each with its version. */
-export interface InnerMachines {
-  /** The newest versions that this code has. */
-  readonly known: ReadonlyMap<string, number>;
-  /** The versions that the state has in force. */
-  readonly inForce: ReadonlyMap<string, number>;
-  /** Machines that the state has had, and never has again. */
-  readonly dropped: ReadonlySet<string>;
-}
-
-/** What a leader knows of its cluster beyond the applied state. */
-export interface ClusterView {
-  /** Every connected node was started with the same `proposedConfiguration`. */
-  readonly isAgreed: boolean;
-  /** The level that holds for commands proposed now. */
-  readonly level: number;
-  /** Memory that the state takes, divided by its limit; 0 or absent without a limit. */
-  readonly stateShare?: number;
-  /** The memory that the smallest member has for the state; see `StateMachine.memory`. */
-  readonly memoryLimit?: { readonly heapBytes: number; readonly totalBytes: number } | undefined;
-  /**
-   * The machines of `StateMachine.machines` that may come in force now, each in the highest version
-   * that every member has. Empty while something speaks against it.
-   */
-  readonly machines?: ReadonlyMap<string, number>;
+  snapshot(context?: SnapshotContext): AsyncIterable<Uint8Array>;
+  /** Replaces the whole state by a snapshot. If it rejects, the node stops. */
+  restore(chunks: AsyncIterable<Uint8Array>, context?: SnapshotContext): Promise<void>;
 }
 
 /**
- * State that a leader keeps beside the replicated state. It is volatile, empty on every other node,
- * and begins anew with each leadership. The registry keeps its session leases here.
+ * A `BasicStateMachine` with its extensions. Every member of an extension is optional, so a node
+ * also accepts a machine that has only the four basic methods.
  */
-export interface LeaderSide {
-  /**
-   * Returns the command or the commands that must precede all others of this leadership, if there
-   * are any. It is called when the leadership begins. Committed entries may still be unapplied
-   * then, so `due` has to check again. Absent: no such command.
-   */
-  opening?(cluster: ClusterView): Uint8Array | readonly Uint8Array[] | undefined;
-  /** This node leads and has applied everything that was committed before. */
-  elected(time: number): void;
-  /** This node no longer leads: forget everything. */
-  deposed(): void;
-  /** Called only after a majority has confirmed the leadership since the request arrived. */
-  query(request: Uint8Array, time: number): Uint8Array;
-  /**
-   * Whether a client's command may enter the log when `left` bytes of `limit` are left for the
-   * state. Returns by how many bytes it may let the state grow, or undefined to refuse it with
-   * `state-full`. Commands that free memory must return 0. Absent: nothing is refused.
-   */
-  growthWithin?(command: Uint8Array, left: number, limit: number): number | undefined;
-  /** Returns an error if a client's command must not enter the log. Absent: all may. */
-  reject?(command: Uint8Array): HoldfastError | undefined;
-  /** Returns a command to propose now because something is due at `time`, or undefined. */
-  due(time: number, cluster: ClusterView): Uint8Array | undefined;
-  /**
-   * The time at which `due` has to be called at the latest, within a tick; Infinity for none.
-   * Absent: it is called several times a second.
-   */
-  readonly nextDueAt?: number;
-}
+export interface StateMachine
+  extends
+    BasicStateMachine,
+    MachineVersioning,
+    MachinePerformance,
+    MachineMemory,
+    MachineRepair,
+    MachineServerHooks {}
 
-/**
- * A deterministic state machine. Every replica applies the same commands in the same order, so
- * `apply` may use nothing but the state, the command and the context: no clock, no randomness, no
- * I/O, no iteration order that depends on memory.
- *
- * Refuse a command with a result of your own. An exception refuses it, too: the caller gets
- * `invalid-command`, the entry counts as applied on every replica, and the node continues. So throw
- * before you change anything.
- *
- * Two kinds of exceptions stop the node, which applies the entry again after a restart. The first
- * says that the process lacks memory, stack or a system call: other replicas may not lack it. The
- * second is a `HoldfastError` `internal`, for machines that have found a fault in their own
- * replica.
- */
-export interface StateMachine {
+/** An optional part of `StateMachine`: keeps replicas equal when their code or settings differ. */
+export interface MachineVersioning {
   /**
-   * The newest version of its rules that this code knows, a whole number from 1 on. Raise it with
-   * every change of what `apply` does, and keep the old rules for `context.version`s below. The
-   * cluster goes over to a version, at one place of its log, once all members know it. Absent: 1.
+   * The newest version of `apply` that this code implements: a whole number, 1 by default. Raise it
+   * with every change of what `apply` does, and keep the old behaviour for a lower
+   * `context.version`. Once all members have a version, the cluster activates it at one log index.
    */
   readonly version?: number | undefined;
   /**
-   * For machines that contain others, which have versions of their own and are put in force by
-   * commands. The leader learns from `ClusterView` which ones all members have. Absent: none.
+   * Settings that `apply` depends on, one `name=value` a line. They must be the same on every
+   * replica, so nodes with different texts reject each other and report the lines that differ.
    */
-  readonly machines?: InnerMachines | undefined;
+  readonly configuration?: string | undefined;
+}
+
+/** An optional part of `StateMachine`: variants of `apply` and `query` for heavy work. */
+export interface MachinePerformance {
   /**
-   * Applies one command and returns its result, at once. A command that gets no bytes as its result
-   * is answered with `invalid-command`, though the state may have changed. Return new bytes each
-   * time: they are not copied before the caller gets them. Do not change those of the command: they
-   * are in the log.
-   */
-  apply(command: Uint8Array, context: ApplyContext): Uint8Array;
-  /**
-   * Like `apply`, but for commands whose result nobody waits for, as on most followers. For
-   * machines that need time to make a result. Absent: `apply` is used.
+   * Replaces `apply` when no caller waits for the result, as on most followers. It must change the
+   * state in the same way, but saves the work of encoding a result.
    */
   applyUnanswered?(command: Uint8Array, context: ApplyContext): void;
   /**
-   * Like `apply`, for machines with commands that take long: a node does nothing else while `apply`
-   * runs. Returns the result, or an iterator that does the rest of the work. Each call of `next`
-   * does a small part, and the last one returns the result. The node does other things in between,
-   * but it does not query the machine, take a snapshot or apply another command until the iterator
-   * is done. It gives the iterator up when it stops, or when `restore` replaces the state. Unless
-   * the result `isNeeded`, it may be empty. Absent: `apply` and `applyUnanswered` are used.
+   * Replaces `apply` and `applyUnanswered`, so that a slow command does not block the node. Returns
+   * the result, or an iterator: each call of `next` does a small part of the work, and the last one
+   * returns the result. The result may be empty if `isNeeded` is false.
+   *
+   * The node does other work between the steps, but it does not query the machine, take a snapshot
+   * or apply another command until the iterator is done. It abandons the iterator when it stops, or
+   * when `restore` replaces the state.
    */
   applyInSteps?(
     command: Uint8Array,
@@ -154,113 +92,161 @@ export interface StateMachine {
     isNeeded: boolean,
   ): Uint8Array | Iterator<unknown, Uint8Array, undefined>;
   /**
-   * Applies several commands that follow each other, for machines to which that costs less, such as
-   * those that keep their state in a database. Returns a result for each, or an error that refuses
-   * it. The state and the results must be those of `apply` for one command after another, since
-   * each node divides its log differently. If it throws, nothing may have changed: the node then
-   * calls `apply` for each command. Absent: `apply` is used.
+   * Applies consecutive commands together, for example in one database transaction. Returns for
+   * each command its result, or an error that rejects it.
+   *
+   * The state and the results must equal those of calling `apply` for each command, because each
+   * node forms different batches. If it throws, it must have changed nothing: the node then calls
+   * `apply` for each command.
    */
   applyBatch?(commands: readonly AppliedCommand[]): readonly (Uint8Array | Error)[];
   /**
-   * Returns the commands that one command joins, for machines whose clients send several as one, so
-   * that metrics and diagnostics know each of them; undefined for any other command. Absent: no
-   * command joins others.
-   */
-  joinedIn?(command: Uint8Array): readonly Uint8Array[] | undefined;
-  /**
-   * Returns a command as its client sent it, for servers that write something in front of it, so
-   * that diagnostics show the same bytes everywhere. Absent: it is as it was sent.
-   */
-  sentAs?(command: Uint8Array): Uint8Array;
-  /**
-   * Called with commands that are applied next, for machines that can prepare for several at once,
-   * as by reading what they change into the processor's cache. It must not change the state, and
-   * may be left out.
+   * Receives up to 64 commands before they are applied, so that the machine can prefetch their data
+   * into the processor's cache. It must not change the state. The node may skip this call.
    */
   readAhead?(commands: readonly Uint8Array[]): void;
   /**
-   * The tokens of all that was skipped by the option `skipEntries`, for machines that keep them in
-   * their state. Such a machine skips by itself, with `context.parts`, and has no `applyBatch`.
-   * Absent: the node skips whole entries, and only its log records that.
-   */
-  readonly skippedEntries?: readonly string[];
-  /**
-   * True while the state may be wrong, and a replay of the log by other code may correct it. The
-   * node then puts off its snapshots for ten intervals, to keep that log. As the leader it hands
-   * over to a voter whose state is not suspect. Absent: false.
-   */
-  readonly isSuspect?: boolean;
-  /**
-   * Grows with each change of permissions. The node saves a snapshot soon after one, so that it can
-   * authorize clients after a restart without a leader. Absent: 0.
-   */
-  readonly permissionsRevision?: number;
-  /** Answers a read from the present state. The caller gets what it throws. */
-  query(request: Uint8Array): Uint8Array;
-  /**
-   * Called in place of `query` where it is present, for answers that take long: the node does
-   * nothing else while `query` runs. It must take what it needs from the state before its first
-   * `await`, since commands change the state afterwards.
+   * Replaces `query`, so that a slow read does not block the node. It must take all that it needs
+   * from the state before its first `await`, because commands change the state after that.
    */
   queryAsync?(request: Uint8Array): Promise<Uint8Array>;
+}
+
+/** An optional part of `StateMachine`: reports the size of the state, and frees memory. */
+export interface MachineMemory {
   /**
-   * Takes a snapshot of the present state. Its chunks are read later, while `apply` continues, and
-   * must still show the state at this moment. The same state gives the same bytes on every replica.
-   * Chunks have at most 1 MiB; larger ones are divided. The state machine may overwrite a chunk
-   * once the next one is requested. An empty chunk is not stored: it is a pause in long work, in
-   * which the node does other things.
-   */
-  snapshot(context?: SnapshotContext): AsyncIterable<Uint8Array>;
-  /**
-   * Returns the entries of the present state, so that a comparison can name those in which replicas
-   * differ. They are read later, while `apply` continues, and must still show the state at this
-   * moment. Absent: a comparison only says which replicas differ.
-   */
-  entriesToCompare?(): Iterable<StateEntry>;
-  /**
-   * The approximate size of a snapshot taken now. It must follow from the state alone, and is read
-   * after each entry. Snapshots of a large state are taken more rarely, since writing them costs
-   * more. Absent: 0.
+   * The approximate size of a snapshot taken now; 0 by default. The node takes snapshots of a large
+   * state less often, because they cost more. It reads this after each entry, and the value must
+   * depend only on the state.
    */
   readonly snapshotBytes?: number | undefined;
   /**
-   * The approximate memory that the state takes: in the heap of JavaScript, and the values, which
-   * may lie outside of it. Absent: nothing limits the state.
+   * The approximate memory that the state uses: in the JavaScript heap, and for values, which may
+   * be stored outside of the heap. Without it the node does not limit the size of the state.
    */
   readonly memory?: { readonly heapBytes: number; readonly valueBytes: number } | undefined;
   /**
-   * Called several times a second, on every replica, while little of the memory for the state is
-   * left. It may remove a part of what no result depends on any more, and must return soon.
+   * Every replica calls this several times a second while the state is near its memory limit. It
+   * may remove data that no result depends on any more, and must return quickly.
    */
   freeMemory?(): void;
-  /** Replaces the whole state. If it rejects, the state is undefined and the node stops. */
-  restore(chunks: AsyncIterable<Uint8Array>, context?: SnapshotContext): Promise<void>;
+}
+
+/** An optional part of `StateMachine`: helps operators to find and repair a wrong state. */
+export interface MachineRepair {
   /**
-   * Settings that must be the same on every replica because `apply` depends on them, one
-   * `name=value` a line. Nodes with different texts refuse each other and name the lines that
-   * differ. Absent: there are none.
+   * Returns the entries of the current state, so that `verify` can name the entries in which
+   * replicas differ, and not only the replicas. The node reads them later, while it applies more
+   * commands, and they must still show the state at the time of this call.
    */
-  readonly configuration?: string | undefined;
+  entriesToCompare?(): Iterable<StateEntry>;
   /**
-   * For machines whose settings are decided by commands in the log: the settings this node was
-   * started with, in lines like those of `configuration`. Founding nodes need the same. Later a
-   * node follows the log, and `configuration` is compared only with nodes that do not have this
-   * text. Absent: `configuration` is always compared.
+   * True while the state may be wrong, and corrected code could repair it by replaying the log. To
+   * keep that log, the node postpones its next snapshot for ten snapshot intervals. If it leads, it
+   * transfers leadership to a voter whose state is not suspect.
+   */
+  readonly isSuspect?: boolean;
+  /**
+   * The tokens of everything that the option `skipEntries` has skipped, kept as part of the state.
+   * A machine with this property skips parts of entries by itself, using `context.parts`, and must
+   * not have `applyBatch`. Without it the node skips whole entries, and only writes a log line.
+   */
+  readonly skippedEntries?: readonly string[];
+}
+
+/**
+ * An optional part of `StateMachine`: what the built-in registry needs in order to serve network
+ * clients, run sessions and host other machines. Other machines rarely need any of it.
+ */
+export interface MachineServerHooks {
+  /** State and tasks that exist only on the leader, such as session leases. */
+  readonly leaderSide?: LeaderSide | undefined;
+  /**
+   * The machines that this one hosts. Each has its own version, which a command activates.
+   * `ClusterView.machines` shows the leader which versions all members have.
+   */
+  readonly machines?: InnerMachines | undefined;
+  /**
+   * Returns the commands inside a batch that a client sent as one command, or undefined if the
+   * command is no batch. Metrics and diagnostics use it to report each command separately.
+   */
+  joinedIn?(command: Uint8Array): readonly Uint8Array[] | undefined;
+  /**
+   * Returns a command as its client sent it, without the prefix that a server added. Diagnostics
+   * use it to show the same bytes on the client and on every node.
+   */
+  sentAs?(command: Uint8Array): Uint8Array;
+  /**
+   * A number that grows with each change of permissions; 0 by default. A member of a cluster of
+   * several nodes saves a snapshot soon after a change, and before it stops. So after a restart it
+   * can authorize clients even without a leader.
+   */
+  readonly permissionsRevision?: number;
+  /**
+   * The settings that this node was started with, in the format of `configuration`, for a machine
+   * that changes its settings by commands in the log. Nodes that bootstrap a cluster together need
+   * the same text. After that the log decides the settings, and the node compares `configuration`
+   * only with peers that lack this text.
    */
   readonly proposedConfiguration?: string | undefined;
   /**
-   * From the next command on, the rules and formats of this level of the cluster hold (see
-   * `LEVELS`). Called at the same place of the log on every replica; and again after a start or a
-   * restore, when the machine may be at that level already. Absent: nothing in the machine depends
-   * on the level.
+   * Announces the cluster version ("level") whose rules and formats apply from the next command on.
+   * Every replica calls it at the same log index. A node also calls it after a start or a restore,
+   * when the machine may be at that level already.
    */
   levelRaised?(level: number, context: ApplyContext): void;
   /**
-   * Makes the first state of a new cluster from the snapshot that every founding node was given.
-   * The cluster begins at this log index, which no earlier cluster from the same snapshot has
-   * reached. Must return the same bytes on all of them. Absent: the snapshot is used unchanged.
+   * Converts the snapshot from which a new cluster is bootstrapped into the cluster's first state.
+   * The log begins at `index`, which no earlier cluster from the same snapshot has reached. It must
+   * return the same bytes on every node. By default the snapshot is used unchanged.
    */
   beginAt?(index: number, snapshot: AsyncIterable<Uint8Array>): Promise<AsyncIterable<Uint8Array>>;
-  /** Only for machines that keep state on the leader. */
-  readonly leaderSide?: LeaderSide | undefined;
+}
+
+/** Where a command stands in the log. It is the same on every replica. */
+export interface ApplyContext {
+  /** The log index of the command. Later commands have higher ones, with gaps. */
+  readonly index: number;
+  readonly term: number;
+  /** Cluster time in ms, which never goes back. It is the only clock that a machine may use. */
+  readonly time: number;
+  /** The active version of the state machine: see `StateMachine.version`. */
+  readonly version?: number;
+  /** Present only for machines that have `StateMachine.skippedEntries`. */
+  readonly parts?: EntryParts;
+}
+
+/** Lets an operator skip one part of an entry, such as one command of a batch. */
+export interface EntryParts {
+  /**
+   * Call it whenever work on a part begins or resumes. Part 0 is the entry's own command. Other
+   * parts are named by a number, or by up to 32 digits and lowercase letters. If it returns a
+   * token, the machine must skip the part and add the token to `skippedEntries`.
+   */
+  begin(part: number | string): string | undefined;
+}
+
+/** A committed command with its context. */
+export interface AppliedCommand {
+  readonly command: Uint8Array;
+  readonly context: ApplyContext;
+}
+
+/** What the node passes to `snapshot` and `restore`. */
+export interface SnapshotContext {
+  /**
+   * The version of the state machine that was active at this snapshot. Nodes whose code has no
+   * later version must be able to read the snapshot.
+   */
+  readonly version: number;
+}
+
+/** The machines that a state machine hosts, by name. */
+export interface InnerMachines {
+  /** The newest version of each machine that this code has. */
+  readonly known: ReadonlyMap<string, number>;
+  /** The version of each machine that is active in the replicated state. */
+  readonly inForce: ReadonlyMap<string, number>;
+  /** The machines that were dropped. Their names can never be used again. */
+  readonly dropped: ReadonlySet<string>;
 }

@@ -47,6 +47,8 @@ export class RegistryLeaderSide {
   /** A function, because a restore replaces the state. */
   readonly #state: () => RegistryState;
   readonly #configured: Partial<RegistryLimits>;
+  /** The configured limits with the defaults of each level. `due` needs them at every tick. */
+  readonly #wantedByLevel: RegistryLimits[] = [];
   #leading = false;
   #isTurnOfMachines = false;
   /**
@@ -81,7 +83,8 @@ export class RegistryLeaderSide {
   #limits(cluster: ClusterView): Uint8Array | undefined {
     const { configuredLimits, level } = this.#state();
     // After the restore of a backup, the state may have a higher level than the cluster.
-    const wanted = limitsAt(Math.max(cluster.level, level), this.#configured);
+    const highest = Math.max(cluster.level, level);
+    const wanted = (this.#wantedByLevel[highest] ??= limitsAt(highest, this.#configured));
     if (sameLimits(wanted, configuredLimits) || !cluster.isAgreed) return undefined;
     return encodeCommand(BARE_HEADER, { type: 'setLimits', limits: wanted });
   }
@@ -176,7 +179,10 @@ export class RegistryLeaderSide {
       : (this.leases.due(time) ?? this.machines.due(time));
   }
 
-  /** See `LeaderSide.reject` of the node. */
+  /**
+   * See `LeaderSide.reject` of the node. The server that receives a command calls this too, because
+   * a follower's machine may have diverged while the leader's has not.
+   */
   reject(command: Uint8Array): HoldfastError | undefined {
     return checkServed(this.#state(), command);
   }

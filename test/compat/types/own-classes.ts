@@ -213,3 +213,13 @@ is<hf.LogStore[]>([
   new LevelLogStore({ path: '' } satisfies LevelLogStoreOptions),
   new SqliteLogStore({ path: '', synchronous: 'full' } satisfies SqliteLogStoreOptions),
 ]);
+
+// The basic interfaces and their extensions make up the whole types.
+is<hf.StateMachine>(some<hf.BasicStateMachine>());
+is<hf.MachineVersioning & hf.MachinePerformance & hf.MachineMemory>(some<hf.StateMachine>());
+is<hf.MachineRepair & hf.MachineServerHooks>(some<hf.StateMachine>());
+is<hf.BlockMedium>(some<hf.BasicBlockMedium>());
+is<hf.OwnershipCheck & hf.MediumTailCheck & hf.MediumPerformance>(some<hf.BlockMedium>());
+is<hf.LogStore>(
+  some<hf.BasicLogStore & hf.LogStoreState & hf.LogStoreShortcuts & hf.LogStoreMaintenance>(),
+);
