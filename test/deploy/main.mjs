@@ -1,6 +1,7 @@
 /**
  * `npm run test:deploy`: checks the files in `deploy` as far as a machine without a container engine
- * can. It takes Linux, root, Debian's packages and the npm registry.
+ * can, and the workflow for GitHub. It takes Linux, root, Debian's packages, the npm registry and
+ * micromamba.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -10,6 +11,7 @@ import { checkCompose } from './compose.mjs';
 import { buildImage, run } from './image.mjs';
 import { checkKubernetes } from './kubernetes.mjs';
 import { checkUnits } from './units.mjs';
+import { checkWorkflow } from './workflow.mjs';
 
 const [, program, directory] = process.argv;
 
@@ -52,6 +54,7 @@ if (directory !== undefined) {
     checkUnits(folder);
     checkKubernetes(folder);
     checkCompose(folder);
+    checkWorkflow(folder);
     run('unshare', ['--mount', process.execPath, program, folder]);
   } finally {
     rmSync(folder, { recursive: true, force: true });
