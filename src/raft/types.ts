@@ -63,7 +63,7 @@ export interface Membership {
   readonly promotable: readonly NodeId[];
   /** Every node in the lists above, and no others. */
   readonly members: Readonly<Record<NodeId, Member>>;
-  /** The level of the cluster, see `LEVELS`. It never falls. Absent: the first level. */
+  /** The cluster's level (its version: see docs/upgrades.md). It never falls. Absent: level 1. */
   readonly level?: number;
   /** The version of the state machine in force. It never falls. Absent: 1. */
   readonly machineVersion?: number;
