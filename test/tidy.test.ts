@@ -199,6 +199,22 @@ test('rooms import only the rooms that ARCHITECTURE.md allows', () => {
   assert.deepEqual(faults, []);
 });
 
+test('the tables of ARCHITECTURE.md list each module with the imports that it is allowed', () => {
+  const modules = Object.keys(ARROWS);
+  // The last column names modules by the end of their paths.
+  const named = (name: string): string[] =>
+    name === 'index' ? ['src'] : modules.filter((path) => path.endsWith(`/${name}`));
+  const listed: Record<string, string[]> = {};
+  const rows = readFileSync('ARCHITECTURE.md', 'utf8').matchAll(/^\| (`.*`) \| .* \| (.*) \|$/gm);
+  for (const [, paths = '', imports = ''] of rows) {
+    for (const path of paths.replaceAll('`', '').split(', ')) {
+      if (path !== 'src/index.ts') listed[path] = imports.split(', ').flatMap(named).toSorted();
+    }
+  }
+  const allowed = Object.entries(ARROWS).map(([path, imports]) => [path, imports.toSorted()]);
+  assert.deepEqual(listed, Object.fromEntries(allowed));
+});
+
 test("a room's tsconfig references only rooms that it may import", () => {
   for (const [room, allowed] of Object.entries(ARROWS)) {
     const config: unknown = JSON.parse(readFileSync(join(room, 'tsconfig.json'), 'utf8'));
