@@ -139,7 +139,8 @@ test('the rules that took the place of retired ones are listed, and retired ones
 
 test('files, folders and links that the pages for contributors name exist', () => {
   const decisions = 'docs/internals/decisions';
-  const pages = ['ARCHITECTURE.md', ...readdirSync(decisions).map((name) => join(decisions, name))];
+  const decisionPages = readdirSync(decisions).map((name) => join(decisions, name));
+  const pages = ['ARCHITECTURE.md', 'CONTRIBUTING.md', ...decisionPages];
   const paths = sourceFiles().map(({ path }) => `/${path}`);
   const faults: string[] = [];
   for (const page of pages) {

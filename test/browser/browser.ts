@@ -1,36 +1,7 @@
-/**
- * A headless Chromium: the one that `HOLDFAST_BROWSER` names, or the one in PATH. On Debian it is
- * installed where it is missing.
- */
-import { execFileSync, type ExecFileSyncOptions } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+/** The browser that the tests of one file share. */
 import { after } from 'node:test';
-import { chromium, type Browser, type Page } from 'playwright-core';
-
-const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
-
-async function startBrowser(): Promise<Browser> {
-  const executablePath = process.env['HOLDFAST_BROWSER'] ?? inPath() ?? installed();
-  // Chromium's sandbox refuses to run as root.
-  const args = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
-  return await chromium.launch({ executablePath, args });
-}
-
-function inPath(): string | undefined {
-  const folders = (process.env['PATH'] ?? '').split(delimiter);
-  return NAMES.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync);
-}
-
-function installed(): string {
-  console.log('Chromium is missing, and is installed with apt-get.');
-  const options: ExecFileSyncOptions = { stdio: ['ignore', 'ignore', 'inherit'] };
-  execFileSync('apt-get', ['update'], options);
-  execFileSync('apt-get', ['install', '-y', '--no-install-recommends', 'chromium'], options);
-  const path = inPath();
-  if (path === undefined) throw new Error('no chromium in PATH, even after its installation');
-  return path;
-}
+import type { Browser, Page } from 'playwright-core';
+import { startBrowser } from './chromium.ts';
 
 export const browser: Browser = await startBrowser();
 after(async () => await browser.close());

@@ -9,7 +9,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { promisify } from 'node:util';
@@ -83,7 +83,8 @@ test('every command line is one that its program takes', async () => {
 });
 
 test('every link leads to a page, and to a heading that is there', () => {
-  assert.deepEqual(manualPages().flatMap(linkFaults), []);
+  const topPages = readdirSync('.').filter((name) => name.endsWith('.md'));
+  assert.deepEqual([...new Set([...topPages, ...manualPages()])].flatMap(linkFaults), []);
 });
 
 test('every piece of JSON parses', () => {

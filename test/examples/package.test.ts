@@ -39,7 +39,7 @@ test('the package contains all its entry points, with their types', () => {
   for (const target of [...targets, ...Object.values(manifest.bin)]) {
     assert.ok(packed.has(target.replace(/^\.\//, '')), target);
   }
-  for (const file of ['README.md', 'LICENSE', 'SPEC.md', 'CHANGELOG.md']) {
+  for (const file of ['README.md', 'LICENSE', 'SECURITY.md', 'SPEC.md', 'CHANGELOG.md']) {
     assert.ok(packed.has(file), file);
   }
 });
