@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { lockDirectory } from '../../src/log-store/index.ts';
+import { lockPlace } from '../../src/log-store/lock/place-lock.ts';
 
 const LOCK = new URL('../../src/log-store/lock/directory-lock.js', import.meta.url);
 const ADDRESS_BYTES = 108;
@@ -102,4 +103,18 @@ test('[LOG-515] a process without `flock` warns once of what that means', option
   const warnings = stderr.split('\n').filter((line) => line.includes('HOLDFAST_NO_KERNEL_LOCK'));
   assert.equal(warnings.length, 1, stderr);
   assert.match(warnings[0]!, /`flock` is not in the PATH.* frozen .* take its store over/);
+});
+
+test('the lock of a deleted file does not exclude a new one', options, async () => {
+  const deleted = join(home, 'deleted');
+  writeFileSync(deleted, '');
+  const { ino } = statSync(deleted);
+  const lock = await lockPlace(deleted, `${deleted}-owner`);
+  rmSync(deleted);
+  // ext4 and XFS give a free inode to one of the next files in the directory.
+  const paths = Array.from({ length: 50 }, (_, i) => join(home, `new-${i}`));
+  for (const path of paths) writeFileSync(path, '');
+  const path = paths.find((one) => statSync(one).ino === ino) ?? paths[0]!;
+  await (await lockPlace(path, `${path}-owner`)).release();
+  await lock.release();
 });

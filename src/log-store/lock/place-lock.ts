@@ -38,7 +38,7 @@ export interface PlaceLock {
  */
 export async function lockPlace(place: string, ownerFile: string): Promise<PlaceLock> {
   const placeId = identify(place);
-  const name = await orInUse(place, claimName(placeId));
+  const name = await orInUse(place, claimName(place, placeId));
   let lock: KernelLock | undefined;
   try {
     lock = await orInUse(place, lockFile(`${ownerFile}.held`));

@@ -1,10 +1,13 @@
 /** A name that the system gives to one process at a time, and takes back when the process ends. */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
+import { closeSync, openSync } from 'node:fs';
 import { createServer } from 'node:net';
 
 /** The size of `sun_path` in the address of a Unix socket on Linux. */
 const ADDRESS_BYTES = 108;
+/** open(2) of Linux. Closing such a descriptor keeps the POSIX locks of the process on the file. */
+const O_PATH = 0o10000000;
 
 export interface SystemName {
   /** May be repeated. */
@@ -12,16 +15,32 @@ export interface SystemName {
 }
 
 /**
- * Claims the name of a place. Systems other than Linux and Windows need none, since every process
- * can take the kernel's lock there.
+ * Claims the name for `path`, whose device and inode are `placeId`. Systems other than Linux and
+ * Windows need none, since every process can take the kernel's lock there.
  *
  * @throws the system's error, with the code `EADDRINUSE` when the name is taken
  */
-export async function claimName(placeId: string): Promise<SystemName> {
+export async function claimName(path: string, placeId: string): Promise<SystemName> {
   const name = `holdfast-${placeId}`;
-  if (process.platform === 'linux') return claimAbstractName(`\0${name}`);
+  if (process.platform === 'linux') return claimWithInode(path, `\0${name}`);
   if (process.platform === 'win32') return claimSocket(`\\\\.\\pipe\\${name}`);
   return { release: async () => undefined };
+}
+
+/**
+ * Keeps the inode in use for as long as the name is claimed. Otherwise Linux could give the inode
+ * of a deleted store to a new one, which would find its name taken.
+ */
+async function claimWithInode(path: string, name: string): Promise<SystemName> {
+  const inode = openSync(path, O_PATH);
+  try {
+    const claim = await claimAbstractName(name);
+    let released: Promise<void> | undefined;
+    return { release: () => (released ??= claim.release().then(() => closeSync(inode))) };
+  } catch (error) {
+    closeSync(inode);
+    throw error;
+  }
 }
 
 /**
