@@ -146,6 +146,9 @@ cases.set(
     const directory = mkdtempSync(join(tmpdir(), 'holdfast-'));
     const file = join(directory, 'backup');
     await first!.registry.put('kept', 'yes');
+    // The backup below has only what this node has applied, and it may be a follower.
+    const { commitIndex } = service.leader!.status();
+    await until('the put on this node', () => first!.status().appliedIndex >= commitIndex);
     await service.stop(others, { handOver: 0 });
     const starting = service.start();
     assert.ok(await isPending(starting, 9_000));
