@@ -15,7 +15,7 @@ import { loadMachines, startMachines } from '../machines-file.ts';
 import { NodeLog } from '../node-log.ts';
 import { listenForStop, type StopRequest } from '../stop-request.ts';
 import { createStore, refuseWithoutData } from '../store-choice.ts';
-import { tuneCollector, tuneCompiler } from '../v8-options.ts';
+import { tuneCollector } from '../v8-options.ts';
 
 const SERVE_HELP = `
 Each flag can be a variable instead, or a line of the --config file: --log-level warn is
@@ -128,7 +128,6 @@ async function startNode(
   const { Holdfast } = await import('../../index.ts');
   const start = async (): Promise<HoldfastNode> => {
     const store = await createStore(kind, data ?? '');
-    tuneCompiler();
     return await Holdfast.start({
       ...options,
       store,

@@ -14,7 +14,7 @@ const HOLD_MS = 3;
  *   So many reads share one message to this follower, and if the others are slow, its response
  *   still comes soon.
  * - The notice of a commit for which nothing on the follower waits. The next append usually carries
- *   it, which saves a sixth of the nodes' processor time with one put in flight.
+ *   it, which saves 15% of the nodes' processor time with one put in flight.
  */
 export class PeerSender {
   readonly roundTrips: RoundTrips;
