@@ -231,9 +231,9 @@ test("a room's tsconfig references only rooms that it may import", () => {
   }
 });
 
-test('no files of src and adapters import each other in a circle, types included', () => {
+test('no files outside the tests import each other in a circle, types included', () => {
   const graph = new Map<string, Set<string>>();
-  for (const file of files.filter(({ path }) => /^(src|adapters)\//.test(path))) {
+  for (const file of files.filter(({ path }) => !path.startsWith('test/'))) {
     const targets = importsOf(file).map((specifier) => targetOf(file, specifier));
     graph.set(file.path, new Set(targets.filter((path) => path !== undefined)));
   }

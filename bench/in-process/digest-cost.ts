@@ -5,8 +5,8 @@
  */
 import { register } from 'node:module';
 import { median } from '../measure/statistics.ts';
-import { startNodes, type Nodes } from './nodes.ts';
-import type { DigestCost, InProcessSpec } from './spec.ts';
+import { startNodes } from './nodes.ts';
+import type { Nodes, DigestCost, InProcessSpec } from './spec.ts';
 import { WITHOUT_DIGEST } from './without-digest.ts';
 
 const SLICE_COMMANDS = 1_500;

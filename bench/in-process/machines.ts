@@ -20,8 +20,7 @@ import {
 import { unreachable } from '../../src/base/index.ts';
 import { keyOf, KEYS } from '../load/load-spec.ts';
 import { makeWorkspace, removeWorkspace } from '../workspace.ts';
-import type { Nodes, Operate } from './nodes.ts';
-import type { MachineKind } from './spec.ts';
+import type { Nodes, Operate, MachineKind } from './spec.ts';
 
 const IDS = ['a', 'b', 'c'];
 const KEY_BYTES = 14;

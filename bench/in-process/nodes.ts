@@ -15,15 +15,7 @@ import { MemoryNetwork, MemoryTransport } from '../../test/transport/support/mem
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { keyOf, KEYS } from '../load/load-spec.ts';
 import { startMachines } from './machines.ts';
-import type { InProcessSpec } from './spec.ts';
-
-/** Starts one operation of a client, and calls back when it has ended. */
-export type Operate = (sequence: number, done: (failed: boolean) => void) => void;
-
-export interface Nodes {
-  readonly operate: Operate;
-  readonly stop: () => Promise<void>;
-}
+import type { InProcessSpec, Nodes } from './spec.ts';
 
 const IDS = ['a', 'b', 'c'];
 const VALUE = new Uint8Array(256).fill(97);

@@ -1,7 +1,7 @@
 /** Measures three nodes in this process: `node program.js JSON`, see `InProcessSpec`. */
 import { percentiles } from '../measure/statistics.ts';
-import { startNodes, type Operate } from './nodes.ts';
-import type { InProcessResult, InProcessSpec } from './spec.ts';
+import { startNodes } from './nodes.ts';
+import type { Operate, InProcessResult, InProcessSpec } from './spec.ts';
 
 /**
  * Each client starts its next operation when the previous one has ended, without a promise in

@@ -24,6 +24,14 @@ export interface InProcessSpec {
   readonly measureMs: number;
 }
 
+/** Starts one operation of a client, and calls back when it has ended. */
+export type Operate = (sequence: number, done: (failed: boolean) => void) => void;
+
+export interface Nodes {
+  readonly operate: Operate;
+  readonly stop: () => Promise<void>;
+}
+
 export interface InProcessResult extends LoadResult {
   /** CPU time of the process for one operation, in us, including garbage collection. */
   readonly micros: number;

@@ -1,6 +1,6 @@
 /** Exit codes for the outcomes of a run. */
 import { ExitError } from '../../src/cli/exit.ts';
-import type { Outcome } from '../simulation/run-record.ts';
+import type { Outcome } from '../simulation/outcome.ts';
 
 /** Exit codes that scripts may rely on. */
 export const EXIT = {

@@ -4,12 +4,8 @@ import { HoldfastError, messageOf, oneLine } from '../../src/base/index.ts';
 import type { ClientProxies } from '../real/proxies.ts';
 import type { Recorder } from '../real/recorder.ts';
 import { ClientRecord, type FailureOf } from '../workloads/client-record.ts';
-import {
-  connectClient,
-  type Call,
-  type ClientPlace,
-  type Connection,
-} from './clients/connection.ts';
+import type { Call, ClientPlace, Connection } from './clients/connection.ts';
+import { connectClient } from './clients/connect.ts';
 import type { Plan } from './plan.ts';
 
 const CALL_MS = 2_000;

@@ -12,7 +12,7 @@ import { judge, type BrokenPromise } from '../workloads/judging.ts';
 import { DEFAULT_MODEL } from './calls.ts';
 import { kindsOf, PLAN_GROUPS } from './draw.ts';
 import type { Plan } from './plan.ts';
-import type { PlanOptions } from './run-plan.ts';
+import type { PlanOptions } from './plan-options.ts';
 import { wrongReadOf } from './wrong-read.ts';
 
 /** What happened in a run. */

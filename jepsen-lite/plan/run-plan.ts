@@ -17,38 +17,18 @@ import { wasCarriedOut } from '../report/fault-text.ts';
 import { reasonOf } from './caller.ts';
 import { callsOf, type Calls } from './calls.ts';
 import { Clients } from './clients.ts';
-import { drawPlanFaults, type PlanGroup } from './draw.ts';
+import { drawPlanFaults } from './draw.ts';
 import { PlanInjector } from './injector.ts';
 import { judgePlan, withExplanations } from './judge-plan.ts';
 import { keepFiles } from './kept-files.ts';
 import { PlanNetwork } from './network.ts';
 import { findPlaces, nodesOf } from './places.ts';
 import type { Plan, PlanNode } from './plan.ts';
+import type { PlanOptions } from './plan-options.ts';
 import { firstFault, probe, type Patience } from './probe.ts';
 import { Programs } from './programs.ts';
 
 const POLL_MS = 50;
-
-export interface PlanOptions {
-  /** The file of the plan: its commands run in the same folder. */
-  readonly file: string;
-  readonly seed: number;
-  readonly clients: number;
-  /** How long faults occur, in ms. */
-  readonly faultsMs: number;
-  /** A fault begins about this often. */
-  readonly everyMs: number;
-  readonly faults: readonly PlanGroup[];
-  /** How long the program may take until it serves, at first and after everything was healed. */
-  readonly readyMs: number;
-  /** Where logs and data are kept after a violation; by default with temporary files. */
-  readonly save?: string | undefined;
-  /** The command that repeats the run. */
-  readonly replay: string;
-  readonly onProgress: (line: string) => void;
-  /** Ends the run early; the part up to then is judged. */
-  readonly signal: AbortSignal;
-}
 
 export interface PlanResult {
   readonly record: RunRecord;

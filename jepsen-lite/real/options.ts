@@ -2,7 +2,7 @@
 import type { ClusterTest } from '../user/cluster-test.ts';
 import type { CreateWorkload } from '../workloads/workload.ts';
 import type { FaultGroup } from './fault-groups.ts';
-import type { MachineModule } from './own-machine/own-machine.ts';
+import type { MachineModule } from '../user/machine-test.ts';
 
 /** Settings of `holdfast serve`, by name. */
 export type Settings = Readonly<Record<string, number | boolean>>;

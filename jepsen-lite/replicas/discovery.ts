@@ -1,15 +1,15 @@
 /** A name service whose results are stale, partial, empty or missing. */
 import type { Life } from '../simulation/life.ts';
-import type { Fleet } from './fleet.ts';
+import type { FleetView } from './fleet-view.ts';
 
 export type DiscoveryTrouble = 'empty' | 'fails' | 'hangs';
 
 export class Discovery {
   trouble: DiscoveryTrouble | undefined = undefined;
-  readonly #fleet: Fleet;
+  readonly #fleet: FleetView;
   readonly #lists: { readonly atMs: number; readonly addresses: readonly string[] }[] = [];
 
-  constructor(fleet: Fleet) {
+  constructor(fleet: FleetView) {
     this.#fleet = fleet;
   }
 

@@ -3,7 +3,7 @@ import { linksOf } from '../faults/partition-links.ts';
 import type { DiskTrouble } from '../simulation/disk.ts';
 import type { Fleet } from './fleet.ts';
 import type { Orchestrator, Pod } from './orchestrator.ts';
-import type { SimulatedReplica } from './process.ts';
+import type { SimulatedReplica } from './fleet-view.ts';
 
 /** Begins a fault, and returns what ends it, if anything has to. */
 type Fault = (victim: SimulatedReplica, forMs: number, pod: Pod) => (() => void) | void;

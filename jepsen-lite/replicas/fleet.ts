@@ -7,7 +7,7 @@ import { ignore } from '../simulation/unobserved.ts';
 import { Violations } from '../simulation/violations.ts';
 import { World } from '../simulation/world.ts';
 import { Discovery } from './discovery.ts';
-import type { SimulatedReplica } from './process.ts';
+import type { FleetView, SimulatedReplica } from './fleet-view.ts';
 import { ReplicaSafety } from './safety.ts';
 import type { Scenario } from './scenario.ts';
 
@@ -24,7 +24,7 @@ class SplitNetwork extends SimulatedNetwork {
   }
 }
 
-export class Fleet {
+export class Fleet implements FleetView {
   readonly scenario: Scenario;
   readonly world: World;
   readonly dice: Dice;
@@ -33,7 +33,6 @@ export class Fleet {
   readonly network: SplitNetwork;
   readonly discovery: Discovery;
   readonly safety: ReplicaSafety;
-  /** The processes that listen, by address, the oldest first. */
   readonly running: Map<string, SimulatedReplica> = new Map();
   /** Addresses at which no machine rejects a connection. */
   readonly dark: Set<string> = new Set();

@@ -1,7 +1,7 @@
 /** Judges the state of a service from outside: its members, its copies and its majority. */
 import { memberOf, type Membership, type NodeId } from '../../src/raft/index.ts';
 import type { Fleet } from './fleet.ts';
-import type { SimulatedReplica } from './process.ts';
+import type { SimulatedReplica } from './fleet-view.ts';
 
 /** The running replicas that have the store with which this membership names them. */
 function presentIn(fleet: Fleet, membership: Membership): SimulatedReplica[] {

@@ -2,7 +2,8 @@
 import { HoldfastError, messageOf, NEWEST_LEVEL } from '../../src/base/index.ts';
 import { SimulatedDisk } from '../simulation/disk.ts';
 import type { Fleet } from './fleet.ts';
-import { HAND_OVER_MS, SimulatedReplica } from './process.ts';
+import { HAND_OVER_MS, ReplicaProcess } from './process.ts';
+import type { SimulatedReplica } from './fleet-view.ts';
 
 /** SIGKILL follows SIGTERM after this time. */
 const GRACE_MS = HAND_OVER_MS + 10_000;
@@ -145,7 +146,7 @@ export class Orchestrator {
       const was = disk.owner !== undefined ? ', on a kept store' : '';
       fleet.note(`${setup.name} starts at ${address} in ${zone}, level ${setup.newestLevel}${was}`);
       pod.moves = false;
-      pod.process = new SimulatedReplica(fleet, setup, (why) => this.#exited(pod, why));
+      pod.process = new ReplicaProcess(fleet, setup, (why) => this.#exited(pod, why));
     });
   }
 

@@ -6,12 +6,12 @@ import { plantEmptySeed, readStoredMember, Replica } from '../../src/replica/ind
 import type { HostedNode, NodeStart } from '../../src/replica/index.ts';
 import type { Offer, OfferResponse } from '../../src/transport/index.ts';
 import { CLUSTER_NAME, registryApplication } from '../simulation/application.ts';
-import type { SimulatedDisk } from '../simulation/disk.ts';
 import { Clock, Life } from '../simulation/life.ts';
 import { SimulatedNode } from '../simulation/node.ts';
 import { ObservedStore } from '../simulation/observed-store.ts';
 import { simulatedStore } from '../simulation/stores.ts';
 import { ignore } from '../simulation/unobserved.ts';
+import type { ProcessSetup, SimulatedReplica } from './fleet-view.ts';
 import type { Fleet } from './fleet.ts';
 import { BALLAST } from './scenario.ts';
 import { StoreView } from './store-view.ts';
@@ -19,16 +19,7 @@ import { StoreView } from './store-view.ts';
 /** The default of the option `handOver`. */
 export const HAND_OVER_MS = 20_000;
 
-interface ProcessSetup {
-  /** The id, unless the store has one. */
-  readonly name: string;
-  readonly address: string;
-  readonly zone: string;
-  readonly newestLevel: number;
-  readonly disk: SimulatedDisk;
-}
-
-export class SimulatedReplica {
+export class ReplicaProcess implements SimulatedReplica {
   readonly setup: ProcessSetup;
   readonly address: string;
   readonly life: Life;
@@ -38,7 +29,6 @@ export class SimulatedReplica {
   node: SimulatedNode | undefined = undefined;
   isReady = false;
   isLeaving = false;
-  /** It has started on a store with data. */
   hasResumed = false;
   readonly #fleet: Fleet;
   readonly #store: LogStore;
@@ -66,7 +56,6 @@ export class SimulatedReplica {
     );
   }
 
-  /** It would make a replica that asks it wait for its cluster, however long that takes. */
   get hasCluster(): boolean {
     return this.isReady || this.hasResumed || (this.node !== undefined && this.view.lastIndex > 0);
   }
@@ -81,7 +70,6 @@ export class SimulatedReplica {
     return response;
   }
 
-  /** SIGTERM. */
   terminate(): void {
     this.isLeaving = true;
     this.life.run(() => {
@@ -91,7 +79,6 @@ export class SimulatedReplica {
     });
   }
 
-  /** SIGKILL, or with `power` the end of its machine. */
   kill(power: boolean): void {
     this.#exit(undefined, power);
   }

@@ -6,7 +6,8 @@ import { injectFaults } from './faults.ts';
 import { Fleet } from './fleet.ts';
 import { copiesOf, hasLostMajority, membershipFault } from './health.ts';
 import { isAvailable, Orchestrator, templateOf } from './orchestrator.ts';
-import { HAND_OVER_MS, type SimulatedReplica } from './process.ts';
+import { HAND_OVER_MS } from './process.ts';
+import type { SimulatedReplica } from './fleet-view.ts';
 import { drawScenario, type Change, type Deploy, type Scenario, type Step } from './scenario.ts';
 
 const LOOK_MS = 200;

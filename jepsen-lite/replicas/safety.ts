@@ -3,8 +3,7 @@ import { isMember, isVoter, type Membership, type NodeId } from '../../src/raft/
 import type { MachineObserver } from '../simulation/observed-machine.ts';
 import { StateSafety } from '../simulation/state-safety.ts';
 import { unobserved } from '../simulation/unobserved.ts';
-import type { Fleet } from './fleet.ts';
-import type { SimulatedReplica } from './process.ts';
+import type { FleetView, SimulatedReplica } from './fleet-view.ts';
 import type { LoggedMembership } from './store-view.ts';
 
 /** A replica that restarts at a new address is found within this time, beyond stale results. */
@@ -36,7 +35,7 @@ class ClusterRecord {
   /** The leader of the highest term. */
   leader: SimulatedReplica | undefined = undefined;
 
-  constructor({ violations }: Fleet) {
+  constructor({ violations }: FleetView) {
     this.state = new StateSafety(violations);
   }
 
@@ -51,12 +50,12 @@ export class ReplicaSafety {
   isBeyondAssumption = false;
   /** Called when a cluster is bootstrapped. */
   onBootstrap: () => void = () => {};
-  readonly #fleet: Fleet;
+  readonly #fleet: FleetView;
   /** The highest term of all earlier clusters. */
   #earlierTerm = 0;
   #founder: SimulatedReplica | undefined = undefined;
 
-  constructor(fleet: Fleet) {
+  constructor(fleet: FleetView) {
     this.#fleet = fleet;
     this.cluster = new ClusterRecord(fleet);
   }

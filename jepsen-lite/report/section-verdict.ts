@@ -1,5 +1,6 @@
 /** The top of the report: the verdict, the contradiction, and how to replay the run. */
-import { outcomeOf, type Outcome, type RunRecord } from '../simulation/run-record.ts';
+import type { RunRecord } from '../simulation/run-record.ts';
+import { outcomeOf, type Outcome } from '../simulation/outcome.ts';
 import { lacksOf, lacksText } from '../simulation/vacuity.ts';
 import { idleReasons, wasCarriedOut } from './fault-text.ts';
 import { html, NOTHING, type Html } from './html.ts';

@@ -5,17 +5,10 @@
 import { HoldfastError } from '../../src/base/index.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
 import { CALENDAR_LEVEL } from '../../src/registry/index.ts';
-import type { Machines } from '../../src/server/life/machine-options.ts';
+import type { EditedCode } from '../workloads/workload.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { unobserved } from './unobserved.ts';
-
-export interface EditedCode {
-  readonly machines: Machines;
-  /** Sends a command that the edited code applies differently. */
-  propose(registry: RegistryClient): Promise<unknown>;
-  query(registry: RegistryClient): Promise<unknown>;
-}
 
 /** So many commands are sent at most. The node cannot compare those that it gets in a snapshot. */
 const COMMANDS = 40;

@@ -2,8 +2,8 @@
  * Messages between nodes arrive again, or for the first time, long after they were sent: in later
  * terms, over new connections, and after restarts of either node.
  */
-import type { PeerMessage } from '../../src/transport/index.ts';
-import type { LinkSession, Parcel, Station } from './network.ts';
+import type { PeerIdentity, PeerMessage } from '../../src/transport/index.ts';
+import type { SentMessage } from './message-log.ts';
 import type { Dice } from './random.ts';
 import type { World } from './world.ts';
 
@@ -24,24 +24,37 @@ const DELAY = { least: 0.01, most: 20 };
 /** The delay of a repeated snapshot, which matters only until the receiver saves its next one. */
 const SNAPSHOT_DELAY = { least: 0.02, most: 1 };
 
-interface Copy {
+/** The two ends of a connection. */
+interface Session {
+  readonly sender: PeerIdentity;
+  readonly target: { readonly id: string; identity(): PeerIdentity | undefined };
+}
+
+/** The fields of the network's parcels that are read or replaced here. */
+interface Routed {
+  readonly link: unknown;
+  readonly session: Session;
+  readonly sent: SentMessage;
+}
+
+interface Copy<Parcel> {
   readonly parcel: Parcel;
   readonly route: string;
 }
 
-export class LateMessages {
+export class LateMessages<Parcel extends Routed> {
   readonly #world: World;
   readonly #dice: Dice;
   readonly #electionTimeoutMs: number;
   readonly #deliver: (parcel: Parcel) => void;
-  readonly #kept = new Map<string, Copy[]>();
-  readonly #routes = new WeakMap<LinkSession, string>();
+  readonly #kept = new Map<string, Copy<Parcel>[]>();
+  readonly #routes = new WeakMap<Session, string>();
   /** By route, the last message. A copy takes the connection of that message. */
   readonly #latest = new Map<string, Parcel>();
   /** By receiver and type, the first message to the receiver's latest process. */
-  readonly #first = new Map<string, Copy>();
+  readonly #first = new Map<string, Copy<Parcel>>();
   /** By receiving process, the chunks since the start of the last snapshot transfer. */
-  readonly #chunks = new WeakMap<Station, Copy[]>();
+  readonly #chunks = new WeakMap<Session['target'], Copy<Parcel>[]>();
 
   constructor(
     world: World,
@@ -78,7 +91,7 @@ export class LateMessages {
    * The first message to a restarted node is overtaken by the first one to its previous process.
    * A node that numbers its requests from the same start again would confuse the two.
    */
-  #repeatFirst(key: string, copy: Copy): void {
+  #repeatFirst(key: string, copy: Copy<Parcel>): void {
     const first = this.#first.get(key);
     if (first?.parcel.session.target === copy.parcel.session.target) return;
     this.#first.set(key, copy);
@@ -86,7 +99,7 @@ export class LateMessages {
   }
 
   /** A whole snapshot arrives again, in order. Copies of single chunks would never complete one. */
-  #repeatSnapshot(copy: Copy): void {
+  #repeatSnapshot(copy: Copy<Parcel>): void {
     const { sent, session } = copy.parcel;
     const { message } = sent;
     if (message.type !== 'snapshotChunkRequest') return;
@@ -104,7 +117,7 @@ export class LateMessages {
   }
 
   /** A handshake proves the stores at both ends, so no copy reaches a node with another store. */
-  #routeOf(session: LinkSession): string {
+  #routeOf(session: Session): string {
     const { sender, target } = session;
     const route =
       this.#routes.get(session) ??
@@ -113,7 +126,7 @@ export class LateMessages {
     return route;
   }
 
-  #send({ parcel, route }: Copy, delayMs: number): void {
+  #send({ parcel, route }: Copy<Parcel>, delayMs: number): void {
     this.#world.after(delayMs, () => {
       const { link, session } = this.#latest.get(route)!;
       this.#deliver({ ...parcel, link, session });

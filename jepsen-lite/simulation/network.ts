@@ -133,7 +133,7 @@ export class SimulatedNetwork {
   readonly #hits = { cut: new Map<string, number>(), slow: new Map<string, number>() };
   /** The number of messages that bad weather has lost, delayed, damaged or repeated. */
   weatherHits = 0;
-  #late: LateMessages | undefined = undefined;
+  #late: LateMessages<Parcel> | undefined = undefined;
 
   constructor(world: World, options: NetworkOptions) {
     this.world = world;

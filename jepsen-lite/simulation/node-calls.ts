@@ -6,13 +6,14 @@ import { HoldfastError, messageOf } from '../../src/base/index.ts';
 import { codec } from '../../src/etcd/api/index.ts';
 import type { Answer, Consistency } from '../../src/node/index.ts';
 import { METHODS, type EtcdMethod } from '../etcd/calls.ts';
-import type { OnProposal } from './cluster.ts';
 import { EtcdAtNode } from './etcd-door.ts';
 import type { Life } from './life.ts';
 import type { SimulatedNetwork } from './network.ts';
 import type { SimulatedNode } from './node.ts';
 import type { Place } from './place.ts';
 import type { World } from './world.ts';
+
+export type OnProposal = (node: string, command: Uint8Array, atMs: number) => void;
 
 /** The cluster whose nodes are called. */
 interface CalledCluster {

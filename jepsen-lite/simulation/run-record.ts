@@ -9,7 +9,6 @@ import type { Verdict } from '../checkers/verdict.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { Operation } from '../history/operation.ts';
 import type { TimeUnit } from '../history/unit.ts';
-import { isVacuous } from './vacuity.ts';
 
 export const RUN_RECORD_VERSION = 1;
 
@@ -182,21 +181,4 @@ export interface RunRecord {
   readonly timeUnit?: TimeUnit;
   /** The value that registers had at first, if they had one. */
   readonly initial?: unknown;
-}
-
-export type Outcome = 'passed' | 'violation' | 'unknown';
-
-/**
- * The outcome of a run. A violation counts even if no checker could reach a verdict. If the harness
- * itself failed with real processes, only the history counts. A vacuous run on real processes is
- * unknown. Simulated runs are short and many, so `Tally` judges that for all of them together.
- */
-export function outcomeOf(record: RunRecord): Outcome {
-  const { harness, violation } = record;
-  const verdicts = record.results.map(({ verdict }) => verdict.type);
-  if (verdicts.includes('illegal')) return 'violation';
-  if (harness === 'real' && violation?.check === 'harness') return 'unknown';
-  if (violation !== undefined) return 'violation';
-  if (harness === 'real' && isVacuous(record)) return 'unknown';
-  return verdicts.includes('unknown') ? 'unknown' : 'passed';
 }

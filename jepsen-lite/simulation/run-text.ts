@@ -3,7 +3,8 @@ import { describeOperation } from '../history/describe.ts';
 import { faultCounts, rareOf } from '../report/coverage.ts';
 import { counted } from '../report/numbers.ts';
 import { faultDetail, faultName, idleReasons, wasCarriedOut } from '../report/fault-text.ts';
-import { outcomeOf, type Phase, type RunRecord, type Violation } from './run-record.ts';
+import type { Phase, RunRecord, Violation } from './run-record.ts';
+import { outcomeOf } from './outcome.ts';
 import { withAllSituations } from './sometimes.ts';
 import { lacksOf, lacksText } from './vacuity.ts';
 

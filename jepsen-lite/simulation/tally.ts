@@ -2,9 +2,9 @@
 import { counted } from '../report/numbers.ts';
 import { situationText } from '../report/words.ts';
 import { wasCarriedOut } from '../report/fault-text.ts';
-import { outcomeOf, type RunRecord } from './run-record.ts';
+import type { RunRecord } from './run-record.ts';
+import { outcomeOf, type Outcome } from './outcome.ts';
 import { withAllSituations } from './sometimes.ts';
-import type { Outcome } from './run-record.ts';
 import { lacksOf, lacksText, type Lack } from './vacuity.ts';
 
 const MS_PER_S = 1_000;

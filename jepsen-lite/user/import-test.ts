@@ -2,10 +2,9 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
-import type { MachineTest } from './machine-test.ts';
 
 /** @throws HoldfastError `invalid-argument` if there is no default export */
-export function importTest<Test = MachineTest>(file: string): Promise<Test> {
+export function importTest<Test>(file: string): Promise<Test> {
   return importDefault(file, '{ stateMachine, workload, check }');
 }
 

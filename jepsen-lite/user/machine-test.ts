@@ -46,6 +46,12 @@ export interface MachineTest extends MachineCode {
   readonly harmless?: readonly string[];
 }
 
+/** A test, and the module that has it as its default export. */
+export interface MachineModule<Test = MachineTest> {
+  readonly file: string;
+  readonly test: Test;
+}
+
 /** How long a client's call waits for its answer, in ms. */
 const CALL_TIMEOUT_MS = 5_000;
 

@@ -4,7 +4,7 @@ import { parseDuration } from '../../src/client/index.ts';
 import { wasCarriedOut } from '../report/fault-text.ts';
 import type { Wishes } from '../simulation/configuration.ts';
 import { formatReplay, type ReplayFile, type ReplayFound } from '../simulation/replay-file.ts';
-import { outcomeOf } from '../simulation/run-record.ts';
+import { outcomeOf } from '../simulation/outcome.ts';
 import type { Explanation, RunRecord, Violation } from '../simulation/run-record.ts';
 import { eventLines, explanationLines, outcomeLine } from '../simulation/run-text.ts';
 import type { SimulationOptions, SimulationResult } from '../simulation/run.ts';

@@ -1,28 +1,11 @@
 /** Puts, gets, deletes and compare-and-swaps of a few keys. */
-import type { RegistryRecord } from '../../src/client/index.ts';
 import { etcdKeys } from '../etcd/keys.ts';
 import { register } from '../checkers/register.ts';
 import { revisions } from '../checkers/revisions.ts';
 import { below, pick } from './chance.ts';
+import type { Consistency, KeyCalls } from './key-calls.ts';
 import { readAnswer, writtenAnswer } from './records.ts';
 import type { CreateWorkload, Workload, WorkloadContext } from './workload.ts';
-
-type Consistency = 'linearizable' | 'lease';
-
-/** What it looks at in a record. */
-export type ReadKey = Pick<RegistryRecord, 'text' | 'modRevision'>;
-
-/** The calls that it makes. Clients of etcd have them, too. */
-export interface KeyCalls {
-  get(key: string, options: { readonly consistency: Consistency }): Promise<ReadKey | undefined>;
-  put(key: string, value: string): Promise<ReadKey>;
-  delete(key: string): Promise<ReadKey | undefined>;
-  compareAndSwap(
-    key: string,
-    from: string,
-    to: string,
-  ): Promise<{ readonly swapped: boolean; readonly revision: number }>;
-}
 
 const KEYS = ['register/0', 'register/1', 'register/2'];
 const VALUES = 5;

@@ -3,11 +3,11 @@
  * `WorkloadContext`, so the same one runs in simulation and on real processes.
  */
 import type { NamedMachine, Registry } from '../../src/client/index.ts';
+import type { RegistryClient } from '../../src/client/registry-client.ts';
 import type { Machines } from '../../src/server/life/machine-options.ts';
 import type { Checker } from '../checkers/verdict.ts';
 import type { EtcdCalls } from '../etcd/calls.ts';
 import type { CreateApplication } from '../simulation/application.ts';
-import type { EditedCode } from '../simulation/edited-code-trial.ts';
 import type { NodeProgram } from '../simulation/node-program.ts';
 import type { NodeConnections } from './single-nodes.ts';
 
@@ -74,6 +74,14 @@ export interface LoginContext extends WorkloadContext {
 export interface TokenLogin {
   readonly id: number;
   readonly token: string;
+}
+
+/** State machines whose `apply` was edited without a new version, and calls that show it. */
+export interface EditedCode {
+  readonly machines: Machines;
+  /** Sends a command that the edited code applies differently. */
+  propose(registry: RegistryClient): Promise<unknown>;
+  query(registry: RegistryClient): Promise<unknown>;
 }
 
 /** Created for every run by a `CreateWorkload`; it may hold data that its clients share. */

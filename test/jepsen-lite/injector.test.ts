@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { DiskFault, Fault } from '../../jepsen-lite/faults/fault.ts';
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
-import { outcomeOf, type NodeTimeline } from '../../jepsen-lite/simulation/run-record.ts';
+import type { NodeTimeline } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
 

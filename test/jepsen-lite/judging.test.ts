@@ -1,7 +1,7 @@
 /** Positive controls: workloads that must break a promise to pass. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import { lockWorkload, unfencedLockWorkload } from '../../jepsen-lite/workloads/lock.ts';
 import { judge } from '../../jepsen-lite/workloads/judging.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { judgePlan } from '../../jepsen-lite/plan/judge-plan.ts';
-import type { PlanOptions } from '../../jepsen-lite/plan/run-plan.ts';
+import type { PlanOptions } from '../../jepsen-lite/plan/plan-options.ts';
 import { wrongReadOf } from '../../jepsen-lite/plan/wrong-read.ts';
 import { Sometimes } from '../../jepsen-lite/simulation/sometimes.ts';
 import { Violations } from '../../jepsen-lite/simulation/violations.ts';

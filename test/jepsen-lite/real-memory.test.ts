@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runReal } from '../../jepsen-lite/real/run-real.ts';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { workloads } from '../../jepsen-lite/workloads/index.ts';
 
 test('[REAL-311] a full state refuses writes, and takes them once keys are deleted', async () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runReal } from '../../jepsen-lite/real/run-real.ts';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { workloads } from '../../jepsen-lite/workloads/index.ts';
 
 test('[JEPSEN-440] real processes keep their rights through the rise of the level', async () => {

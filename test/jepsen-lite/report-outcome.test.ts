@@ -2,11 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Verdict } from '../../jepsen-lite/checkers/verdict.ts';
-import {
-  outcomeOf,
-  RUN_RECORD_VERSION,
-  type RunRecord,
-} from '../../jepsen-lite/simulation/run-record.ts';
+import { RUN_RECORD_VERSION, type RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 
 const OK: Verdict = { type: 'ok', how: 'witness', checked: { operations: 1 } };
 const UNKNOWN: Verdict = { type: 'unknown', why: 'no time' };

@@ -6,7 +6,8 @@ import { ClientNetwork } from '../../jepsen-lite/simulation/client-network.ts';
 import { SimulatedCluster } from '../../jepsen-lite/simulation/cluster.ts';
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
 import { Operator } from '../../jepsen-lite/simulation/operator.ts';
-import { outcomeOf, type RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation, type SimulationResult } from '../../jepsen-lite/simulation/run.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 

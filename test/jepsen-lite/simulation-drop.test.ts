@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { exactlyOnce } from '../../jepsen-lite/checkers/exactly-once.ts';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import { AT_FIRST, whenInForce } from '../../jepsen-lite/workloads/in-force.ts';
 import type { Workload } from '../../jepsen-lite/workloads/workload.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { etcdWatch, type SeenChange } from '../../jepsen-lite/checkers/etcd-watch.ts';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 const SEEDS = 10;

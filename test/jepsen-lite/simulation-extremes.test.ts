@@ -1,7 +1,7 @@
 /** Requests that ask for more than a node has, in simulated clusters. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 for (const seed of [2, 4]) {

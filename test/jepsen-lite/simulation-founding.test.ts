@@ -6,7 +6,8 @@ import { drawFoundingFaults } from '../../jepsen-lite/faults/founding-faults.ts'
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
 import { createRandom, Dice } from '../../jepsen-lite/simulation/random.ts';
 import { formatReplay, parseReplay } from '../../jepsen-lite/simulation/replay-file.ts';
-import { outcomeOf, type RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 const NODES = ['n1', 'n2', 'n3'];

@@ -5,7 +5,8 @@ import type { Job } from '../../jepsen-lite/checkers/jobs/records.ts';
 import { LEADER, type Fault } from '../../jepsen-lite/faults/fault.ts';
 import { drawConfiguration, type Wishes } from '../../jepsen-lite/simulation/configuration.ts';
 import { NOTICED } from '../../jepsen-lite/simulation/edited-code-trial.ts';
-import { outcomeOf, type RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 const IS_LONG = process.env['HOLDFAST_LONG'] !== undefined;

@@ -1,7 +1,7 @@
 /** Commands of clients that arrive once more after they were answered. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 test('[JEPSEN-414] a command that comes again after its answer has no effect', async () => {

@@ -7,7 +7,8 @@ import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts
 import { LevelSafety } from '../../jepsen-lite/simulation/level-safety.ts';
 import { Dice, createRandom } from '../../jepsen-lite/simulation/random.ts';
 import { formatReplay, parseReplay } from '../../jepsen-lite/simulation/replay-file.ts';
-import { outcomeOf, type RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import { Sometimes } from '../../jepsen-lite/simulation/sometimes.ts';
 import { StateSafety } from '../../jepsen-lite/simulation/state-safety.ts';

@@ -1,7 +1,7 @@
 /** State machines beside the registry in simulated clusters. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 const wishes = { nodes: 3, clients: 3, faultsMs: 2_000, extras: [] };

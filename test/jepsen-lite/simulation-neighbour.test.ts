@@ -5,7 +5,7 @@ import type { Fault } from '../../jepsen-lite/faults/fault.ts';
 import { SimulatedCluster } from '../../jepsen-lite/simulation/cluster.ts';
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
 import { observersOfMovedHost } from '../../jepsen-lite/simulation/moved-host.ts';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import { foundingMembership, foundingSnapshot } from '../../src/raft/index.ts';
 

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { bothWays } from '../../jepsen-lite/faults/partition-links.ts';
 import type { Fault } from '../../jepsen-lite/faults/fault.ts';
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
-import { outcomeOf, type RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 /** The last node goes back while the one before it lacks the latest writes. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Fault } from '../../jepsen-lite/faults/fault.ts';
 import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import type { WorkloadContext } from '../../jepsen-lite/workloads/workload.ts';

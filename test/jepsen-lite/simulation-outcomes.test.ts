@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { sessionLoss } from '../../jepsen-lite/checkers/session-loss.ts';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 test('[JEPSEN-460] outcomes stay true under frozen leaders and slow links', async () => {

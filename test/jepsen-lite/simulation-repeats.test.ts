@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { partsOf, RetrySafety } from '../../jepsen-lite/simulation/retry-safety.ts';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import type { Violations } from '../../jepsen-lite/simulation/violations.ts';
 import { encodeCommand, encodeJoined } from '../../src/registry/language/index.ts';

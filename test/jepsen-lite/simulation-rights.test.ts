@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Wishes } from '../../jepsen-lite/simulation/configuration.ts';
-import { outcomeOf, type RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 const workload = 'rights';

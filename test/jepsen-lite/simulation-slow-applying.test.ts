@@ -1,7 +1,7 @@
 /** Simulated nodes that need long to apply their logs after a start. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 test('[JEPSEN-34] clients do not wait for a node that applies its log', async () => {

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
-import { outcomeOf } from '../../jepsen-lite/simulation/run-record.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 
 const DEFAULT_SEEDS = process.env['HOLDFAST_LONG'] === undefined ? '1..3' : '1..8';
 const [first, last] = (process.env.HOLDFAST_SEEDS ?? DEFAULT_SEEDS).split('..').map(Number) as [

@@ -18,7 +18,7 @@ import type { Operation } from '../../history/operation.ts';
 import { linesOf, readHistory } from '../../history/read.ts';
 import { showTimesIn, unitOf } from '../../history/unit.ts';
 import type { CheckedHistory } from '../../report/history-record.ts';
-import type { Outcome } from '../../simulation/run-record.ts';
+import type { Outcome } from '../../simulation/outcome.ts';
 import { endWith } from '../exit.ts';
 import { leftOutLines, leftOutWarning } from '../left-out.ts';
 import { fileError, formatOf, oneOf, shellWord } from '../options.ts';

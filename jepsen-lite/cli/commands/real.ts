@@ -13,7 +13,8 @@ import { legsOfAll, type Leg } from '../../real/legs.ts';
 import type { RealOptions } from '../../real/options.ts';
 import { NOT_FOR_MACHINES } from '../../real/own-machine/own-machine.ts';
 import { runReal } from '../../real/run-real.ts';
-import { outcomeOf, type RunRecord } from '../../simulation/run-record.ts';
+import type { RunRecord } from '../../simulation/run-record.ts';
+import { outcomeOf } from '../../simulation/outcome.ts';
 import {
   explanationLines,
   healingLine,

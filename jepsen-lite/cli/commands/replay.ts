@@ -5,7 +5,7 @@ import { examples } from '../../../src/cli/help.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';
 import { startProgress } from '../../../src/cli/progress.ts';
 import { parseReplay, ReplayFileError, type ReplayFile } from '../../simulation/replay-file.ts';
-import { outcomeOf } from '../../simulation/run-record.ts';
+import { outcomeOf } from '../../simulation/outcome.ts';
 import { runSimulation, type SimulationOptions } from '../../simulation/run.ts';
 import { simulatedWorkloads } from '../../workloads/index.ts';
 import { OWN_WORKLOAD } from '../../user/machine-workload.ts';

@@ -8,9 +8,10 @@ import { printJson, printText } from '../../../src/cli/output.ts';
 import { startProgress } from '../../../src/cli/progress.ts';
 import { loadPlan } from '../../plan/check-plan.ts';
 import { PLAN_GROUPS } from '../../plan/draw.ts';
-import { runPlan, type PlanOptions, type PlanResult } from '../../plan/run-plan.ts';
+import { runPlan, type PlanResult } from '../../plan/run-plan.ts';
+import type { PlanOptions } from '../../plan/plan-options.ts';
 import { servedShare, storyOf } from '../../plan/story.ts';
-import { outcomeOf } from '../../simulation/run-record.ts';
+import { outcomeOf } from '../../simulation/outcome.ts';
 import {
   explanationLines,
   idleFaultLines,

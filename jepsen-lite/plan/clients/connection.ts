@@ -1,9 +1,7 @@
-/** Connects a client in the way that its plan describes. */
+/** The calls, arguments and variables that all kinds of clients share. */
 import { HoldfastError } from '../../../src/base/index.ts';
 import type { Guard } from '../../real/guard.ts';
-import type { Plan, PlanCall, PlanTarget } from '../plan.ts';
-import { CommandClient } from './commands.ts';
-import { JsonLinesClient } from './json-lines.ts';
+import type { PlanCall, PlanTarget } from '../plan.ts';
 
 /** A call as every kind of client takes it. */
 export interface Call {
@@ -23,22 +21,6 @@ export interface ClientPlace {
   readonly cwd: string;
   readonly target: PlanTarget;
   readonly guard: Guard;
-}
-
-export async function connectClient(plan: Plan, place: ClientPlace): Promise<Connection> {
-  const { client } = plan;
-  if (typeof client === 'string') return new JsonLinesClient(client, place);
-  if (typeof client === 'object') return new CommandClient(client, place);
-  const calls = await client(place.target);
-  return {
-    call: async (call) => {
-      const { f } = call;
-      const made = Object.hasOwn(calls, f) ? calls[f] : undefined;
-      if (typeof made === 'function') return await made(argumentsOf(call) as PlanCall);
-      throw missingCall(f, Object.keys(calls));
-    },
-    close: () => calls.close?.(),
-  };
 }
 
 /**

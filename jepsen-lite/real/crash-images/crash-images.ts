@@ -9,7 +9,8 @@ import { crashScript, type Script } from '../../../src/log-store/conformance/cra
 import { assertModel } from '../../../src/log-store/conformance/model.ts';
 import type { LogStore } from '../../../src/log-store/index.ts';
 import { Dice, randomFor } from '../../simulation/random.ts';
-import { imageAt, LOSSES, type CrashImage, type Loss } from './image.ts';
+import { imageAt, type CrashImage } from './image.ts';
+import { LOSSES, type Loss } from './loss.ts';
 import { record, type Recording } from './record.ts';
 import { findRecorder, type Recorder, type RecorderKind } from './recorder.ts';
 import { loadStores, type StoreKind, type StoreSafety } from './stores.ts';

@@ -1,7 +1,7 @@
 /** The names of files in a recorded run, and what a crash leaves of their changes. */
 import { dirname } from 'node:path';
 import type { Dice } from '../../simulation/random.ts';
-import type { Loss } from './image.ts';
+import type { Loss } from './loss.ts';
 
 /** `file` is undefined for a name that is removed. */
 interface NameChange<File> {

@@ -21,6 +21,7 @@ import {
 } from '../../../src/index.ts';
 import type { ClusterTest } from '../../user/cluster-test.ts';
 import { importTest } from '../../user/import-test.ts';
+import type { MachineTest } from '../../user/machine-test.ts';
 import { NotedMachine, type MachineNote } from './machine-notes.ts';
 import type { DoorAnswer, DoorCall, DoorOpened, NodeDoor } from './node-door.ts';
 
@@ -124,7 +125,7 @@ async function start(): Promise<StateMachineNode | HoldfastNode> {
 
 async function startOwnMachine(options: RegistryNodeOptions): Promise<StateMachineNode> {
   const { machine, earlier } = values;
-  const test = await importTest(machine);
+  const test = await importTest<MachineTest>(machine);
   const { stateMachine, onStart } = (earlier ? test.earlier : undefined) ?? test;
   const own = stateMachine();
   const noted = new NotedMachine(own, send);

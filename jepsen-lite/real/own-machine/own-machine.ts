@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Registry } from '../../../src/client/index.ts';
 import type { MachineCalls, MachineContext } from '../../user/machine-client.ts';
-import type { MachineTest } from '../../user/machine-test.ts';
+import type { MachineModule } from '../../user/machine-test.ts';
 import { explainRun, violationByRepetition } from '../../explain/explain-run.ts';
 import type { RunRecord } from '../../simulation/run-record.ts';
 import type { RealOptions } from '../options.ts';
@@ -43,12 +43,6 @@ export function programOf(
   }
   const { name, machines } = workload();
   return machines === undefined ? {} : { cliOf, argumentsOf: () => ['--workload', name] };
-}
-
-/** A test, and the module that has it as its default export. */
-export interface MachineModule<Test = MachineTest> {
-  readonly file: string;
-  readonly test: Test;
 }
 
 export interface OwnMachineParts {

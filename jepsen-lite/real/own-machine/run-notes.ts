@@ -8,7 +8,7 @@ import type { Pair, RunEvidence } from '../../explain/explain-run.ts';
 import { inOwnThreads } from '../../explain/replica-runner.ts';
 import type { Restore } from '../../simulation/run-record.ts';
 import type { MachineNote, NodeState } from './machine-notes.ts';
-import type { MachineModule } from './own-machine.ts';
+import type { MachineModule } from '../../user/machine-test.ts';
 
 /** Later commands are not kept. */
 const MOST_BYTES = 256 * 1024 * 1024;

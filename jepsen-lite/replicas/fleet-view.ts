@@ -1,0 +1,55 @@
+/** The fleet and its processes, as the name service, the checks and the faults see them. */
+import type { Offer, OfferResponse } from '../../src/transport/index.ts';
+import type { SimulatedDisk } from '../simulation/disk.ts';
+import type { Life } from '../simulation/life.ts';
+import type { SimulatedNetwork } from '../simulation/network.ts';
+import type { SimulatedNode } from '../simulation/node.ts';
+import type { Dice } from '../simulation/random.ts';
+import type { Violations } from '../simulation/violations.ts';
+import type { World } from '../simulation/world.ts';
+import type { Scenario } from './scenario.ts';
+import type { StoreView } from './store-view.ts';
+
+export interface ProcessSetup {
+  /** The id, unless the store has one. */
+  readonly name: string;
+  readonly address: string;
+  readonly zone: string;
+  readonly newestLevel: number;
+  readonly disk: SimulatedDisk;
+}
+
+export interface SimulatedReplica {
+  readonly setup: ProcessSetup;
+  readonly id: string;
+  readonly address: string;
+  readonly life: Life;
+  readonly view: StoreView;
+  readonly startedAtMs: number;
+  readonly node: SimulatedNode | undefined;
+  readonly isReady: boolean;
+  readonly isLeaving: boolean;
+  /** It has started on a store with data. */
+  readonly hasResumed: boolean;
+  /** It would make a replica that asks it wait for its cluster, however long that takes. */
+  readonly hasCluster: boolean;
+  readonly waitsFor: string;
+  respond(offer: Offer): OfferResponse;
+  /** Sends SIGTERM. */
+  terminate(): void;
+  /** Sends SIGKILL, or with `power` ends its machine. */
+  kill(power: boolean): void;
+}
+
+export interface FleetView {
+  readonly scenario: Scenario;
+  readonly world: World;
+  readonly dice: Dice;
+  readonly violations: Violations;
+  readonly network: SimulatedNetwork;
+  /** The processes that listen, by address, the oldest first. */
+  readonly running: ReadonlyMap<string, SimulatedReplica>;
+  all(): SimulatedReplica[];
+  met(situation: string): void;
+  note(line: string): void;
+}
