@@ -1,6 +1,7 @@
 /** A write that a client sent again after a lost answer is applied once. */
 import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
+import { withExactSums } from './exact-sums.ts';
 import { inEach, ruleChecker, type Rule } from './rules.ts';
 import { byKey, endOf } from './values.ts';
 import type { Checker } from './verdict.ts';
@@ -136,7 +137,7 @@ function putOf({ output }: Operation): string | undefined {
   return type === 'put' ? JSON.stringify(value ?? null) : undefined;
 }
 
-export const exactlyOnce: Checker = ruleChecker({
+const rules = ruleChecker({
   name: 'exactly-once',
   promise: 'a call takes effect at most once, however often it was sent',
   view: (history) => {
@@ -153,3 +154,5 @@ export const exactlyOnce: Checker = ruleChecker({
     return { increments, events: all.reduce((sum, part) => sum + part.events.length, 0) };
   },
 });
+
+export const exactlyOnce: Checker = withExactSums(rules);

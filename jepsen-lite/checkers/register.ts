@@ -1,6 +1,7 @@
 /** A register per key: put, get, compare-and-swap, delete, increment, append. */
 import type { Operation } from '../history/operation.ts';
 import type { Access, Model } from './model.ts';
+import { withExactSums } from './exact-sums.ts';
 import { textAccesses } from './growing-text.ts';
 import { checkLinearizable, linearizationOrders } from './linearizability.ts';
 import { calledWith } from './values.ts';
@@ -121,7 +122,7 @@ function startingWith(initial: unknown): Model<RegisterState> {
   return { ...registerModel, initial: state, accesses };
 }
 
-export const register: Checker = {
+export const register: Checker = withExactSums({
   name: registerModel.name,
   promise:
     'each key behaves as if its operations happened one by one, each between call and return',
@@ -131,4 +132,4 @@ export const register: Checker = {
   orders: (history, options) => {
     return linearizationOrders(startingWith(options?.initial), history, options);
   },
-};
+});

@@ -3,6 +3,7 @@
  * them first: a checker skips operations that it does not understand, and would seem to have judged
  * them. Operations that a model ignores have no shape, and additional fields are kept.
  */
+import { isLargeInteger, largeText } from '../history/large-numbers.ts';
 import type { Operation } from '../history/operation.ts';
 import {
   among,
@@ -75,7 +76,14 @@ const registers: Shapes = {
 const BALANCES = 'is an object: { name: balance }';
 const [byName, byNumber] = [record(number, BALANCES), list(number, BALANCES)];
 /** Some of Jepsen's tests number the accounts, and read them as a list. */
-const balances: Shape = (value) => (Array.isArray(value) ? byNumber : byName)(value);
+const anyBalances: Shape = (value) => (Array.isArray(value) ? byNumber : byName)(value);
+const balances = both(
+  anyBalances,
+  is('adds up to less than 2^53', (value) => {
+    const sum = Object.values(value as number[]).reduce((all, one) => all + Math.abs(one), 0);
+    return sum <= Number.MAX_SAFE_INTEGER;
+  }),
+);
 const bank: Shapes = {
   accounts: { value: balances },
   transfer: {
@@ -307,10 +315,14 @@ export function shapeFault(model: string, operation: Operation): string | undefi
     if (mismatch === undefined) continue;
     const path = [field, ...mismatch.path];
     const found = path.reduce<unknown>((at, step) => fieldOf(at, String(step)), operation);
-    const instead = found === undefined ? ', and is missing' : `, not ${short(found)}`;
-    return `${f}: ${path.join('.')} ${mismatch.rule}${instead} (model ${model})`;
+    return `${f}: ${path.join('.')} ${mismatch.rule}${insteadText(found)} (model ${model})`;
   }
   return undefined;
+}
+
+function insteadText(found: unknown): string {
+  if (found === undefined) return ', and is missing';
+  return isLargeInteger(found) ? largeText(found) : `, not ${short(found)}`;
 }
 
 function short(value: unknown): string {

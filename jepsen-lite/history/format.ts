@@ -1,4 +1,5 @@
 /** One line of a history file, strictly checked, since any program may have written it. */
+import { isLargeInteger, largeText, parseExactly } from './large-numbers.ts';
 import type { Operation } from './operation.ts';
 
 /** An error in a history, with its line, counted from 1. */
@@ -52,7 +53,9 @@ function faultOf(json: unknown): string | undefined {
   }
   const line = json as Readonly<Record<string, unknown>>;
   for (const [field, rule, holds] of RULES) {
-    if (holds(line[field])) continue;
+    const value = line[field];
+    if (holds(value)) continue;
+    if (isLargeInteger(value)) return `${field} ${rule}${largeText(value)}`;
     return `${field} ${rule}${Object.hasOwn(line, field) ? '' : ', and is missing'}`;
   }
   return timingFault(json as Operation);
@@ -76,7 +79,7 @@ export type LineRule = (operation: Operation) => string | undefined;
 /** @throws HistoryError */
 export function parseJson(text: string, line: number): unknown {
   try {
-    return JSON.parse(text);
+    return parseExactly(text);
   } catch (error) {
     throw new HistoryError(line, `not JSON: ${error instanceof Error ? error.message : ''}`);
   }

@@ -2,9 +2,11 @@
 import { createReadStream } from 'node:fs';
 import { TextDecoder } from 'node:util';
 import { HistoryError, operationOf, parseJson, type LineRule } from './format.ts';
+import type { Placed } from './jepsen/edn.ts';
 import { beginsJepsen, eventOf, eventsOf, type Event } from './jepsen/events.ts';
 import { pairEvents } from './jepsen/operations.ts';
 import { isJson, jsonValues } from './json-values.ts';
+import { hasLargeTime, withSmallTimes } from './large-times.ts';
 import { checkProcesses } from './order.ts';
 import type { Operation } from './operation.ts';
 
@@ -64,6 +66,8 @@ class Reader {
   readonly #history: Operation[] = [];
   readonly #lines: number[] = [];
   readonly #rule: LineRule | undefined;
+  /** The operations from the first one with a large time on. They are checked at the end. */
+  readonly #deferred: Placed[] = [];
   #line = 0;
   /** The lines so far, unless each line is one operation. */
   #document: string[] | undefined;
@@ -79,7 +83,8 @@ class Reader {
       return;
     }
     if (text.trim() === '') return;
-    if (this.#history.length === 0 && (BEGINS_DOCUMENT.test(text) || beginsJepsen(text))) {
+    const isFirst = this.#history.length + this.#deferred.length === 0;
+    if (isFirst && (BEGINS_DOCUMENT.test(text) || beginsJepsen(text))) {
       this.#document = [...Array<string>(this.#line - 1).fill(''), text];
       return;
     }
@@ -88,13 +93,20 @@ class Reader {
 
   end(): Operation[] {
     const events = this.#document && this.#readDocument(this.#document.join('\n'));
+    const origin = this.#history.length > 0 ? 0n : undefined;
+    for (const { value, line } of withSmallTimes(this.#deferred, origin)) this.#keep(value, line);
     if (events === undefined) checkProcesses(this.#history, this.#lines);
     else this.#addEvents(events);
     linesRead.set(this.#history, this.#lines);
     return this.#history;
   }
 
-  #add(json: unknown, line: number): void {
+  #add(value: unknown, line: number): void {
+    if (this.#deferred.length > 0 || hasLargeTime(value)) this.#deferred.push({ value, line });
+    else this.#keep(value, line);
+  }
+
+  #keep(json: unknown, line: number): void {
     this.#history.push(operationOf(json, line, this.#rule));
     this.#lines.push(line);
   }

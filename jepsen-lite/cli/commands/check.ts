@@ -14,6 +14,7 @@ import type { CheckOptions, Checker, Contradiction, Verdict } from '../../checke
 import { shapeFault } from '../../checkers/shapes.ts';
 import { describeOperation } from '../../history/describe.ts';
 import { HistoryError } from '../../history/format.ts';
+import { parseExactly } from '../../history/large-numbers.ts';
 import type { Operation } from '../../history/operation.ts';
 import { linesOf, readHistory } from '../../history/read.ts';
 import { showTimesIn, unitOf } from '../../history/unit.ts';
@@ -145,7 +146,7 @@ function levelOption(level: string, { name }: Checker): IsolationLevel {
 function initialOption(text: string, { name }: Checker): unknown {
   if (name !== register.name) throw usageError('--initial belongs to --model register');
   try {
-    return JSON.parse(text);
+    return parseExactly(text);
   } catch {
     throw usageError(`--initial takes JSON, such as 0 or '""', not '${text}'`);
   }

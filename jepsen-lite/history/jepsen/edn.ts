@@ -3,6 +3,7 @@
  * become text, sets and lists arrays, and maps objects. A tag is left out, and its value stays.
  */
 import { HistoryError } from '../format.ts';
+import { exactNumber } from '../large-numbers.ts';
 
 /** A value, and the line on which it begins, counted from 1. */
 export interface Placed {
@@ -182,11 +183,7 @@ export class EdnReader {
 function atom(token: string): unknown {
   if (token.startsWith(':')) return token.slice(1);
   if (CONSTANTS.has(token)) return CONSTANTS.get(token);
-  if (!NUMBER.test(token)) return token;
-  const digits = token.replace(/[NM]$/, '');
-  const number = Number(digits);
-  // Two large numbers must not become one.
-  return Number.isInteger(number) && !Number.isSafeInteger(number) ? digits : number;
+  return NUMBER.test(token) ? exactNumber(token.replace(/[NM]$/, '')) : token;
 }
 
 /** JSON has only text as keys. */

@@ -1,6 +1,7 @@
 /** A client in a program of its own: it reads calls and writes results, each a line of JSON. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { HoldfastError, messageOf } from '../../../src/base/index.ts';
+import { parseExactly } from '../../history/large-numbers.ts';
 import { KeptProcess, NOT_FOUND } from '../../real/kept-process.ts';
 import {
   argumentsOf,
@@ -71,7 +72,7 @@ export class JsonLinesClient implements Connection {
     this.#waiting = undefined;
     let answer: Answer | null;
     try {
-      answer = JSON.parse(text) as Answer | null;
+      answer = parseExactly(text) as Answer | null;
     } catch (error) {
       waiting?.reject(notJson(text, error));
       return;

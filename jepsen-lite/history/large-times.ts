@@ -1,0 +1,39 @@
+/** Times beyond 2^53, such as nanoseconds since 1970, stay exact by counting from the first. */
+import { HistoryError } from './format.ts';
+import type { Placed } from './jepsen/edn.ts';
+import { isLargeInteger } from './large-numbers.ts';
+
+const TIMES = ['call', 'return'] as const;
+
+export function hasLargeTime(json: unknown): boolean {
+  return TIMES.some((field) => isLargeInteger(Object(json)[field]));
+}
+
+/**
+ * Returns the operations with times that count from the earliest one.
+ * @param origin the earliest time, if other operations have fixed it
+ * @throws HistoryError for a time that is too large even then
+ */
+export function withSmallTimes(operations: readonly Placed[], origin?: bigint): Placed[] {
+  const calls = operations.flatMap(({ value }) => timeOf(Object(value).call) ?? []);
+  const first = origin ?? calls.reduce((a, b) => (b < a ? b : a), calls[0] ?? 0n);
+  return operations.map(({ value, line }) => {
+    for (const field of TIMES) {
+      const time = timeOf(Object(value)[field]);
+      if (time === undefined) continue;
+      const since = Number(time - first);
+      if (!Number.isSafeInteger(since)) {
+        const rule = `${field} is more than 2^53 after the first call: use one clock`;
+        throw new HistoryError(line, rule);
+      }
+      Object.assign(value as object, { [field]: since });
+    }
+    return { value, line };
+  });
+}
+
+/** Undefined for a value that the rules of a line reject, or that needs no conversion. */
+function timeOf(value: unknown): bigint | undefined {
+  if (typeof value === 'number') return value < 0 ? undefined : BigInt(Math.floor(value));
+  return isLargeInteger(value) && !value.startsWith('-') ? BigInt(value) : undefined;
+}
