@@ -18,6 +18,7 @@ import {
   OWNER,
   SnapshotFiles,
   unusablePlace,
+  writeFailure,
 } from '../../src/log-store/index.ts';
 import type {
   BlockChange,
@@ -90,6 +91,7 @@ function asHoldfastError(error: unknown, path: string): HoldfastError {
 export class LevelMedium implements BlockMedium {
   readonly kind = 'level';
   readonly copiesChunks = true;
+  readonly syncsAtOpen = true;
   /**
    * All of LevelDB's files have checksums, which are checked before it opens. And a record that
    * changes with every append would be in every table: all tables would overlap, and LevelDB would
@@ -150,6 +152,12 @@ export class LevelMedium implements BlockMedium {
     this.#removed = undefined;
     this.#db = await this.#openFiles();
     this.#newFiles = new NewFiles(path);
+    try {
+      // LevelDB has moved its log to a table, but has not synced the names that lead there.
+      await this.#newFiles.settle();
+    } catch (error) {
+      throw writeFailure(this.kind, error);
+    }
     if (state === 'store') return [];
     await this.#write([this.#put(recordKey('identity'), identity)]);
     endCreation(path, LAYOUT);

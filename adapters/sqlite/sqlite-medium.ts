@@ -186,6 +186,7 @@ function checkWal(path: string): void {
 export class SqliteMedium implements BlockMedium {
   readonly kind = 'sqlite';
   readonly copiesChunks = true;
+  readonly syncsAtOpen = true;
   readonly #options: SqliteMediumOptions;
   readonly #snapshots: SnapshotFiles;
   #db: Database.Database | undefined;

@@ -18,6 +18,7 @@ const JOURNALED_COMMITS = 8;
 export class SimulatedMedium implements BlockMedium {
   readonly kind = 'simulated';
   readonly copiesChunks = true;
+  readonly syncsAtOpen = true;
   readonly #disk: SimulatedDisk;
   readonly #life: Life;
   readonly #world: World;

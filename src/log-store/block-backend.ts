@@ -8,7 +8,7 @@ import type { BlockChange, BlockMedium, RecordName, StoredRecord } from './block
 import { REPORTED_AS } from './block-verify.ts';
 import { RECORD_OVERHEAD_BYTES, RecordReader } from './entry-codec.ts';
 import { unusablePlace } from './directory.ts';
-import { corruptData, readingRecord } from './errors.ts';
+import { corruptData, readingRecord, writeFailure } from './errors.ts';
 import {
   CHUNK_BYTES,
   decodeChunk,
@@ -89,10 +89,23 @@ export class BlockBackend implements LogBackend {
     this.#mark?.write(this.#held(this.#log.bounds.last));
     if (snapshot !== undefined) await this.#verifySnapshot(snapshot);
     const nextSnapshotId = await this.#removeStaged(snapshot?.id);
-    // Happens after a crash. Without a new head, closing would move the entries out of the journal,
-    // which is the only record of where they end.
-    if (this.#log.bounds.last > (head?.last ?? 0)) await this.#writeHead();
+    await this.#settle(head);
     return { storeId, metadata, snapshot, nextSnapshotId, repaired };
+  }
+
+  /** Completes what a killed process may have left undone. */
+  async #settle(head: StoreHead | undefined): Promise<void> {
+    const isBehind = this.#log.bounds.last > (head?.last ?? 0);
+    if (this.#medium.syncsAtOpen === true) {
+      // Without a new head, closing would move the entries out of the journal, which is the only
+      // record of where they end.
+      if (isBehind) await this.#tryToWriteHead();
+    } else if (isBehind || head !== undefined) {
+      // The last commit may be in the system's cache only. This one takes it to the disk.
+      await this.#writeHead().catch((error: unknown) => {
+        throw writeFailure(this.kind, error);
+      });
+    }
   }
 
   #decoded<T>(name: RecordName, decode: (bytes: Uint8Array) => T): T | undefined {
@@ -338,7 +351,7 @@ export class BlockBackend implements LogBackend {
   }
 
   async close(): Promise<void> {
-    if (this.#headWaits) await this.#writeHead();
+    if (this.#headWaits) await this.#tryToWriteHead();
     this.#mark?.close();
     this.#mark = undefined;
     await this.#medium.close();
@@ -346,11 +359,12 @@ export class BlockBackend implements LogBackend {
 
   async #writeHead(): Promise<void> {
     this.#headWaits = false;
-    try {
-      await this.#write({ records: [this.#head(this.#log.bounds)], removed: [], added: [] });
-    } catch {
-      // The earlier head is still true, and only covers less.
-    }
+    await this.#write({ records: [this.#head(this.#log.bounds)], removed: [], added: [] });
+  }
+
+  /** After a failure the earlier head is still true, and only covers less. */
+  #tryToWriteHead(): Promise<void> {
+    return this.#writeHead().catch(() => undefined);
   }
 
   destroy(): void | Promise<void> {

@@ -88,6 +88,11 @@ export interface MediumPerformance {
    */
   readonly copiesChunks?: boolean;
   /**
+   * Whether `open` makes all stored data durable, even those that a killed process had not synced.
+   * By default, opening a store with data ends with a commit, which has to do that.
+   */
+  readonly syncsAtOpen?: boolean;
+  /**
    * The number of compacted blocks that one commit may remove, whatever their size. Set it if the
    * driver removes a block by only marking it. By default the store limits the bytes instead.
    */

@@ -100,6 +100,9 @@ export interface BasicLogStore {
    * with its index, and never mistake it for the end of the log. If the log has no entry with the
    * snapshot's index and term, the snapshot is newer, and the log is discarded (Raft paper,
    * section 7).
+   *
+   * The recovered data are durable when it resolves, even those that a killed process had not
+   * synced yet, because the node reports them to its leader as stored.
    */
   open(options: OpenOptions): Promise<RecoveredLog>;
 

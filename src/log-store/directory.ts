@@ -1,5 +1,13 @@
 /** Creates directories and file names so that they survive a crash. */
-import { closeSync, existsSync, fsyncSync, mkdirSync, openSync, statSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  statSync,
+} from 'node:fs';
 import { open } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { HoldfastError, lacksDirectorySync, messageOf } from '../base/index.ts';
@@ -56,7 +64,7 @@ export function makeDirectory(path: string): void {
  */
 export function makeMissingDirectories(path: string): void {
   const whole = resolve(path);
-  if (existsSync(whole) && statSync(whole).isDirectory()) return;
+  if (existsSync(whole) && statSync(whole).isDirectory()) return syncIfEmpty(whole);
   const parent = dirname(whole);
   if (parent !== whole) makeMissingDirectories(parent);
   try {
@@ -66,4 +74,14 @@ export function makeMissingDirectories(path: string): void {
     if (!(existsSync(whole) && statSync(whole).isDirectory())) throw error;
   }
   syncDirectory(parent);
+}
+
+/** A process that was killed after it had made the directory has not synced its name. */
+function syncIfEmpty(path: string): void {
+  try {
+    if (readdirSync(path).length === 0) syncDirectory(dirname(path));
+  } catch (error) {
+    // This process cannot have made a directory in a place that it may not read or write.
+    if (!['EACCES', 'EPERM', 'EROFS'].includes(Object(error).code)) throw error;
+  }
 }

@@ -9,6 +9,7 @@ import type { Block, BlockChange, BlockMedium, RecordName } from './block-medium
  */
 class MemoryMedium implements BlockMedium {
   readonly kind = 'memory';
+  readonly syncsAtOpen = true;
   /** Nothing is ever lost, so the head need not say where the log ends. */
   readonly detectsLostTail = true;
   /** Removing blocks takes hardly any time, so all go at once. */

@@ -15,6 +15,7 @@ const CASES = {
   kill: /kill at any system call/,
   'short or failed call': /a short write/,
   'flipped bit': /between two records/,
+  restart: /recovered after a kill/,
 };
 /** Names a method of the store and a file, or else the place of a flipped bit. */
 const MESSAGE = /^(?=.*\b(open|write|store\w+|deleteRange|saveSnapshot)\(|.*byte \d+ of).*'[^']+'/s;
@@ -81,6 +82,13 @@ describe('[LOG-22] mutants of the reference store', { concurrency: 4 }, () => {
     const find = await suiteFor(imports + source);
     await find(CASES['power cut'])({ diagnostic: (text) => said.push(text) });
     assert.match(said.join(), /^not tested: whether the store syncs .*'1\.journal'/);
+  });
+  test('[LOG-35] a store that serves recovered data without syncing them fails', async () => {
+    const source = referenceSource().replace(/kind = .*/, '$& syncsAtOpen = true;');
+    await assert.rejects(
+      (await suiteFor(source))(CASES.restart)(),
+      /killed before fsync of '\d+\.journal'.* power cut after open\(\) had resolved.* instead of/,
+    );
   });
   test('a store with relative and absolute symbolic links passes', async () => {
     const linked = `const real = join(this.#directory, 'real');

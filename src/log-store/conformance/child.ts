@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import type { DurableStoreOptions } from './options.ts';
 
 export interface ChildTask {
-  readonly type: 'work' | 'hold' | 'playScripts' | 'playFaults' | 'fillDisk';
+  readonly type: 'work' | 'hold' | 'playScripts' | 'playFaults' | 'fillDisk' | 'restart';
   readonly module: string;
   readonly exportName: string;
   readonly directory: string;

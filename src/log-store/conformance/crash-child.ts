@@ -4,7 +4,7 @@ import type { CreateStore } from './options.ts';
 import type { ChildTask } from './child.ts';
 import { crashScript } from './crash-script.ts';
 import { perform } from './model.ts';
-import { fillDisk, playFaults, playScripts } from './recorded/recorded-child.ts';
+import { fillDisk, playFaults, playScripts, restart } from './recorded/recorded-child.ts';
 
 /** Synchronous, so that the line is written before anything else happens. */
 function say(line: string): void {
@@ -68,6 +68,9 @@ switch (task.type) {
     break;
   case 'playFaults':
     await playFaults(createStore, task.directory, task.long === true);
+    break;
+  case 'restart':
+    await restart(createStore, task.directory);
     break;
   case 'hold':
     await hold(task, createStore);

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../block-medium.ts';
 import { verifyBlock } from '../block-verify.ts';
-import { makeDirectory, unusablePlace } from '../directory.ts';
+import { makeDirectory, syncNames, unusablePlace } from '../directory.ts';
 import { corruptData, writeFailure } from '../errors.ts';
 import { lockPlace, type PlaceLock } from '../lock/place-lock.ts';
 import { ReadBuffer } from '../read-buffer.ts';
@@ -46,6 +46,7 @@ interface BlockPlace {
 export class FileMedium implements BlockMedium {
   readonly kind = 'file';
   readonly copiesChunks = true;
+  readonly syncsAtOpen = true;
   /** Frames need no head: a file beside the log says how far it has acknowledged. */
   readonly detectsLostTail = true;
   /** A frame names each removed block. */
@@ -122,6 +123,8 @@ export class FileMedium implements BlockMedium {
       // The last frame may exist only in the system's cache, which takes it for written if an
       // earlier sync has failed.
       await segment.write(lastBytes, segment.end - lastBytes.length, this.#segmentBytes);
+      // So may the marker that ends the creation, without which the store would begin anew.
+      await syncNames(this.#path);
     } catch (error) {
       throw writeFailure(this.kind, error);
     }

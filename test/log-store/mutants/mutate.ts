@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 
 const REFERENCE = new URL('./reference-store.js', import.meta.url);
 /** A statement that changes or syncs files. */
-const STEP = /^(await )?(sync|write|fs\.(?!close)\w+Sync|this\.#replaceJournal)\(/;
+const STEP = /^(await )?(sync|syncDirectory|write|fs\.(?!close)\w+Sync|this\.#replaceJournal)\(/;
 const CHECK = /^if \(.*\) (break|throw)\b/;
 const FUNCTION = /^(?:async |function )*(?!if|for|while)(#?\w+)\(.*\{$/;
 

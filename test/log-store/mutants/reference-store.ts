@@ -11,7 +11,12 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
 import { crc32 } from 'node:zlib';
-import { BackedLogStore, BlockBackend, corruptData } from '../../../src/log-store/index.ts';
+import {
+  BackedLogStore,
+  BlockBackend,
+  corruptData,
+  syncDirectory,
+} from '../../../src/log-store/index.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../../../src/log-store/index.ts';
 
 const HEADER_BYTES = 8;
@@ -68,6 +73,7 @@ class ReferenceMedium implements BlockMedium {
     this.#values.clear();
     this.#number = numbersIn(this.#directory)[0] ?? 0;
     if (this.#number > 0) {
+      syncDirectory(this.#directory);
       const end = this.#replay(fs.readFileSync(this.#journal));
       fs.truncateSync(this.#journal, end);
     } else {

@@ -138,21 +138,21 @@ static void resize(struct file *f) {
   f->changed = status.st_mtim;
 }
 
-/* Records how the file differs from its last known content. */
-static void compare(struct file *f, const char *type) {
+/* Records how the file differs from its last known content, at the offset start or behind it. */
+static void compare(struct file *f, const char *type, size_t start) {
   static char part[65536];
   size_t before = f->size, from = 0, to = 0;
   resize(f);
   ssize_t n;
-  for (size_t at = 0; at < f->size; at += n) {
+  for (size_t at = start < before ? start : before; at < f->size; at += n) {
     n = pread(f->fd, part, f->size - at < sizeof part ? f->size - at : sizeof part, at);
     if (n <= 0) break;
     if (!memcmp(part, f->bytes + at, n)) continue;
-    for (ssize_t i = 0; i < n; i++) {
-      if (part[i] == f->bytes[at + i]) continue;
-      if (!to) from = at + i;
-      to = at + i + 1;
-    }
+    ssize_t first = 0, end = n;
+    while (part[first] == f->bytes[at + first]) first++;
+    while (part[end - 1] == f->bytes[at + end - 1]) end--;
+    if (!to) from = at + first;
+    to = at + end;
     memcpy(f->bytes + at, part, n);
   }
   if (to || f->size != before) emit(type, f->id, f->size, from, f->bytes + from, to - from);
@@ -179,7 +179,7 @@ static void scan(const char *path, int is_thorough) {
     if (is_link) continue;
     if (is_directory) scan(child, is_thorough);
     else if (is_thorough || (size_t)status.st_size != f->size ||
-             memcmp(&status.st_mtim, &f->changed, sizeof f->changed)) compare(f, "unseen");
+             memcmp(&status.st_mtim, &f->changed, sizeof f->changed)) compare(f, "unseen", 0);
   }
   free(items);
   if (size != directory->size || (size && memcmp(listing, directory->bytes, size)))
@@ -205,7 +205,8 @@ static void control(const char *bytes, size_t n) {
   } else if (!strcmp(text, "heal")) {
     is_armed = writes_to_fail = 0;
   } else {
-    scan(root, 1);
+    /* No crash is tried where a call begins, so a change may be found at its end. */
+    scan(root, !strstr(text, "\"begun\""));
     emit("mark", 0, 0, 0, text, strlen(text));
   }
   leave();
@@ -348,7 +349,7 @@ static int on_sync(const char *name, int fd, int (*real)(int)) {
   struct stat status;
   struct file *f = enter_file(fd, path, 0);
   if (!f) return real(fd);
-  if (!fstat(fd, &status) && S_ISREG(status.st_mode)) compare(f, "unseen");
+  if (!fstat(fd, &status) && S_ISREG(status.st_mode)) compare(f, "unseen", 0);
   int error = begin_call(name, f, path, OTHER), number = ++sync_count;
   emit(error ? "sync-failed" : "sync", f->id, number, 0, "", 0);
   leave();
@@ -363,15 +364,22 @@ static int on_sync(const char *name, int fd, int (*real)(int)) {
 int fsync(int fd) { return on_sync("fsync", fd, REAL(fsync)); }
 int fdatasync(int fd) { return on_sync("fdatasync", fd, REAL(fdatasync)); }
 
+/* Returns the offset before which the call changes nothing. A stream that reads may seek back. */
+static size_t start_of(const char *name, int fd) {
+  if (!strcmp(name, "copy_file_range") || (fcntl(fd, F_GETFL) & O_ACCMODE) != O_WRONLY) return 0;
+  return lseek64(fd, 0, SEEK_CUR);
+}
+
 /* The effect of these calls is found by comparison. */
 #define CHANGE(type, name, call, fd, effect, failed)                                     \
   char path[PATH_MAX];                                                                   \
   struct file *f = enter_file(fd, path, 300);                                            \
   if (!f) return call;                                                                   \
   int error = begin_call(name, f, path, effect);                                         \
+  size_t start = start_of(name, fd);                                                     \
   type result = error ? failed : call;                                                   \
   error = error == CUT_SHORT ? ENOSPC : error ? error : errno;                           \
-  compare(f, "data");                                                                    \
+  compare(f, "data", start);                                                             \
   leave();                                                                               \
   errno = error;                                                                         \
   return result;

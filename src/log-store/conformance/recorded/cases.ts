@@ -4,60 +4,31 @@
  * cuts, and the store has to recover from each.
  */
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../../base/index.ts';
-import type { LogStore } from '../../contract.ts';
-import { Child } from '../child.ts';
-import type { ChildTask } from '../child.ts';
 import { writeImage } from '../disk/image.ts';
-import { shimEnvironment } from '../disk/shim.ts';
-import { parseTrace } from '../disk/trace.ts';
-import { applied, contentOf, difference } from '../model.ts';
-import type { Model, Operation } from '../model.ts';
+import { contentOf, difference } from '../model.ts';
 import type { DurableStoreOptions } from '../options.ts';
-import { Random } from '../random.ts';
 import { assertLog, entries } from '../rig.ts';
 import type { Define, Rig } from '../rig.ts';
 import { CrashPoints, crashText } from './crash-points.ts';
 import type { Crash } from './crash-points.ts';
 import type { FullDiskReport } from './recorded-child.ts';
-import { sample } from './sampling.ts';
+import { startChild, traceOf } from './recording.ts';
+import type { Task } from './recording.ts';
+import { survivesRestarts } from './restarts.ts';
+import { inBatches, sample } from './sampling.ts';
 import { scripts } from './scripts.ts';
-import { STEPS, STORE_ID } from './steps.ts';
+import { goesOn, STORE_ID } from './steps.ts';
 
-/** Images that are opened at a time, since a store may wait until a killed owner is silent. */
-const AT_ONCE = 16;
 /** How many images are tried beside the required ones. */
-const LIMITS = { kill: 70, power: 70, faults: 20, long: 2000 };
-
-type Task = Pick<ChildTask, 'type' | 'long'>;
-
-function startChild(options: DurableStoreOptions, task: Task, directory: string): Child {
-  const environment = shimEnvironment(directory, join(directory, 'trace'));
-  return new Child(options, { ...task, directory }, environment);
-}
+const LIMITS = { kill: 70, power: 70, faults: 20, restarts: 12, long: 2000 };
 
 async function record(rig: Rig, options: DurableStoreOptions, task: Task): Promise<CrashPoints[]> {
   const home = rig.directory();
-  const child = startChild(options, task, home);
-  await child.said('never said');
-  await child.ended('killed');
-  const runs = parseTrace(readFileSync(join(home, 'trace')));
-  const isFaulty = task.type === 'playFaults';
-  assert.ok(runs.length > 0, 'Node.js did not preload the library: set systemCalls to false');
-  return runs.map((events, number) => new CrashPoints(events, number, isFaulty));
-}
-
-/** What the crash has left behind, such as a torn end, must not harm later calls. */
-async function goesOn(store: LogStore, content: Model): Promise<Model> {
-  let model = content;
-  for (const step of ['emptyEntry', 'vote', 'snapshot'] as const) {
-    const call = STEPS[step](model, new Random(1));
-    await call.run(store);
-    model = applied(model, call.operation as Operation);
-  }
-  return model;
+  const runs = await traceOf(startChild(options, task, home), home);
+  return runs.map((events, number) => new CrashPoints(events, number, task.type === 'playFaults'));
 }
 
 /** Opens the image that all of these crashes leave. */
@@ -78,7 +49,8 @@ async function recovers(rig: Rig, crashes: readonly Crash[]): Promise<void> {
     }
     if (!crashes.some(({ isAfterCall }) => isAfterCall)) {
       stage = 'the store recovers, but fails after further writes: ';
-      const expected = await goesOn(store, content);
+      // What the crash has left behind, such as a torn end, must not harm later calls.
+      const expected = await goesOn(store, content, ['emptyEntry', 'vote', 'snapshot']);
       await store.close();
       await store.open({ newStoreId: 'again' });
       const found = difference(await contentOf(store), expected);
@@ -93,11 +65,7 @@ async function recovers(rig: Rig, crashes: readonly Crash[]): Promise<void> {
 
 /** Throws the first violation in the order of `groups`, or else one that the child has found. */
 async function check(rig: Rig, runs: readonly CrashPoints[], groups: Crash[][]): Promise<void> {
-  for (let at = 0; at < groups.length; at += AT_ONCE) {
-    const some = groups.slice(at, at + AT_ONCE).map((crashes) => recovers(rig, crashes));
-    await Promise.allSettled(some);
-    for (const result of some) await result;
-  }
+  await inBatches(groups, (crashes) => recovers(rig, crashes));
   for (const { violation } of runs) if (violation !== undefined) throw new Error(violation);
 }
 
@@ -130,10 +98,7 @@ async function survivesAFullDisk(rig: Rig, options: DurableStoreOptions): Promis
   const home = rig.directory();
   const child = startChild(options, { type: 'fillDisk' }, home);
   const report = JSON.parse(await child.line()) as FullDiskReport;
-  await child.ended('killed');
-  const runs = parseTrace(readFileSync(join(home, 'trace'))).map(
-    (events) => new CrashPoints(events, 0, true),
-  );
+  const runs = (await traceOf(child, home)).map((events) => new CrashPoints(events, 0, true));
   if (report.failed.every((code) => code === 'none') && runs[0]!.invisibleNames.size > 0) {
     return reportInvisible(rig, runs, 'a full disk under');
   }
@@ -147,11 +112,12 @@ async function survivesAFullDisk(rig: Rig, options: DurableStoreOptions): Promis
 }
 
 export function defineRecorded(define: Define, options: DurableStoreOptions, long: boolean): void {
-  // The first of the two cases leaves its recording to the second.
-  let spare: CrashPoints[] | undefined;
+  // Three cases share one recording. The last drops it, since a large heap slows each `spawn`.
+  let recording: CrashPoints[] | undefined;
+  const recorded = async (rig: Rig): Promise<CrashPoints[]> =>
+    (recording ??= await record(rig, options, { type: 'playScripts', long }));
   const survives = async (rig: Rig, type: Crash['type']): Promise<void> => {
-    const runs = spare ?? (await record(rig, options, { type: 'playScripts', long }));
-    spare = spare === undefined ? runs : undefined;
+    const runs = await recorded(rig);
     const all = scripts(long);
     const chosen = runs.map(({ crashes }, number) => ({
       crashes: crashes.filter((crash) => crash.type === type),
@@ -167,6 +133,15 @@ export function defineRecorded(define: Define, options: DurableStoreOptions, lon
   );
   define('[LOG-2] what was acknowledged had been synced: a power cut loses none of it', (rig) =>
     survives(rig, 'power'),
+  );
+  define(
+    '[LOG-35] what is recovered after a kill is durable, and so are later writes',
+    async (rig) => {
+      const limit = long ? LIMITS.long / 10 : LIMITS.restarts;
+      const runs = await recorded(rig);
+      recording = undefined;
+      await survivesRestarts(rig, options, runs, limit);
+    },
   );
   define(
     '[LOG-2] [LOG-5] a short write or a failed system call loses nothing acknowledged',

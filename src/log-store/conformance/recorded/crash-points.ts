@@ -9,6 +9,8 @@ import type { Begun, Mark } from './history.ts';
 export interface Crash {
   readonly type: 'kill' | 'power';
   readonly image: Image;
+  /** The number of events of its run that came before it. */
+  readonly position: number;
   /** The moment, such as `before fsync of 'log'`. */
   readonly moment: string;
   /** The call of the store at that moment; undefined for the first `open`. */
@@ -60,6 +62,7 @@ function tears({ at, bytes }: FileChange): (readonly [where: string, count: numb
 }
 
 export class CrashPoints {
+  readonly events: readonly TraceEvent[];
   readonly crashes: Crash[] = [];
   /** What the recorded process itself has found. */
   violation: string | undefined;
@@ -69,15 +72,18 @@ export class CrashPoints {
   #systemCall: string | undefined;
   #fault: string | undefined;
   #hasId = false;
+  #position = 0;
 
   /** @param number the position of the run in its trace */
   constructor(events: readonly TraceEvent[], number: number, onlyAfterCalls: boolean) {
+    this.events = events;
     this.#disk = new DiskModel(events);
     this.#history = new History(number);
     this.#onlyAfterCalls = onlyAfterCalls;
     for (const event of events) {
       this.#before(event);
       this.#disk.follow(event);
+      this.#position++;
     }
   }
 
@@ -128,8 +134,8 @@ export class CrashPoints {
     isAfterCall: boolean,
   ): Omit<Crash, 'type' | 'image'> {
     const allowed = this.#history.allowed();
-    const [fault, hasId] = [this.#fault, this.#hasId];
-    return { moment, call, isAfterCall, isPartial: false, fault, allowed, hasId };
+    const [fault, hasId, position] = [this.#fault, this.#hasId, this.#position];
+    return { position, moment, call, isAfterCall, isPartial: false, fault, allowed, hasId };
   }
 
   #addAll(moment: string, call: Begun | undefined, isAfterCall: boolean): void {

@@ -1,18 +1,20 @@
 /** Runs in a child process with the preloaded library: calls a store, and reports its progress. */
-import { existsSync, mkdirSync, openSync, rmSync, writeSync } from 'node:fs';
+import { existsSync, mkdirSync, openSync, rmSync, writeFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { serialize } from 'node:v8';
 import { messageOf } from '../../../base/index.ts';
 import type { LogStore } from '../../contract.ts';
 import type { Fault } from '../disk/trace.ts';
 import { contentOf, difference } from '../model.ts';
+import type { Model } from '../model.ts';
 import type { CreateStore } from '../options.ts';
 import { codeOf, entries } from '../rig.ts';
 import { History } from './history.ts';
 import type { Begun, Mark } from './history.ts';
 import { FAULT_TARGETS, rarePaths, scripts } from './scripts.ts';
 import type { Line } from './scripts.ts';
-import { STORE_ID } from './steps.ts';
+import { goesOn, STORE_ID } from './steps.ts';
 import type { Step } from './steps.ts';
 
 const FAULTS: readonly Fault[] = ['short', 'torn', 'error'];
@@ -145,6 +147,39 @@ export async function playFaults(create: CreateStore, home: string, long: boolea
       for (const step of rarePaths(long)) await run.playWithFault(step, fault, 'append');
     });
     if (!isSound) return;
+  }
+}
+
+/** What a restarted store reports. `file` has the content that it must keep from now on. */
+export type RestartMark =
+  | { readonly type: 'holds'; readonly after: string; readonly file: string }
+  | { readonly type: 'violation'; readonly message: string };
+
+/** Opens the store in each numbered subdirectory, and writes to it. */
+export async function restart(create: CreateStore, home: string): Promise<void> {
+  const control = openSync(process.env['HOLDFAST_SHIM_TRACE']!, 'a');
+  const mark = (one: RestartMark): void => void writeSync(control, JSON.stringify(one));
+  for (let number = 0; existsSync(join(home, String(number))); number++) {
+    const directory = join(home, String(number));
+    const holds = async (after: string, content: () => Promise<Model>): Promise<Model> => {
+      const file = `${directory} ${after}`;
+      // The mark comes first, since a sync could end while the content is read.
+      mark({ type: 'holds', after, file });
+      const model = await content();
+      writeFileSync(file, serialize(model));
+      return model;
+    };
+    writeSync(control, `watch ${directory}`);
+    writeSync(control, 'the files are recorded');
+    try {
+      const store = create(directory);
+      await store.open({ newStoreId: STORE_ID });
+      const written = await goesOn(store, await holds('open()', () => contentOf(store)), ['vote']);
+      await holds('a later storeMetadata()', async () => written);
+      await store.close();
+    } catch (error) {
+      return mark({ type: 'violation', message: messageOf(error).slice(0, 500) });
+    }
   }
 }
 

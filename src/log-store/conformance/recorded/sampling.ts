@@ -5,6 +5,9 @@
 import { keyOf } from '../disk/image.ts';
 import type { Crash } from './crash-points.ts';
 
+/** Images that are opened at a time, since a store may wait until a killed owner is silent. */
+const AT_ONCE = 16;
+
 export interface RunCrashes {
   readonly crashes: readonly Crash[];
   /** Whether the crash must be tried, whatever the limit. */
@@ -47,4 +50,16 @@ export function sample(runs: readonly RunCrashes[], limit: number): Crash[][] {
   const ranked = [...groups.values()].toSorted((one, other) => one.rank - other.rank);
   const required = ranked.filter(({ rank }) => rank === 0).length;
   return ranked.slice(0, required + limit).map(({ crashes }) => crashes);
+}
+
+/** Tries several images at once, and throws the first failure in their order. */
+export async function inBatches<T>(
+  all: readonly T[],
+  run: (one: T) => Promise<void>,
+): Promise<void> {
+  for (let at = 0; at < all.length; at += AT_ONCE) {
+    const some = all.slice(at, at + AT_ONCE).map((one) => run(one));
+    await Promise.allSettled(some);
+    for (const result of some) await result;
+  }
 }

@@ -2,9 +2,9 @@
 import { createCipheriv } from 'node:crypto';
 import type { Entry, LogIndex, Metadata, NodeId } from '../../../raft/index.ts';
 import type { LogStore, WriteBatch } from '../../contract.ts';
-import { lastIndexOf, perform, randomOperation, termAt } from '../model.ts';
+import { applied, lastIndexOf, perform, randomOperation, termAt } from '../model.ts';
 import type { Model, Operation } from '../model.ts';
-import type { Random } from '../random.ts';
+import { Random } from '../random.ts';
 import { entry, index, snapshotMeta, term } from '../rig.ts';
 
 export const STORE_ID = 'child';
@@ -170,3 +170,18 @@ export const STEPS: Readonly<Record<Step, (model: Model, random: Random) => Call
   restart: () => REOPEN,
   random: (model, random) => callOf(randomOperation(random, model, 1500)),
 };
+
+/** Makes further calls after a crash, and returns the content that the store must have then. */
+export async function goesOn(
+  store: LogStore,
+  content: Model,
+  steps: readonly Step[],
+): Promise<Model> {
+  let model = content;
+  for (const step of steps) {
+    const call = STEPS[step](model, new Random(1));
+    await call.run(store);
+    model = applied(model, call.operation as Operation);
+  }
+  return model;
+}

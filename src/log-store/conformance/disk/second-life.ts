@@ -1,0 +1,41 @@
+/**
+ * Joins the traces of two processes. The first was killed, and the second has worked on a copy of
+ * its files, so the same files have other ids there.
+ */
+import { ROOT } from './trace.ts';
+import type { DirectoryEntry, TraceEvent } from './trace.ts';
+
+/** Is added to the id of a file that the second process creates. */
+const NEW_IDS = 1e9;
+
+function listings(events: readonly TraceEvent[]): Map<number, readonly DirectoryEntry[]> {
+  return new Map(events.flatMap((one) => (one.type === 'list' ? [[one.id, one.entries]] : [])));
+}
+
+/**
+ * Returns the events of the second process as they continue those of the first.
+ * @param second begins with the files of the copy, up to its first mark
+ */
+export function continuation(
+  first: readonly TraceEvent[],
+  second: readonly TraceEvent[],
+): TraceEvent[] {
+  const start = second.findIndex(({ type }) => type === 'mark');
+  const [originals, copies] = [listings(first), listings(second.slice(0, start))];
+  const ids = new Map([[ROOT, ROOT]]);
+  // The loop also visits the subdirectories that it adds.
+  for (const [copy, original] of ids) {
+    for (const { id, name } of copies.get(copy) ?? []) {
+      const known = originals.get(original)?.find((one) => one.name === name);
+      if (known !== undefined) ids.set(id, known.id);
+    }
+  }
+  const renumbered = <T extends { readonly id: number }>(one: T): T => {
+    return { ...one, id: ids.get(one.id) ?? one.id + NEW_IDS };
+  };
+  return second.slice(start + 1).map((event) => {
+    if (event.type === 'mark' || event.type === 'fault') return event;
+    if (event.type !== 'list') return renumbered(event);
+    return { ...renumbered(event), entries: event.entries.map(renumbered) };
+  });
+}

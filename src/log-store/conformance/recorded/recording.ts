@@ -1,0 +1,26 @@
+/** Runs a child process with the preloaded library, and reads its trace. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Child } from '../child.ts';
+import type { ChildTask } from '../child.ts';
+import { shimEnvironment } from '../disk/shim.ts';
+import { parseTrace } from '../disk/trace.ts';
+import type { TraceEvent } from '../disk/trace.ts';
+import type { DurableStoreOptions } from '../options.ts';
+
+export type Task = Pick<ChildTask, 'type' | 'long'>;
+
+export function startChild(options: DurableStoreOptions, task: Task, home: string): Child {
+  const environment = shimEnvironment(home, join(home, 'trace'));
+  return new Child(options, { ...task, directory: home }, environment);
+}
+
+/** Waits for the end of the child, and returns the events of each of its stores. */
+export async function traceOf(child: Child, home: string): Promise<TraceEvent[][]> {
+  await child.said('never said');
+  await child.ended('killed');
+  const runs = parseTrace(readFileSync(join(home, 'trace')));
+  assert.ok(runs.length > 0, 'Node.js did not preload the library: set systemCalls to false');
+  return runs;
+}
