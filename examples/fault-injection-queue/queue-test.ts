@@ -74,6 +74,7 @@ function check(history: readonly Operation[]): string | undefined {
 export default {
   stateMachine: jobs.create,
   onStart: handOut(jobs),
+  harmless: ['process.env.JOBS'], // Only the clients use it.
   earlier: { stateMachine: firstVersion.create, onStart: handOut(firstVersion) },
   workload: async (client) => {
     if (client.client === 0) return add(client);

@@ -2,16 +2,34 @@
 import type { Command } from 'commander';
 import { HoldfastError } from '../../src/base/index.ts';
 import { usageError } from '../../src/cli/exit.ts';
+import { watchLoad } from '../explain/ambient/module-load.ts';
+import type { Use } from '../explain/ambient/watched-call.ts';
 import type { ClusterTest } from '../user/cluster-test.ts';
 import { loadMachineTest, type MachineTest } from '../user/machine-test.ts';
 
+const MOST_USES = 5;
+
 export async function machineTestOf(file: string): Promise<MachineTest | ClusterTest> {
   try {
-    return await loadMachineTest(file);
+    const { value: test, uses } = await watchLoad(() => loadMachineTest(file));
+    warnOfUses(uses.filter(({ name }) => test.harmless?.includes(name) !== true));
+    return test;
   } catch (error) {
     if (error instanceof HoldfastError) throw usageError(`--machine: ${error.message}`);
     throw error;
   }
+}
+
+/** Whether such a value reaches the state machine cannot be seen, so it is no violation. */
+function warnOfUses(uses: readonly Use[]): void {
+  if (uses.length === 0) return;
+  const lines = [
+    'warning: not tested: other values of what your modules read while they load',
+    ...uses.slice(0, MOST_USES).map(({ text }) => `  ${text}`),
+    '  if the state machine uses such a value, put it into the command; otherwise list it in the ' +
+      `test: harmless: ['${uses[0]!.name}']`,
+  ];
+  process.stderr.write(`${lines.join('\n')}\n`);
 }
 
 /** Refuses options that only the registry has, by their names in the parsed flags. */

@@ -21,4 +21,3 @@ export interface PlanOptions {
   /** Ends the run early; the part up to then is judged. */
   readonly signal: AbortSignal;
 }
-

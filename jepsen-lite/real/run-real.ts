@@ -415,7 +415,7 @@ class RealRun {
   #record(results: readonly CheckResult[], wallMs: number): RunRecord {
     const { seed, store, faultsMs, faults = ALL_GROUPS } = this.#options;
     const { nodes = DEFAULT_NODES, clients = DEFAULT_CLIENTS, machine, besides } = this.#options;
-    const { name, promise } = this.#workload;
+    const { name, promise, writes } = this.#workload;
     const durationMs = this.#recorder.now();
     const happened = this.#schedule.records(durationMs).toSorted((a, b) => a.fromMs - b.fromMs);
     const sizes = `--time ${faultsMs}ms --nodes ${nodes} --clients ${clients}`;
@@ -439,6 +439,7 @@ class RealRun {
       phases: this.#phases,
       faults: happened,
       history: this.#recorder.history(),
+      ...(writes !== undefined && { writes }),
       nodes: this.#observer.timelines(),
       messages: {
         sent: 0,

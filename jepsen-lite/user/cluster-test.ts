@@ -1,10 +1,11 @@
 /** The test of state machines that share their cluster with the registry. */
+import type { RawMachine } from '../../src/client/api/machines.ts';
 import type { HoldfastNode } from '../../src/index.ts';
 import { checkMachines, type Machines } from '../../src/server/life/machine-options.ts';
 import type { Checker } from '../checkers/verdict.ts';
 import { whenInForce } from '../workloads/in-force.ts';
 import type { Workload, WorkloadContext } from '../workloads/workload.ts';
-import { checkerOf, OWN_WORKLOAD, type CheckHistory } from './machine-workload.ts';
+import { checkerOf, counting, OWN_WORKLOAD, type CheckHistory } from './machine-workload.ts';
 
 /**
  * One client of a run. `machine` returns the calls of a state machine, and `registry` is that of
@@ -71,27 +72,47 @@ const UPGRADE_MS = 5_000;
 
 export function clusterWorkloadOf(test: ClusterTest): Workload {
   const { machines, workload, finish, check, earlier } = test;
+  const count = { writes: 0 };
   return {
     name: OWN_WORKLOAD,
     promise: 'what your check demands',
     checkers: check === undefined ? [] : [checkerOf(check)],
     machines,
+    // Without commands, the clients may have written to the registry, which the history shows.
+    get writes() {
+      return count.writes > 0 ? count.writes : undefined;
+    },
     setup: (context) => whenInForce(context, earlier?.machines ?? machines),
-    run: (context, client) => workload(clientOf(context, client)),
+    run: (context, client) => workload(clientOf(context, client, count)),
     async finish(context) {
       if (earlier !== undefined) await context.pause(UPGRADE_MS);
       await whenInForce(context, machines);
-      await finish?.(clientOf(context, 0));
+      await finish?.(clientOf(context, 0, count));
     },
   };
 }
 
 /** Every function also works when it is taken out of the object. */
-function clientOf(context: WorkloadContext, client: number): ClusterClient {
+function clientOf(
+  context: WorkloadContext,
+  client: number,
+  count: { writes: number },
+): ClusterClient {
+  const counted = (raw: RawMachine): RawMachine => {
+    const propose = raw.propose.bind(raw);
+    return Object.assign(raw, {
+      propose: (...given: Parameters<typeof propose>) => counting(propose(...given), count),
+    });
+  };
   return {
     client,
     registry: context.registry,
-    machine: (definition) => context.machine(definition),
+    machine: (definition) => {
+      // The client rejects a wrong argument with the remedy.
+      if (typeof definition?.callsOver !== 'function') return context.machine(definition);
+      const { name } = definition;
+      return context.machine({ name, callsOver: (raw) => definition.callsOver(counted(raw)) });
+    },
     random: () => context.random(),
     pause: (ms) => context.pause(ms),
     stopped: () => context.stopped(),

@@ -29,20 +29,36 @@ export class MachineWorkload implements Workload {
   readonly name: string = OWN_WORKLOAD;
   readonly promise = 'what your check demands';
   readonly checkers: readonly Checker[];
+  /** The commands that succeeded, also those that `invoke` did not record. */
+  writes = 0;
   readonly #parts: MachineWorkloadParts;
   readonly finish?: (context: MachineContext) => Promise<void>;
 
   constructor(parts: MachineWorkloadParts) {
     this.#parts = parts;
     this.checkers = parts.checkers;
-    const { finish, timeoutMs } = parts;
+    const { finish } = parts;
     if (finish === undefined) return;
-    this.finish = (context) => finish(machineClient(context, 0, timeoutMs));
+    this.finish = (context) => finish(this.#clientOf(context, 0));
   }
 
   async run(context: MachineContext, client: number): Promise<void> {
-    await this.#parts.run(machineClient(context, client, this.#parts.timeoutMs));
+    await this.#parts.run(this.#clientOf(context, client));
   }
+
+  #clientOf(context: MachineContext, number: number): MachineClient {
+    const client = machineClient(context, number, this.#parts.timeoutMs);
+    return { ...client, propose: (command) => counting(client.propose(command), this) };
+  }
+}
+
+/** Counts the write if it succeeds. The caller gets the same promise, so no run changes. */
+export function counting<T>(write: Promise<T>, count: { writes: number }): Promise<T> {
+  write.then(
+    () => count.writes++,
+    () => undefined,
+  );
+  return write;
 }
 
 export function checkerOf(check: Checker | CheckHistory): Checker {

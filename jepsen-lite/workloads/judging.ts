@@ -19,21 +19,10 @@ export interface Judgement {
   readonly broken?: BrokenPromise;
 }
 
-/** Without an answered call, a history shows nothing. */
-const NOTHING_TO_JUDGE: CheckResult = {
-  checker: 'history',
-  promise: 'there is something to judge',
-  verdict: {
-    type: 'unknown',
-    why: 'no client made a call, so nothing was shown',
-    provesNothing: true,
-  },
-};
-
 const OPTIONS: CheckOptions = { driftShare: DECLARED_DRIFT };
 
 export function judge(
-  workload: Pick<Workload, 'checkers' | 'mustFail'>,
+  workload: Pick<Workload, 'checkers' | 'mustFail' | 'writes'>,
   history: readonly Operation[],
 ): Judgement {
   const results: CheckResult[] = [];
@@ -50,8 +39,22 @@ export function judge(
     const operations = verdict.operations.map((operation) => history.indexOf(operation));
     broken = { checker: name, message: verdict.message, operations };
   }
-  if (history.length === 0) results.push(NOTHING_TO_JUDGE);
+  if (history.length === 0) results.push(...withoutHistory(workload));
   return { results, ...(broken !== undefined && { broken }) };
+}
+
+/** Commands that were not recorded still show whether replicas stay equal, but nothing else. */
+function withoutHistory({
+  checkers,
+  writes = 0,
+}: Pick<Workload, 'checkers' | 'writes'>): CheckResult[] {
+  if (writes > 0 && checkers.length === 0) return [];
+  const why =
+    writes > 0
+      ? 'your check got an empty history: make the calls through invoke'
+      : 'no client made a call, so nothing was shown';
+  const verdict: Verdict = { type: 'unknown', why, provesNothing: true };
+  return [{ checker: 'history', promise: 'there is something to judge', verdict }];
 }
 
 /** Reverses the verdict of a checker that must find a violation. */

@@ -16,4 +16,3 @@ export interface KeyCalls {
     to: string,
   ): Promise<{ readonly swapped: boolean; readonly revision: number }>;
 }
-

@@ -118,6 +118,8 @@ export interface Workload {
   readonly program?: NodeProgram;
   /** At the end of a simulated run one node is restarted with this code. */
   readonly editedCode?: EditedCode;
+  /** How many writes have succeeded, if it knows that better than the history shows it. */
+  readonly writes?: number | undefined;
   /** Called once, before the clients start and before any fault. */
   setup?(context: WorkloadContext): Promise<void>;
   /** The calls of each client until `context.stopped()`; `client` counts from 0. */

@@ -67,7 +67,7 @@ test('[REAL-401] nodes are upgraded one after another, and those that join start
 
 test('[REAL-401] machines beside the registry begin with earlier, and are upgraded', async () => {
   const file = fileURLToPath(new URL('./support/upgraded-test.js', import.meta.url));
-  const { violation, history } = await runReal({
+  const { violation, history, writes } = await runReal({
     seed: 1,
     besides: { file, test: upgraded },
     workload: () => clusterWorkloadOf(upgraded),
@@ -78,8 +78,19 @@ test('[REAL-401] machines beside the registry begin with earlier, and are upgrad
     faults: [],
   });
   assert.equal(violation, undefined);
+  assert.equal(writes, history.filter(({ f, type }) => f === 'add' && type === 'ok').length);
   const outputs = history.filter(({ type }) => type === 'ok').map(({ output }) => output);
   assert.deepEqual([outputs[0], ...outputs.slice(-2)], ['earlier code', 'newer code', 2]);
+});
+
+test('[KIT-445] commands count without invoke, and reads while loading are named', async () => {
+  const file = fileURLToPath(new URL('./support/loads-limit.js', import.meta.url));
+  const sizes = ['--nodes', '1', '--clients', '1', '--time', '300ms', '--faults', 'pause'];
+  const { code, stdout, stderr } = await runJepsenLite('real', '--machine', file, ...sizes);
+  assert.match(stdout, /^loaded\n.*: passed, /);
+  assert.doesNotMatch(stdout, /no write succeeded/);
+  assert.match(stderr, /^warning: not tested.*\n.* reads process.env.LIMIT at .*limit.*\n  if the/);
+  assert.equal(code, 0);
 });
 
 const MISTAKES: readonly (readonly [flags: readonly string[], complaint: RegExp])[] = [

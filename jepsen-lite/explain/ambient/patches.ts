@@ -175,13 +175,13 @@ function patchEnvironment(): Undo {
   };
 }
 
-/** The nodes have printed the lines of a state machine already, so replicas drop them. */
 function patchOutput(owner: object, key: string): Undo {
   const value = new Proxy(Reflect.get(owner, key) as Callable, {
     apply: (target, self, given: unknown[]) => {
       const watched = currentCall();
       if (watched === undefined) return Reflect.apply(target, self, given);
       watched.logged(watched.unheard(() => format(...given)));
+      if (!watched.isMuted) return watched.unheard(() => Reflect.apply(target, self, given));
       const done = given.at(-1);
       if (key === 'write' && typeof done === 'function') process.nextTick(done);
       return true;

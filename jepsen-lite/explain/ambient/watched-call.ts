@@ -18,7 +18,8 @@ export interface Surroundings {
 
 export const USUAL: Surroundings = { clock: 'usual', chance: 'usual', isElsewhere: false };
 
-export type Phase = 'apply' | 'migrate' | 'snapshot' | 'restore' | 'state' | 'constructor';
+export type Phase =
+  'apply' | 'migrate' | 'snapshot' | 'restore' | 'state' | 'constructor' | 'a module';
 
 /** The use of an ambient input. */
 export interface Use {
@@ -101,6 +102,11 @@ export class WatchedCall implements Fakes {
   /** Other calls keep the real values, since they may name files with them. */
   get isFaked(): boolean {
     return this.#command !== undefined;
+  }
+
+  /** The nodes have printed the lines of a state machine already, so replicas drop them. */
+  get isMuted(): boolean {
+    return this.#phase !== 'a module';
   }
 
   run<T>(work: () => T): T {

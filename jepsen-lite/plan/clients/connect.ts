@@ -19,4 +19,3 @@ export async function connectClient(plan: Plan, place: ClientPlace): Promise<Con
     close: () => calls.close?.(),
   };
 }
-
