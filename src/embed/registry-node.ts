@@ -11,7 +11,7 @@ import {
   type VerifyOptions,
 } from '../client/index.ts';
 import { embeddedRegistry, type EmbeddedParts } from '../client/embedded.ts';
-import { registrySettings } from '../client/values/settings.ts';
+import { registrySettings, type RegistrySettings } from '../client/values/settings.ts';
 import type { Metric } from '../metrics/index.ts';
 import type { OpenChannel } from '../protocol/index.ts';
 import type { HttpNode } from '../http/index.ts';
@@ -114,10 +114,10 @@ export async function startRegistryNode(given: RegistryNodeSetup): Promise<Serve
   const tls = renewableTls(given.tls);
   const log = new KeptLog(given);
   const options = { ...given, ...(tls && { tls }) };
-  registrySettings(options.registry ?? {});
+  const settings = registrySettings(options.registry ?? {});
   const fronts = await openFronts(options, log);
   const { front } = fronts;
-  const served = await serveRegistry(options, fronts).catch((error: unknown) => {
+  const served = await serveRegistry(options, settings, fronts).catch((error: unknown) => {
     front.close();
     throw error;
   });
@@ -129,10 +129,10 @@ export async function startRegistryNode(given: RegistryNodeSetup): Promise<Serve
 /** Starts a node, and lets its clients in. The caller shows `view` over HTTP. */
 export async function serveRegistry(
   options: RegistryNodeSetup,
+  settings: RegistrySettings,
   { tls, log, front, etcd }: Fronts,
   ofReplica?: ReplicaHooks,
 ): Promise<ServedRegistry> {
-  const settings = registrySettings(options.registry ?? {});
   const leaderships = new Leaderships(options.id);
   /** Undefined until the node takes part in its cluster. */
   let started: ServedRegistry | undefined;

@@ -6,7 +6,7 @@ import {
   type BackupOptions,
   type HoldfastClient,
 } from '../../client/index.ts';
-import { registrySettings } from '../../client/values/settings.ts';
+import { registrySettings, type RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
 import { KeptLog, pollForLeader, systemEnvironment } from '../../node/index.ts';
 import type { Environment, LogLevel, NodeStatus } from '../../node/index.ts';
@@ -34,7 +34,7 @@ const RANDOM_CHARS = 8;
 export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
   const { signal } = given;
   const discovery = resolveDiscovery(given);
-  registrySettings(given.registry ?? {});
+  const registry = registrySettings(given.registry ?? {});
   const log = new KeptLog(given);
   const environment = systemEnvironment(log);
   const tls = renewableTls(given.tls && { ...given.tls, peerCertificates: 'id' });
@@ -52,9 +52,9 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
       const fronts = await openFronts(setup, log);
       const around = { discovery, environment, fronts, lock, storedClusterId: stored.clusterId };
       try {
-        const process = new ReplicaProcess({ ...around, node: setup });
+        const process = new ReplicaProcess({ ...around, node: setup, registry });
         await process.open();
-        return new ReplicaNode(process, fronts, discovery, given);
+        return new ReplicaNode(process, fronts, discovery, registry);
       } catch (error) {
         fronts.front.close();
         throw error;
@@ -85,13 +85,13 @@ class ReplicaNode extends ClientNode {
   readonly #process: ReplicaProcess;
   readonly #fronts: Fronts;
   readonly #discovery: ResolvedDiscovery;
-  readonly #setup: ReplicaSetup;
+  readonly #settings: RegistrySettings;
 
   constructor(
     process: ReplicaProcess,
     fronts: Fronts,
     discovery: ResolvedDiscovery,
-    setup: ReplicaSetup,
+    settings: RegistrySettings,
   ) {
     const { leaderships, resolved } = process;
     const machines = new LocalMachines(
@@ -104,7 +104,7 @@ class ReplicaNode extends ClientNode {
     this.#process = process;
     this.#fronts = fronts;
     this.#discovery = discovery;
-    this.#setup = setup;
+    this.#settings = settings;
     this.stopped = process.replica.ended.then(async (why) => {
       await process.close();
       await this.finish();
@@ -120,7 +120,7 @@ class ReplicaNode extends ClientNode {
       clusterName: resolved.clusterName,
       clusterId: replica.clusterId,
       tls: this.#fronts.tls,
-      registry: registrySettings(this.#setup.registry ?? {}),
+      registry: this.#settings,
     });
     await this.#checkAccess(client);
   }

@@ -1,5 +1,6 @@
 /** Gives a `Replica` its real host: the port, the store, and the nodes that it starts. */
 import { NEWEST_LEVEL, RELEASE, type ReplicaStatus } from '../../base/index.ts';
+import type { RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Environment, NodeStatus, RaftNode } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
@@ -26,6 +27,7 @@ import { memberView, spareView } from './replica-views.ts';
 export interface ReplicaProcessOptions {
   /** The options of each node that this replica starts. */
   readonly node: RegistryNodeSetup;
+  readonly registry: RegistrySettings;
   readonly discovery: ResolvedDiscovery;
   readonly storedClusterId: string;
   readonly environment: Environment;
@@ -210,12 +212,12 @@ export class ReplicaProcess {
     signal: AbortSignal,
     onStarting: (node: RaftNode) => void,
   ): Promise<ServedRegistry> {
-    const { node, fronts, discovery, environment, lock } = this.#options;
+    const { node, registry, fronts, discovery, environment, lock } = this.#options;
     const isNew = start.type === 'bootstrap';
     await lock.release();
     if (isNew) await this.#plantSeed();
     const peers = isNew ? { [node.id]: this.resolved.address } : {};
-    const served = await serveRegistry({ ...node, peers, signal }, fronts, {
+    const served = await serveRegistry({ ...node, peers, signal }, registry, fronts, {
       onStarting,
       onLeadership: (term) => this.leaderships.changed(term),
       metrics: () => this.#own(),
