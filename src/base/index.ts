@@ -31,6 +31,7 @@ export { messageOf } from './message-of.ts';
 export * from './newer-format.ts';
 export * from './one-line.ts';
 export * from './options.ts';
+export * from './parsed-phrases.ts';
 export { brieflyUsedBytes } from './slab.ts';
 export { comesFromProcess, isRefusal } from './refusals.ts';
 export * from './replica-status.ts';

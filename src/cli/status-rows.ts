@@ -1,6 +1,6 @@
 /** Collects the rows of the command `status`, and waits until they show a ready cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ReplicaSummary } from '../base/index.ts';
+import { memberAt, namesMemberAt, type ReplicaSummary } from '../base/index.ts';
 import type { ConnectOptions, EndpointStatus } from '../client/index.ts';
 import { membersIn, replicasIn, withoutLogin, type KnownNode } from './cluster-status.ts';
 import { refused } from './exit.ts';
@@ -70,8 +70,8 @@ export function missingIn(rows: readonly StatusRow[]): string[] {
     .filter((row) => !isLostSpare(row))
     .flatMap(({ id, endpoint, status, error }) => {
       // The leader names the same member.
-      const isReported = reported.some((text) => text.includes(`at ${endpoint} `));
-      const name = id === undefined ? endpoint : `${id} at ${endpoint}`;
+      const isReported = reported.some((text) => namesMemberAt(text, endpoint));
+      const name = id === undefined ? endpoint : memberAt(id, endpoint);
       return status !== undefined || isReported ? [] : [`${name} does not answer: ${error}`];
     });
   return [...reported, ...silent];

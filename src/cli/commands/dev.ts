@@ -4,6 +4,7 @@
 import { EventEmitter, once } from 'node:events';
 import { join } from 'node:path';
 import type { Command } from 'commander';
+import { isAboutClosedPeer } from '../../base/index.ts';
 import type { EndpointStatus, HoldfastClient } from '../../client/index.ts';
 import { numberOption } from '../context.ts';
 import { refuseTakenPorts } from '../dev/free-ports.ts';
@@ -17,8 +18,6 @@ const MAX_NODES = 9;
 const STATUS_INTERVAL_MS = 1000;
 const STOP_PATIENCE_MS = 10_000;
 const MAX_PORT = 65_535;
-/** A node that looks for one that is still being started, which is no news. */
-const REFUSED_PEER = /peer '\w+' .*ECONN(?:REFUSED|RESET)/;
 
 interface DevFlags {
   readonly nodes: string;
@@ -94,7 +93,8 @@ async function runCluster(
       id,
       args: [...args, ...place],
       print: (line) => {
-        if (isReady || !REFUSED_PEER.test(line)) screen.log({ id, number }, line);
+        // Until all nodes listen, failed connections between them are expected.
+        if (isReady || !isAboutClosedPeer(line)) screen.log({ id, number }, line);
       },
       gaveUp: (reason) => end(reason),
     });

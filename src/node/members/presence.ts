@@ -1,4 +1,5 @@
 /** Goes on saying which members are missing, before the next loss stops all writes. */
+import { memberAt } from '../../base/index.ts';
 import { isMember, majority, memberOf } from '../../raft/index.ts';
 import type { NodeId, Raft } from '../../raft/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -43,7 +44,7 @@ export class Presence {
    */
   get fault(): string | undefined {
     if (!this.#isUnheard) return undefined;
-    const where = `${this.#runtime.id} at ${this.#address}`;
+    const where = memberAt(this.#runtime.id, this.#address);
     const remedy = 'correct its address in the peer list, or open its port';
     return `no member reaches ${where}, though it reaches them: ${remedy}`;
   }
@@ -63,7 +64,7 @@ export class Presence {
 
   #silence(id: NodeId, silentMs: number): string {
     const address = memberOf(this.#raft.membership, id)?.address;
-    return `${id} at ${address} has not answered for ${Math.round(silentMs / 1000)} s`;
+    return `${memberAt(id, address)} has not answered for ${Math.round(silentMs / 1000)} s`;
   }
 
   tick(): void {

@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { HoldfastError, jitteredBackoffMs, MalformedBytesError } from '../../base/index.ts';
+import { HoldfastError, jitteredBackoffMs, MalformedBytesError, peerAt } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import {
   FrameKind,
@@ -181,7 +181,7 @@ export class OutboundStream {
 
   #name(): string {
     const { id, address, streamKind } = this.#options;
-    return `peer '${id}' at ${address}${streamKind === 'bulk' ? ' (bulk data)' : ''}`;
+    return `${peerAt(id, address)}${streamKind === 'bulk' ? ' (bulk data)' : ''}`;
   }
 
   #leave(): void {
