@@ -47,7 +47,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: '83',
     breaks:
       'nodes have the election timeouts of their own settings, and not the one in the membership',
-    file: 'src/node/runtime/defaults.js',
+    file: 'src/node/runtime/raft-options.js',
     text: 'paces(following(settings, electionTimeoutMs))',
     replacement: 'paces(settings)',
     workload: 'lease',

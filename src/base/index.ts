@@ -35,6 +35,7 @@ export * from './parsed-phrases.ts';
 export { brieflyUsedBytes } from './slab.ts';
 export { comesFromProcess, isRefusal } from './refusals.ts';
 export * from './replica-status.ts';
+export * from './setting-table.ts';
 export * from './slow-link.ts';
 export type * from './state-entries.ts';
 export * from './unicode.ts';

@@ -26,3 +26,9 @@ export function doubtAboutNumber(typed: string): string | undefined {
   if (!/^[1-9]\d{0,2}\.\d{3}$/.test(text)) return undefined;
   return `'${text}' may mean ${text.replace('.', '')}: write that, or ${text}0 for the fraction`;
 }
+
+/** Writes a parsed value as text again, in a form that is not ambiguous: 80.125 is `80.1250`. */
+export function settingText(value: number | boolean): string {
+  const text = String(value);
+  return doubtAboutNumber(text) === undefined ? text : `${text}0`;
+}

@@ -1,7 +1,7 @@
 export * from './runtime/contract.ts';
 export type { CommandEvent } from './runtime/command-events.ts';
-export { defaultSettings } from './runtime/defaults.ts';
 export { pollForLeader } from './calls/poll-for-leader.ts';
+export { defaultSettings, NODE_SETTING_TABLE, type NodeSettings } from './runtime/settings.ts';
 export { replayStore, type ReplayedLog } from './disk/replay.ts';
 export { SKIP_TOKEN } from './disk/skip-token.ts';
 export { isToBeEmptied } from './members/member-upkeep.ts';

@@ -33,7 +33,7 @@ import { OwnIdentity } from './members/own-identity.ts';
 import { PeerAdmission } from './members/peer-admission.ts';
 import { checkConfiguration } from './founding/peer-list-check.ts';
 import { Peers } from './members/peers.ts';
-import { raftOptions } from './runtime/defaults.ts';
+import { raftOptions } from './runtime/raft-options.ts';
 import { FollowedSettings } from './runtime/followed-settings.ts';
 import { Instruments } from './runtime/instruments.ts';
 import { noteAt } from './calls/log-notes.ts';

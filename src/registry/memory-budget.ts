@@ -3,7 +3,7 @@
  * replica, so `apply` can keep the limit after each command. Without a limit everything fits.
  */
 import { KIB, MIB } from '../base/index.ts';
-import type { MemoryLimit } from './language/limit-types.ts';
+import type { MemoryLimit } from './language/cluster-limits.ts';
 import type { RegistryRefusal } from './language/types.ts';
 import { refuse } from './refusal.ts';
 import type { StateMemory } from './store/state-memory.ts';

@@ -9,7 +9,7 @@ import { hasQueueShape } from './language/place-keys.ts';
 import { isReserved, MAX_NAME_BYTES } from './language/reserved-keys.ts';
 import type { LockTerms, RegistryErrorCode, RegistryRefusal } from './language/types.ts';
 import type { ByteString } from './language/basics.ts';
-import type { RegistryLimits } from './language/limit-types.ts';
+import type { RegistryLimits } from './language/cluster-limits.ts';
 
 const MAX_SHOWN = 80;
 const PRINTABLE_FROM = 0x20;

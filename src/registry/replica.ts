@@ -1,7 +1,7 @@
 /** What a node exchanges with its replica of the registry, beside bytes. */
 import type { Guest, GuestObserver } from './guest.ts';
 import type { ByteString, Revision } from './language/basics.ts';
-import type { RegistryLimits } from './language/limit-types.ts';
+import type { RegistryLimits } from './language/cluster-limits.ts';
 import type { RevisionEvents } from './language/types.ts';
 
 /** What the node knows of a log entry; see `ApplyContext` of the node. */

@@ -16,7 +16,7 @@ import { RegistryLeaderSide } from './leader/leader-side.ts';
 import { standingOf } from './queries/locks.ts';
 import { RangeReader } from './queries/range-reader.ts';
 import { placeInKey } from './language/place-keys.ts';
-import { INITIAL_LIMITS } from './language/initial-limits.ts';
+import { INITIAL_LIMITS, type RegistryLimits } from './language/cluster-limits.ts';
 import { limitsAt, limitsText, resolveLimits } from './language/limits.ts';
 import { answerQuery } from './query.ts';
 import { checkItems } from './read-command.ts';
@@ -42,7 +42,6 @@ import type {
   RevisionEvents,
 } from './language/types.ts';
 import { NO_SESSION, type ByteString, type Revision, type SessionId } from './language/basics.ts';
-import type { RegistryLimits } from './language/limit-types.ts';
 
 /** Bytes that a hash tree hashes in one slice. */
 const TREE_SLICE_BYTES = 128 * 1024;

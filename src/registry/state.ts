@@ -14,7 +14,7 @@ import type { LeaseId, Revision, SessionId } from './language/basics.ts';
 import { TAKEOVER_LEVEL } from './language/codec/compact.ts';
 import { derivedLease } from './language/lease-id.ts';
 import type { ClockStep } from './language/clock-steps.ts';
-import type { RegistryLimits } from './language/limit-types.ts';
+import type { RegistryLimits } from './language/cluster-limits.ts';
 import type { CommandHeader } from './language/types.ts';
 
 /**

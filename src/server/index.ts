@@ -1,5 +1,5 @@
 /** Serves a node's registry to clients, in process and over the network. */
-export { DEFAULT_SERVICE_LIMITS, type ServiceLimits } from './limits.ts';
+export { DEFAULT_SERVICE_LIMITS, SERVICE_LIMIT_TABLE, type ServiceLimits } from './limits.ts';
 export type { Examine } from './requests/conversation-context.ts';
 export { clientOn } from './requests/connected-client.ts';
 export { VisitorBacklog } from './connections/visitor-backlog.ts';

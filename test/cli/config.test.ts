@@ -248,7 +248,7 @@ test('[CONF-9] serve takes the limits that a new cluster begins with', async () 
   );
   const options = startOptions(checkConfig([variables({ HOLDFAST_TICK_MS: '10' }), file]).values);
   assert.deepEqual(options.limits, { maxKeyBytes: 99 });
-  assert.deepEqual(options.settings, { tickMs: 10 });
+  assert.deepEqual(options.settings, { tickMs: 10, maxStateBytes: Infinity });
   assert.deepEqual(options.serviceLimits, { maxClients: 7 });
 });
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { GENERATED } from '../../release/reference/page.ts';
 import { referencePages } from '../../release/reference/pages.ts';
 
 const ROOT = 'docs/reference';
@@ -37,7 +38,8 @@ test('every value that an entry exports has a heading', async () => {
 test('every link to a heading leads to one', () => {
   const anchors = new Set<string>();
   const links: string[] = [];
-  for (const { file, text } of pages) {
+  // The tests of the manual check the links of pages that are partly written by hand.
+  for (const { file, text } of pages.filter((page) => page.text.startsWith(GENERATED))) {
     const counts = new Map<string, number>();
     for (const [, heading = ''] of text
       .replaceAll(/^```[\s\S]*?^```/gm, '')

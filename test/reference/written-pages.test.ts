@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { shownValue } from '../../release/reference/setting-tables.ts';
 import { DEFAULT_SERVICE_LIMITS, defaultLimits, defaultSettings } from '../../src/index.ts';
 import { manualPages } from '../docs/pages.ts';
 import { sourceFiles } from '../tidy/sources.ts';
@@ -81,28 +82,13 @@ for (const [heading, types] of Object.entries(OPTIONS)) {
   });
 }
 
-const UNITS: Readonly<Record<string, readonly (readonly [string, number])[]>> = {
-  Ms: [
-    ['d', 86_400_000],
-    ['min', 60_000],
-    ['s', 1_000],
-    ['ms', 1],
-  ],
-  Bytes: [
-    ['MiB', 1_048_576],
-    ['KiB', 1_024],
-  ],
-};
-
-/** A default as the page writes it: `400 ms`, `1.5 MiB`, `10,000`. */
-function shown(name: string, value: number | boolean): string {
-  if (value === Infinity) return 'Infinity';
-  if (typeof value === 'boolean') return `\`${value}\``;
-  const [, kind = ''] = /(Ms|Bytes\w*)$/.exec(name) ?? [];
-  const units = UNITS[kind.startsWith('Bytes') ? 'Bytes' : kind] ?? [];
-  const [unit, size] = units.find((one) => value >= one[1]) ?? ['', 1];
-  return `${(value / size).toLocaleString('en-US')} ${unit}`.trim();
-}
+test('the manual writes a value in the unit of its name', () => {
+  const values = { aMs: 400, bMs: 60_000, aBytes: 1_572_864, aBytesPerUser: 1024, count: 10_000 };
+  assert.deepEqual(
+    Object.entries(values).map(([name, value]) => shownValue(name, value)),
+    ['400 ms', '1 min', '1.5 MiB', '1 KiB', '10,000'],
+  );
+});
 
 const DEFAULTS: Readonly<Record<string, object>> = {
   'Settings of a node': defaultSettings,
@@ -117,7 +103,10 @@ const DEFAULTS: Readonly<Record<string, object>> = {
 for (const [heading, defaults] of Object.entries(DEFAULTS)) {
   test(`[SRV-51] configuration.md has the defaults of: ${heading}`, () => {
     const described = rows(chapter(configuration, `## ${heading}`));
-    const expected = Object.entries(defaults).map(([name, value]) => [name, shown(name, value)]);
+    const expected = Object.entries(defaults).map(([name, value]) => [
+      name,
+      shownValue(name, value),
+    ]);
     assert.deepEqual(
       Object.fromEntries(described.map(([name, value]) => [name, value])),
       Object.fromEntries(expected),
@@ -140,7 +129,7 @@ test('a default that another page repeats beside its name is the right one', () 
   assert.ok(repeated.length > 0);
   for (const { page, name, value } of repeated) {
     const known = defaults[name];
-    if (known !== undefined) assert.equal(value, shown(name, known), `${page}: ${name}`);
+    if (known !== undefined) assert.equal(value, shownValue(name, known), `${page}: ${name}`);
   }
 });
 
@@ -151,10 +140,10 @@ test('configuration.md has the defaults of registry options', () => {
   assert.equal(durations.length, 3);
   for (const [, name = '', text = ''] of durations) {
     const value = Number(text.replaceAll('_', ''));
-    assert.equal(written[name], value === 0 ? 'none' : shown('Ms', value), name);
+    assert.equal(written[name], value === 0 ? 'none' : shownValue('Ms', value), name);
   }
   const [, most = ''] = /maxInFlight: z[\s\S]{0,200}?\.default\(([\d_]+)\)/.exec(code) ?? [];
-  assert.equal(written['maxInFlight'], shown('', Number(most.replaceAll('_', ''))));
+  assert.equal(written['maxInFlight'], shownValue('', Number(most.replaceAll('_', ''))));
 });
 
 test('configuration.md has every environment variable that the product reads or sets', () => {

@@ -1,8 +1,7 @@
 /** Operators change limits while the nodes keep those that they were started with. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { INITIAL_LIMITS } from '../../src/registry/language/initial-limits.ts';
-import { defaultLimits } from '../../src/registry/language/limits.ts';
+import { defaultLimits, INITIAL_LIMITS } from '../../src/registry/language/cluster-limits.ts';
 import { refused, resultOf, Rig } from './rig.ts';
 
 test('[LEVEL-25] a limit that an operator set stays when nodes come with others', () => {

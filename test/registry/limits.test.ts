@@ -17,7 +17,7 @@ import {
   type Revision,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { INITIAL_LIMITS } from '../../src/registry/language/initial-limits.ts';
+import { CLUSTER_LIMIT_TABLE, INITIAL_LIMITS } from '../../src/registry/language/cluster-limits.ts';
 import { limitsAt, limitsText } from '../../src/registry/language/limits.ts';
 import { SnapshotCut, writeSnapshot } from '../../src/registry/snapshot/snapshot-writer.ts';
 import { RegistryState } from '../../src/registry/state.ts';
@@ -56,7 +56,7 @@ function commandOf(encoded: Uint8Array | undefined): RegistryCommand | undefined
 }
 
 test('[REG-80] the limits that a log begins under are those of the format, for ever', () => {
-  assert.deepEqual(INITIAL_LIMITS, {
+  const released = {
     maxKeyBytes: 1024,
     maxValueBytes: 1_048_576,
     maxLabelBytes: 4096,
@@ -82,7 +82,11 @@ test('[REG-80] the limits that a log begins under are those of the format, for e
     maxMachineBytes: 536_870_912,
     maxMachineResultBytes: 1_048_576,
     maxMachineTimers: 1_000_000,
-  });
+  };
+  // The order is part of the format, too.
+  assert.deepEqual(Object.entries(INITIAL_LIMITS), Object.entries(released));
+  const levels = Object.values(CLUSTER_LIMIT_TABLE).map(({ level }) => level);
+  assert.deepEqual(levels, [...Array.from({ length: 22 }, () => 1), 3, 3, 3]);
   const rig = new Configured(SMALL);
   resultOf(rig.put(LONG, ''), 'key');
 });

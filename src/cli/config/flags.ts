@@ -3,7 +3,9 @@
  * every command reads this table; `schema.ts` has the rules for the values.
  */
 import { Option, type Command } from 'commander';
+import type { LogLevel } from '../../base/index.ts';
 import { takesPath } from '../paths.ts';
+import type { StoreKind } from '../store-choice.ts';
 
 interface Flag {
   /** As in the help: `--listen <host:port>`. The setting's name is the flag's, without dashes. */
@@ -13,42 +15,48 @@ interface Flag {
   readonly isSecret?: boolean;
 }
 
-export type FlagName =
-  | 'id'
-  | 'listen'
-  | 'peers'
-  | 'join'
-  | 'discover'
-  | 'create'
-  | 'voters'
-  | 'zone'
-  | 'hand-over'
-  | 'restore'
-  | 'store'
-  | 'data'
-  | 'cluster'
-  | 'advertise'
-  | 'route'
-  | 'machines'
-  | 'hold-level'
-  | 'skip-entry'
-  | 'tls-ca'
-  | 'tls-cert'
-  | 'tls-key'
-  | 'tls-server-name'
-  | 'peer-certificates'
-  | 'client-certificates'
-  | 'admin-file'
-  | 'token'
-  | 'token-file'
-  | 'http'
-  | 'http-page'
-  | 'etcd'
-  | 'etcd-version'
-  | 'audit'
-  | 'log-format'
-  | 'log-level'
-  | 'verbose';
+/** The value of each flag after its rule was applied. */
+export interface FlagValues {
+  /** Only a replica lacks these two. */
+  readonly id?: string | undefined;
+  readonly listen?: string | undefined;
+  readonly peers?: Readonly<Record<string, string>> | undefined;
+  readonly join?: boolean | undefined;
+  readonly discover?: string | undefined;
+  /** A text is a date in ISO 8601. */
+  readonly create?: boolean | string | undefined;
+  readonly voters?: number | undefined;
+  readonly zone?: string | undefined;
+  readonly 'hand-over'?: string | undefined;
+  readonly restore?: string | undefined;
+  readonly store: StoreKind;
+  readonly data?: string | undefined;
+  readonly cluster: string;
+  readonly advertise?: string | undefined;
+  readonly route?: Readonly<Record<string, string>> | undefined;
+  readonly machines?: string | undefined;
+  readonly 'hold-level': boolean;
+  readonly 'skip-entry'?: string | undefined;
+  readonly 'tls-ca'?: string | undefined;
+  readonly 'tls-cert'?: string | undefined;
+  readonly 'tls-key'?: string | undefined;
+  readonly 'tls-server-name'?: string | undefined;
+  readonly 'peer-certificates'?: 'id' | 'address' | 'any' | undefined;
+  readonly 'client-certificates'?: 'required' | 'optional' | undefined;
+  readonly 'admin-file'?: string | undefined;
+  readonly token?: string | undefined;
+  readonly 'token-file'?: string | undefined;
+  readonly http: string;
+  readonly 'http-page': boolean;
+  readonly etcd: boolean;
+  readonly 'etcd-version': string;
+  readonly audit?: string | undefined;
+  readonly 'log-format': 'text' | 'json';
+  readonly 'log-level': LogLevel;
+  readonly verbose?: boolean | undefined;
+}
+
+export type FlagName = keyof FlagValues;
 
 /** In the order of the help. */
 const FLAGS: Readonly<Record<FlagName, Flag>> = {

@@ -3,16 +3,14 @@
  * that each has the same rule everywhere. Loading this file loads the node.
  */
 import { z } from 'zod';
+import type { NodeSettings, RegistryLimits, ServiceLimits } from '../../index.ts';
 import {
-  DEFAULT_SERVICE_LIMITS,
-  defaultLimits,
-  defaultSettings,
-  type LogLevel,
-  type NodeSettings,
-  type RegistryLimits,
-  type ServiceLimits,
-} from '../../index.ts';
-import { LOG_LEVELS, messageOf } from '../../base/index.ts';
+  LOG_LEVELS,
+  mapSettings,
+  messageOf,
+  type NumberRange,
+  type Setting,
+} from '../../base/index.ts';
 import { discoveryOf } from '../../client/link/discovery.ts';
 import { parseDuration } from '../../client/values/arguments.ts';
 import {
@@ -21,10 +19,11 @@ import {
   ETCD_VERSION_FORM,
   nodeIdSchema,
 } from '../../protocol/index.ts';
+import { SETTING_TABLES } from '../../setting-tables.ts';
 import { doubtAboutNumber } from '../node-settings.ts';
 import { parseDiscover } from '../peers.ts';
-import { STORE_KINDS, type StoreKind } from '../store-choice.ts';
-import type { FlagName } from './flags.ts';
+import { STORE_KINDS } from '../store-choice.ts';
+import type { FlagName, FlagValues } from './flags.ts';
 
 const text = z.string('it must be a single value, not a table');
 
@@ -135,76 +134,18 @@ const ofFlags = {
   verbose: yesOrNo.optional(),
 } satisfies Record<FlagName, z.ZodType>;
 
-/** Each setting with its value, as `serve` uses it. */
-export interface ConfigValues extends NumberValues {
-  /** Only a replica lacks these two. */
-  readonly id?: string | undefined;
-  readonly listen?: string | undefined;
-  readonly peers?: Readonly<Record<string, string>> | undefined;
-  readonly join?: boolean | undefined;
-  readonly discover?: string | undefined;
-  /** A text is a date in ISO 8601. */
-  readonly create?: boolean | string | undefined;
-  readonly voters?: number | undefined;
-  readonly zone?: string | undefined;
-  readonly 'hand-over'?: string | undefined;
-  readonly restore?: string | undefined;
-  readonly store: StoreKind;
-  readonly data?: string | undefined;
-  readonly cluster: string;
-  readonly advertise?: string | undefined;
-  readonly route?: Readonly<Record<string, string>> | undefined;
-  readonly machines?: string | undefined;
-  readonly 'hold-level': boolean;
-  readonly 'skip-entry'?: string | undefined;
-  readonly 'tls-ca'?: string | undefined;
-  readonly 'tls-cert'?: string | undefined;
-  readonly 'tls-key'?: string | undefined;
-  readonly 'tls-server-name'?: string | undefined;
-  readonly 'peer-certificates'?: 'id' | 'address' | 'any' | undefined;
-  readonly 'client-certificates'?: 'required' | 'optional' | undefined;
-  readonly 'admin-file'?: string | undefined;
-  readonly token?: string | undefined;
-  readonly 'token-file'?: string | undefined;
-  readonly http: string;
-  readonly 'http-page': boolean;
-  readonly etcd: boolean;
-  readonly 'etcd-version': string;
-  readonly audit?: string | undefined;
-  readonly 'log-format': 'text' | 'json';
-  readonly 'log-level': LogLevel;
-  readonly verbose?: boolean | undefined;
-}
-
 type ClientLimits = Omit<ServiceLimits, 'maxCommandBytes'>;
-type Numbers<Defaults> = { readonly [Name in keyof Defaults]?: Defaults[Name] | undefined };
-interface NumberValues
-  extends Numbers<NodeSettings>, Numbers<RegistryLimits>, Numbers<ClientLimits> {}
+type Optional<Values> = { readonly [Name in keyof Values]?: Values[Name] | undefined };
 
-type NumberRules<Defaults> = {
-  [Name in keyof Defaults]-?: z.ZodType<Defaults[Name] | undefined>;
-};
+/** Each setting with its value, as `serve` uses it. */
+export type ConfigValues = FlagValues & Optional<NodeSettings & RegistryLimits & ClientLimits>;
 
-/** Rules for numbers, and for the switches among them, by their defaults. */
-function numbersLike<Defaults extends object>(
-  defaults: Defaults,
-  least: 0 | 1,
-): NumberRules<Defaults> {
-  const shape: Record<string, z.ZodType> = {};
-  for (const [name, initial] of Object.entries(defaults)) {
-    const rule = typeof initial === 'boolean' ? yesOrNo : numberFrom(least, initial === Infinity);
-    shape[name] = rule.optional();
-  }
-  return shape as NumberRules<Defaults>;
-}
-
-function numberFrom(least: 0 | 1, mayBeInfinite: boolean): z.ZodType {
-  const rule = least === 0 ? 'a number above 0' : 'a whole number of at least 1';
+function numberIn(range: NumberRange): z.ZodType {
   return text.transform((typed, context) => {
-    const value = Number(typed);
-    const isRight = least === 0 ? value > 0 : value >= 1 && Number.isSafeInteger(value);
-    if (!isRight || (value === Infinity && !mayBeInfinite)) {
-      context.addIssue(`it must be ${rule}, without a unit, not '${typed}'`);
+    // `Number` reads white space as 0.
+    const value = typed.trim() === '' ? Number.NaN : Number(typed);
+    if (!range.includes(value)) {
+      context.addIssue(`it must be ${range.text}, without a unit, not '${typed}'`);
     }
     const doubt = doubtAboutNumber(typed);
     if (doubt !== undefined) context.addIssue(doubt);
@@ -212,12 +153,18 @@ function numberFrom(least: 0 | 1, mayBeInfinite: boolean): z.ZodType {
   });
 }
 
-// `maxCommandBytes` is a setting of the node, and the limit for its clients follows from it.
-const { maxCommandBytes: _, ...serviceDefaults } = DEFAULT_SERVICE_LIMITS;
+function rulesOf(table: Readonly<Record<string, Setting>>): Record<string, z.ZodType> {
+  return mapSettings(table, ({ range }) =>
+    (range === undefined ? yesOrNo : numberIn(range)).optional(),
+  );
+}
 
-const ofNode = numbersLike<NodeSettings>(defaultSettings, 0);
-const ofCluster = numbersLike<RegistryLimits>(defaultLimits, 1);
-const ofClients = numbersLike<ClientLimits>(serviceDefaults, 0);
+// `maxCommandBytes` is a setting of the node, and the limit for its clients follows from it.
+const { maxCommandBytes: _, ...clientLimits } = SETTING_TABLES.serviceLimits;
+
+const ofNode = rulesOf(SETTING_TABLES.settings);
+const ofCluster = rulesOf(SETTING_TABLES.limits);
+const ofClients = rulesOf(clientLimits);
 
 const shape = { ...ofFlags, ...ofNode, ...ofCluster, ...ofClients };
 export const configSchema: z.ZodType<ConfigValues> = z.object(shape);

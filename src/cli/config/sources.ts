@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { nearestName } from '../../base/index.ts';
 import { usageError } from '../exit.ts';
-import { parseSettings } from '../node-settings.ts';
+import { parseSettings, settingText } from '../node-settings.ts';
 import { FLAG_NAMES } from './flags.ts';
 import { PREFIX, unknownSetting, variableOf } from './names.ts';
 
@@ -40,7 +40,7 @@ export function fromFlags(command: Command, names: readonly string[]): Settings 
   for (const [name, value] of Object.entries(pairs)) {
     if (isFlag(name)) throw usageError(`--set: '${name}' has a flag of its own: --${name}`);
     if (!others.includes(name)) throw unknownSetting('--set', name, others);
-    settings.set(name, { value: String(value), source: 'flag', place: '--set' });
+    settings.set(name, { value: settingText(value), source: 'flag', place: '--set' });
   }
   return settings;
 }

@@ -75,10 +75,10 @@ function httpOf(values: ConfigValues): boolean | Partial<HttpOptions> {
     : { listen: withoutTls, tls: false, ...page };
 }
 
-/** The values of these settings that were given. `Infinity` is a default that is written out. */
+/** The values of these settings that were given. */
 function pick(values: ConfigValues, names: readonly string[]): Record<string, number> {
   const given = Object.entries(values).filter(
-    ([name, value]) => names.includes(name) && value !== undefined && value !== Infinity,
+    ([name, value]) => names.includes(name) && value !== undefined,
   );
   return Object.fromEntries(given);
 }

@@ -1,7 +1,7 @@
 /** Keeps the cluster's election timeout at what its nodes are started with. */
 import { majority } from '../../raft/index.ts';
 import type { NodeId, Raft } from '../../raft/index.ts';
-import type { NodeSettings } from '../runtime/contract.ts';
+import type { NodeSettings } from '../runtime/settings.ts';
 import { wholeTimeout } from '../runtime/followed-settings.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Peers } from './peers.ts';

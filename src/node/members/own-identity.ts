@@ -12,7 +12,7 @@ import type {
 import type { NodeOptions } from '../runtime/contract.ts';
 import { knownVersion } from '../runtime/machine-version.ts';
 import { foundingTerms } from '../founding/founding-terms.ts';
-import { promiseOf } from '../runtime/defaults.ts';
+import { promiseOf } from '../runtime/raft-options.ts';
 import { wholeTimeout } from '../runtime/followed-settings.ts';
 import { foundingIndex, type Seed } from '../founding/seed.ts';
 

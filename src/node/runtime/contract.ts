@@ -15,6 +15,7 @@ import type { Metric } from '../../metrics/index.ts';
 import type { Entry, Member, Membership, NodeId, Role } from '../../raft/index.ts';
 import type { Offer, Placement, StateBudget, Transport } from '../../transport/index.ts';
 import type { CallClock } from './call-clock.ts';
+import type { NodeSettings } from './settings.ts';
 import type { StateMachine } from './state-machine.ts';
 
 export type { LogLevel };
@@ -61,71 +62,6 @@ export interface Environment {
    * A program without a log is spared those: another warning follows if the trouble lasts.
    */
   log(level: LogLevel, line: string, isRoutine?: boolean): void;
-}
-
-/**
- * Every limit and interval of a node. Names contain the units; `defaultSettings` has the defaults.
- * Give the snapshot settings the same values on all nodes: a transfer can only continue from
- * another sender if its snapshot is the same. That is so for a state of up to 8 MiB.
- */
-export interface NodeSettings {
-  /** Length of one raft tick. Every raft timeout is a multiple of it. */
-  readonly tickMs: number;
-  /** A follower without a leader campaigns after one to two times this long. */
-  readonly electionTimeoutMs: number;
-  /** A leader without entries to send sends a heartbeat this often. At least `tickMs`. */
-  readonly heartbeatMs: number;
-  /** Largest size of one append message. */
-  readonly maxAppendBytes: number;
-  /** Append messages that may be unanswered by one follower. */
-  readonly maxInflightMessages: number;
-  /** Bytes of entries that may be unanswered by one follower. */
-  readonly maxInflightBytes: number;
-  /** Bytes of uncommitted commands in a leader's log; further commands wait. */
-  readonly maxUncommittedBytes: number;
-  /**
-   * Bytes of durable, applied entries that a leader keeps in memory for followers that lack them.
-   */
-  readonly maxCachedBytes: number;
-  /** Commands that may wait in this node, proposed or not; further ones fail with `overloaded`. */
-  readonly maxPendingCommands: number;
-  /** Bytes of those commands; further ones fail with `overloaded`. */
-  readonly maxPendingBytes: number;
-  /** Reads that may wait in this node; further ones fail with `overloaded`. */
-  readonly maxPendingReads: number;
-  /** Longer commands fail with `too-large`. */
-  readonly maxCommandBytes: number;
-  /** A leader whose durable write takes longer hands leadership over; see `disk-health.ts`. */
-  readonly slowWriteMs: number;
-  /**
-   * A snapshot is taken after this many entries, or this many bytes of them, whichever comes first.
-   * With a large state it is taken later (`StateMachine.snapshotBytes`): see `snapshot-points.ts`.
-   */
-  readonly snapshotEveryEntries: number;
-  readonly snapshotEveryBytes: number;
-  /** Entries kept before a snapshot, for followers that are slightly behind. */
-  readonly trailingEntries: number;
-  /** Bytes of a snapshot sent in one message. */
-  readonly snapshotChunkBytes: number;
-  /**
-   * The cluster rises to a higher level once all members have been connected for this long, each
-   * with a release that knows the level.
-   */
-  readonly levelDelayMs: number;
-  /**
-   * Memory for the replicated state on this node, in bytes. `Infinity`: it follows from the heap
-   * limit of Node.js and the memory of the machine or container. The smallest of all members holds.
-   */
-  readonly maxStateBytes?: number;
-  /**
-   * The time that the supervisor leaves this node between the request to stop and the kill. The
-   * node may use all but 4 s of it to save its state, so that it starts quickly afterwards.
-   */
-  readonly stopTimeoutMs?: number;
-  /** Default timeout of proposals and reads. */
-  readonly requestTimeoutMs: number;
-  /** Checks the invariants of the core after every step. For tests: it costs time. */
-  readonly checkInvariants: boolean;
 }
 
 export interface JoinedCluster {

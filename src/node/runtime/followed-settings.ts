@@ -1,5 +1,5 @@
 /** The settings of a node whose cluster has an election timeout for all its members. */
-import type { NodeSettings } from './contract.ts';
+import type { NodeSettings } from './settings.ts';
 
 /**
  * Follows the cluster's election timeout instead of the node's own. If that is shorter, heartbeats

@@ -3,7 +3,8 @@
  */
 import type { NodeId } from '../../raft/index.ts';
 import type { CallClock } from './call-clock.ts';
-import type { Environment, NodeSettings } from './contract.ts';
+import type { Environment } from './contract.ts';
+import type { NodeSettings } from './settings.ts';
 import type { Instruments } from './instruments.ts';
 import type { LoopStalls } from './loop-stalls.ts';
 import type { StateMachine } from './state-machine.ts';

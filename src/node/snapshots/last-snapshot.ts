@@ -1,8 +1,8 @@
 /** Lets a node that stops use its remaining time for a snapshot. */
 import type { Raft } from '../../raft/index.ts';
 import { MAX_TIMER_MS } from '../../system/index.ts';
-import { DEFAULT_STOP_TIMEOUT_MS } from '../runtime/defaults.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+import { NODE_SETTING_TABLE } from '../runtime/settings.ts';
 import type { SnapshotSaver } from './snapshot-saver.ts';
 
 /** This part of `stopTimeoutMs` is kept for finishing effects and calls, and closing the store. */
@@ -16,7 +16,7 @@ export function saveLastSnapshot(
   signal: AbortSignal | undefined,
 ): Promise<void> | undefined {
   const { environment, id, settings } = runtime;
-  const { stopTimeoutMs = DEFAULT_STOP_TIMEOUT_MS } = settings;
+  const { stopTimeoutMs = NODE_SETTING_TABLE.stopTimeoutMs.default } = settings;
   const withinMs = Math.min(stopTimeoutMs - RESERVE_MS, MAX_TIMER_MS);
   const verdict = saver.verdictAtStop(withinMs);
   if (verdict === 'needless' || signal?.aborted === true) return undefined;

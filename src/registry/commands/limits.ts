@@ -1,6 +1,6 @@
 import type { Act, CommandOf } from '../act.ts';
 import { limitsFault } from '../language/limits.ts';
-import type { RegistryLimits } from '../language/limit-types.ts';
+import type { RegistryLimits } from '../language/cluster-limits.ts';
 import { refuse } from '../refusal.ts';
 import type { RegistryResult } from '../language/types.ts';
 

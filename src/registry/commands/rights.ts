@@ -2,7 +2,7 @@ import { KIB, limitFields, MIB, unreachable } from '../../base/index.ts';
 import type { Act, CommandOf } from '../act.ts';
 import { NO_SESSION } from '../language/basics.ts';
 import { SIZES_FIRST_LEVEL } from '../language/codec/item-limit.ts';
-import type { RegistryLimits } from '../language/limit-types.ts';
+import type { RegistryLimits } from '../language/cluster-limits.ts';
 import { RIGHTS_KEY } from '../language/reserved-keys.ts';
 import type {
   Grant,

@@ -13,9 +13,14 @@ export {
   type SessionMetadata,
 } from './client-info.ts';
 export * from './clock-steps.ts';
+export {
+  CLUSTER_LIMIT_TABLE,
+  defaultLimits,
+  MAX_TXN_DEPTH,
+  type RegistryLimits,
+} from './cluster-limits.ts';
 export { derivedLease, leaseWith, NO_LEASE } from './lease-id.ts';
-export { checkNamedLimits, defaultLimits, limitsAt, resolveLimits } from './limits.ts';
-export type { RegistryLimits } from './limit-types.ts';
+export { checkNamedLimits, limitsAt, resolveLimits } from './limits.ts';
 export * from './machine-kinds.ts';
 export type * from './machine-types.ts';
 export * from './timer-record.ts';

@@ -1,29 +1,24 @@
-import { FIRST_LEVEL, KIB, MIB, unknownOptions } from '../../base/index.ts';
-import { MAX_TXN_DEPTH } from './codec/txn.ts';
-import { INITIAL_LIMITS, isUnused, levelOfLimit } from './initial-limits.ts';
-import { LONGEST_KEY_BYTES } from './reserved-keys.ts';
-import type { RegistryLimits } from './limit-types.ts';
-
-/** The limits of a cluster whose nodes are started without limits of their own. */
-export const defaultLimits: RegistryLimits = {
-  ...INITIAL_LIMITS,
-  maxKeyBytes: 4 * KIB,
-  maxValueBytes: 1.5 * MIB,
-  maxTxnOps: 1024,
-  maxTxnReadBytes: 16 * MIB,
-};
+/** Resolves, compares and checks the limits of a cluster. */
+import { FIRST_LEVEL, mapSettings, POSITIVE_INTEGER, unknownOptions } from '../../base/index.ts';
+import {
+  CLUSTER_LIMIT_TABLE,
+  defaultLimits,
+  INITIAL_LIMITS,
+  isUnused,
+  LIMIT_NAMES,
+  type RegistryLimits,
+} from './cluster-limits.ts';
 
 /** The limits that a node started with `overrides` wants for a cluster of this level. */
 export function limitsAt(level: number, overrides: Partial<RegistryLimits>): RegistryLimits {
   const wanted = { ...(level === FIRST_LEVEL ? INITIAL_LIMITS : defaultLimits), ...overrides };
-  const names = Object.keys(INITIAL_LIMITS) as (keyof RegistryLimits)[];
-  const later = names.filter((name) => (levelOfLimit(name) ?? FIRST_LEVEL) > level);
-  return { ...wanted, ...Object.fromEntries(later.map((name) => [name, INITIAL_LIMITS[name]])) };
+  return mapSettings(CLUSTER_LIMIT_TABLE, (limit, name) =>
+    limit.level > level ? limit.initial : wanted[name],
+  );
 }
 
 export function sameLimits(one: RegistryLimits, other: RegistryLimits): boolean {
-  const names = Object.keys(one) as (keyof RegistryLimits)[];
-  return names.every((name) => one[name] === other[name]);
+  return LIMIT_NAMES.every((name) => one[name] === other[name]);
 }
 
 /**
@@ -31,9 +26,7 @@ export function sameLimits(one: RegistryLimits, other: RegistryLimits): boolean 
  * not know those that it leaves out.
  */
 export function limitsText(limits: RegistryLimits): string {
-  const names = Object.keys(limits) as (keyof RegistryLimits)[];
-  return names
-    .filter((name) => !isUnused(name, limits))
+  return LIMIT_NAMES.filter((name) => !isUnused(name, limits))
     .map((name) => `limits.${name}=${limits[name]}`)
     .toSorted()
     .join('\n');
@@ -53,10 +46,9 @@ export function resolveLimits(overrides: Partial<RegistryLimits> = {}): Registry
 
 /** Throws a `RangeError` when a limit is unknown or not a whole number of at least 1. */
 export function checkNamedLimits(some: Partial<RegistryLimits>): void {
-  const names = Object.keys(defaultLimits);
-  const unknown = Object.keys(some).filter((name) => !names.includes(name));
+  const unknown = Object.keys(some).filter((name) => !Object.hasOwn(CLUSTER_LIMIT_TABLE, name));
   if (unknown.length > 0) {
-    const rule = unknownOptions(unknown, names);
+    const rule = unknownOptions(unknown, LIMIT_NAMES);
     throw new RangeError(`limits: ${rule}; \`holdfast limits list\` shows all`);
   }
   const fault = numberFault(some);
@@ -65,8 +57,8 @@ export function checkNamedLimits(some: Partial<RegistryLimits>): void {
 
 function numberFault(some: Partial<RegistryLimits>): string | undefined {
   for (const [name, value] of Object.entries(some)) {
-    if (!Number.isSafeInteger(value) || value < 1) {
-      return `limits.${name} must be a whole number of at least 1, not ${value}`;
+    if (!POSITIVE_INTEGER.includes(value)) {
+      return `limits.${name} must be ${POSITIVE_INTEGER.text}, not ${value}`;
     }
   }
   return undefined;
@@ -81,11 +73,9 @@ export function limitsFault(limits: RegistryLimits): string | undefined {
   if (limits.minSessionTtlMs > limits.maxSessionTtlMs) {
     return 'limits.minSessionTtlMs must not be above limits.maxSessionTtlMs';
   }
-  if (limits.maxKeyBytes > LONGEST_KEY_BYTES) {
-    return `limits.maxKeyBytes must not be above ${LONGEST_KEY_BYTES}`;
-  }
-  if (limits.maxTxnDepth > MAX_TXN_DEPTH) {
-    return `limits.maxTxnDepth must not be above ${MAX_TXN_DEPTH}`;
+  for (const name of LIMIT_NAMES) {
+    const { max = Infinity } = CLUSTER_LIMIT_TABLE[name];
+    if (limits[name] > max) return `limits.${name} must not be above ${max}`;
   }
   return undefined;
 }

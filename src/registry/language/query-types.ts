@@ -1,6 +1,6 @@
 /** All queries of the registry, and their answers. */
 import type { ByteString, LeaseId, Revision, SessionId } from './basics.ts';
-import type { RegistryLimits } from './limit-types.ts';
+import type { RegistryLimits } from './cluster-limits.ts';
 import type { MachineQuery, MachineReply } from './machine-types.ts';
 import type { PastAnswer, PastQuery } from './past-types.ts';
 import type { RightsAnswer, RightsQuery } from './rights-types.ts';

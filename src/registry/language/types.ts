@@ -5,7 +5,7 @@
  */
 import type { Brand, ErrorFields } from '../../base/index.ts';
 import type { ByteString, KeyRecord, LeaseId, Revision, SessionId } from './basics.ts';
-import type { MemoryLimit, RegistryLimits } from './limit-types.ts';
+import type { MemoryLimit, RegistryLimits } from './cluster-limits.ts';
 import type {
   DropMachineCommand,
   MachineCommand,

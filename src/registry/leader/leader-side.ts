@@ -12,7 +12,7 @@ import { RIGHTS_LEVEL } from '../language/codec/rights.ts';
 import { NODE } from '../store/rights.ts';
 import type { RegistryCommand } from '../language/types.ts';
 import type { ByteString, Revision } from '../language/basics.ts';
-import type { MemoryLimit, RegistryLimits } from '../language/limit-types.ts';
+import type { MemoryLimit, RegistryLimits } from '../language/cluster-limits.ts';
 
 /** Fits the node's contract by shape. */
 interface ClusterView {

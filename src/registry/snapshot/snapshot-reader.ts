@@ -32,7 +32,7 @@ import type {
   TxnOpResult,
 } from '../language/types.ts';
 import type { ByteString, KeyRecord, Revision, SessionId } from '../language/basics.ts';
-import type { RegistryLimits } from '../language/limit-types.ts';
+import type { RegistryLimits } from '../language/cluster-limits.ts';
 
 /** Its message names the block already. */
 class DamagedBlockError extends MalformedBytesError {}

@@ -34,7 +34,7 @@ import { type MachineMarks, marksOf, writeMarks } from './guest-parts.ts';
 import { MACHINES_LEVEL } from '../language/codec/machine.ts';
 import { LEASES_LEVEL, writeLease } from '../language/lease-id.ts';
 import type { RegistryState } from '../state.ts';
-import type { MemoryLimit, RegistryLimits } from '../language/limit-types.ts';
+import type { MemoryLimit, RegistryLimits } from '../language/cluster-limits.ts';
 import type { RightsRecords } from '../language/rights-types.ts';
 import type { ByteString, Revision } from '../language/basics.ts';
 

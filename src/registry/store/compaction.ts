@@ -3,7 +3,7 @@ import { CompactedDeletes } from './compacted-deletes.ts';
 import { changeAt, changeCount, type Changes } from './history.ts';
 import type { KeyVersion } from './key-version.ts';
 import type { MvccStore } from './mvcc-store.ts';
-import type { RegistryLimits } from '../language/limit-types.ts';
+import type { RegistryLimits } from '../language/cluster-limits.ts';
 import { isReserved } from '../language/reserved-keys.ts';
 import type { Revision } from '../language/basics.ts';
 

@@ -7,7 +7,7 @@ import type {
   TxnBranchResult,
 } from '../language/types.ts';
 import type { KeyRecord } from '../language/basics.ts';
-import type { RegistryLimits } from '../language/limit-types.ts';
+import type { RegistryLimits } from '../language/cluster-limits.ts';
 
 const FIRST_CAPACITY = 8;
 /** The assumed size of a kept answer, without its contents. */

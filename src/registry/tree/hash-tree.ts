@@ -11,7 +11,7 @@ import { prefixOf, subPrefixOf } from './tree-path.ts';
 import { TreeSession, TreeSessions } from './tree-sessions.ts';
 import type { TreePath, TreeState } from '../language/tree-types.ts';
 import type { ByteString, Revision, SessionId } from '../language/basics.ts';
-import type { RegistryLimits } from '../language/limit-types.ts';
+import type { RegistryLimits } from '../language/cluster-limits.ts';
 
 /** What rehashing a key costs of the budget, beside the bytes hashed. */
 const ITEM_BYTES = 128;

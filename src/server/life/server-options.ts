@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { FIRST_LEVEL, HoldfastError, LOG_LEVELS } from '../../base/index.ts';
 import {
   defaultSettings,
+  NODE_SETTING_TABLE,
   SKIP_TOKEN,
   type Environment,
   type LogLevel,
@@ -29,7 +30,8 @@ import {
 } from '../../wire/index.ts';
 import { fitInCommand } from '../requests/command-rules.ts';
 import { checkMachines, type MachineSource } from './machine-options.ts';
-import { DEFAULT_SERVICE_LIMITS, type ServiceLimits } from '../limits.ts';
+import { givenSettings, settingSchema } from './setting-schema.ts';
+import { DEFAULT_SERVICE_LIMITS, SERVICE_LIMIT_TABLE, type ServiceLimits } from '../limits.ts';
 
 /** PEM texts. With them the whole port uses TLS, for peers and clients. */
 export interface ServerTls {
@@ -148,9 +150,6 @@ const MAX_CLUSTER_NAME = 64;
 /** The tokens are part of every hello. */
 const MAX_SKIP_ENTRIES = 32;
 
-/** Limits that 0 turns off. */
-const MAY_BE_ZERO: ReadonlySet<string> = new Set(['slowRequestMs']);
-
 const callable = z.custom<() => unknown>(
   (value) => typeof value === 'function',
   'a store has this method: it is a LogStore, for instance new FileLogStore({ path })',
@@ -174,8 +173,8 @@ const serverOptions = z.object({
     { open: callable, write: callable },
     'a store is a LogStore, for instance new FileLogStore({ path })',
   ),
-  settings: numbersOf(defaultSettings).optional(),
-  serviceLimits: numbersOf(DEFAULT_SERVICE_LIMITS).optional(),
+  settings: settingSchema(NODE_SETTING_TABLE).optional(),
+  serviceLimits: settingSchema(SERVICE_LIMIT_TABLE).optional(),
   holdLevel: z.boolean().optional(),
   skipEntries: skipEntriesSchema,
   audit: z.string().min(1, 'audit is the path of a file').optional(),
@@ -203,22 +202,6 @@ const serverOptions = z.object({
     .optional(),
 });
 
-function numberNamed(name: string): z.ZodType {
-  return MAY_BE_ZERO.has(name)
-    ? z.number().nonnegative(`${name} is 0 or a number above it`)
-    : z.number().positive(`${name} is a number above 0`);
-}
-
-/** A schema for an object with some of these names, each with a value of the same type. */
-function numbersOf(defaults: object): z.ZodType {
-  const shape: Record<string, z.ZodType> = {};
-  for (const [name, value] of Object.entries(defaults)) {
-    const kind = typeof value === 'boolean' ? z.boolean() : numberNamed(name);
-    shape[name] = kind.optional();
-  }
-  return optionsSchema(shape);
-}
-
 /**
  * Checks the options and fills in defaults. Throws `HoldfastError` `invalid-argument` with every
  * rule that is broken.
@@ -230,7 +213,7 @@ export function resolveOptions(options: ServerOptions): ResolvedOptions {
   if (fault !== undefined) throw invalid(fault);
   const peers = new Map(Object.entries(options.peers)) as Map<NodeId, string>;
   const id = options.id as NodeId;
-  const settings = checkSettings({ ...defaultSettings, ...options.settings });
+  const settings = checkSettings({ ...defaultSettings, ...givenSettings(options.settings) });
   const { historyRevisions } = checkLimits(options.limits, settings);
   const listen = parseAddress(options.listen);
   const address = ownAddress(options, listen, peers.get(id));
@@ -251,7 +234,7 @@ export function resolveOptions(options: ServerOptions): ResolvedOptions {
       maxCommandBytes: settings.maxCommandBytes,
       maxFrameBytes: Math.max(DEFAULT_SERVICE_LIMITS.maxFrameBytes, 2 * settings.maxCommandBytes),
       watchMarkRevisions: Math.max(1, Math.floor(historyRevisions / 10)),
-      ...options.serviceLimits,
+      ...givenSettings(options.serviceLimits),
     },
   };
 }

@@ -1,6 +1,6 @@
 /** How the commands of each type are encoded. */
 import type { ByteReader, ByteWriter } from '../../../base/index.ts';
-import type { RegistryLimits } from '../limit-types.ts';
+import type { RegistryLimits } from '../cluster-limits.ts';
 
 /** How commands of one type are encoded, after the header that all commands have. */
 export interface CommandForm<Command> {

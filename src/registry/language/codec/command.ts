@@ -9,7 +9,7 @@ import {
 import type { CommandHeader, FencingToken, RegistryCommand, SessionRequest } from '../types.ts';
 import type { ByteString, SessionId } from '../basics.ts';
 import { LEASES_LEVEL, readLease, writeLease } from '../lease-id.ts';
-import type { RegistryLimits } from '../limit-types.ts';
+import type { RegistryLimits } from '../cluster-limits.ts';
 import { claimSessionsForm } from './claims.ts';
 import { bareForm, type CommandForm, type CommandForms } from './command-form.ts';
 import { compactForm } from './compact.ts';

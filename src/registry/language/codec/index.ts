@@ -48,6 +48,5 @@ export {
   revisionIn,
   type SentCommand,
 } from './result.ts';
-export { MAX_TXN_DEPTH } from './txn.ts';
 export { TAKEOVER_LEVEL } from './compact.ts';
 export { USER_WAYS_LEVEL } from './rights.ts';

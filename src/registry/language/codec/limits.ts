@@ -5,62 +5,38 @@ import {
   type ByteReader,
   type ByteWriter,
 } from '../../../base/index.ts';
-import { INITIAL_LIMITS, isUnused, levelOfLimit } from '../initial-limits.ts';
-import type { RegistryLimits } from '../limit-types.ts';
+import {
+  CLUSTER_LIMIT_TABLE,
+  INITIAL_LIMITS,
+  isUnused,
+  LIMIT_NAMES,
+  type RegistryLimits,
+} from '../cluster-limits.ts';
 import { readCount } from './format.ts';
-
-/** A limit's number in the log and in snapshots is its index here: add new ones at the end. */
-const NAMES = [
-  'maxKeyBytes',
-  'maxValueBytes',
-  'maxLabelBytes',
-  'maxSessions',
-  'maxSessionEdges',
-  'maxTableRecords',
-  'maxMapEntries',
-  'minSessionTtlMs',
-  'maxSessionTtlMs',
-  'maxTtlMs',
-  'maxTxnOps',
-  'maxTxnDepth',
-  'maxTxnDeletes',
-  'maxTxnScanned',
-  'maxTxnReadBytes',
-  'maxLockDelayMs',
-  'maxTreeLockMs',
-  'maxWindow',
-  'maxWindowBytes',
-  'historyRevisions',
-  'historyMs',
-  'historyBytes',
-  'maxMachineBytes',
-  'maxMachineResultBytes',
-  'maxMachineTimers',
-] as const satisfies readonly (keyof RegistryLimits)[];
 
 /**
  * Writes the number of limits, then each value. All are whole numbers, as `resolveLimits` checks.
  * The last ones are left out if older releases do not know them, and they are not used.
  */
 export function writeLimits(writer: ByteWriter, limits: RegistryLimits): void {
-  let count: number = NAMES.length;
-  while (isUnused(NAMES[count - 1]!, limits)) count--;
+  let count = LIMIT_NAMES.length;
+  while (isUnused(LIMIT_NAMES[count - 1]!, limits)) count--;
   writer.varint(count);
-  for (const name of NAMES.slice(0, count)) writer.varint(limits[name]);
+  for (const name of LIMIT_NAMES.slice(0, count)) writer.varint(limits[name]);
 }
 
 /** The level that a cluster needs before its log may have what `writeLimits` writes. */
 export function levelOfLimits(limits: RegistryLimits): number {
-  return levelOf(NAMES.filter((name) => !isUnused(name, limits)));
+  return levelOf(LIMIT_NAMES.filter((name) => !isUnused(name, limits)));
 }
 
 /** The same for `writeSomeLimits`. */
 export function levelOfSomeLimits(limits: Partial<RegistryLimits>): number {
-  return levelOf(NAMES.filter((name) => limits[name] !== undefined));
+  return levelOf(LIMIT_NAMES.filter((name) => limits[name] !== undefined));
 }
 
 function levelOf(names: readonly (keyof RegistryLimits)[]): number {
-  return Math.max(FIRST_LEVEL, ...names.map((name) => levelOfLimit(name) ?? FIRST_LEVEL));
+  return Math.max(FIRST_LEVEL, ...names.map((name) => CLUSTER_LIMIT_TABLE[name].level));
 }
 
 /**
@@ -69,7 +45,8 @@ function levelOf(names: readonly (keyof RegistryLimits)[]): number {
  */
 export function readLimits(reader: ByteReader): RegistryLimits {
   const count = reader.varint();
-  if (count > NAMES.length) throw new NewerFormatError('number of limits', count, NAMES.length);
+  if (count > LIMIT_NAMES.length)
+    throw new NewerFormatError('number of limits', count, LIMIT_NAMES.length);
   return readNamed(reader, count);
 }
 
@@ -77,29 +54,29 @@ export function readLimits(reader: ByteReader): RegistryLimits {
 export function readShownLimits(reader: ByteReader): RegistryLimits {
   const count = readCount(reader, 1);
   const limits = readNamed(reader, count);
-  for (let at = NAMES.length; at < count; at++) reader.varint();
+  for (let at = LIMIT_NAMES.length; at < count; at++) reader.varint();
   return limits;
 }
 
 /** Limits that an older release did not write get their initial values. */
 function readNamed(reader: ByteReader, count: number): RegistryLimits {
-  const limits: Record<(typeof NAMES)[number], number> = { ...INITIAL_LIMITS };
-  for (const name of NAMES.slice(0, count)) limits[name] = reader.varint();
+  const limits: Record<keyof RegistryLimits, number> = { ...INITIAL_LIMITS };
+  for (const name of LIMIT_NAMES.slice(0, count)) limits[name] = reader.varint();
   return limits;
 }
 
-/** Writes the number of limits, then the index in `NAMES` and the value of each. */
+/** Writes the number of limits, then the index in `LIMIT_NAMES` and the value of each. */
 export function writeSomeLimits(writer: ByteWriter, limits: Partial<RegistryLimits>): void {
-  const named = NAMES.filter((name) => limits[name] !== undefined);
+  const named = LIMIT_NAMES.filter((name) => limits[name] !== undefined);
   writer.varint(named.length);
-  for (const name of named) writer.varint(NAMES.indexOf(name)).varint(limits[name]!);
+  for (const name of named) writer.varint(LIMIT_NAMES.indexOf(name)).varint(limits[name]!);
 }
 
 export function readSomeLimits(reader: ByteReader): Partial<RegistryLimits> {
-  const limits: Partial<Record<(typeof NAMES)[number], number>> = {};
+  const limits: Partial<Record<keyof RegistryLimits, number>> = {};
   for (let left = readCount(reader, 2); left > 0; left--) {
     const place = reader.varint();
-    const name = NAMES[place];
+    const name = LIMIT_NAMES[place];
     if (name === undefined) throw new MalformedBytesError(`no limit has the number ${place}`);
     limits[name] = reader.varint();
   }

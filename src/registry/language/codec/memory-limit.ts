@@ -1,5 +1,5 @@
 import type { ByteReader, ByteWriter } from '../../../base/index.ts';
-import type { MemoryLimit } from '../limit-types.ts';
+import type { MemoryLimit } from '../cluster-limits.ts';
 import type { RegistryCommand } from '../types.ts';
 import type { CommandForm } from './command-form.ts';
 

@@ -16,17 +16,13 @@ import type {
   TxnOp,
   TxnOpResult,
 } from '../types.ts';
+import { MAX_TXN_DEPTH } from '../cluster-limits.ts';
 import { LEASES_LEVEL, readLease, writeLease } from '../lease-id.ts';
 import { readCount } from './format.ts';
 import { MACHINES_LEVEL, readMachineCommand, writeMachineCommand } from './machine.ts';
 import { readRange, writeRange } from './range.ts';
 import { readView, writeView } from './record.ts';
 
-/**
- * Transactions that are nested deeper cannot be read, so that no bytes can make the decoder run out
- * of stack.
- */
-export const MAX_TXN_DEPTH = 32;
 export const RECORDS_PER_STEP = 1024;
 /** What an operation or a comparison usually takes beside its keys and values, at most. */
 const FIXED_OP_BYTES = 24;

@@ -1,8 +1,9 @@
-/** The default settings of a node, and its settings in the units of the core: ticks and bytes. */
-import { KIB, MIB } from '../../base/index.ts';
+/** Converts the settings of a node to the units of the core: ticks and bytes. */
+import { MIB } from '../../base/index.ts';
 import type { NodeId, Paces, RaftOptions } from '../../raft/index.ts';
-import type { NodeOptions, NodeSettings } from './contract.ts';
+import type { NodeOptions } from './contract.ts';
 import { following } from './followed-settings.ts';
+import type { NodeSettings } from './settings.ts';
 
 /** Bytes of committed entries given to the state machine at once. */
 const MAX_COMMITTED_BYTES = MIB;
@@ -10,35 +11,6 @@ const MAX_COMMITTED_BYTES = MIB;
 const LEASE_MARGIN = 0.2;
 /** The share of the election timeout for which a node refuses its vote at least. */
 const LEAST_PROMISE = 0.9;
-
-/** Docker kills a process this long after it was asked to stop. Other supervisors wait longer. */
-export const DEFAULT_STOP_TIMEOUT_MS = 10_000;
-
-/** The default settings, for a few nodes on one local network with ordinary disks. */
-export const defaultSettings: NodeSettings = {
-  tickMs: 20,
-  electionTimeoutMs: 400,
-  heartbeatMs: 80,
-  maxAppendBytes: MIB,
-  maxInflightMessages: 256,
-  maxInflightBytes: 8 * MIB,
-  maxUncommittedBytes: 64 * MIB,
-  maxCachedBytes: 4 * MIB,
-  maxPendingCommands: 100_000,
-  maxPendingBytes: 128 * MIB,
-  maxPendingReads: 100_000,
-  maxCommandBytes: 8 * MIB,
-  slowWriteMs: 1_000,
-  snapshotEveryEntries: 100_000,
-  snapshotEveryBytes: 64 * MIB,
-  trailingEntries: 10_000,
-  snapshotChunkBytes: 256 * KIB,
-  levelDelayMs: 60_000,
-  maxStateBytes: Infinity,
-  stopTimeoutMs: DEFAULT_STOP_TIMEOUT_MS,
-  requestTimeoutMs: 5_000,
-  checkInvariants: false,
-};
 
 /** See `StartIdentity.promisedMs`. */
 interface Promises {

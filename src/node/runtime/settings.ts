@@ -1,0 +1,111 @@
+/** Declares the settings of a node. The comments of the members also go into the manual. */
+import {
+  defaultsOf,
+  KIB,
+  MIB,
+  POSITIVE,
+  POSITIVE_OR_INFINITE,
+  type SettingTable,
+} from '../../base/index.ts';
+
+/**
+ * Every limit and interval of a node. Names contain the units; `defaultSettings` has the defaults.
+ * Give the snapshot settings the same values on all nodes: a transfer can only continue from
+ * another sender if its snapshot is the same. That is so for a state of up to 8 MiB.
+ */
+export interface NodeSettings {
+  /** The length of one Raft tick. Every Raft timeout is a multiple of it. */
+  readonly tickMs: number;
+  /**
+   * A follower that hears no leader for one to two times this long begins an election. It is at
+   * least twice `heartbeatMs`. All nodes follow the cluster's value, which changes once all of them
+   * are started with another one.
+   */
+  readonly electionTimeoutMs: number;
+  /** A leader without entries to send sends a heartbeat this often. It is at least `tickMs`. */
+  readonly heartbeatMs: number;
+  /** The size of the entries in one message to a follower. */
+  readonly maxAppendBytes: number;
+  /** The number of append messages that one follower has not acknowledged yet. */
+  readonly maxInflightMessages: number;
+  /** The size of the entries that one follower has not acknowledged yet. */
+  readonly maxInflightBytes: number;
+  /** The size of the uncommitted commands in a leader's log. Further commands wait. */
+  readonly maxUncommittedBytes: number;
+  /** The size of the applied entries that a leader keeps in memory for followers that lack them. */
+  readonly maxCachedBytes: number;
+  /** The number of commands that wait in the node. Further ones fail with `overloaded`. */
+  readonly maxPendingCommands: number;
+  /** The size of the commands that wait in the node. Further ones fail with `overloaded`. */
+  readonly maxPendingBytes: number;
+  /** The number of reads that wait in the node. Further ones fail with `overloaded`. */
+  readonly maxPendingReads: number;
+  /**
+   * The size of one command. A longer one fails with `too-large`. It has to hold a key and a value
+   * of the largest size that the cluster's limits allow.
+   */
+  readonly maxCommandBytes: number;
+  /** A leader transfers leadership if a write to its disk takes longer than this. */
+  readonly slowWriteMs: number;
+  /**
+   * The number of writes between two snapshots. Writes that share a log entry count one by one.
+   * With a large state the node waits until a snapshot frees much of the disk or shortens a
+   * restart.
+   */
+  readonly snapshotEveryEntries: number;
+  /** The size of the entries between two snapshots, if it is reached before their number. */
+  readonly snapshotEveryBytes: number;
+  /** The number of entries that stay in the log before a snapshot, for followers that lag. */
+  readonly trailingEntries: number;
+  /** The size of the part of a snapshot that one message carries. */
+  readonly snapshotChunkBytes: number;
+  /**
+   * The cluster rises to a higher level once all members have been connected for this long, each
+   * with a release that knows the level.
+   */
+  readonly levelDelayMs: number;
+  /**
+   * The memory that this node has for the replicated state. With `Infinity` it follows from the
+   * heap limit of Node.js and the memory of the machine or container. The smallest value of all
+   * members applies.
+   */
+  readonly maxStateBytes?: number;
+  /**
+   * The time between the supervisor's request to stop and the kill. The node may use all but 4 s of
+   * it to save its state, so that it restarts quickly. For a replica it begins after `handOver`.
+   */
+  readonly stopTimeoutMs?: number;
+  /** The time that a command or a read waits in the node, unless the call has its own timeout. */
+  readonly requestTimeoutMs: number;
+  /** The node checks the invariants of Raft after every step. This is slow, and meant for tests. */
+  readonly checkInvariants: boolean;
+}
+
+export const NODE_SETTING_TABLE: SettingTable<NodeSettings> = {
+  tickMs: { default: 20, range: POSITIVE },
+  electionTimeoutMs: { default: 400, range: POSITIVE },
+  heartbeatMs: { default: 80, range: POSITIVE },
+  maxAppendBytes: { default: MIB, range: POSITIVE },
+  maxInflightMessages: { default: 256, range: POSITIVE },
+  maxInflightBytes: { default: 8 * MIB, range: POSITIVE },
+  maxUncommittedBytes: { default: 64 * MIB, range: POSITIVE },
+  maxCachedBytes: { default: 4 * MIB, range: POSITIVE },
+  maxPendingCommands: { default: 100_000, range: POSITIVE },
+  maxPendingBytes: { default: 128 * MIB, range: POSITIVE },
+  maxPendingReads: { default: 100_000, range: POSITIVE },
+  maxCommandBytes: { default: 8 * MIB, range: POSITIVE },
+  slowWriteMs: { default: 1_000, range: POSITIVE },
+  snapshotEveryEntries: { default: 100_000, range: POSITIVE },
+  snapshotEveryBytes: { default: 64 * MIB, range: POSITIVE },
+  trailingEntries: { default: 10_000, range: POSITIVE },
+  snapshotChunkBytes: { default: 256 * KIB, range: POSITIVE },
+  levelDelayMs: { default: 60_000, range: POSITIVE },
+  maxStateBytes: { default: Infinity, range: POSITIVE_OR_INFINITE },
+  // Docker kills a process this long after it was asked to stop. Other supervisors wait longer.
+  stopTimeoutMs: { default: 10_000, range: POSITIVE },
+  requestTimeoutMs: { default: 5_000, range: POSITIVE },
+  checkInvariants: { default: false },
+};
+
+/** The default settings, for a few nodes on one local network with ordinary disks. */
+export const defaultSettings: NodeSettings = defaultsOf(NODE_SETTING_TABLE);
