@@ -20,7 +20,6 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   'src/connections': ['src/base', 'src/system', 'src/metrics', 'src/wire'],
   'src/log-store': ['src/base', 'src/system', 'src/raft'],
   'src/transport': [
-    'src/http2',
     'src/base',
     'src/connections',
     'src/system',

@@ -1,5 +1,5 @@
 import { RELEASE } from '../base/index.ts';
-import type { HttpOptions } from '../http/index.ts';
+import type { HttpOptions } from './http-options.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServerOptions } from '../server/index.ts';
 import { resolveOptions } from '../server/life/server-options.ts';
 

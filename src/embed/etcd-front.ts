@@ -1,22 +1,25 @@
 /** Lets etcd's clients in at the node's own port. */
 import { HoldfastError } from '../base/index.ts';
 import { connectionOf } from '../connections/index.ts';
-import { EtcdDoor, type EtcdNode } from '../etcd/index.ts';
+import type { EtcdDoor, EtcdNode } from '../etcd/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 import { reportedEtcdVersion } from '../protocol/index.ts';
 import { clientOn, VisitorBacklog, type RunningServer } from '../server/index.ts';
+import { gateways } from './gateways.ts';
 
 /**
  * Undefined unless the option is on.
  *
  * @throws HoldfastError `invalid-argument`
  */
-export function etcdDoor(option: boolean | undefined): EtcdDoor | undefined {
+export async function etcdDoor(option: boolean | undefined): Promise<EtcdDoor | undefined> {
   if (option !== undefined && typeof option !== 'boolean') {
     throw new HoldfastError('invalid-argument', 'etcd: true or false is expected');
   }
-  return option === true ? new EtcdDoor() : undefined;
+  if (option !== true) return undefined;
+  const etcd = await gateways.etcd();
+  return new etcd.EtcdDoor();
 }
 
 /**

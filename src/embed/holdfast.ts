@@ -1,6 +1,6 @@
 import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
 import type { RegistryOptions } from '../client/index.ts';
-import { httpPlace, type HttpOptions } from '../http/index.ts';
+import { httpPlace, type HttpOptions } from './http-options.ts';
 import { startRegistryNode, type HoldfastNode } from './registry-node.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServerOptions, type ServiceLimits } from '../server/index.ts';
 import { addressSchema, nodeIdSchema } from '../protocol/index.ts';

@@ -1,20 +1,13 @@
 /** Opens HTTP for a node, where its options ask for it. */
-import type { Socket } from 'node:net';
 import type { ConnectionTracker } from '../connections/index.ts';
 import { hostOf } from '../wire/index.ts';
-import {
-  HttpDoor,
-  httpPlace,
-  openPort,
-  type DoorOptions,
-  type GuestApi,
-  type HttpNode,
-  type HttpOptions,
-  type OwnPort,
-} from '../http/index.ts';
+import type { DoorOptions, GuestApi, HttpDoor, HttpNode, OwnPort } from '../http/index.ts';
 import type { KeptLog, RaftNode } from '../node/index.ts';
 import { reportedEtcdVersion } from '../protocol/index.ts';
 import { trackConnections, type ServerTls, type ServiceLimits } from '../server/index.ts';
+import type { HttpHandler } from '../transport/index.ts';
+import { gateways } from './gateways.ts';
+import { httpPlace, type HttpOptions } from './http-options.ts';
 
 export interface FrontOptions {
   readonly http?: boolean | Partial<HttpOptions>;
@@ -30,7 +23,7 @@ export interface HttpFront {
   /** For the node's own port, too: all ports share their limits. */
   readonly connections: ConnectionTracker;
   /** Receives the requests to the node's own port; undefined when they are not wanted. */
-  readonly onHttp: ((socket: Socket) => void) | undefined;
+  readonly onHttp: HttpHandler | undefined;
   /** The node takes up its work; `unhealthy` in its status says how far it is. */
   starting(node: Pick<RaftNode, 'status'>): void;
   /** The node takes part in its cluster now. */
@@ -53,19 +46,24 @@ export async function openFront(
   const names = [listen, advertise].flatMap((address) => hostOf(address) ?? []);
   const connections = trackConnections(log, options.serviceLimits);
   const doors: HttpDoor[] = [];
-  const openDoor = (more: Partial<DoorOptions>): ((socket: Socket) => void) => {
-    const door = new HttpDoor({ names, log, etcdVersion, ...more });
+  const openDoor = async (more: Partial<DoorOptions>): Promise<HttpHandler> => {
+    const http = await gateways.http();
+    const door = new http.HttpDoor({ names, log, etcdVersion, ...more });
     doors.push(door);
-    return (socket) => door.serve(socket);
+    return (socket, rejection) => {
+      if (rejection === undefined) door.serve(socket);
+      else http.rejectRequests(socket, rejection);
+    };
   };
   const shown = place.type !== 'off' && place.hasPage ? 'page' : 'programs';
   let onHttp: HttpFront['onHttp'];
-  if (place.type === 'node') onHttp = openDoor({ shown, guest });
-  else if (guest !== undefined) onHttp = openDoor({ shown: 'etcd', guest });
+  if (place.type === 'node') onHttp = await openDoor({ shown, guest });
+  else if (guest !== undefined) onHttp = await openDoor({ shown: 'etcd', guest });
   let port: OwnPort | undefined;
   if (place.type === 'own') {
     const tls = place.tls === false ? undefined : options.tls;
-    port = await openPort(place.listen, tls, connections, openDoor({ shown }));
+    const { openPort } = await gateways.http();
+    port = await openPort(place.listen, tls, connections, await openDoor({ shown }));
     log('info', `answers HTTP on ${port.address}${tls === undefined ? '' : ' with TLS'}`);
   }
   return {

@@ -13,7 +13,7 @@ export { backupStore, type StoreBackup, type StoreBackupOptions } from './backup
 export { restoreBackup, type RestoredBackup, type RestoreOptions } from './restore-backup.ts';
 export type { EtcdImport } from './restore-source.ts';
 export type { CertificateTexts } from '../transport/index.ts';
-export type { HttpOptions } from '../http/index.ts';
+export type { HttpOptions } from './http-options.ts';
 export type { NodeLeadership, LeadershipOptions } from './leaderships.ts';
 export type { EffectLimits, LocalDefinition, LocalMachine, NodeThread } from './local-machines.ts';
 export type { HoldfastNode, StopOptions } from './registry-node.ts';

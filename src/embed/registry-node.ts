@@ -105,7 +105,7 @@ export interface ServedRegistry {
 }
 
 export async function openFronts(options: RegistryNodeSetup, log: KeptLog): Promise<Fronts> {
-  const etcd = etcdDoor(options.etcd);
+  const etcd = await etcdDoor(options.etcd);
   const front = await openFront(options, log, etcd);
   return { tls: renewableTls(options.tls), log, front, etcd };
 }

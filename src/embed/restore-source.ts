@@ -12,7 +12,7 @@ import type { BackupSource } from '../client/index.ts';
 import { ETCD_SIGNATURE_BYTES, isEtcdSnapshot } from '../protocol/index.ts';
 import { SnapshotImage } from '../server/index.ts';
 import { checkPath } from '../system/typed-path.ts';
-import { readEtcdSnapshot } from '../etcd/snapshot/index.ts';
+import { gateways } from './gateways.ts';
 
 /** What a restore has taken over from a snapshot of etcd. */
 export interface EtcdImport {
@@ -69,6 +69,7 @@ async function loadEtcdSnapshot(
   source: BackupSource,
   passwords: Passwords,
 ): Promise<RestoreSource> {
+  const { readEtcdSnapshot } = await gateways.etcdSnapshot();
   const { state, lostPasswords } = await readEtcdSnapshot(
     source,
     new Map(Object.entries(passwords)),

@@ -11,6 +11,7 @@ export { renewable, RenewableTls, type CertificateTexts } from './tcp/renewable-
 export type {
   ClientCertificates,
   ClientConnection,
+  HttpHandler,
   PeerCertificates,
   TcpLimits,
   TcpTransportOptions,

@@ -15,7 +15,8 @@ const SETTINGS = {
   commonjs: { module: 'commonjs', target: 'ES2021', skipLibCheck: true, ...strict },
   nodenext: { module: 'nodenext', target: 'ES2022', exactOptionalPropertyTypes: true, ...strict },
 };
-const TOOLS = ['typescript@5.9', '@types/node@20', 'esbuild', 'tsx', 'jest@30', 'vitest'];
+const BUNDLERS = ['esbuild', 'rollup@4', '@rollup/plugin-node-resolve', 'webpack@5', 'webpack-cli'];
+const TOOLS = ['typescript@5.9', '@types/node@20', 'tsx', 'jest@30', 'vitest', ...BUNDLERS];
 
 /**
  * @param run runs a command in a folder and returns what it prints
@@ -49,12 +50,27 @@ export async function judgeProjects(run, directory, tarball) {
     await run(project, 'npx', 'esbuild', 'service.ts', ...settings, `--outfile=${bundle}`);
     await prints(`esbuild, format ${format}`, 'node', bundle);
   }
+  await checkSingleFiles(run, prints, project, directory);
   await judgeThread(run, prints, project, join(directory, 'bundles'));
   await run(project, 'npx', 'vitest', 'run', '--globals');
   console.log('projects: works with Vitest');
   const jest = ['node_modules/jest/bin/jest.js', '--testMatch', '**/*.test.mjs'];
   await run(project, 'node', '--experimental-vm-modules', ...jest);
   console.log('projects: works with Jest');
+}
+
+/** Rollup and webpack split a program at each `import()`, unless the package prevents it. */
+async function checkSingleFiles(run, prints, project, directory) {
+  await run(project, 'npx', 'esbuild', 'service.ts', '--outfile=service.mjs', '--log-level=error');
+  const rolled = join(directory, 'rollup.mjs');
+  await run(project, 'npx', 'rollup', 'service.mjs', '--plugin', 'node-resolve', '--file', rolled);
+  await prints('Rollup', 'node', rolled);
+  const settings = ['--target', 'node', '--mode', 'production', '--no-optimization-minimize'];
+  await run(project, 'npx', 'webpack', './service.mjs', ...settings, '--output-path', 'webpack');
+  // The copy leaves any other chunk behind.
+  const packed = join(directory, 'webpack.cjs');
+  cpSync(join(project, 'webpack/main.js'), packed);
+  await prints('webpack', 'node', packed);
 }
 
 /** A node on its own thread, with a state machine whose effect the program handles. */

@@ -4,7 +4,7 @@ import { HoldfastError } from '../../base/index.ts';
 import { parseDuration, type Discover, type Duration } from '../../client/index.ts';
 import { discoveryOf, type Discovery } from '../../client/link/discovery.ts';
 import { addressSchema, describeIssues, plainRules } from '../../protocol/index.ts';
-import { httpPlace } from '../../http/index.ts';
+import { httpPlace } from '../http-options.ts';
 import { resolveOptions, type ResolvedOptions } from '../../server/life/server-options.ts';
 import type { RegistryNodeSetup } from '../registry-node.ts';
 

@@ -1,5 +1,4 @@
 /** One life of a server's node. Replacing its store ends one life and begins the next. */
-import type { Socket } from 'node:net';
 import {
   createNode,
   type Environment,
@@ -17,6 +16,7 @@ import {
   TcpTransport,
   type RenewableTls,
   type TcpTransportOptions,
+  type HttpHandler,
 } from '../../transport/index.ts';
 import { certificateNames } from '../../wire/index.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
@@ -46,7 +46,7 @@ export interface ServerHooks {
   /** Called before a node is started. */
   readonly onStarting?: (node: RaftNode) => void;
   /** Receives the connections to the node's port that speak HTTP; without it they are closed. */
-  readonly onHttp?: ((socket: Socket) => void) | undefined;
+  readonly onHttp?: HttpHandler | undefined;
   /** Present if the node is that of a replica, whose port it shares. */
   readonly replica?: {
     readonly voters: number;

@@ -1,7 +1,6 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { Port, type ConnectionTracker, type TrackedConnection } from '../../connections/index.ts';
-import { rejectRequests } from '../../http2/index.ts';
 import {
   certificateFault,
   mayBeHttp,
@@ -12,7 +11,7 @@ import {
 } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
 import type { Acceptor, Introduction } from './introduction.ts';
-import type { TlsOptions } from './options.ts';
+import type { HttpHandler, TlsOptions } from './options.ts';
 
 export interface ListenerOptions {
   readonly host: string;
@@ -22,7 +21,7 @@ export interface ListenerOptions {
   readonly environment: TransportEnvironment;
   readonly introduced: (introduction: Introduction) => void;
   /** Receives connections that speak HTTP; without it they are closed. */
-  readonly http: ((socket: Socket) => void) | undefined;
+  readonly http: HttpHandler | undefined;
   readonly notice: (line: string) => void;
 }
 
@@ -112,7 +111,8 @@ export class Listener implements Acceptor {
     const page = `${reason}\n${BROWSER_REMEDY}\n`;
     connection.reject(`closed a connection from ${host}: TLS failed: its certificate ${fault}`);
     if (socket instanceof TLSSocket && socket.alpnProtocol === 'h2') {
-      rejectRequests(socket, page);
+      // The port offers `h2` only if it has a handler.
+      this.#options.http?.(socket, page);
       return;
     }
     const begun = (chunk?: Uint8Array): void => {

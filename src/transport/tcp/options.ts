@@ -87,6 +87,12 @@ export interface ClientConnection {
   readonly decoder: FrameDecoder;
 }
 
+/**
+ * Serves a connection that speaks HTTP. With `rejection`, the connection speaks HTTP/2 and its
+ * certificate was rejected: the handler must respond with 403 and that text, and serve nothing.
+ */
+export type HttpHandler = (socket: Socket, rejection?: string) => void;
+
 export interface TcpTransportOptions {
   /** Interface to listen on. */
   readonly host: string;
@@ -114,5 +120,5 @@ export interface TcpTransportOptions {
    * Receives connections that speak HTTP; without it they are closed. Such a socket is closed with
    * the transport.
    */
-  readonly onHttp?: ((socket: Socket) => void) | undefined;
+  readonly onHttp?: HttpHandler | undefined;
 }

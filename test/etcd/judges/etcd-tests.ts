@@ -50,7 +50,8 @@ async function programsIn(directory: string): Promise<string> {
   // Hundreds of nodes start, and loading one file takes half as long as loading all modules.
   symlinkSync(resolve('node_modules'), join(directory, 'node_modules'));
   const command = join(directory, 'etcd.mjs');
-  await run('node_modules/.bin/rollup', [COMMAND, '--file', command, '--silent']);
+  const output = ['--file', command, '--inlineDynamicImports'];
+  await run('node_modules/.bin/rollup', [COMMAND, ...output, '--silent']);
   const etcd = join(programs, 'etcd');
   writeFileSync(etcd, `#!/bin/sh\nexec '${process.execPath}' '${command}' "$@"\n`);
   chmodSync(etcd, 0o755);
