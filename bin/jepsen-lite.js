@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 
 const modules = new URL('../dist/jepsen-lite/cli/main.js', import.meta.url);
-const joined = new URL('../dist/cli/check/main.js', import.meta.url);
+const joined = new URL('../dist/bundle/check/main.js', import.meta.url);
 // The package also has `check` joined into a few files, which load faster. A checkout runs the
 // modules, because a build does not renew the joined files.
 const isCheckout = existsSync(new URL('../src', import.meta.url));

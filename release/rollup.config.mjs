@@ -1,12 +1,14 @@
 /**
- * Joins the modules of `holdfast` and of `jepsen-lite check` into few files, `dist/cli`, for the
- * package: loading a file takes longer than running what is in it, and a short command needs 300.
+ * Bundles the library, the command `holdfast` and `jepsen-lite check` into `dist/bundle` for the
+ * package: loading a file takes longer than running what is in it, and a node needs over 800.
+ * All entries of the library are in one bundle, so that they share their classes.
  */
 import { readFileSync } from 'node:fs';
-import { dirname, isAbsolute, join, relative } from 'node:path';
+import { basename, dirname, isAbsolute, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const built = (path) => fileURLToPath(new URL(`../dist/${path}`, import.meta.url));
+const pathFrom = (folder, file) => relative(folder, file).replaceAll('\\', '/');
 /** This package is joined, too: it has 90 files, most of them translations. */
 const JOINED = 'zod';
 /** About comments and circular imports of zod, and `this` in code of the TypeScript compiler. */
@@ -17,6 +19,9 @@ const HARMLESS = new Set(['INVALID_ANNOTATION', 'CIRCULAR_DEPENDENCY', 'THIS_IS_
  * classes with the modules of users.
  */
 const OTHER_COMMANDS = /^\.\/commands\/(?!check\.js)/;
+
+/** The fault kit recognizes these modules by their paths in stack traces. */
+const UNBUNDLED = built('jepsen-lite/explain/ambient/');
 
 const bundle = (input, output, isLeftOut = () => false) => ({
   input,
@@ -39,23 +44,36 @@ const bundle = (input, output, isLeftOut = () => false) => ({
   plugins: [
     {
       name: 'holdfast',
-      resolveId: (id) => (id === JOINED ? fileURLToPath(import.meta.resolve(JOINED)) : null),
+      resolveId: (id, importer) => {
+        if (id === JOINED) return fileURLToPath(import.meta.resolve(JOINED));
+        const file = join(dirname(importer ?? ''), id);
+        return file.startsWith(UNBUNDLED) ? { id: pathFrom(output, file), external: true } : null;
+      },
+      load: (id) =>
+        id === built('src/system/unbundle.js') ? 'export function unbundleImports() {}' : null,
       /** Other files are found from the module that names them, which is in the package, too. */
       resolveImportMeta: (property, { chunkId, moduleId }) => {
         if (property !== 'url') return null;
-        const path = relative(dirname(join(output, chunkId)), moduleId).replaceAll('\\', '/');
+        const path = pathFrom(dirname(join(output, chunkId)), moduleId);
         return `new URL(${JSON.stringify(path)}, import.meta.url).href`;
       },
     },
   ],
 });
 
-const entries = ['main', 'hang-up', 'library', 'library-hooks'];
+const manifest = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
+const library = Object.values(manifest.exports)
+  .filter((entry) => typeof entry !== 'string')
+  .map((entry) => [
+    basename(entry.default, '.js'),
+    built(entry.types.replace(/^\.\/dist\/(.*)\.d\.ts$/, '$1.js')),
+  ]);
+const command = ['main', 'hang-up', 'library', 'library-hooks'].map((name) => [
+  name,
+  built(`src/cli/${name}.js`),
+]);
 
 export default [
-  bundle(
-    entries.map((name) => built(`src/cli/${name}.js`)),
-    built('cli'),
-  ),
-  bundle(built('jepsen-lite/cli/main.js'), built('cli/check'), (id) => OTHER_COMMANDS.test(id)),
+  bundle(Object.fromEntries([...library, ...command]), built('bundle')),
+  bundle(built('jepsen-lite/cli/main.js'), built('bundle/check'), (id) => OTHER_COMMANDS.test(id)),
 ];

@@ -2,6 +2,7 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
+import { unbundleImports } from '../../src/system/unbundle.ts';
 
 /** @throws HoldfastError `invalid-argument` if there is no default export */
 export function importTest<Test>(file: string): Promise<Test> {
@@ -13,6 +14,7 @@ export function importTest<Test>(file: string): Promise<Test> {
  * @throws HoldfastError `invalid-argument` if there is none
  */
 export async function importDefault<T>(file: string, what: string): Promise<T> {
+  unbundleImports();
   let module: { readonly default?: T };
   try {
     module = (await import(pathToFileURL(resolve(file)).href)) as typeof module;

@@ -67,7 +67,8 @@ test('every import of a packed module is packed too, or a dependency', () => {
 test('only files that users need are packed, and only drivers they use must be installed', () => {
   const foreign = [...packed].filter(
     (path) =>
-      path.startsWith('dist/') && !/^dist\/(src|adapters|jepsen-lite)\/.*\.(js|d\.ts)$/.test(path),
+      path.startsWith('dist/') &&
+      !/^dist\/(src|bundle|adapters|jepsen-lite)\/.*\.(js|d\.ts)$/.test(path),
   );
   assert.deepEqual(foreign, []);
   for (const driver of Object.keys(manifest.peerDependencies)) {

@@ -3,7 +3,8 @@
  * of its checkout, from the tarball of `npm pack` and from a git repository. Each is installed in
  * an empty project, without a C++ compiler, and has to run the program beside this file, compiled
  * against the types of the package. Compilers, bundlers and test runners follow: see
- * `projects.mjs`. It takes two to four minutes, and the npm registry.
+ * `projects.mjs`. Bun and Deno are in `runtimes.mjs`. It takes two to four minutes, and the npm
+ * registry.
  */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -13,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { judgeProjects } from './projects.mjs';
+import { checkRuntimes } from './runtimes.mjs';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
 const program = fileURLToPath(new URL('program', import.meta.url));
@@ -29,6 +31,9 @@ const ENVIRONMENT = {
   npm_config_allow_git: 'root',
   npm_config_audit: 'false',
   npm_config_fund: 'false',
+  // Bun and Deno contact no server of their makers.
+  DO_NOT_TRACK: '1',
+  DENO_NO_UPDATE_CHECK: '1',
 };
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-install-'));
@@ -105,6 +110,15 @@ async function judge(name, specifier) {
   return filesOf(join(project, 'node_modules/holdfast'));
 }
 
+/** Programs import the bundle, and the command `jepsen-lite` runs the separate modules. */
+async function checkBundle(project) {
+  const output = await run(project, process.execPath, 'bundle.mjs');
+  console.log(output.trim().replace(/^/gm, 'bundle: '));
+  const options = ['--machine', 'counter-test.mjs', '--seeds', '1', '--time', '2s'];
+  await run(project, 'npx', 'jepsen-lite', 'simulate', ...options);
+  console.log('bundle: jepsen-lite simulate shares its classes with the file of --machine');
+}
+
 async function main() {
   if (!existsSync(modules)) throw new Error('run `npm ci` first');
   const [repository, clone] = [join(directory, 'holdfast.git'), join(directory, 'clone')];
@@ -117,9 +131,12 @@ async function main() {
 
   const packed = await judge('tarball', join(directory, tarball));
   await judgeProjects(run, directory, join(directory, tarball));
+  await checkRuntimes(run, directory, join(directory, tarball));
+  await checkBundle(join(directory, 'tarball'));
   const fetched = await judge('git', `git+file://${repository}`);
-  if (!packed.has('dist/cli/main.js')) throw new Error('the package lacks the joined command');
-  if (!packed.has('dist/cli/check/main.js')) throw new Error('the package lacks the joined check');
+  if (!packed.has('dist/bundle/main.js')) throw new Error('the package lacks the joined command');
+  if (!packed.has('dist/bundle/check/main.js'))
+    throw new Error('the package lacks the joined check');
   const paths = new Set([...packed.keys(), ...fetched.keys()]);
   const different = [...paths].filter((path) => packed.get(path) !== fetched.get(path));
   if (different.length > 0) {

@@ -21,8 +21,8 @@ export interface Build {
 const BUILDS = resolve('dist/releases');
 /** What a server and a client are made from. */
 const SOURCES = ['bin', 'src', 'adapters', 'package.json', 'package-lock.json'];
-/** The second step of building; releases before 0.3.0 have only the compiler's. */
-const JOIN = 'src/http/join-page.mjs';
+/** The steps of building after the compiler's. Earlier releases lack some of them. */
+const STEPS = ['src/http/join-page.mjs', 'src/link-entries.mjs'];
 const COMPILER = resolve('node_modules/typescript/bin/tsc');
 /** Of those that only building takes, what decides what comes out. */
 const BUILDING = ['typescript', '@types/node', '@types/better-sqlite3'];
@@ -86,7 +86,9 @@ function compile({ commit }: Release, directory: string): void {
   if (hasOwn) run('npm', ['ci', '--no-audit', '--no-fund'], directory);
   const compiler = hasOwn ? join(directory, 'node_modules/typescript/bin/tsc') : COMPILER;
   run(process.execPath, [compiler, '-b', 'src/cli'], directory);
-  if (existsSync(join(directory, JOIN))) run(process.execPath, [JOIN], directory);
+  for (const step of STEPS) {
+    if (existsSync(join(directory, step))) run(process.execPath, [step], directory);
+  }
 }
 
 function unpack(release: Release, directory: string): void {

@@ -8,7 +8,7 @@ import { join, resolve } from 'node:path';
 import { buildOf, run } from './builds.ts';
 import { packedFile, RELEASES, type Release } from './releases.ts';
 
-const FILES = ['bin/holdfast.js', 'dist/src/**/*.js', 'dist/adapters/**/*.js'];
+const FILES = ['bin/holdfast.js', 'dist/src/**/*.js', 'dist/adapters/**/*.js', 'dist/bundle/*.js'];
 
 function pack(release: Release): void {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-pack-'));

@@ -24,7 +24,7 @@ const MOST_FRAMES = 40;
 const FRAME = /^\s*at (?:async )?(?:(.*?) \()?(.+?)(:\d+:\d+)\)?$/;
 /** Holdfast's own files lie below it. Source maps leave out `dist`. */
 const ROOT = slashed(fileURLToPath(new URL('../../../', import.meta.url))).replace(/dist\/$/, '');
-const OWN_FOLDER = /^(dist\/)?(src|jepsen-lite)\//;
+const OWN_FOLDER = /^(dist\/)?(src|bundle|jepsen-lite)\//;
 const LOGGER_PACKAGE = /^(pino|winston|logform|bunyan|debug|log4js|loglevel|consola|tslog|roarr)\b/;
 const LOGGER_FUNCTION = /(^|[.#])(log|debug|trace|info|warn|error)$|[lL]ogger\b/;
 
@@ -49,7 +49,7 @@ export function callSite(depth: number): CallSite | undefined {
     isInLogger: inner.some((frame) => {
       return LOGGER_PACKAGE.test(libraryOf(frame) ?? '') || LOGGER_FUNCTION.test(frame.name);
     }),
-    isInFirstState: frames[own]?.file.includes('/machine/state/first-state.') === true,
+    isInFirstState: frames[own]?.name === 'firstState',
   };
 }
 

@@ -12,15 +12,22 @@ export function channelsOverPorts(send: (port: MessagePort) => void): OpenChanne
   return (events) => {
     const { port1: port, port2 } = new MessageChannel();
     let reason = 'the thread of the node has ended';
-    port.on('message', (message: Uint8Array | string) => {
+    const onMessage = (message: Uint8Array | string): void => {
       if (typeof message === 'string') reason = message;
       else events.response(decodeResponse(message));
-    });
-    port.once('close', () => events.closed(reason));
+    };
+    const onClose = (): void => events.closed(reason);
+    port.on('message', onMessage);
+    port.on('close', onClose);
     send(port2);
     return {
       send: (request) => port.postMessage(encodeRequest(request)),
-      close: () => port.removeAllListeners('message').removeAllListeners('close').close(),
+      close: () => {
+        // The ports of Deno lack `removeAllListeners`.
+        port.off('message', onMessage);
+        port.off('close', onClose);
+        port.close();
+      },
     };
   };
 }

@@ -1,5 +1,6 @@
 /** Runs in a child process: works on a store until it is killed or done. */
 import { openSync, writeSync } from 'node:fs';
+import { unbundleImports } from '../../system/unbundle.ts';
 import type { CreateStore } from './options.ts';
 import type { ChildTask } from './child.ts';
 import { crashScript } from './crash-script.ts';
@@ -12,6 +13,7 @@ function say(line: string): void {
 }
 
 async function loadCreate(task: ChildTask): Promise<CreateStore> {
+  unbundleImports();
   const loaded: Record<string, unknown> = await import(task.module);
   const create = loaded[task.exportName];
   if (typeof create !== 'function') {

@@ -49,7 +49,11 @@ async function claimWithInode(path: string, name: string): Promise<SystemName> {
  * The short one is claimed too where possible, because releases before 0.4.0 use it on Node.js 22.
  */
 async function claimAbstractName(name: string): Promise<SystemName> {
-  const padded = await claimSocket(pad(name));
+  const padded = await claimSocket(pad(name)).catch((error: NodeJS.ErrnoException) => {
+    // Bun rejects a name that fills the address.
+    if (error.code !== 'EINVAL') throw error;
+  });
+  if (padded === undefined) return await claimSocket(name);
   try {
     const short = await claimSocket(name);
     return { release: async () => void (await Promise.all([short.release(), padded.release()])) };
