@@ -4,6 +4,7 @@
  * its commands, and its values give a snapshot several chunks.
  */
 import { HoldfastError } from '../../src/base/index.ts';
+import type { Extra } from '../faults/extras.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import type { Dice } from './random.ts';
@@ -29,9 +30,7 @@ export class BurstClient {
   start(electionTimeoutMs: number): void {
     void this.#repeat(electionTimeoutMs, () => this.#burst());
     void this.#repeat(electionTimeoutMs, () => this.#watch());
-    if (this.#cluster.configuration.extras?.includes('lateMessages') === true) {
-      void this.#repeat(electionTimeoutMs, () => this.#renewTwice());
-    }
+    if (this.#has('lateMessages')) void this.#repeat(electionTimeoutMs, () => this.#renewTwice());
     this.#cluster.world.wake();
   }
 
@@ -66,9 +65,24 @@ export class BurstClient {
     const share = this.#dice.random();
     if (share < 0.5) await registry.put(key, VALUE, options);
     else if (share < 0.6) await registry.delete(key, options);
-    // The registry rejects this for a key that has a value, and has to keep that rejection.
-    else if (share < 0.7) await registry.increment(key, 1, options);
+    else if (share < 0.7) await this.#increment(key);
     else await registry.get(key, options);
+  }
+
+  /**
+   * The registry rejects this for a key that has a value, and has to keep that rejection. Where
+   * responses are lost the key is deleted at once, so that a second execution would succeed.
+   */
+  async #increment(key: string): Promise<void> {
+    const { registry } = this.#client;
+    const options = { signal: this.#stop.signal };
+    const calls: Promise<unknown>[] = [registry.increment(key, 1, options)];
+    if (this.#has('lostResponses')) calls.push(registry.delete(key, options));
+    await Promise.all(calls);
+  }
+
+  #has(extra: Extra): boolean {
+    return this.#cluster.configuration.extras?.includes(extra) === true;
   }
 
   /** Renews a session before and after its end, so that the two responses have to differ. */
