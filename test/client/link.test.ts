@@ -129,14 +129,19 @@ test('[API-16] a client leaves a node that answers no call, even if it is alive'
 });
 
 test('[API-16] calls with a short timeout do not count against a node', async () => {
-  const { time, cluster, registry } = harness();
+  const dialed: string[] = [];
+  const { time, cluster, registry } = harness({
+    through: (open) => (address, events) => (dialed.push(address), open(address, events)),
+  });
   await time.until(registry.put('k', 'v'));
+  dialed.length = 0;
   cluster.latencyMs = () => 100;
   for (let i = 0; i < 5; i++) {
     assert.equal(
       (await failure(time.until(registry.get('k', { timeout: '50ms' })))).code,
       'timeout',
     );
+    if (i < 3) assert.deepEqual(dialed, []);
   }
   await time.until(registry.get('k'));
   assert.equal(cluster.node('a:1').channels.size, 1);

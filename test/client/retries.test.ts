@@ -111,3 +111,17 @@ for (const [wait, window, maxWindow] of [
     assert.equal(cluster.registry.revision, revision + 2);
   });
 }
+
+test('[API-21] a write in doubt gets no new number if its retry meets a full window', async () => {
+  const { time, cluster, registry } = harness();
+  await time.until(registry.put('opens the session', ''));
+  cluster.raise();
+  cluster.apply(encodeCommand(BARE_HEADER, { type: 'changeLimits', limits: { maxWindow: 1 } }));
+  const fates = ['held', 'doubted'] as const;
+  let attempts = 0;
+  cluster.fateOf = ({ type }) => ({ type: (type === 'propose' && fates[attempts++]) || 'served' });
+  void registry.put('first', '').catch(() => {});
+  await time.advance(10);
+  const { code, outcome } = await time.until(failure(registry.put('second', '')));
+  assert.deepEqual([code, outcome, attempts], ['overloaded', 'unknown', 3]);
+});

@@ -1,4 +1,5 @@
 /** A replica with the scripted machines whose leader has a clock, and does what is due. */
+import assert from 'node:assert/strict';
 import { decodeApplied, encodeMessage } from '../../../src/machine/messages.ts';
 import { decodeCommand, decodeTimer, type TimerHeader } from '../../../src/registry/index.ts';
 import { answerOf, resultOf, type Rig } from '../../registry/rig.ts';
@@ -16,12 +17,17 @@ export function setClock(rig: Rig, date: string): void {
   rig.machine.dates.note({ from: rig.time, origin: Date.parse(date) - rig.time });
 }
 
-/** Applies what the leader proposes, until nothing is due. */
+/** Applies what the leader proposes, until nothing is due, and checks the new revisions. */
 export function settle(rig: Rig): void {
   for (let left = 10_000; left > 0; left--) {
     const command = rig.machine.leaderSide.due(rig.time);
     if (command === undefined) return;
+    const from = rig.machine.revision + 1;
     rig.applyBytes(command);
+    for (const { revision, events } of rig.events(from)) {
+      const keys = new Set(events.map(({ record }) => record.key));
+      assert.equal(keys.size, events.length, `revision ${revision} changes a key twice`);
+    }
   }
   throw new Error('the leader proposes without end');
 }

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Raft } from '../../../src/raft/index.ts';
 import type { Entry, Output, SnapshotChunkRequest } from '../../../src/raft/index.ts';
+import { PersistTracker } from '../../../src/raft/persist-tracker.ts';
 import {
   A,
   B,
@@ -228,4 +229,23 @@ test('a leader that loses its majority promotes no learner in the same tick', ()
   accept(raft, learners[0]!, 1);
   raft.tick();
   assert.deepEqual([raft.role, raft.status().lastIndex], ['follower', 1]);
+});
+
+test('[RAFT-23] a write that completes after a snapshot does not lower what is durable', () => {
+  const tracker = new PersistTracker(at(2));
+  const { token } = tracker.issue(undefined, at(2));
+  tracker.coverBySnapshot(at(9), at(1), false);
+  tracker.complete(token);
+  assert.equal(tracker.persistedIndex, 9);
+});
+
+test('the target of a transfer campaigns only once its log is durable', () => {
+  const raft = new Raft(optionsOf(A), fresh(ABC));
+  const header = { from: B, to: A, term: inTerm(1) };
+  const log = { prevIndex: at(0), prevTerm: inTerm(0), commit: at(0), entries: ENTRIES };
+  raft.step({ type: 'appendRequest', ...header, round: 1, ...log });
+  raft.step({ type: 'timeoutNowRequest', ...header });
+  assert.equal(raft.role, 'follower');
+  drain(raft);
+  assert.equal(raft.role, 'candidate');
 });
