@@ -113,3 +113,15 @@ test('[REG-80] maxMachineResultBytes is exact', () => {
   assert.equal(under('maxMachineResultBytes', length, script({})), 'admitted');
   assert.match(under('maxMachineResultBytes', length - 1, script({})), /maxMachineResultBytes/);
 });
+
+function limitOf(maxKeys: number, maxBytes: number): unknown {
+  const rig = scriptedRig();
+  rig.do({ type: 'putQuota', at: 0 as Revision, quota: { prefix: 'q', maxKeys, maxBytes } });
+  const result = rig.do(nest(put('q1'), put('q2')));
+  return result.type === 'error' ? result.fields?.limit : 'admitted';
+}
+
+test('a quota is exact, and its rejection names the part that was exceeded', () => {
+  const limits = [limitOf(2, 204), limitOf(1, 204), limitOf(2, 203)];
+  assert.deepEqual(limits, ['admitted', 'quotaKeys', 'quotaBytes']);
+});

@@ -175,8 +175,8 @@ function sending() {
     leader: () => PEERS[0],
     settledIndex: () => 0,
     isSilent: () => false,
-    unavailable: () => assert.fail(),
-    unasked: () => assert.fail(),
+    unavailable: (outcome) => failure('timeout', '', { outcome }),
+    unasked: () => void state.outcomes.push('unasked'),
     retry: () => assert.fail(),
   });
   const done = (answer: Answer): void => {
@@ -226,4 +226,14 @@ test('[NODE-12] a request is repeated only in its term, and while it has no resp
   assert.deepEqual(repeated(9), []);
   sender.failAll('the node stops');
   assert.deepEqual([state.outcomes, sender.length], [['ok', 'unknown', 'unknown'], 0]);
+});
+
+test('[NODE-12] a request whose calls have all expired is forgotten', () => {
+  const { sender, state, send, sent } = sending();
+  send(1);
+  const { requestId, from: to, to: from } = state.requests[0]!;
+  sender.expire(1e9);
+  const result = { type: 'ok', payload: encodeAnswers([], 4) } as const;
+  sender.received({ type: 'forwardResponse', from, to, requestId, result });
+  assert.deepEqual([sent(), state.outcomes], [[1], ['unknown', 'unasked']]);
 });

@@ -484,6 +484,7 @@ test('[NODE-6] a caller whose time has run out gets no second answer', () => {
   );
   proposals.encoded(entries);
   assert.equal(holder.command, entries[1]!.data, 'the bytes of the caller are released');
+  assert.equal(forwarded.command, entries[2]!.data);
   for (const { index } of entries) proposals.applied(index, term, bytes('r'));
   assert.deepEqual(answers, ['early timeout unknown', 'long ok', 'forwarded ok']);
   assert.deepEqual([proposals.length, proposals.bytes], [0, 0]);

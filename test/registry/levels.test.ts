@@ -183,6 +183,7 @@ test('[LEVEL-22] only a comparison with a token finds a place by its old key', (
   const rig = new Rig();
   rig.raise();
   const session = rig.open();
+  rig.put('makes the token larger than 1', '');
   const token = rig.token('jobs', session);
   const start = queueKey('jobs', session);
   const holds = (

@@ -249,3 +249,12 @@ test('the target of a transfer campaigns only once its log is durable', () => {
   drain(raft);
   assert.equal(raft.role, 'candidate');
 });
+
+test('the only voter has no lease until the first entry of its term is durable', () => {
+  const raft = new Raft(optionsOf(A), fresh(clusterOf('a')));
+  raft.tick();
+  raft.persisted(raft.takeOutput().persist!.token);
+  assert.deepEqual([raft.role, raft.leaseReadIndex()], ['leader', undefined]);
+  drain(raft);
+  assert.equal(raft.leaseReadIndex(), 1);
+});
