@@ -97,7 +97,7 @@ function levelFaults(version: string, tree: Tree): string[] {
   const faults = added
     .filter(({ release }) => release !== version)
     .map(({ level, release }) => {
-      const remedy = `change ${release} to ${version} in src/base/levels.ts`;
+      const remedy = `change ${release} to ${version} in src/base/cluster-levels.ts`;
       return `a level names the release that brings it: ${remedy} for level ${level}`;
     });
   if (added.length > 0 && semver.diff(last, version) === 'patch') {

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 
 /** Where the version stands in the files that are not JSON. */
 const PATTERNS: Readonly<Record<string, RegExp>> = {
-  'src/base/levels.ts': /(?<=^export const RELEASE = ')[^']*/m,
+  'src/base/cluster-levels.ts': /(?<=^export const RELEASE = ')[^']*/m,
   'deploy/kubernetes/kustomization.yaml': /(?<=^ +newTag: )\S+/m,
 };
 export const VERSION_FILES: readonly string[] = [

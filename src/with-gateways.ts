@@ -6,9 +6,9 @@
  * file. `sideEffects` in `package.json` lists it, or bundlers would drop the assignments.
  */
 import { gateways } from './embed/gateways.ts';
-import * as etcd from './etcd/index.ts';
-import * as etcdSnapshot from './etcd/snapshot/index.ts';
-import * as http from './http/index.ts';
+import * as etcd from './gateways/etcd/index.ts';
+import * as etcdSnapshot from './gateways/etcd/snapshot/index.ts';
+import * as http from './gateways/http/index.ts';
 
 export * from './index.ts';
 

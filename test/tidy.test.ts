@@ -14,8 +14,8 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   'src/system': ['src/base'],
   'src/metrics': ['src/base'],
   'src/raft': ['src/base'],
-  'src/registry/language': ['src/base'],
-  'src/registry': ['src/base', 'src/registry/language'],
+  'src/registry/schema': ['src/base'],
+  'src/registry': ['src/base', 'src/registry/schema'],
   'src/wire': ['src/base', 'src/system'],
   'src/connections': ['src/base', 'src/system', 'src/metrics', 'src/wire'],
   'src/log-store': ['src/base', 'src/system', 'src/raft'],
@@ -36,7 +36,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/transport',
   ],
   'src/replica': ['src/base', 'src/raft', 'src/log-store', 'src/transport', 'src/node'],
-  'src/protocol': ['src/base', 'src/registry/language', 'src/wire'],
+  'src/protocol': ['src/base', 'src/registry/schema', 'src/wire'],
   'src/server': [
     'src/base',
     'src/connections',
@@ -49,9 +49,9 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/wire',
     'src/transport',
   ],
-  'src/client': ['src/base', 'src/system', 'src/protocol', 'src/registry/language', 'src/wire'],
-  'src/http': [
-    'src/http2',
+  'src/client': ['src/base', 'src/system', 'src/protocol', 'src/registry/schema', 'src/wire'],
+  'src/gateways/http': [
+    'src/gateways/http2',
     'src/base',
     'src/system',
     'src/connections',
@@ -60,16 +60,16 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/client',
     'src/wire',
   ],
-  'src/http2': ['src/base', 'src/connections', 'src/system'],
-  'src/etcd': [
+  'src/gateways/http2': ['src/base', 'src/connections', 'src/system'],
+  'src/gateways/etcd': [
     'src/base',
     'src/metrics',
     'src/connections',
     'src/system',
     'src/protocol',
-    'src/registry/language',
+    'src/registry/schema',
     'src/wire',
-    'src/http2',
+    'src/gateways/http2',
   ],
   'src/embed': [
     'src/replica',
@@ -82,8 +82,8 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/server',
     'src/transport',
     'src/client',
-    'src/http',
-    'src/etcd',
+    'src/gateways/http',
+    'src/gateways/etcd',
     'src/wire',
   ],
   'src/machine': ['src/base', 'src/system', 'src/node', 'src/registry', 'src/client', 'src/embed'],
@@ -107,7 +107,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
 const LAZY: Readonly<Record<string, { readonly file: string; readonly room: string }>> = {
   'src/client': { file: 'backup-file.ts', room: 'src/registry' },
 };
-const PURE_ROOMS = ['src/base', 'src/metrics', 'src/raft', 'src/registry', 'src/registry/language'];
+const PURE_ROOMS = ['src/base', 'src/metrics', 'src/raft', 'src/registry', 'src/registry/schema'];
 const AMBIENT = new RegExp(
   [
     'Date\\.now',
@@ -132,7 +132,8 @@ const files = sourceFiles();
 function roomOf(path: string): string {
   const parts = path.split('/');
   if (path.startsWith('src/') || path.startsWith('adapters/')) {
-    if (path.startsWith('src/registry/language/')) return 'src/registry/language';
+    if (path.startsWith('src/registry/schema/')) return 'src/registry/schema';
+    if (path.startsWith('src/gateways/')) return parts.slice(0, 3).join('/');
     // A file right under `src`, its index, is the room of that name.
     return parts.slice(0, parts.length === 2 ? 1 : 2).join('/');
   }
@@ -189,7 +190,7 @@ test('rooms import only the rooms that ARCHITECTURE.md allows', () => {
       const target = roomOf(path);
       if (target === room || isLazy(file, specifier, target)) continue;
       // Only the registry itself may import single files of its language.
-      const isClosed = target === 'src/registry/language' && room !== 'src/registry';
+      const isClosed = target === 'src/registry/schema' && room !== 'src/registry';
       if (!allowed.includes(target) || (isClosed && basename(path) !== 'index.ts')) {
         faults.push(`${file.path} imports ${specifier}`);
       }
@@ -240,7 +241,13 @@ test('no files outside the tests import each other in a circle, types included',
 });
 
 test('no folders of a large room import each other in a circle', () => {
-  for (const room of ['src/client', 'src/registry', 'src/node', 'src/server', 'src/etcd']) {
+  for (const room of [
+    'src/client',
+    'src/registry',
+    'src/node',
+    'src/server',
+    'src/gateways/etcd',
+  ]) {
     // A file right in the room stands for itself.
     const placeOf = (path: string): string => path.slice(room.length + 1).replace(/\/.*/, '');
     const graph = new Map<string, Set<string>>();
@@ -273,7 +280,7 @@ test('importing the client loads no file of the registry but its language', () =
   const registry = loaded.filter((url) => url.includes('/dist/src/registry/'));
   assert.ok(registry.length > 0 && loaded.includes(entry));
   assert.deepEqual(
-    registry.filter((url) => !url.includes('/dist/src/registry/language/')),
+    registry.filter((url) => !url.includes('/dist/src/registry/schema/')),
     [],
   );
 });

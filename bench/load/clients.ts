@@ -1,7 +1,7 @@
 /**
  * The registry clients of a client process. Each is opened when it is first needed, and then kept.
  */
-import { ClusterLink } from '../../src/client/link/cluster-link.ts';
+import { ClusterLink } from '../../src/client/link/retrying-link.ts';
 import {
   connect,
   systemClientEnvironment,

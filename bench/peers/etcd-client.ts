@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { buildGo, GO_PACKAGES } from '../../test/etcd/judges/go.ts';
+import { buildGo, GO_PACKAGES } from '../../test/etcd/conformance/go.ts';
 import { microsEach, type ReadCpu } from '../load/client-handle.ts';
 import type { Figures } from '../measure/figures.ts';
 import { makeWorkspace } from '../workspace.ts';

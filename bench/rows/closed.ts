@@ -4,7 +4,7 @@ import { connect, type HoldfastClient } from '../../src/client/index.ts';
 import { BenchCluster } from '../clusters/bench-cluster.ts';
 import { ClientProcess } from '../load/client-handle.ts';
 import { KEY_PREFIX, KEYS, type Login } from '../load/load-spec.ts';
-import type { Contestant } from '../measure/turns.ts';
+import type { Contestant } from '../measure/rounds.ts';
 import type { DurableStore } from '../options.ts';
 import {
   contestOfLoads,

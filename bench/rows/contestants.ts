@@ -11,7 +11,7 @@ import {
   type Operation,
 } from '../load/load-spec.ts';
 import type { Figures } from '../measure/figures.ts';
-import type { Contestant, Point } from '../measure/turns.ts';
+import type { Contestant, Point } from '../measure/rounds.ts';
 import { Etcd, type EtcdProgram } from '../peers/etcd.ts';
 import { grpcMessage } from '../peers/etcd-messages.ts';
 import { h2load } from '../peers/h2load.ts';

@@ -3,7 +3,7 @@ import { BenchCluster } from '../clusters/bench-cluster.ts';
 import { ClientProcess } from '../load/client-handle.ts';
 import { KEYS } from '../load/load-spec.ts';
 import type { Figures } from '../measure/figures.ts';
-import type { Contestant, Point } from '../measure/turns.ts';
+import type { Contestant, Point } from '../measure/rounds.ts';
 import type { DurableStore } from '../options.ts';
 import { loadByGo } from '../peers/etcd-client.ts';
 import { Etcd, type EtcdProgram } from '../peers/etcd.ts';

@@ -4,7 +4,7 @@ import { BenchCluster } from '../clusters/bench-cluster.ts';
 import { connect, type Registry } from '../../src/client/index.ts';
 import { latencyFigures, type Figures } from '../measure/figures.ts';
 import { percentiles } from '../measure/statistics.ts';
-import type { Contestant, Point } from '../measure/turns.ts';
+import type { Contestant, Point } from '../measure/rounds.ts';
 import type { DurableStore } from '../options.ts';
 import { Etcd, type EtcdProgram } from '../peers/etcd.ts';
 import { ETCD_PATHS, grpcMessage, putRequest } from '../peers/etcd-messages.ts';

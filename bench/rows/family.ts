@@ -1,6 +1,6 @@
 /** A family of rows: one table with one kind of figures. */
 import type { Figures, Row } from '../measure/figures.ts';
-import { inTurns, type Contestant, type Point } from '../measure/turns.ts';
+import { inTurns, type Contestant, type Point } from '../measure/rounds.ts';
 import type { BenchOptions } from '../options.ts';
 import type { EtcdProgram } from '../peers/etcd.ts';
 

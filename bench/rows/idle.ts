@@ -1,7 +1,7 @@
 /** Measures the processor time of nodes that have no client. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Figures } from '../measure/figures.ts';
-import type { Contestant, Point } from '../measure/turns.ts';
+import type { Contestant, Point } from '../measure/rounds.ts';
 import { contest, type Bench, type Family } from './family.ts';
 import { etcdAsPeer, systemsOf, type System } from './systems.ts';
 

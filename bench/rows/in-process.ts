@@ -8,7 +8,7 @@ import type {
   MachineKind,
 } from '../in-process/spec.ts';
 import { latencyFigures, type Figures } from '../measure/figures.ts';
-import type { Point } from '../measure/turns.ts';
+import type { Point } from '../measure/rounds.ts';
 import { runProgram } from '../run-program.ts';
 import { contest, stateless, type Bench, type Column, type Family } from './family.ts';
 

@@ -5,7 +5,7 @@
 import { BenchCluster } from '../clusters/bench-cluster.ts';
 import { ClientProcess } from '../load/client-handle.ts';
 import type { Figures } from '../measure/figures.ts';
-import type { Contestant, Point } from '../measure/turns.ts';
+import type { Contestant, Point } from '../measure/rounds.ts';
 import type { Cost } from '../registry/cost-per-put.ts';
 import { measureApart } from './separate-process.ts';
 import type { Measurement } from '../registry/measurement.ts';

@@ -3,7 +3,7 @@ import { BenchCluster } from '../clusters/bench-cluster.ts';
 import { ClientProcess, microsEach } from '../load/client-handle.ts';
 import { connectionsFor } from '../load/load-spec.ts';
 import { latencyFigures, type Figures } from '../measure/figures.ts';
-import type { Contestant } from '../measure/turns.ts';
+import type { Contestant } from '../measure/rounds.ts';
 import { Etcd, type EtcdProgram } from '../peers/etcd.ts';
 import { contended, uncontended, type EtcdLockLoad } from '../peers/etcd-lock.ts';
 import type { DurableStore } from '../options.ts';

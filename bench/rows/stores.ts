@@ -5,7 +5,7 @@
 import { fileURLToPath } from 'node:url';
 import type { LoadResult } from '../load/closed-loop.ts';
 import { latencyFigures, type Figures } from '../measure/figures.ts';
-import type { Point } from '../measure/turns.ts';
+import type { Point } from '../measure/rounds.ts';
 import { runProgram } from '../run-program.ts';
 import type { StoreSubject } from '../stores/spec.ts';
 import { makeWorkspace, removeWorkspace } from '../workspace.ts';

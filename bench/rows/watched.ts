@@ -2,7 +2,7 @@
 import { Agent, get as getOver } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import { BenchCluster } from '../clusters/bench-cluster.ts';
-import type { Contestant, Point } from '../measure/turns.ts';
+import type { Contestant, Point } from '../measure/rounds.ts';
 import { usageOf } from '../measure/usage.ts';
 import { contest, type Bench, type Entrant, type Family } from './family.ts';
 

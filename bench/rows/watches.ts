@@ -4,7 +4,7 @@ import { connect, type HoldfastClient, type Watch } from '../../src/client/index
 import { closedLoop } from '../load/closed-loop.ts';
 import { microsEach } from '../load/client-handle.ts';
 import type { Figures } from '../measure/figures.ts';
-import type { Contestant, Point } from '../measure/turns.ts';
+import type { Contestant, Point } from '../measure/rounds.ts';
 import { VALUE_BYTES } from './contestants.ts';
 import { contest, type Bench, type Family } from './family.ts';
 

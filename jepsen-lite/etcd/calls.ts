@@ -1,7 +1,7 @@
 /** A client of etcd's API, whichever way its calls reach a node. */
 import { HoldfastError } from '../../src/base/index.ts';
-import type { Draft, Message } from '../../src/etcd/api/index.ts';
-import { StatusCode, type Status } from '../../src/etcd/grpc/index.ts';
+import type { Draft, Message } from '../../src/gateways/etcd/api/index.ts';
+import { StatusCode, type Status } from '../../src/gateways/etcd/grpc/index.ts';
 
 /** The methods that workloads call, each with its path in JSON and its messages. */
 export const METHODS = {

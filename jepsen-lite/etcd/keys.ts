@@ -1,5 +1,5 @@
 /** Keys as clients of etcd use them, with the calls of the registry. */
-import type { Message } from '../../src/etcd/api/index.ts';
+import type { Message } from '../../src/gateways/etcd/api/index.ts';
 import type { KeyCalls, ReadKey } from '../workloads/key-calls.ts';
 import type { EtcdCalls } from './calls.ts';
 

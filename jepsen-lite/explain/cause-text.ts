@@ -4,9 +4,9 @@ import type { AppliedCommand } from '../../src/node/index.ts';
 import type { Explanation } from '../simulation/run-record.ts';
 import { commandText } from './contents.ts';
 import { differenceText } from './differences.ts';
-import { isFromTimer, isMigration } from './guest-replica.ts';
+import { isFromTimer, isMigration } from './hosted-replica.ts';
 import { restoreRemedy } from './restore-remedy.ts';
-import type { Cause, Circumstance } from './twins.ts';
+import type { Cause, Circumstance } from './replica-pairs.ts';
 
 const MOST_COMMAND = 200;
 const EXAMPLE =

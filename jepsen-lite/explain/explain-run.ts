@@ -9,7 +9,7 @@ import { causeText } from './cause-text.ts';
 import { pendingEffectsIn, resultIn, stateIn } from './contents.ts';
 import { differencesOf, differenceText, type Difference } from './differences.ts';
 import { effectsTwice, type HandlerCall } from './effects-twice.ts';
-import { findCause, type RunReplica } from './twins.ts';
+import { findCause, type RunReplica } from './replica-pairs.ts';
 
 /** Something that two nodes have, though it should be the same. */
 export interface Pair {

@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads';
 import type { MachineCode } from '../user/machine-test.ts';
 import { runReplica, type ReplicaTrace } from './replica.ts';
 import type { ThreadOrder } from './replica-thread.ts';
-import type { RunReplica } from './twins.ts';
+import type { RunReplica } from './replica-pairs.ts';
 
 /** A module that does not end its work would keep the explanation waiting. */
 const PATIENCE_MS = 60_000;

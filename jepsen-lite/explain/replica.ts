@@ -3,11 +3,11 @@ import { createHash } from 'node:crypto';
 import { isBytes, messageOf } from '../../src/base/index.ts';
 import type { AppliedCommand, StateMachine } from '../../src/node/index.ts';
 import { knownVersion } from '../../src/node/runtime/machine-version.ts';
-import { beginSnapshot } from '../../src/node/snapshots/snapshot-cut.ts';
+import { beginSnapshot } from '../../src/node/snapshots/snapshot-stream.ts';
 import { watchImportedNumbers, whileDateIsPatched, whilePatched } from './ambient/patches.ts';
 import { WatchedCall, type Phase, type Surroundings, type Use } from './ambient/watched-call.ts';
 import { oneChunk } from './contents.ts';
-import { isMigration } from './guest-replica.ts';
+import { isMigration } from './hosted-replica.ts';
 
 export interface ReplicaOrder {
   /** Undefined for an empty state. */

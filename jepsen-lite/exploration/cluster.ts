@@ -10,15 +10,23 @@ import {
   type Left,
   type Setting,
 } from './budget.ts';
-import { CoreText, type StateText } from './core-text.ts';
+import { CoreText, type StateText } from './core-fingerprint.ts';
 import { RuleBroken, type Finding } from './finding.ts';
-import { isLateAnswer } from './late-answers.ts';
+import { isLateAnswer } from './stale-responses.ts';
 import { nameOf, numberOf, receiverOf, senderOf } from './names.ts';
 import { emptyDisk } from './node-state.ts';
 import type { NodeView } from './node-view.ts';
 import { Nodes, type InputType } from './nodes.ts';
-import { Numbered } from './numbered.ts';
-import { checkMessage, checkRead, judged, NO_PAST, pastText, withRead, type Past } from './past.ts';
+import { Numbered } from './interning.ts';
+import {
+  checkMessage,
+  checkRead,
+  judged,
+  NO_PAST,
+  pastText,
+  withRead,
+  type Past,
+} from './history-invariants.ts';
 import type { Step } from './step.ts';
 
 /** Numbers name the parts, which many states share. */

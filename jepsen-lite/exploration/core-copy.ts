@@ -2,7 +2,7 @@
 import type { Core } from '../../src/raft/core.ts';
 import type { Raft } from '../../src/raft/index.ts';
 
-/** A core whose private fields have ordinary names: see `open-sources.ts`. */
+/** A core whose private fields have ordinary names: see `expose-private-fields.ts`. */
 export type OpenRaft = Raft & { readonly $core: Core };
 
 /** Names of fields that only these objects have. Nothing ever changes them. */

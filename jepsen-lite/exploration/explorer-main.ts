@@ -24,9 +24,9 @@ function tell(message: FromExplorer): void {
 async function explore({ sources, setting, task }: Exploration): Promise<FromExplorer> {
   loadPlanted(sources);
   const { Cluster } = await import('./cluster.ts');
-  const { beginningOf } = await import('./beginning.ts');
+  const { beginningOf } = await import('./initial-state.ts');
   const { Search } = await import('./search.ts');
-  const { storyOf } = await import('./story.ts');
+  const { storyOf } = await import('./trace-text.ts');
   const cluster = new Cluster(setting);
   const start = beginningOf(cluster, setting);
   if ('length' in task) return { type: 'repeated', story: storyOf(cluster, start, task) };

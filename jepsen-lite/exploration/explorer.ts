@@ -5,9 +5,9 @@ import { plant, type PlantedSources } from '../mutants/planting.ts';
 import { editsOf, type Mutant } from '../mutants/mutant.ts';
 import type { Setting } from './budget.ts';
 import type { Exploration, Explored, FromExplorer, ToExplorer } from './messages.ts';
-import { openSources } from './open-sources.ts';
+import { openSources } from './expose-private-fields.ts';
 import type { Limits, Progress } from './search.ts';
-import type { StoryLine } from './story.ts';
+import type { StoryLine } from './trace-text.ts';
 
 const MAIN = fileURLToPath(new URL('explorer-main.js', import.meta.url));
 const MEGABYTE = 2 ** 20;

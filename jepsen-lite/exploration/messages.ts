@@ -2,7 +2,7 @@
 import type { PlantedSources } from '../mutants/planting.ts';
 import type { Setting } from './budget.ts';
 import type { Limits, Progress, SearchResult } from './search.ts';
-import type { StoryLine } from './story.ts';
+import type { StoryLine } from './trace-text.ts';
 
 export type ToExplorer =
   | ({ readonly type: 'explore' } & Exploration)
@@ -10,7 +10,7 @@ export type ToExplorer =
   | { readonly type: 'stop' };
 
 export interface Exploration {
-  /** The core with open fields: see `open-sources.ts`. */
+  /** The core with open fields: see `expose-private-fields.ts`. */
   readonly sources: PlantedSources;
   readonly setting: Setting;
   /** To search; or the steps to repeat, by their numbers. */

@@ -13,7 +13,7 @@ import type {
   SnapshotReadRequest,
 } from '../../src/raft/index.ts';
 import { linkOf, nameOf } from './names.ts';
-import type { StateText } from './core-text.ts';
+import type { StateText } from './core-fingerprint.ts';
 import { RuleBroken, type Finding } from './finding.ts';
 import {
   checkChange,
@@ -21,7 +21,7 @@ import {
   checkDurable,
   checkMembership,
   checkSent,
-} from './node-rules.ts';
+} from './node-invariants.ts';
 import {
   draftOf,
   startedOn,
@@ -31,7 +31,7 @@ import {
   type NodeState,
 } from './node-state.ts';
 import { viewOf, type NodeView } from './node-view.ts';
-import { Numbered } from './numbered.ts';
+import { Numbered } from './interning.ts';
 
 /** Names an input, together with a number. */
 const INPUTS = {

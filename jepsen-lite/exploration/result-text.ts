@@ -1,7 +1,7 @@
 /** The result of an exploration in words. */
 import { counted } from '../report/numbers.ts';
 import type { Explored } from './messages.ts';
-import type { StoryLine } from './story.ts';
+import type { StoryLine } from './trace-text.ts';
 
 const MS_PER_S = 1_000;
 const NUMBER_CHARS = 4;

@@ -7,7 +7,7 @@
 import { getHeapStatistics } from 'node:v8';
 import { isFinding, type Cluster, type ClusterState } from './cluster.ts';
 import type { Finding } from './finding.ts';
-import { isQuiet, RunningOn } from './running-on.ts';
+import { isQuiet, RunningOn } from './liveness.ts';
 
 export interface Limits {
   readonly ms: number;

@@ -3,7 +3,7 @@ import type { Dice } from '../simulation/random.ts';
 import { LEADER } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { linksOf } from './partition-links.ts';
-import { drawStories } from './stories.ts';
+import { drawStories } from './fault-sequences.ts';
 import type { ClientCutFault, DiskFault, Fault, PartitionShape } from './fault.ts';
 
 /** What a single fault is drawn from. */

@@ -13,7 +13,7 @@ export const callMutants: readonly Mutant[] = [
   {
     id: 'batch-abort',
     breaks: 'an applied write fails as not-applied when an earlier result aborts its signal',
-    file: 'src/client/link/joined-calls.js',
+    file: 'src/client/link/write-batcher.js',
     text: 'return joined.map((one) => one.leave());',
     replacement:
       'return { forEach: (deliver) => joined.forEach((one, i) => deliver(one.leave(), i)) };',

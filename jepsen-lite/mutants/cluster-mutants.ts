@@ -30,7 +30,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: '81',
     breaks:
       'a node founds a cluster once it has met all others, even if they agreed to another one',
-    file: 'src/node/founding/founding.js',
+    file: 'src/node/bootstrap/bootstrap.js',
     text: 'some(({ start }) => start === undefined)',
     replacement: 'some(() => true)',
     extras: ['founding'],
@@ -38,7 +38,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '82',
     breaks: 'each restore of a backup raises revisions by the same amount',
-    file: 'src/node/founding/seed.js',
+    file: 'src/node/bootstrap/seed.js',
     text: 'environment.date?.() ?? 0',
     replacement: '0',
     extras: ['restores'],
@@ -72,7 +72,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '85',
     breaks: 'two processes on copies of one store take part at once',
-    file: 'src/transport/rival.js',
+    file: 'src/transport/duplicate-node.js',
     text: 'if (a.id !== b.id || a.storeId !== b.storeId)',
     replacement: 'if (true)',
     extras: ['copies'],
@@ -131,7 +131,7 @@ export const clusterMutants: readonly Mutant[] = [
     replacement: 'if (membership === undefined)',
     also: [
       {
-        file: 'src/transport/tcp/peer-judge.js',
+        file: 'src/transport/tcp/peer-verifier.js',
         text: 'return Object.keys(this.#options.members()).length === 0;',
         replacement:
           'const { clusterId, foundingPeers } = this.#options.identity();\n' +
@@ -143,7 +143,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '87',
     breaks: 'a leader takes writes for which there is no memory',
-    file: 'src/node/members/state-room.js',
+    file: 'src/node/members/state-capacity.js',
     text: 'if (growth === undefined) {',
     replacement: 'if (growth < 0) {',
     extras: ['memory'],

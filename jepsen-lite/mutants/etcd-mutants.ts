@@ -5,7 +5,7 @@ export const etcdMutants: readonly Mutant[] = [
   {
     id: 'etcd-read',
     breaks: 'clients of etcd read what one node has, without asking the leader',
-    file: 'src/etcd/kv/read-range.js',
+    file: 'src/gateways/etcd/kv/read-range.js',
     text: "const consistency = request.serializable ? 'local' : 'linearizable';",
     replacement: "const consistency = 'local';",
     workload: 'etcd',
@@ -13,7 +13,7 @@ export const etcdMutants: readonly Mutant[] = [
   {
     id: 'etcd-outcome',
     breaks: 'a client of etcd is told that a write has failed, though that is unknown',
-    file: 'src/etcd/api/errors.js',
+    file: 'src/gateways/etcd/api/errors.js',
     text: "error.outcome === 'unknown' ? 'timeout' : FAULTS[error.code]",
     replacement: "error.outcome === 'unknown' ? 'noLeader' : FAULTS[error.code]",
     workload: 'etcd',
@@ -21,7 +21,7 @@ export const etcdMutants: readonly Mutant[] = [
   {
     id: 'etcd-lock',
     breaks: 'a client of etcd that waits for a lock does not see the key right before its own',
-    file: 'src/etcd/kv/range-queries.js',
+    file: 'src/gateways/etcd/kv/range-queries.js',
     text: 'maxCreateRevision: bound(maxCreate),',
     replacement: 'maxCreateRevision: bound(maxCreate && Math.max(1, maxCreate - 2)),',
     workload: 'etcd-lock',

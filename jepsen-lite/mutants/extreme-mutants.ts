@@ -8,12 +8,12 @@ export const extremeMutants: readonly Mutant[] = [
     id: 'extreme-nested',
     breaks:
       'the permissions of a nested transaction are put on the stack before its size is checked',
-    file: 'src/registry/needs/needs-of-command.js',
+    file: 'src/registry/authorization/command-permissions.js',
     text: 'needsOfTxn(op, now, all);',
     replacement: 'all.push(...needsOfTxn(op, now));',
     also: [
       {
-        file: 'src/registry/language/codec/format.js',
+        file: 'src/registry/schema/codec/format.js',
         text: 'reader.itemsLeft < 0',
         replacement: 'false',
       },

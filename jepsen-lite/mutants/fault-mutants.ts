@@ -137,7 +137,7 @@ export const faultMutants: readonly Mutant[] = [
   idleFault('leaderLostWhileApplying', {
     id: 'slow-applying',
     breaks: 'no node needs long to apply its log',
-    file: 'jepsen-lite/simulation/life.js',
+    file: 'jepsen-lite/simulation/process-clock.js',
     text: 'return this.#world.now < this.#slowApplying.untilMs;',
     replacement: 'return false;',
     nodes: 3,

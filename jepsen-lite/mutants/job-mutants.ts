@@ -63,14 +63,14 @@ const bugs: readonly Mutant[] = [
   {
     id: 'internal-open',
     breaks: 'clients may give internal commands',
-    file: 'src/machine/guest.js',
+    file: 'src/machine/hosted-machine.js',
     text: "!('due' in context.caller)",
     replacement: 'false',
   },
   {
     id: 'events-by-topic',
     breaks: 'the events of one command arrive topic by topic',
-    file: 'src/registry/commands/guest-events.js',
+    file: 'src/registry/commands/machine-events.js',
     text: 'this.#lists.size < 2 ||',
     replacement: 'true ||',
   },

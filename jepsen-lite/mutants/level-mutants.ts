@@ -10,7 +10,7 @@ export const levelMutants: readonly Mutant[] = [
     replacement: 'if (false)',
     also: [
       {
-        file: 'src/registry/read-command.js',
+        file: 'src/registry/parse-command.js',
         text: 'if (needed > level) {',
         replacement: 'if (false) {',
       },
@@ -63,7 +63,7 @@ export const levelMutants: readonly Mutant[] = [
   {
     id: '59',
     breaks: 'the places of those that wait for a lock are not moved when the level rises',
-    file: 'src/registry/level.js',
+    file: 'src/registry/level-upgrade.js',
     text: 'for (const entry of entries) {',
     replacement:
       'for (const entry of entries) {\n' +

@@ -62,14 +62,14 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: '48',
     breaks: 'only the first ephemeral key of a session is removed with it',
-    file: 'src/registry/commands/session-ends.js',
+    file: 'src/registry/commands/session-cleanup.js',
     text: 'of yield* sortByKey(session.keys)',
     replacement: 'of (yield* sortByKey(session.keys)).slice(0, 1)',
   },
   {
     id: '49',
     breaks: 'a monitor gets no notice of an end',
-    file: 'src/registry/commands/table-ends.js',
+    file: 'src/registry/commands/table-cleanup.js',
     text: "const type = edge.edge === 'monitor' ? 'down' : 'exit';",
     replacement: "if (edge.edge === 'monitor') return;\n    const type = 'exit';",
   },
@@ -156,7 +156,7 @@ export const registryMutants: readonly Mutant[] = [
   {
     id: 'timer-cancelled',
     breaks: 'a timer fires though it was cancelled',
-    file: 'src/registry/commands/guest-records.js',
+    file: 'src/registry/commands/machine-records.js',
     text: "store.remove(store.find(key), 'request', node);",
     replacement: 'void key;',
     workload: 'machine-timers',

@@ -38,7 +38,7 @@ const bugs: readonly Mutant[] = [
   {
     id: 'bootstrap-term',
     breaks: 'the terms of a new cluster begin at 1 again',
-    file: 'src/node/founding/begin-cluster.js',
+    file: 'src/node/bootstrap/initialize-cluster.js',
     text: 'Math.floor(snapshot.index / INDEXES_PER_TERM)',
     replacement: 'NO_TERM',
   },

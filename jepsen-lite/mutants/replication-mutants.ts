@@ -75,7 +75,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '20',
     breaks: 'entries are acknowledged before they are durable',
-    file: 'src/node/turn.js',
+    file: 'src/node/main-loop.js',
     text: 'writer.write(output.persist, output.sendAfterPersist);',
     replacement:
       'for (const message of output.sendAfterPersist) this.#send(message);\n' +

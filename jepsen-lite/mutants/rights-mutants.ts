@@ -7,7 +7,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-nested',
     breaks: 'the branches of nested transactions take no rights',
-    file: 'src/registry/needs/needs-of-command.js',
+    file: 'src/registry/authorization/command-permissions.js',
     text: 'needsOfTxn(op, now, all);',
     replacement: ';',
     workload: RIGHTS,
@@ -32,12 +32,12 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-forged',
     breaks: 'a node believes the login that a client has written into its command',
-    file: 'src/registry/language/codec/command.js',
+    file: 'src/registry/schema/codec/command.js',
     text: 'tag === undefined || tag === LOGIN_TAG ||',
     replacement: 'tag === undefined ||',
     also: [
       {
-        file: 'src/server/requests/conversation.js',
+        file: 'src/server/requests/request-handler.js',
         text: 'withLogin(this.login, command)',
         replacement: 'command[5] === 0x1f ? command : withLogin(this.login, command)',
       },
@@ -47,7 +47,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-restart',
     breaks: 'a restarted node authorizes by its snapshot until it meets a leader',
-    file: 'src/server/logins/rights-recovery.js',
+    file: 'src/server/auth/rights-recovery.js',
     text: 'appliedIndex >= Math.min(replayTarget, lastChange)',
     replacement: 'true',
     workload: RIGHTS,
@@ -55,7 +55,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-empty',
     breaks: 'a node with an empty store is open to everybody until it is filled',
-    file: 'src/node/disk/earlier-runs.js',
+    file: 'src/node/disk/replay-target.js',
     text: 'this.#isAdmitted ? this.#raft.inheritedIndex : Infinity',
     replacement: 'this.#raft.inheritedIndex',
     workload: RIGHTS,
@@ -64,7 +64,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-reinstall',
     breaks: 'the program of a node that is being reinstalled writes as a guest',
-    file: 'src/server/logins/logins.js',
+    file: 'src/server/auth/logins.js',
     text: 'previousLevel === undefined && this.recovery.isBlank',
     replacement: 'false',
     workload: RIGHTS,
@@ -73,7 +73,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-token',
     breaks: 'a token works after its end until a leader removes it',
-    file: 'src/server/logins/logins.js',
+    file: 'src/server/auth/logins.js',
     text: 'date !== Infinity && date <= this.date',
     replacement: 'false',
     workload: RIGHTS,

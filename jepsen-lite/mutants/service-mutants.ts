@@ -163,7 +163,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '60',
     breaks: 'a node judges a place in a lock’s queue that it has not applied yet',
-    file: 'src/server/requests/grants.js',
+    file: 'src/server/requests/lock-grants.js',
     text: 'if (place.token > this.#registry.revision)\n            return false;',
     replacement: '',
     workload: 'lock',

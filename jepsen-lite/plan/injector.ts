@@ -2,12 +2,12 @@
 import { unreachable } from '../../src/base/index.ts';
 import type { Evidence } from '../faults/evidence.ts';
 import type { CrashFault, Fault } from '../faults/fault.ts';
-import type { DiskTroubles } from '../real/disk-troubles.ts';
+import type { DiskTroubles } from '../real/disk-faults.ts';
 import type { Injector, Later } from '../real/fault-schedule.ts';
 import { nothing, type OperatorEffect } from '../real/operator-effect.ts';
 import type { Clients } from './clients.ts';
 import { Sometimes } from '../simulation/sometimes.ts';
-import { isPlanFault } from './draw.ts';
+import { isPlanFault } from './draw-faults.ts';
 import type { PlanNetwork } from './network.ts';
 import { HAS_PROC, textOf } from './processes.ts';
 import type { Programs } from './programs.ts';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { messageOf } from '../../src/base/index.ts';
 import type { Explanation } from '../simulation/run-record.ts';
-import { logOf, type Place } from './places.ts';
+import { logOf, type Place } from './node-locations.ts';
 
 /** Moves the files into a new directory below `parent`, and returns where they are. */
 export async function keepFiles(

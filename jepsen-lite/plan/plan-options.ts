@@ -1,5 +1,5 @@
 /** The options of one run of a plan. */
-import type { PlanGroup } from './draw.ts';
+import type { PlanGroup } from './draw-faults.ts';
 
 export interface PlanOptions {
   /** The file of the plan: its commands run in the same folder. */

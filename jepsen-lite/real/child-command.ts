@@ -1,4 +1,4 @@
-import type { DoorCall } from './own-machine/node-door.ts';
+import type { DoorCall } from './own-machine/node-rpc.ts';
 
 /** The port to connect to instead of an address; all are on loopback. */
 export type Routes = Readonly<Record<string, number>>;

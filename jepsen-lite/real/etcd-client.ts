@@ -1,7 +1,7 @@
 /** A client of etcd for real processes. It speaks JSON over HTTP/1.1. */
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
-import type { Status } from '../../src/etcd/grpc/index.ts';
-import { jsonCodec } from '../../src/etcd/json/index.ts';
+import type { Status } from '../../src/gateways/etcd/grpc/index.ts';
+import { jsonCodec } from '../../src/gateways/etcd/json/index.ts';
 import { errorOf, EtcdClient, METHODS, type EtcdMethod } from '../etcd/calls.ts';
 import type { ProcessCluster } from './process-cluster.ts';
 

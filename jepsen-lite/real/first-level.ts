@@ -1,6 +1,6 @@
 /** Founds a cluster of real processes at the first level, as an earlier release would have. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Lives } from './lives.ts';
+import type { Lives } from './process-supervisor.ts';
 import type { Observer } from './observer.ts';
 
 const POLL_MS = 50;

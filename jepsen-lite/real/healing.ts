@@ -7,13 +7,13 @@ import type { DirectedLink } from '../faults/fault.ts';
 import type { Dice } from '../simulation/random.ts';
 import type { Violations } from '../simulation/violations.ts';
 import type { FullMemory } from './full-memory.ts';
-import type { Lives } from './lives.ts';
+import type { Lives } from './process-supervisor.ts';
 import type { NodeAccess } from './node-access.ts';
 import type { Operator } from './operator.ts';
 import type { ProcessCluster } from './process-cluster.ts';
 import type { PeerProxies } from './proxies.ts';
 import type { RealClient } from './real-client.ts';
-import { coreOf } from './step-back.ts';
+import { coreOf } from './restore-membership.ts';
 
 /** Generous, for busy machines. */
 const PROGRESS_MS = 45_000;

@@ -12,10 +12,10 @@ import type {
   PauseFault,
   SimulatedFault,
 } from '../faults/fault.ts';
-import type { DiskTroubles } from './disk-troubles.ts';
+import type { DiskTroubles } from './disk-faults.ts';
 import type { Injector, Later } from './fault-schedule.ts';
 import type { FullMemory } from './full-memory.ts';
-import type { Lives } from './lives.ts';
+import type { Lives } from './process-supervisor.ts';
 import type { NodeAccess } from './node-access.ts';
 import type { Observer } from './observer.ts';
 import type { Operator } from './operator.ts';

@@ -4,7 +4,7 @@ import { cp, rm } from 'node:fs/promises';
 import { HoldfastError } from '../../src/base/index.ts';
 import { createStore, type StoreKind } from '../../src/cli/store-choice.ts';
 import type { RecoveredLog } from '../../src/log-store/index.ts';
-import { removeJournal } from './surgery.ts';
+import { removeJournal } from './file-damage.ts';
 
 export interface LostJournal {
   /** The names of the removed files; empty if there was no journal. */

@@ -6,13 +6,13 @@ import { existsSync } from 'node:fs';
 import { HoldfastError, unreachable } from '../../src/base/index.ts';
 import type { StoreKind } from '../../src/cli/store-choice.ts';
 import type { DamageFault, MembershipFault } from '../faults/fault.ts';
-import { wholeDiskLost, type Lives, type LivesParts, type Place } from './lives.ts';
+import { wholeDiskLost, type Lives, type LivesParts, type Place } from './process-supervisor.ts';
 import { loseJournal } from './lost-journal.ts';
 import type { MemberChanges, NodeAccess, SeenStatus } from './node-access.ts';
 import type { OldDisks } from './old-disks.ts';
 import { effectOf, nothing, type OperatorEffect } from './operator-effect.ts';
-import { stepBack, type Step } from './step-back.ts';
-import { damage } from './surgery.ts';
+import { stepBack, type Step } from './restore-membership.ts';
+import { damage } from './file-damage.ts';
 
 /** A node that lost its disk counts as a voter after it has looked like one for this long. */
 const STEADY_MS = 1_500;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ChildCommand } from './child-command.ts';
 import type { Guard } from './guard.ts';
-import { KeptProcess } from './kept-process.ts';
+import { KeptProcess } from './managed-process.ts';
 
 const CLI = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 const STOP_PATIENCE_MS = 10_000;

@@ -1,5 +1,5 @@
 /** A client of a cluster of real processes: the network client, behind proxies of its own. */
-import { ClusterLink } from '../../src/client/link/cluster-link.ts';
+import { ClusterLink } from '../../src/client/link/retrying-link.ts';
 import { ClusterPin } from '../../src/client/link/cluster-pin.ts';
 import { tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
 import {
@@ -8,8 +8,8 @@ import {
 } from '../../src/client/time/environment.ts';
 import type { NamedMachine, RegistryOptions } from '../../src/client/index.ts';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
-import { credentialsOf, type Credentials } from '../../src/client/logins/credentials.ts';
-import { withLogin } from '../../src/client/logins/login-channel.ts';
+import { credentialsOf, type Credentials } from '../../src/client/auth/credentials.ts';
+import { withLogin } from '../../src/client/auth/login-channel.ts';
 import { MemberCalls, type OpenMember } from '../../src/client/link/member-calls.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
 import { RegistryClient } from '../../src/client/registry-client.ts';

@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Dice } from '../simulation/random.ts';
-import type { Lives } from './lives.ts';
+import type { Lives } from './process-supervisor.ts';
 import type { Observer } from './observer.ts';
 
 /** After its start a node applies so many further entries, so that a lack in its state shows. */

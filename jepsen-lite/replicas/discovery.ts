@@ -1,5 +1,5 @@
 /** A name service whose results are stale, partial, empty or missing. */
-import type { Life } from '../simulation/life.ts';
+import type { Life } from '../simulation/process-clock.ts';
 import type { FleetView } from './fleet-view.ts';
 
 export type DiscoveryTrouble = 'empty' | 'fails' | 'hangs';

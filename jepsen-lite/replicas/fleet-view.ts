@@ -1,7 +1,7 @@
 /** The fleet and its processes, as the name service, the checks and the faults see them. */
 import type { Offer, OfferResponse } from '../../src/transport/index.ts';
 import type { SimulatedDisk } from '../simulation/disk.ts';
-import type { Life } from '../simulation/life.ts';
+import type { Life } from '../simulation/process-clock.ts';
 import type { SimulatedNetwork } from '../simulation/network.ts';
 import type { SimulatedNode } from '../simulation/node.ts';
 import type { Dice } from '../simulation/random.ts';

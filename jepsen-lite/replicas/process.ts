@@ -6,7 +6,7 @@ import { plantEmptySeed, readStoredMember, Replica } from '../../src/replica/ind
 import type { HostedNode, NodeStart } from '../../src/replica/index.ts';
 import type { Offer, OfferResponse } from '../../src/transport/index.ts';
 import { CLUSTER_NAME, registryApplication } from '../simulation/application.ts';
-import { Clock, Life } from '../simulation/life.ts';
+import { Clock, Life } from '../simulation/process-clock.ts';
 import { SimulatedNode } from '../simulation/node.ts';
 import { ObservedStore } from '../simulation/observed-store.ts';
 import { simulatedStore } from '../simulation/stores.ts';

@@ -3,7 +3,7 @@
  * the `RunRecord`.
  */
 import { writeFile } from 'node:fs/promises';
-import { pageScript } from '../../src/http/page-script.ts';
+import { pageScript } from '../../src/gateways/http/page-script.ts';
 import { showTimesIn } from '../history/unit.ts';
 import type { RunRecord } from '../simulation/run-record.ts';
 import { encodePage } from './encoding.ts';

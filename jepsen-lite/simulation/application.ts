@@ -3,7 +3,7 @@
  */
 import { createHash } from 'node:crypto';
 import { invariant } from '../../src/base/index.ts';
-import type { EtcdNode } from '../../src/etcd/index.ts';
+import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
 import type { LogNoteKeeper, RaftNode, StateMachine } from '../../src/node/index.ts';
 import { ETCD_VERSION, type Channel, type ChannelEvents } from '../../src/protocol/index.ts';
 import {
@@ -14,11 +14,15 @@ import {
 } from '../../src/registry/index.ts';
 import type { RegistryLimits, Revision, Rights } from '../../src/registry/index.ts';
 import { RegistryService } from '../../src/server/index.ts';
-import { checkMachines, guestsOf, type Machines } from '../../src/server/life/machine-options.ts';
-import { Maintenance } from '../../src/server/life/maintenance.ts';
-import { runTreeWork } from '../../src/server/life/tree-work.ts';
-import { WallClock } from '../../src/server/life/wall-clock.ts';
-import type { Life } from './life.ts';
+import {
+  checkMachines,
+  guestsOf,
+  type Machines,
+} from '../../src/server/lifecycle/machine-options.ts';
+import { Maintenance } from '../../src/server/lifecycle/maintenance.ts';
+import { runTreeWork } from '../../src/server/lifecycle/hash-tree-scheduler.ts';
+import { WallClock } from '../../src/server/lifecycle/wall-clock.ts';
+import type { Life } from './process-clock.ts';
 
 export const CLUSTER_NAME = 'simulated';
 

@@ -8,9 +8,9 @@ import type {
   PeerIdentity,
   TransportHandlers,
 } from '../../src/transport/index.ts';
-import { PeerJudge } from '../../src/transport/tcp/peer-judge.ts';
+import { PeerJudge } from '../../src/transport/tcp/peer-verifier.ts';
 import { hostOf, type NodeCertificate } from '../../src/wire/index.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import { Dice, randomFor } from './random.ts';
 
 /** Before its nodes get certificates of their own, a cluster may have one for all of them. */

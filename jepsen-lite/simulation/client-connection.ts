@@ -14,7 +14,7 @@ import { OutgoingBatch } from '../../src/wire/index.ts';
 import { ClientStream, type StreamOptions } from './client-stream.ts';
 import { takeBytes } from './frame-bytes.ts';
 import type { LateCommands } from './late-commands.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import type { SimulatedNode } from './node.ts';
 import type { ResponseFault } from './response-faults.ts';
 import { partsOf, type RetrySafety, type SentPart } from './retry-safety.ts';

@@ -8,7 +8,7 @@ import { ClientConnection, type ConnectionHost } from './client-connection.ts';
 import { simulatedRegistry } from './client.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { LateCommands } from './late-commands.ts';
-import { AFTER_WAKING_MS, Clock, Life } from './life.ts';
+import { AFTER_WAKING_MS, Clock, Life } from './process-clock.ts';
 import { randomByMoment } from './random.ts';
 import type { ResponseFault } from './response-faults.ts';
 import { RetrySafety } from './retry-safety.ts';

@@ -4,7 +4,7 @@
 import { FrameDecoder, WireError, type Frame } from '../../src/wire/index.ts';
 import { MalformedBytesError } from '../../src/base/index.ts';
 import { withFlippedBit } from './frame-bytes.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import type { World } from './world.ts';
 
 /** What happens to the next frame. */

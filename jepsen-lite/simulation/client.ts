@@ -1,12 +1,12 @@
 /** A client of a simulated cluster: the real network client, on virtual time. */
-import { ClusterLink } from '../../src/client/link/cluster-link.ts';
+import { ClusterLink } from '../../src/client/link/retrying-link.ts';
 import { Endpoints } from '../../src/client/link/endpoints.ts';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
 import { MemberCalls } from '../../src/client/link/member-calls.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
 import { RegistryClient } from '../../src/client/registry-client.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 
 export interface ClientParts {
   readonly life: Life;

@@ -3,7 +3,7 @@ import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/base/index.ts';
 import type { NodeSettings } from '../../src/node/index.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
 import type { RegistryLimits } from '../../src/registry/index.ts';
-import { MACHINES_LEVEL } from '../../src/registry/language/codec/machine.ts';
+import { MACHINES_LEVEL } from '../../src/registry/schema/codec/machine.ts';
 import { drawExtras, REPEATS, type Extra } from '../faults/extras.ts';
 import { TRUSTED_CLOCKS_APART } from '../faults/draw-faults.ts';
 import { simulatedWorkloads as workloads } from '../workloads/index.ts';

@@ -5,7 +5,7 @@
  */
 import { HoldfastError } from '../../src/base/index.ts';
 import type { SimulatedDisk } from './disk.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import type { World } from './world.ts';
 
 const NO_CHANGE = { records: [], removed: [], added: [] };

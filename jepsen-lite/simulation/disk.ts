@@ -5,7 +5,7 @@
  */
 import { decodeHead } from '../../src/log-store/index.ts';
 import type { BlockChange, RecordName } from '../../src/log-store/index.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import type { Dice } from './random.ts';
 import { withFlippedBit } from './frame-bytes.ts';
 

@@ -1,9 +1,9 @@
 /** One watch of etcd's API at a simulated node, from its creation to a progress notice. */
-import { codec, etcdError, protobufFormat, type Draft } from '../../src/etcd/api/index.ts';
-import { StatusError } from '../../src/etcd/grpc/index.ts';
-import type { Client } from '../../src/etcd/node/index.ts';
-import type { StreamMethod } from '../../src/etcd/services/index.ts';
-import { WATCH } from '../../src/etcd/watches/watch.ts';
+import { codec, etcdError, protobufFormat, type Draft } from '../../src/gateways/etcd/api/index.ts';
+import { StatusError } from '../../src/gateways/etcd/grpc/index.ts';
+import type { Client } from '../../src/gateways/etcd/node/index.ts';
+import type { StreamMethod } from '../../src/gateways/etcd/services/index.ts';
+import { WATCH } from '../../src/gateways/etcd/watches/watch.ts';
 
 type Response = Draft<'WatchResponse'>;
 export type SetTimer = (delayMs: number, callback: () => void) => () => void;

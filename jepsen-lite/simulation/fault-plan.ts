@@ -8,7 +8,7 @@ import { drawCopies } from '../faults/copies.ts';
 import { drawFaults } from '../faults/draw-faults.ts';
 import { REPEATS } from '../faults/extras.ts';
 import type { Fault } from '../faults/fault.ts';
-import { drawFoundingFaults } from '../faults/founding-faults.ts';
+import { drawFoundingFaults } from '../faults/bootstrap-faults.ts';
 import { drawFrozenOwners } from '../faults/frozen-owners.ts';
 import { drawFullMemory } from '../faults/full-memory.ts';
 import { drawFrozenLeaders, drawSlowLinks } from '../faults/late-leaders.ts';

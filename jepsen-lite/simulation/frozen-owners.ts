@@ -7,7 +7,7 @@
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedNode } from './node.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
-import type { Place } from './place.ts';
+import type { Place } from './host.ts';
 
 /** Once awake, it has to end within this many election timeouts. */
 const PATIENCE_TIMEOUTS = 3;

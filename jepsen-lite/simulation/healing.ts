@@ -5,7 +5,7 @@
 import { memberOf, type Membership, type NodeId } from '../../src/raft/index.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place } from './place.ts';
+import type { Place } from './host.ts';
 import { NodeCalls } from './node-calls.ts';
 import type { Operator } from './operator.ts';
 import { Dice, randomFor } from './random.ts';

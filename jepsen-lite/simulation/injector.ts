@@ -24,8 +24,8 @@ import type {
 } from '../faults/fault.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import { AFTER_WAKING_MS } from './life.ts';
-import type { Place } from './place.ts';
+import { AFTER_WAKING_MS } from './process-clock.ts';
+import type { Place } from './host.ts';
 import type { Neighbour } from './neighbour.ts';
 import type { Operator } from './operator.ts';
 import type { InjectedFault, NodeDisk } from './run-record.ts';

@@ -3,7 +3,7 @@
  * message of every node.
  */
 import type { RecoveredLog, WriteBatch } from '../../src/log-store/index.ts';
-import { withoutAgreement } from '../../src/node/founding/founding-agreement.ts';
+import { withoutAgreement } from '../../src/node/bootstrap/bootstrap-agreement.ts';
 import type { Entry, Membership, SnapshotMeta } from '../../src/raft/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
 import { digestOf, LogView } from './log-view.ts';

@@ -6,7 +6,7 @@ import { HoldfastError } from '../../src/base/index.ts';
 import { corruptData } from '../../src/log-store/index.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../../src/log-store/index.ts';
 import type { SimulatedDisk } from './disk.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import type { World } from './world.ts';
 
 /**

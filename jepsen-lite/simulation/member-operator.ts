@@ -8,7 +8,7 @@ import type { MembershipChange } from '../../src/node/index.ts';
 import type { Membership, NodeId } from '../../src/raft/index.ts';
 import type { MembershipFault } from '../faults/fault.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place } from './place.ts';
+import type { Place } from './host.ts';
 import type { SimulatedNode } from './node.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
 import type { Situation } from './sometimes.ts';

@@ -4,7 +4,7 @@
  * to both.
  */
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place, PlaceObservers } from './place.ts';
+import type { Place, PlaceObservers } from './host.ts';
 
 /** Observers that call the checks of the cluster that the host belongs to at the moment. */
 export function observersOfMovedHost(

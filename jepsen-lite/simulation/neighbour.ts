@@ -6,8 +6,8 @@
 import type { Registry } from '../../src/client/index.ts';
 import { ClientNetwork } from './client-network.ts';
 import { SimulatedCluster } from './cluster.ts';
-import type { Place } from './place.ts';
-import type { Life } from './life.ts';
+import type { Place } from './host.ts';
+import type { Life } from './process-clock.ts';
 import { observersOfMovedHost } from './moved-host.ts';
 import { Operator } from './operator.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';

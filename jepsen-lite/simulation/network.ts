@@ -1,14 +1,14 @@
 /** The network between nodes: frames in transit, and links that are cut, slow, or damage data. */
 import type { PeerIdentity, PeerMessage, TransportHandlers } from '../../src/transport/index.ts';
-import { isBulk } from '../../src/transport/lane.ts';
-import { isSameStore } from '../../src/transport/rival.ts';
+import { isBulk } from '../../src/transport/message-priority.ts';
+import { isSameStore } from '../../src/transport/duplicate-node.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import type { WeatherFault } from '../faults/fault.ts';
 import type { CertificateCheck } from './certificates.ts';
 import { decodeMessage, encodeMessage, withFlippedBit } from './frame-bytes.ts';
 import { LateMessages } from './late-messages.ts';
 import type { SentMessage } from './message-log.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import type { Dice } from './random.ts';
 import type { World } from './world.ts';
 

@@ -3,14 +3,14 @@
  * the registry.
  */
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
-import { codec } from '../../src/etcd/api/index.ts';
+import { codec } from '../../src/gateways/etcd/api/index.ts';
 import type { Answer, Consistency } from '../../src/node/index.ts';
 import { METHODS, type EtcdMethod } from '../etcd/calls.ts';
-import { EtcdAtNode } from './etcd-door.ts';
-import type { Life } from './life.ts';
+import { EtcdAtNode } from './etcd-api.ts';
+import type { Life } from './process-clock.ts';
 import type { SimulatedNetwork } from './network.ts';
 import type { SimulatedNode } from './node.ts';
-import type { Place } from './place.ts';
+import type { Place } from './host.ts';
 import type { World } from './world.ts';
 
 export type OnProposal = (node: string, command: Uint8Array, atMs: number) => void;

@@ -6,7 +6,7 @@ import type { Leaderships } from '../../src/embed/leaderships.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import type { TimerSource } from '../../src/system/index.ts';
 import { CLUSTER_NAME, type Application, type OpenClientChannel } from './application.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import type { World } from './world.ts';
 
 /** The part of an embedded node that a program may use. */

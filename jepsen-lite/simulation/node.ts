@@ -1,6 +1,6 @@
 /** One life of a node in a simulated cluster: the real node, with a simulated environment. */
 import { FIRST_LEVEL } from '../../src/base/index.ts';
-import type { EtcdNode } from '../../src/etcd/index.ts';
+import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
 import { Leaderships } from '../../src/embed/leaderships.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import { createNode, defaultSettings } from '../../src/node/index.ts';
@@ -10,7 +10,7 @@ import type { StateBudget } from '../../src/transport/index.ts';
 import { CLUSTER_NAME } from './application.ts';
 import type { Application, OpenClientChannel, Service } from './application.ts';
 import type { CertificateFile } from './certificates.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import type { NetworkObserver, SimulatedNetwork } from './network.ts';
 import { runProgram, type NodeProgram } from './node-program.ts';
 import { ObservedMachine, observedNotes } from './observed-machine.ts';

@@ -9,7 +9,7 @@ import type {
 } from '../../src/log-store/index.ts';
 import type { Entry, LogIndex, Metadata, SnapshotMeta } from '../../src/raft/index.ts';
 import type { DiskDelay } from './disk-delay.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import type { World } from './world.ts';
 
 export interface StoreObserver {

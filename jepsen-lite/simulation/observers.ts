@@ -9,7 +9,7 @@ import { checkMemory, runOutOfMemory } from './state-budget.ts';
 import type { LevelSafety } from './level-safety.ts';
 import type { LogSafety } from './log-safety.ts';
 import type { MessageLog } from './message-log.ts';
-import type { Place } from './place.ts';
+import type { Place } from './host.ts';
 import type { Loss, NetworkObserver, SimulatedNetwork } from './network.ts';
 import type { MachineObserver } from './observed-machine.ts';
 import type { StoreObserver } from './observed-store.ts';

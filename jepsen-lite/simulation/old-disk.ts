@@ -5,7 +5,7 @@
  * hold everything that the disk held.
  */
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place } from './place.ts';
+import type { Place } from './host.ts';
 import type { DiskImage } from './disk.ts';
 
 /** A copy of a disk, and the position of its node at that time. */

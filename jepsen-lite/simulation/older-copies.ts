@@ -8,7 +8,7 @@ import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedNode } from './node.ts';
-import type { Place } from './place.ts';
+import type { Place } from './host.ts';
 
 /** A leader, and the last entry that a store has acknowledged to it in its term. */
 interface Witness {

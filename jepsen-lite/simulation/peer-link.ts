@@ -1,6 +1,6 @@
 import type { NodeId } from '../../src/raft/index.ts';
 import { refusePeer, recheckPeer } from '../../src/transport/admission.ts';
-import { refuseRival } from '../../src/transport/rival.ts';
+import { refuseRival } from '../../src/transport/duplicate-node.ts';
 import type { PeerIdentity, TransportHandlers } from '../../src/transport/index.ts';
 import { ConnectionEnd } from './certificates.ts';
 import type { Link, LinkSession, NetworkObserver, SimulatedNetwork, Station } from './network.ts';
@@ -95,7 +95,7 @@ export class PeerLink implements Link {
     };
   }
 
-  /** Refuses one of two processes that run on one store; see `src/transport/rival.ts`. */
+  /** Refuses one of two processes that run on one store; see `src/transport/duplicate-node.ts`. */
   #settleRival(target: Station, theirs: TransportHandlers, own: PeerIdentity): string | undefined {
     const rival = this.#network.rivalOf(own, target);
     const present = rival?.owner.identity(target.id);

@@ -5,7 +5,7 @@ import { EtcdClient, type EtcdCalls } from '../etcd/calls.ts';
 import { ClientRecord, OperationRecorder } from '../workloads/client-record.ts';
 import type { NodeConnections } from '../workloads/single-nodes.ts';
 import type { Answer, Invocation, LoginContext, TokenLogin } from '../workloads/workload.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import type { NodeCalls } from './node-calls.ts';
 import type { World } from './world.ts';
 

@@ -6,7 +6,7 @@ import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/base/index.ts';
 import { levelOf } from '../../src/raft/index.ts';
 import type { UpgradeFault } from '../faults/fault.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place } from './place.ts';
+import type { Place } from './host.ts';
 import type { MemberOperator } from './member-operator.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
 

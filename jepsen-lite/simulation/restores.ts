@@ -14,8 +14,8 @@ import type { OpenOptions, RecoveredLog } from '../../src/log-store/index.ts';
 import { CLUSTER_NAME } from './application.ts';
 import { ClientNetwork } from './client-network.ts';
 import { SimulatedCluster } from './cluster.ts';
-import type { Place } from './place.ts';
-import { GivenOut } from './given-out.ts';
+import type { Place } from './host.ts';
+import { GivenOut } from './unique-tokens.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
 
 /** The first letter of the node names in each new cluster. */

@@ -8,8 +8,8 @@ import {
   decodeResult,
   splitResults,
   type RegistryResult,
-} from '../../src/registry/language/index.ts';
-import type { DecodedCommand } from '../../src/registry/language/codec/command.ts';
+} from '../../src/registry/schema/index.ts';
+import type { DecodedCommand } from '../../src/registry/schema/codec/command.ts';
 import type { Violations } from './violations.ts';
 
 /** The registry returns these errors without looking for a kept result, or without keeping one. */

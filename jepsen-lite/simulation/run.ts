@@ -4,7 +4,7 @@
  */
 import type { Fault } from '../faults/fault.ts';
 import { simulatedWorkloads } from '../workloads/index.ts';
-import { judge } from '../workloads/judging.ts';
+import { judge } from '../workloads/evaluate.ts';
 import type { CreateWorkload, Workload, WorkloadContext } from '../workloads/workload.ts';
 import { ClientNetwork } from './client-network.ts';
 import { nodeName, SimulatedCluster, type ClusterParts } from './cluster.ts';
@@ -22,7 +22,7 @@ import { Recorder, RecordingContext, type ScheduledOperation } from './recorder.
 import { RUN_RECORD_VERSION } from './run-record.ts';
 import type { CheckResult, Phase, Restore, RunRecord } from './run-record.ts';
 import { trySlowRead } from './slow-read-trial.ts';
-import { checkAnswered } from './unanswered.ts';
+import { checkAnswered } from './stuck-calls.ts';
 
 /** Everything that decides a run, as plain JSON. Absent values are drawn from the seed. */
 export interface Schedule {

@@ -1,7 +1,7 @@
 /** The memory that simulated nodes have for the state. */
 import type { StateBudget } from '../../src/transport/index.ts';
 import type { Configuration } from './configuration.ts';
-import type { Place } from './place.ts';
+import type { Place } from './host.ts';
 
 /** Several times what the workloads need. */
 const STATE_BYTES = 1_500_000;

@@ -2,7 +2,7 @@
 import { BackedLogStore, BlockBackend } from '../../src/log-store/index.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import type { SimulatedDisk } from './disk.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import { SimulatedMedium } from './medium.ts';
 import type { World } from './world.ts';
 

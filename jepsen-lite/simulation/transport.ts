@@ -8,7 +8,7 @@ import type {
   TransportHandlers,
 } from '../../src/transport/index.ts';
 import { CertificateCheck, type CertificateFile } from './certificates.ts';
-import type { Life } from './life.ts';
+import type { Life } from './process-clock.ts';
 import type { NetworkObserver, SimulatedNetwork, Station } from './network.ts';
 import { PeerLink } from './peer-link.ts';
 

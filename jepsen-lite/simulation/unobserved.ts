@@ -1,5 +1,5 @@
 /** Observers of a process that is not the node which the checks follow. */
-import type { PlaceObservers } from './place.ts';
+import type { PlaceObservers } from './host.ts';
 
 export const ignore = (): void => {};
 

@@ -1,9 +1,9 @@
 /** The test of state machines that share their cluster with the registry. */
 import type { RawMachine } from '../../src/client/api/machines.ts';
 import type { HoldfastNode } from '../../src/index.ts';
-import { checkMachines, type Machines } from '../../src/server/life/machine-options.ts';
+import { checkMachines, type Machines } from '../../src/server/lifecycle/machine-options.ts';
 import type { Checker } from '../checkers/verdict.ts';
-import { whenInForce } from '../workloads/in-force.ts';
+import { whenInForce } from '../workloads/machine-activation.ts';
 import type { Workload, WorkloadContext } from '../workloads/workload.ts';
 import { checkerOf, counting, OWN_WORKLOAD, type CheckHistory } from './machine-workload.ts';
 

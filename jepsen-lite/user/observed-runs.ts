@@ -1,12 +1,12 @@
 /** One simulated run of a user's state machines, with all that a replay of their commands needs. */
 import { knownVersion } from '../../src/node/runtime/machine-version.ts';
 import type { Guest } from '../../src/registry/index.ts';
-import type { Machines, MachineSource } from '../../src/server/life/machine-options.ts';
+import type { Machines, MachineSource } from '../../src/server/lifecycle/machine-options.ts';
 import { acknowledgedIn } from '../explain/contents.ts';
 import type { HandlerCall } from '../explain/effects-twice.ts';
 import type { RunEvidence } from '../explain/explain-run.ts';
-import { GuestLog } from '../explain/guest-log.ts';
-import { GuestReplica } from '../explain/guest-replica.ts';
+import { GuestLog } from '../explain/hosted-log.ts';
+import { GuestReplica } from '../explain/hosted-replica.ts';
 import { inThisThread } from '../explain/replica-runner.ts';
 import { SeenMachines } from '../explain/seen-machines.ts';
 import type { Application } from '../simulation/application.ts';

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { messageOf } from '../../src/base/index.ts';
 import type { AppliedCommand, ApplyContext, StateMachine } from '../../src/node/index.ts';
 import { knownVersion } from '../../src/node/runtime/machine-version.ts';
-import { beginSnapshot } from '../../src/node/snapshots/snapshot-cut.ts';
+import { beginSnapshot } from '../../src/node/snapshots/snapshot-stream.ts';
 
 /** From one snapshot to the next, the number of commands before it grows by this factor. */
 const GROWTH = 1.5;

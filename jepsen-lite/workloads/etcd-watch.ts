@@ -2,7 +2,7 @@
  * Clients of etcd that put keys with leases of small ids, and resume their watches at any node. One
  * prefix is so quiet that the positions of its watches are compacted.
  */
-import type { Message } from '../../src/etcd/api/index.ts';
+import type { Message } from '../../src/gateways/etcd/api/index.ts';
 import { etcdWatch, type SeenChange } from '../checkers/etcd-watch.ts';
 import { bytesOf } from '../etcd/keys.ts';
 import { below, pick } from './chance.ts';

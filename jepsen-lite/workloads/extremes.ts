@@ -6,7 +6,7 @@ import { branches, HoldfastError, op } from '../../src/client/index.ts';
 import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
 import { GUEST } from '../../src/registry/index.ts';
 import type { RecordingContext } from '../simulation/recorder.ts';
-import { AT_FIRST, whenInForce } from './in-force.ts';
+import { AT_FIRST, whenInForce } from './machine-activation.ts';
 import { setWorkload } from './set.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 

@@ -8,7 +8,7 @@ import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
 import { bank } from '../checkers/bank.ts';
 import { revisions } from '../checkers/revisions.ts';
 import { below, pick } from './chance.ts';
-import { AT_FIRST, whenInForce } from './in-force.ts';
+import { AT_FIRST, whenInForce } from './machine-activation.ts';
 import { recordsOf } from './listing.ts';
 import { closeSession, openSession } from './session-use.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';

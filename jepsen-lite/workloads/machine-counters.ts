@@ -2,7 +2,7 @@
 import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
 import { exactlyOnce } from '../checkers/exactly-once.ts';
 import { pick } from './chance.ts';
-import { AT_FIRST, whenInForce } from './in-force.ts';
+import { AT_FIRST, whenInForce } from './machine-activation.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 interface Addition {

@@ -6,12 +6,12 @@ import { jobsChecker } from '../checkers/jobs/checker.ts';
 import type { Job } from '../checkers/jobs/records.ts';
 import { inBackground } from './background.ts';
 import { below, pick } from './chance.ts';
-import { AT_FIRST, whenInForce } from './in-force.ts';
+import { AT_FIRST, whenInForce } from './machine-activation.ts';
 import { audit, nameOf } from './jobs/audit.ts';
 import { EventFollower } from './jobs/events.ts';
 import { defineJobs, jobs, type Command, type Result } from './jobs/machine.ts';
 import { KEYS, obstruct, removeObstacles } from './jobs/obstacles.ts';
-import { Outside } from './jobs/outside.ts';
+import { Outside } from './jobs/external-system.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 const MAX_DELAY_MS = 600;

@@ -12,7 +12,7 @@ import {
 } from '../../src/client/index.ts';
 import { sessions } from '../checkers/sessions.ts';
 import { below, pick } from './chance.ts';
-import { Keeper } from './keepers.ts';
+import { Keeper } from './long-sessions.ts';
 import { closeSession, openSession, renew, SETTLE_MS, TTL_MS } from './session-use.ts';
 import type { Answer, CreateWorkload, WorkloadContext } from './workload.ts';
 

@@ -2,8 +2,8 @@
 import { HoldfastError, type Consistency } from '../../src/base/index.ts';
 import type { EndpointEvents, LinkRequest, OpenEndpoint } from '../../src/client/link/link.ts';
 import { callOnce } from '../../src/client/link/node-link.ts';
-import { credentialsOf } from '../../src/client/logins/credentials.ts';
-import { withLogin } from '../../src/client/logins/login-channel.ts';
+import { credentialsOf } from '../../src/client/auth/credentials.ts';
+import { withLogin } from '../../src/client/auth/login-channel.ts';
 import type { ClientEnvironment } from '../../src/client/time/environment.ts';
 import type { Channel } from '../../src/protocol/index.ts';
 import {

@@ -4,7 +4,7 @@
  */
 import type { NamedMachine, Registry } from '../../src/client/index.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
-import type { Machines } from '../../src/server/life/machine-options.ts';
+import type { Machines } from '../../src/server/lifecycle/machine-options.ts';
 import type { Checker } from '../checkers/verdict.ts';
 import type { EtcdCalls } from '../etcd/calls.ts';
 import type { CreateApplication } from '../simulation/application.ts';

@@ -1,7 +1,7 @@
 /** The facts of an error that programs decide by, and their bytes. */
 import type { ByteReader, ByteWriter } from './bytes.ts';
-import { FieldReader, FieldWriter } from './fields.ts';
-import { oneLine } from './one-line.ts';
+import { FieldReader, FieldWriter } from './tagged-fields.ts';
+import { oneLine } from './printable.ts';
 
 /** The level from which on members keep and exchange errors with their fields. */
 export const ERROR_FIELDS_LEVEL = 4;

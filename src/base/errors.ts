@@ -1,5 +1,5 @@
 import type { ErrorFields } from './error-fields.ts';
-import { oneLine } from './one-line.ts';
+import { oneLine } from './printable.ts';
 
 /**
  * What is known about a write when its call fails.

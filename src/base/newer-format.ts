@@ -1,5 +1,5 @@
 import { HoldfastError } from './errors.ts';
-import { RELEASE } from './levels.ts';
+import { RELEASE } from './cluster-levels.ts';
 import { MalformedBytesError } from './malformed-bytes.ts';
 
 /**

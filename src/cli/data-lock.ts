@@ -5,7 +5,7 @@
 import { readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { lockPlace } from '../log-store/lock/place-lock.ts';
+import { lockPlace } from '../log-store/lock/path-lock.ts';
 
 const NAME = 'holdfast.lock';
 

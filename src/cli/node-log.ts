@@ -1,7 +1,7 @@
 /** The log of a node on stdout: a line of text or a JSON object for each event. */
 import { LOG_LEVELS, oneLine, printableJson, type LogLevel } from '../base/index.ts';
 import { LogOutput } from './broken-output.ts';
-import { patientTerminal } from './patient-terminal.ts';
+import { patientTerminal } from './nonblocking-terminal.ts';
 
 export interface NodeLogOptions {
   readonly node: string;

@@ -74,6 +74,6 @@ export type {
   SessionEnd,
   TreeHash,
   Verb,
-} from '../registry/language/index.ts';
+} from '../registry/schema/index.ts';
 export type { MemberStatus, StatusReport } from '../protocol/index.ts';
 export type { ClientProgram } from '../wire/index.ts';

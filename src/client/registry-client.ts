@@ -59,7 +59,7 @@ import { dropMachine } from './machines/drop-machine.ts';
 import { machineCalls } from './machines/raw-machine.ts';
 import { resetDate } from './machines/reset-date.ts';
 import { Maps } from './maps/maps.ts';
-import { ClientHashTree } from './replicas/hash-tree.ts';
+import { ClientHashTree } from './verify/hash-tree.ts';
 import { closeSession, listSessions } from './sessions/session-calls.ts';
 import { SessionChoice } from './sessions/session-choice.ts';
 import { sessionWithKeys } from './sessions/session-keys.ts';

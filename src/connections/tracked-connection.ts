@@ -8,7 +8,7 @@ import type { ConnectionLimits } from './limits.ts';
 import type { Account, ConnectionBudget } from './connection-budget.ts';
 import type { PacedRequests } from './paced-requests.ts';
 import { PacedWork } from './paced-work.ts';
-import type { LargeResponse, ResponseTurns } from './response-turns.ts';
+import type { LargeResponse, ResponseTurns } from './response-scheduler.ts';
 import { queuedWrites, sentBytes } from './socket-queue.ts';
 
 /** The heap that a write takes while it waits in a socket. */

@@ -18,7 +18,7 @@ import type { CutCause } from './handler.ts';
 import { withDefaults, type ConnectionLimits } from './limits.ts';
 import { ConnectionBudget } from './connection-budget.ts';
 import { PacedRequests } from './paced-requests.ts';
-import { ResponseTurns } from './response-turns.ts';
+import { ResponseTurns } from './response-scheduler.ts';
 import { TrackedConnection, type ConnectionOwner } from './tracked-connection.ts';
 
 const MAX_CHECK_INTERVAL_MS = 250;

@@ -1,7 +1,7 @@
 import { RELEASE } from '../base/index.ts';
 import type { HttpOptions } from './http-options.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServerOptions } from '../server/index.ts';
-import { resolveOptions } from '../server/life/server-options.ts';
+import { resolveOptions } from '../server/lifecycle/server-options.ts';
 
 /** The options that a node runs with, defaults included. It leaves out all secrets. */
 export function shownConfiguration(

@@ -1,7 +1,7 @@
 /** Loads the gateways on demand. All other files of the library import only their types. */
-import type * as Etcd from '../etcd/index.ts';
-import type * as EtcdSnapshot from '../etcd/snapshot/index.ts';
-import type * as Http from '../http/index.ts';
+import type * as Etcd from '../gateways/etcd/index.ts';
+import type * as EtcdSnapshot from '../gateways/etcd/snapshot/index.ts';
+import type * as Http from '../gateways/http/index.ts';
 
 interface GatewayLoaders {
   http: () => Promise<typeof Http>;
@@ -11,7 +11,7 @@ interface GatewayLoaders {
 
 /** The entry for bundlers, `src/with-gateways.ts`, replaces each of these functions. */
 export const gateways: GatewayLoaders = {
-  http: () => import('../http/index.ts'),
-  etcd: () => import('../etcd/index.ts'),
-  etcdSnapshot: () => import('../etcd/snapshot/index.ts'),
+  http: () => import('../gateways/http/index.ts'),
+  etcd: () => import('../gateways/etcd/index.ts'),
+  etcdSnapshot: () => import('../gateways/etcd/snapshot/index.ts'),
 };

@@ -4,7 +4,7 @@ import { httpPlace, type HttpOptions } from './http-options.ts';
 import { startRegistryNode, type HoldfastNode } from './registry-node.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServerOptions, type ServiceLimits } from '../server/index.ts';
 import { addressSchema, nodeIdSchema } from '../protocol/index.ts';
-import { resolveOptions, type ResolvedOptions } from '../server/life/server-options.ts';
+import { resolveOptions, type ResolvedOptions } from '../server/lifecycle/server-options.ts';
 import { startStateMachineNode, type StateMachineNode } from './state-machine-node.ts';
 import { resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
 import { startReplica } from './replica/replica-node.ts';

@@ -2,7 +2,7 @@
 import { FIRST_LEVEL, messageOf } from '../base/index.ts';
 import type { NodeStatus, RaftNode } from '../node/index.ts';
 import type { EmbeddedParts } from '../client/embedded.ts';
-import type { HttpNode, MemberReport } from '../http/index.ts';
+import type { HttpNode, MemberReport } from '../gateways/http/index.ts';
 import { reportOf, type RunningServer } from '../server/index.ts';
 import type { RenewableTls } from '../transport/index.ts';
 import type { PageRegistries } from './page-registries.ts';

@@ -5,7 +5,7 @@
 import { hostname } from 'node:os';
 import { embeddedRegistry, type EmbeddedOptions } from '../client/embedded.ts';
 import type { Registry } from '../client/index.ts';
-import type { PageRegistry, PageUser } from '../http/index.ts';
+import type { PageRegistry, PageUser } from '../gateways/http/index.ts';
 import type { RunningServer } from '../server/index.ts';
 import { LeaderView } from './leader-view.ts';
 

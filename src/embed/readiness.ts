@@ -1,5 +1,5 @@
 /** Whether a node can serve clients, as probes ask it. */
-import type { Check } from '../http/index.ts';
+import type { Check } from '../gateways/http/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 
 /**

@@ -14,7 +14,7 @@ import { embeddedRegistry, type EmbeddedParts } from '../client/embedded.ts';
 import { registrySettings, type RegistrySettings } from '../client/values/settings.ts';
 import type { Metric } from '../metrics/index.ts';
 import type { OpenChannel } from '../protocol/index.ts';
-import type { HttpNode } from '../http/index.ts';
+import type { HttpNode } from '../gateways/http/index.ts';
 import type { RenewableTls } from '../transport/index.ts';
 import type { LoginKeys } from '../wire/index.ts';
 import { shownConfiguration } from './configuration.ts';
@@ -24,10 +24,10 @@ import {
   type NodeSurroundings,
   renewableTls,
 } from './embedded-node.ts';
-import { examinationOf } from './examination.ts';
-import type { EtcdDoor } from '../etcd/index.ts';
-import { etcdDoor, etcdView, withEtcdNames } from './etcd-front.ts';
-import { openFront, type FrontOptions, type HttpFront } from './http-front.ts';
+import { examinationOf } from './diagnostics.ts';
+import type { EtcdDoor } from '../gateways/etcd/index.ts';
+import { etcdDoor, etcdView, withEtcdNames } from './etcd-gateway.ts';
+import { openFront, type FrontOptions, type HttpFront } from './http-listener.ts';
 import { KeptLog, type RaftNode } from '../node/index.ts';
 import { recordDigests } from './last-digests.ts';
 import { registryView } from './http-view.ts';

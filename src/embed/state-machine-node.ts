@@ -22,7 +22,7 @@ import {
   type StateVerification,
 } from '../node/index.ts';
 import { guardedMachine } from './guarded-machine.ts';
-import { openFront, type FrontOptions, type HttpFront } from './http-front.ts';
+import { openFront, type FrontOptions, type HttpFront } from './http-listener.ts';
 import { machineView } from './http-view.ts';
 import { Leaderships } from './leaderships.ts';
 import { describeIssues } from '../protocol/index.ts';
@@ -30,9 +30,9 @@ import {
   resolveOptions,
   type ResolvedOptions,
   type ServerOptions,
-} from '../server/life/server-options.ts';
-import { StartLog } from '../server/life/start-log.ts';
-import { refuseAborted, resolvePort, startError } from '../server/life/start-server.ts';
+} from '../server/lifecycle/server-options.ts';
+import { StartLog } from '../server/lifecycle/start-log.ts';
+import { refuseAborted, resolvePort, startError } from '../server/lifecycle/start-server.ts';
 import { TcpTransport, type RenewableTls, type TcpTransportOptions } from '../transport/index.ts';
 
 export interface QueryOptions extends WaitOptions {

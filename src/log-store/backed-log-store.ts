@@ -13,7 +13,7 @@ import type {
 import { closedStore, invalidArgument, writeFailure } from './errors.ts';
 import { conflictWithSnapshot, LogSummary } from './recovery.ts';
 import type { StoredSnapshot } from './record-codec.ts';
-import { SnapshotShelf } from './snapshot-shelf.ts';
+import { SnapshotShelf } from './snapshot-catalog.ts';
 import { checkDeleteRange, checkWrite, emptyLog } from './write-check.ts';
 import type { CheckedWrite, LogPosition } from './write-check.ts';
 import { WriteQueue } from './write-queue.ts';

@@ -24,8 +24,8 @@ import {
   STORED_CHUNK_BYTES,
 } from './record-codec.ts';
 import type { StoredSnapshot, StoreHead } from './record-codec.ts';
-import { Rests } from './rests.ts';
-import { chunkCount } from './snapshot-shelf.ts';
+import { Rests } from './scan-pauses.ts';
+import { chunkCount } from './snapshot-catalog.ts';
 
 /** Two snapshots may be written at the same time. */
 const IDS_LEFT_OUT = 2;

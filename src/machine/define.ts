@@ -3,7 +3,7 @@ import { encodePrefix } from '../client/values/records.ts';
 import type { StateMachine } from '../node/index.ts';
 import type { NamedMachine } from '../client/index.ts';
 import type { LocalDefinition } from '../embed/index.ts';
-import { DefinedGuest } from './guest.ts';
+import { DefinedGuest } from './hosted-machine.ts';
 import { DefinedMachine } from './machine.ts';
 import { NodeMachineCalls, type NodeMachine } from './node-machine.ts';
 import type { StateMachineOptions } from './options.ts';

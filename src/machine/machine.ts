@@ -1,6 +1,6 @@
 import type { StateEntry } from '../base/index.ts';
 import type { ApplyContext, StateMachine } from '../node/index.ts';
-import { DefinedGuest } from './guest.ts';
+import { DefinedGuest } from './hosted-machine.ts';
 import { needsRegistry } from './open-command.ts';
 import type { StateMachineOptions } from './options.ts';
 

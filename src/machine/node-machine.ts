@@ -7,7 +7,7 @@ import type { EffectFailure, ListedEffect } from './effects/effect.ts';
 import { handleForThread, handlingOver, type Handling } from './effects/handler-thread.ts';
 import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
 import { effectSettings, type EffectHandler, type EffectOptions } from './effects/options.ts';
-import { DefinedGuest } from './guest.ts';
+import { DefinedGuest } from './hosted-machine.ts';
 import { CommandKind, decodeAnswer, encodeMessage, QueryKind } from './messages.ts';
 import type { StateMachineOptions } from './options.ts';
 import { MachineCalls, type TypedMachine } from './typed-machine.ts';

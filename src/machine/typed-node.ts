@@ -10,7 +10,7 @@ import type { PendingEffect } from './effects/effect.ts';
 import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
 import { effectSettings, type EffectHandler, type EffectOptions } from './effects/options.ts';
 import { requestOf } from './command-body.ts';
-import type { DefinedGuest } from './guest.ts';
+import type { DefinedGuest } from './hosted-machine.ts';
 import { DefinedMachine } from './machine.ts';
 import {
   CommandKind,

@@ -4,8 +4,8 @@ export { pollForLeader } from './calls/poll-for-leader.ts';
 export { defaultSettings, NODE_SETTING_TABLE, type NodeSettings } from './runtime/settings.ts';
 export { replayStore, type ReplayedLog } from './disk/replay.ts';
 export { SKIP_TOKEN } from './disk/skip-token.ts';
-export { isToBeEmptied } from './members/member-upkeep.ts';
-export { KeptLog } from './runtime/kept-log.ts';
+export { isToBeEmptied } from './members/member-updater.ts';
+export { KeptLog } from './runtime/node-logger.ts';
 export { createNode } from './node.ts';
 export {
   EMPTY_SEED_INDEX,
@@ -14,9 +14,9 @@ export {
   leadOf,
   plantSeed,
   type Seed,
-} from './founding/seed.ts';
-export { CallClock, type CallStages } from './runtime/call-clock.ts';
+} from './bootstrap/seed.ts';
+export { CallClock, type CallStages } from './runtime/call-timing.ts';
 export type { ClusterView, LeaderSide } from './runtime/leader-side.ts';
-export { MachinePace } from './runtime/machine-pace.ts';
+export { MachinePace } from './runtime/slow-machine.ts';
 export * from './runtime/state-machine.ts';
 export { systemEnvironment } from './runtime/system-environment.ts';

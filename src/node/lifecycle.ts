@@ -21,28 +21,28 @@ import type { Membership, SnapshotMeta } from '../raft/index.ts';
 import type { StorePosition, TransportHandlers } from '../transport/index.ts';
 import { tellVersions } from './disk/restore.ts';
 import { openStore, OPENS_STORE } from './disk/open-store.ts';
-import { beginCluster, withFirstTerm } from './founding/begin-cluster.ts';
+import { beginCluster, withFirstTerm } from './bootstrap/initialize-cluster.ts';
 import type { NodeOptions } from './runtime/contract.ts';
 import { Engine } from './engine.ts';
-import { Founding } from './founding/founding.ts';
-import type { FoundingOutcome } from './founding/founding.ts';
-import { storedAgreement, withoutAgreement } from './founding/founding-agreement.ts';
+import { Founding } from './bootstrap/bootstrap.ts';
+import type { FoundingOutcome } from './bootstrap/bootstrap.ts';
+import { storedAgreement, withoutAgreement } from './bootstrap/bootstrap-agreement.ts';
 import { LoopStalls } from './runtime/loop-stalls.ts';
-import { Loop } from './runtime/loop.ts';
+import { Loop } from './runtime/loop-scheduler.ts';
 import { OwnIdentity } from './members/own-identity.ts';
 import { PeerAdmission } from './members/peer-admission.ts';
-import { checkConfiguration } from './founding/peer-list-check.ts';
+import { checkConfiguration } from './bootstrap/peer-list-check.ts';
 import { Peers } from './members/peers.ts';
 import { raftOptions } from './runtime/raft-options.ts';
-import { FollowedSettings } from './runtime/followed-settings.ts';
+import { FollowedSettings } from './runtime/effective-settings.ts';
 import { Instruments } from './runtime/instruments.ts';
 import { noteAt } from './calls/log-notes.ts';
-import type { CallClock } from './runtime/call-clock.ts';
+import type { CallClock } from './runtime/call-timing.ts';
 import type { Runtime } from './runtime/runtime.ts';
-import { checkSeed, findSeed, isBlank, withoutSeed, type Seed } from './founding/seed.ts';
+import { checkSeed, findSeed, isBlank, withoutSeed, type Seed } from './bootstrap/seed.ts';
 import { checkVersion } from './runtime/machine-version.ts';
 import { markOutdated, refuseOutdated, type OutdatedBy } from './members/outdated-store.ts';
-import { Turn } from './turn.ts';
+import { Turn } from './main-loop.ts';
 
 /**
  * A node that stops spends at most this many election timeouts on handing leadership over, and as

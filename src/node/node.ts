@@ -23,10 +23,10 @@ import type { ForwardKind } from './calls/forward-sender.ts';
 import { pollForLeader } from './calls/poll-for-leader.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { nodeMetrics } from './metrics.ts';
-import { CallClock } from './runtime/call-clock.ts';
+import { CallClock } from './runtime/call-timing.ts';
 import { timedEnvironment } from './runtime/timed-environment.ts';
 import { failure, tooManyPending } from './runtime/waiter.ts';
-import { saveLastSnapshot } from './snapshots/last-snapshot.ts';
+import { saveLastSnapshot } from './snapshots/shutdown-snapshot.ts';
 
 export function createNode(options: NodeOptions): RaftNode {
   return new HoldfastNode(options);

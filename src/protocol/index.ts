@@ -7,8 +7,8 @@ export {
   encodeCommand,
   encodeLeaseQuery,
   encodeQuery,
-} from '../registry/language/index.ts';
-export type * from '../registry/language/index.ts';
+} from '../registry/schema/index.ts';
+export type * from '../registry/schema/index.ts';
 export * from './backup-format.ts';
 export * from './channel.ts';
 export { frameRequest, frameResponse, REQUEST_FRAME, RESPONSE_FRAME } from './framing.ts';

@@ -5,7 +5,7 @@ import type { PasswordHash } from '../wire/index.ts';
 /** What a client proves that it knows. Its certificate is there from the beginning. */
 export type SecretType = 'password' | 'token';
 
-/** See `src/wire/proof.ts`. */
+/** See `src/wire/password-proof.ts`. */
 export type LoginStep =
   /** Answered with a challenge. `name` is that of the user, or the id of the token. */
   | {

@@ -17,7 +17,7 @@ import {
   hasQueueShape,
   type FencingToken,
   type SessionId,
-} from '../registry/language/index.ts';
+} from '../registry/schema/index.ts';
 import { CLIENT_PROTOCOL_VERSION } from '../wire/index.ts';
 import { readLoginStep, writeLoginStep } from './login-codec.ts';
 import {

@@ -4,7 +4,7 @@
  */
 
 import type { Consistency, ErrorFields, LogLevel, ReplicaStatus } from '../base/index.ts';
-import type { KeyEvent, LockPlaceRef } from '../registry/language/index.ts';
+import type { KeyEvent, LockPlaceRef } from '../registry/schema/index.ts';
 import type { LoginStep } from './login-codec.ts';
 
 /** Which events of its range a watch gets, and whether they include the previous versions. */

@@ -6,16 +6,16 @@ import {
   unreachable,
   WrongProgramError,
 } from '../base/index.ts';
-import type { Act } from './act.ts';
-import { refuseLogin } from './acting-session.ts';
-import { type DecodedCommand, isReservedForLeader } from './language/codec/command.ts';
-import { atLevel } from './language/codec/error-fields.ts';
+import type { Act } from './execution-context.ts';
+import { refuseLogin } from './login-checks.ts';
+import { type DecodedCommand, isReservedForLeader } from './schema/codec/command.ts';
+import { atLevel } from './schema/codec/error-fields.ts';
 import { expireDue } from './commands/expiry.ts';
-import { checkGrowth } from './commands/growth.ts';
+import { checkGrowth } from './commands/growth-estimate.ts';
 import { persist, put, remove } from './commands/keys.ts';
 import { breakLock, lock, unlock } from './commands/locks.ts';
-import { changeLimits } from './commands/limits.ts';
-import { checkLabel, refuse } from './refusal.ts';
+import { changeLimits } from './commands/change-limits.ts';
+import { checkLabel, refuse } from './limit-checks.ts';
 import {
   claimSessions,
   closeSession,
@@ -28,21 +28,21 @@ import { compact } from './commands/compact.ts';
 import { fireOrSkipTimer } from './commands/skips.ts';
 import { changeMachine } from './commands/machine-commands.ts';
 import { changeMap } from './commands/maps.ts';
-import { PresentCircumstances } from './needs/circumstances.ts';
-import { judge } from './needs/judge.ts';
-import { needsOf } from './needs/needs-of-command.ts';
+import { PresentCircumstances } from './authorization/authorization-state.ts';
+import { judge } from './authorization/authorize.ts';
+import { needsOf } from './authorization/command-permissions.ts';
 import { changeRights } from './commands/rights.ts';
-import type { ReadCommand, RejectedCommand } from './read-command.ts';
+import type { ReadCommand, RejectedCommand } from './parse-command.ts';
 import type { RegistryState } from './state.ts';
 import { after, type Progress, type Steps } from './steps.ts';
 import type { Actor } from './store/key-version.ts';
 import { GUEST, NODE, type Rights } from './store/rights.ts';
 import type { Session } from './store/session-table.ts';
 import { changeTable } from './commands/tables.ts';
-import { changeTree } from './commands/trees.ts';
+import { changeTree } from './commands/hash-trees.ts';
 import { transact } from './commands/transactions.ts';
-import type { CommandHeader, RegistryCommand, RegistryResult } from './language/types.ts';
-import { NO_SESSION } from './language/basics.ts';
+import type { CommandHeader, RegistryCommand, RegistryResult } from './schema/types.ts';
+import { NO_SESSION } from './schema/basics.ts';
 
 /** More than the changes of one command with the default limits, so that cleaning catches up. */
 const CLEANED_WHEN_SHORT = 4096;

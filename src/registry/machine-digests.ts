@@ -7,8 +7,8 @@
  * to the log, and every replica compares them with its own, also when it replays its log. A
  * difference changes nothing in the replicated state, so it cannot stop a cluster.
  */
-import type { ByteString } from './language/basics.ts';
-import type { EntryDigests } from './language/machine-types.ts';
+import type { ByteString } from './schema/basics.ts';
+import type { EntryDigests } from './schema/machine-types.ts';
 
 /** With this many digests that no leader has appended, a replica drops the older half. */
 const MAX_UNCHECKED = 100_000;

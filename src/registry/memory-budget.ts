@@ -3,9 +3,9 @@
  * replica, so `apply` can keep the limit after each command. Without a limit everything fits.
  */
 import { KIB, MIB } from '../base/index.ts';
-import type { MemoryLimit } from './language/cluster-limits.ts';
-import type { RegistryRefusal } from './language/types.ts';
-import { refuse } from './refusal.ts';
+import type { MemoryLimit } from './schema/cluster-limits.ts';
+import type { RegistryRefusal } from './schema/types.ts';
+import { refuse } from './limit-checks.ts';
 import type { StateMemory } from './store/state-memory.ts';
 
 /** Machines stop growing at this share of the limit. Keys and timers may use the rest. */

@@ -1,19 +1,19 @@
 import { MalformedBytesError, unreachable, type ErrorFields } from '../base/index.ts';
 import { askMachine } from './commands/machines.ts';
-import { checkSoughtKey } from './queries/bounds.ts';
-import { decodeQuery, UnknownQueryError } from './language/codec/query.ts';
+import { checkSoughtKey } from './queries/key-limits.ts';
+import { decodeQuery, UnknownQueryError } from './schema/codec/query.ts';
 import { answerRange } from './queries/range-query.ts';
 import { type Leases, listLocks, lockPlace, lockQueue, timeOf } from './queries/locks.ts';
-import { PresentCircumstances } from './needs/circumstances.ts';
-import { FIRST_CLIENT_KEY } from './language/reserved-keys.ts';
-import { judge } from './needs/judge.ts';
-import { needsOfQuery } from './needs/needs-of-query.ts';
-import { refuse } from './refusal.ts';
+import { PresentCircumstances } from './authorization/authorization-state.ts';
+import { FIRST_CLIENT_KEY } from './schema/reserved-keys.ts';
+import { judge } from './authorization/authorize.ts';
+import { needsOfQuery } from './authorization/query-permissions.ts';
+import { refuse } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
 import type { Steps } from './steps.ts';
 import { sessionWithKeys } from './queries/session-keys.ts';
 import { shownRights } from './queries/rights.ts';
-import { answerTree } from './queries/trees.ts';
+import { answerTree } from './queries/hash-trees.ts';
 import { listChanges } from './queries/changes.ts';
 import { pastLocks, pastQueue } from './queries/past-locks.ts';
 import { Page } from './queries/page.ts';
@@ -25,10 +25,10 @@ import {
   pastSessions,
   sizeOfSession,
 } from './queries/past-sessions.ts';
-import { timeline } from './queries/moments.ts';
-import type { RegistryAnswer, RegistryQuery } from './language/query-types.ts';
-import type { KeyView, SessionInfo } from './language/types.ts';
-import type { ByteString } from './language/basics.ts';
+import { timeline } from './queries/revision-times.ts';
+import type { RegistryAnswer, RegistryQuery } from './schema/query-types.ts';
+import type { KeyView, SessionInfo } from './schema/types.ts';
+import type { ByteString } from './schema/basics.ts';
 
 /**
  * Answers a query of a login from the present state. It never throws because of the bytes of a

@@ -1,5 +1,5 @@
 /** Shortens the results of transactions that come through etcd's API. */
-import type { TxnBranchResult, TxnCommand, TxnOpResult } from './language/types.ts';
+import type { TxnBranchResult, TxnCommand, TxnOpResult } from './schema/types.ts';
 
 export const SHORT_TXN_LEVEL = 4;
 

@@ -1,38 +1,43 @@
 import { finish, FIRST_LEVEL, type StateEntry } from '../base/index.ts';
 import { EntryApplier } from './entry-applier.ts';
 import { refuseDiverged } from './commands/machines.ts';
-import { machineOfEvents } from './language/reserved-keys.ts';
+import { machineOfEvents } from './schema/reserved-keys.ts';
 import { skippedEntries } from './commands/skips.ts';
-import { checkBounds, checkLockName } from './queries/bounds.ts';
-import { type Guest, Guests, type GuestSize, type GuestVersions } from './guest.ts';
-import { raiseLevel } from './level.ts';
-import { writeAnswer } from './language/codec/answer.ts';
-import { joinedIn } from './language/codec/command.ts';
-import { atLevel } from './language/codec/error-fields.ts';
-import { withoutLogin } from './language/codec/login.ts';
+import { checkBounds, checkLockName } from './queries/key-limits.ts';
+import { type Guest, Guests, type GuestSize, type GuestVersions } from './hosted-machines.ts';
+import { raiseLevel } from './level-upgrade.ts';
+import { writeAnswer } from './schema/codec/query-response.ts';
+import { joinedIn } from './schema/codec/command.ts';
+import { atLevel } from './schema/codec/error-fields.ts';
+import { withoutLogin } from './schema/codec/login.ts';
 import type { EventsSince } from './store/history.ts';
 import type { Session, SessionTable } from './store/session-table.ts';
 import { RegistryLeaderSide } from './leader/leader-side.ts';
 import { standingOf } from './queries/locks.ts';
 import { RangeReader } from './queries/range-reader.ts';
-import { placeInKey } from './language/place-keys.ts';
-import { INITIAL_LIMITS, type RegistryLimits } from './language/cluster-limits.ts';
-import { limitsAt, limitsText, resolveLimits } from './language/limits.ts';
+import { placeInKey } from './schema/lock-queue-keys.ts';
+import { INITIAL_LIMITS, type RegistryLimits } from './schema/cluster-limits.ts';
+import { limitsAt, limitsText, resolveLimits } from './schema/limits.ts';
 import { answerQuery } from './query.ts';
-import { checkItems } from './read-command.ts';
+import { checkItems } from './parse-command.ts';
 import { beginningAt } from './snapshot/seed.ts';
 import { drain, SnapshotReader } from './snapshot/snapshot-reader.ts';
-import { SnapshotCuts } from './snapshot/snapshot-cuts.ts';
+import { SnapshotCuts } from './snapshot/open-snapshots.ts';
 import { toAsyncIterable, writeInPlace, writeSnapshot } from './snapshot/snapshot-writer.ts';
 import type { LoginEnds } from './store/login-ends.ts';
-import type { NotedDates } from './store/noted-dates.ts';
+import type { NotedDates } from './store/leader-dates.ts';
 import { ResultPool } from './result-pool.ts';
 import type { LimitedUse } from './store/quota-tallies.ts';
 import { NODE, type Rights } from './store/rights.ts';
 import { RegistryState, type WallClock } from './state.ts';
-import type { LargeRevision, RegistryContext, RegistryCounts, RegistryOptions } from './replica.ts';
+import type {
+  LargeRevision,
+  RegistryContext,
+  RegistryCounts,
+  RegistryOptions,
+} from './node-contract.ts';
 import type { Steps } from './steps.ts';
-import type { RegistryAnswer } from './language/query-types.ts';
+import type { RegistryAnswer } from './schema/query-types.ts';
 import type {
   FencingToken,
   KeyRange,
@@ -40,8 +45,8 @@ import type {
   LockStanding,
   RegistryRefusal,
   RevisionEvents,
-} from './language/types.ts';
-import { NO_SESSION, type ByteString, type Revision, type SessionId } from './language/basics.ts';
+} from './schema/types.ts';
+import { NO_SESSION, type ByteString, type Revision, type SessionId } from './schema/basics.ts';
 
 /** Bytes that a hash tree hashes in one slice. */
 const TREE_SLICE_BYTES = 128 * 1024;

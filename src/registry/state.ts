@@ -1,21 +1,21 @@
 import { FIRST_LEVEL } from '../base/index.ts';
-import { Guests } from './guest.ts';
+import { Guests } from './hosted-machines.ts';
 import { MemoryBudget } from './memory-budget.ts';
-import type { RegistryContext } from './replica.ts';
+import type { RegistryContext } from './node-contract.ts';
 import { Compaction } from './store/compaction.ts';
 import { EndedSessions } from './store/ended-sessions.ts';
-import { HashTree } from './tree/hash-tree.ts';
+import { HashTree } from './hash-tree/hash-tree.ts';
 import { LoginEnds } from './store/login-ends.ts';
 import type { KeyEntry } from './store/key-version.ts';
 import { MvccStore, RECORD_OVERHEAD_BYTES } from './store/mvcc-store.ts';
-import { NotedDates } from './store/noted-dates.ts';
+import { NotedDates } from './store/leader-dates.ts';
 import { Rights } from './store/rights.ts';
-import type { LeaseId, Revision, SessionId } from './language/basics.ts';
-import { TAKEOVER_LEVEL } from './language/codec/compact.ts';
-import { derivedLease } from './language/lease-id.ts';
-import type { ClockStep } from './language/clock-steps.ts';
-import type { RegistryLimits } from './language/cluster-limits.ts';
-import type { CommandHeader } from './language/types.ts';
+import type { LeaseId, Revision, SessionId } from './schema/basics.ts';
+import { TAKEOVER_LEVEL } from './schema/codec/compact.ts';
+import { derivedLease } from './schema/lease-id.ts';
+import type { ClockStep } from './schema/clock-steps.ts';
+import type { RegistryLimits } from './schema/cluster-limits.ts';
+import type { CommandHeader } from './schema/types.ts';
 
 /**
  * Knows the dates of cluster times; see `ClockStep`. `now` is the present cluster time as far as

@@ -2,7 +2,7 @@
  * Commands that may take long are carried out in steps, so that a node can do other things in
  * between. The state shows half of the command until the last step.
  */
-import type { RegistryResult } from './language/types.ts';
+import type { RegistryResult } from './schema/types.ts';
 
 /** Work that pauses at each `yield`. */
 export type Steps<T> = Generator<undefined, T, undefined>;

@@ -12,7 +12,7 @@ import { bootstrapObstacle, SETTLE_MS } from './bootstrap-rule.ts';
 import type { ReplicaHost, ReplicaSettings } from './contract.ts';
 import { NodeSlot } from './node-slot.ts';
 import { Notices } from './notices.ts';
-import { Search } from './search.ts';
+import { Search } from './leader-search.ts';
 
 /** The pause between offers, and the one while something is about to change. */
 const OFFER_MS = 500;

@@ -1,4 +1,4 @@
-/** What nodes show each other when their certificates are checked: see `tcp/peer-judge.ts`. */
+/** What nodes show each other when their certificates are checked: see `tcp/peer-verifier.ts`. */
 import type { FieldReader, FieldWriter } from '../base/index.ts';
 import type { NodeId } from '../raft/index.ts';
 

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import type { DetailedPeerCertificate, Server, TLSSocket } from 'node:tls';
 import { clearTimeout, dateNow, setTimeout } from '../system/index.ts';
 import { certificatesIn } from './join-token.ts';
-import type { RenewableTexts } from './renewed-texts.ts';
+import type { RenewableTexts } from './renewable-pem.ts';
 
 type Authorities = Pick<RenewableTexts, 'ca' | 'onRenewal'>;
 

@@ -1,10 +1,10 @@
 /** Frames and the hello that opens every connection. */
 export * from './address.ts';
-export * from './certificate-end.ts';
+export * from './certificate-expiry.ts';
 export * from './certificate-fault.ts';
 export * from './certificate-names.ts';
 export { ClientChains, trustOf, whenTrustEnds } from './certificate-trust.ts';
-export { followRenewals } from './renewed-texts.ts';
+export { followRenewals } from './renewable-pem.ts';
 export * from './client-hello.ts';
 export * from './connection.ts';
 export * from './failure-text.ts';
@@ -24,4 +24,4 @@ export * from './join-token.ts';
 export * from './login-token.ts';
 export * from './open-socket.ts';
 export * from './outgoing-batch.ts';
-export * from './proof.ts';
+export * from './password-proof.ts';

@@ -6,7 +6,7 @@ import { medians, ratio, type Row } from '../../bench/measure/figures.ts';
 import { vetted } from '../../bench/measure/plausibility.ts';
 import { median, percentiles } from '../../bench/measure/statistics.ts';
 import { cpuMsOfAll } from '../../bench/measure/usage.ts';
-import { inTurns } from '../../bench/measure/turns.ts';
+import { inTurns } from '../../bench/measure/rounds.ts';
 
 function row(contestant: string, ...perSecond: readonly number[]): Row {
   const runs = perSecond.map((value) => ({ perSecond: value }));

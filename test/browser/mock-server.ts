@@ -12,8 +12,8 @@ import type {
   LocksView,
   LockView,
   SessionsView,
-} from '../../src/http/page/data.ts';
-import { livePage } from '../../src/http/live-page.ts';
+} from '../../src/gateways/http/page/data.ts';
+import { livePage } from '../../src/gateways/http/live-page.ts';
 import {
   clusterOf,
   MINUTE_MS,

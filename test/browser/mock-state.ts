@@ -11,7 +11,7 @@ import type {
   PlaceView,
   PulsePoint,
   SessionView,
-} from '../../src/http/page/data.ts';
+} from '../../src/gateways/http/page/data.ts';
 
 export const MINUTE_MS = 60_000;
 const PAST_MS = 10 * MINUTE_MS;

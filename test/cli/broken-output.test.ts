@@ -177,7 +177,7 @@ print(said.decode())
 `;
 
 test('[CLI-180] the log goes to the terminal to which the output was sent', async () => {
-  const log = new URL('../../src/cli/patient-terminal.js', import.meta.url).href;
+  const log = new URL('../../src/cli/nonblocking-terminal.js', import.meta.url).href;
   const script = `
     import { patientTerminal } from '${log}';
     patientTerminal(process.stdout).write('a line ');`;

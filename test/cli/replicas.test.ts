@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { ClusterView } from '../../src/http/page/data.ts';
+import type { ClusterView } from '../../src/gateways/http/page/data.ts';
 import { defineStateMachine } from '../../src/index.ts';
 import { freeAddresses, until } from '../embed/support/cluster.ts';
 import { Service } from '../embed/support/replicas.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { Connection } from '../../src/client/link/connection.ts';
 import type { EndpointEvents, WatchSubscriber } from '../../src/client/link/link.ts';
-import { PlacedWatch } from '../../src/client/link/placed-watch.ts';
+import { PlacedWatch } from '../../src/client/link/resumable-watch.ts';
 import type { ClientEnvironment } from '../../src/client/time/environment.ts';
 
 const ignore = (): void => {};

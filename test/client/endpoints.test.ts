@@ -1,7 +1,7 @@
 /** The addresses that a client tries beside those that it was given. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ClusterLink } from '../../src/client/link/cluster-link.ts';
+import { ClusterLink } from '../../src/client/link/retrying-link.ts';
 import { Endpoints } from '../../src/client/link/endpoints.ts';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
 import { failure } from './support/harness.ts';

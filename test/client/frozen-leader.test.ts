@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeCommand } from '../../src/registry/index.ts';
-import { NO_SESSION } from '../../src/registry/language/basics.ts';
+import { NO_SESSION } from '../../src/registry/schema/basics.ts';
 import type { FakeCluster } from './support/fake-cluster.ts';
 import { ADDRESSES, failure, harness } from './support/harness.ts';
 

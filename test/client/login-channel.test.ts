@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { credentialsOf } from '../../src/client/logins/credentials.ts';
-import { withLogin } from '../../src/client/logins/login-channel.ts';
-import { tokenLogin } from '../../src/client/logins/new-login.ts';
+import { credentialsOf } from '../../src/client/auth/credentials.ts';
+import { withLogin } from '../../src/client/auth/login-channel.ts';
+import { tokenLogin } from '../../src/client/auth/new-login.ts';
 import type { EndpointEvents } from '../../src/client/link/link.ts';
 import {
   encodeLoginAnswer,

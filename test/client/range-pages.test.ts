@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { QueryAnswer } from '../../src/client/calls/answers.ts';
+import type { QueryAnswer } from '../../src/client/calls/results.ts';
 import { countAll, readPage } from '../../src/client/calls/reads.ts';
 import type { KeyView, RangeQuery, Revision } from '../../src/registry/index.ts';
 

@@ -4,12 +4,12 @@ import { test } from 'node:test';
 import type { CallOptions } from '../../src/client/api/common.ts';
 import { NO_SESSION, type ClientSessions } from '../../src/client/calls/acting-session.ts';
 import { RegistryCalls } from '../../src/client/calls/registry-calls.ts';
-import { Sequencer } from '../../src/client/calls/sequencer.ts';
+import { Sequencer } from '../../src/client/calls/write-sequencer.ts';
 import { PendingCall, type CallHost } from '../../src/client/link/pending-call.ts';
 import { RenewalRequest } from '../../src/client/sessions/renewals.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
 import { encodeCommand, type SessionId } from '../../src/registry/index.ts';
-import { BARE_HEADER } from '../../src/registry/language/codec/command.ts';
+import { BARE_HEADER } from '../../src/registry/schema/codec/command.ts';
 import { failure, harness } from './support/harness.ts';
 
 for (const [rejection, code] of [

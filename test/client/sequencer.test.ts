@@ -1,7 +1,7 @@
 /** The numbers of writes, and which answers the registry may delete. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Sequencer } from '../../src/client/calls/sequencer.ts';
+import { Sequencer } from '../../src/client/calls/write-sequencer.ts';
 
 test('[SESS-59] answers to later writes do not acknowledge an unanswered one', () => {
   const sequencer = new Sequencer(4);

@@ -1,7 +1,7 @@
 /** Which replicas are correct, judged by the state of each member's tree. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judge, type Compared, type Reading } from '../../src/client/replicas/verdict.ts';
+import { judge, type Compared, type Reading } from '../../src/client/verify/majority-state.ts';
 
 type Said = Compared['type'] | `${string}@${number}`;
 

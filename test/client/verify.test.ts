@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError, type StateDifference } from '../../src/base/index.ts';
-import type { TreeReply } from '../../src/client/replicas/hash-tree.ts';
+import type { TreeReply } from '../../src/client/verify/hash-tree.ts';
 import type { TreeLocked } from '../../src/client/api/hash-trees.ts';
 import type { Session } from '../../src/client/api/sessions.ts';
 import type { Verification } from '../../src/client/api/verify.ts';
-import { Verify, type VerifyHost } from '../../src/client/replicas/verify.ts';
+import { Verify, type VerifyHost } from '../../src/client/verify/verify.ts';
 import type { StatusReport } from '../../src/protocol/index.ts';
 import type { Revision, TreeAnswer } from '../../src/registry/index.ts';
 import { VirtualTime } from './support/virtual-time.ts';

@@ -1,7 +1,7 @@
 /** How lists of keys are made of what a user may see. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { partsOf, readParts } from '../../src/http/ui/allowed.ts';
+import { partsOf, readParts } from '../../src/gateways/http/ui/readable-ranges.ts';
 
 const LETTERS = ['a', 'b', '\xff'];
 const ONE_OR_TWO = [...LETTERS, ...LETTERS.flatMap((one) => LETTERS.map((two) => one + two))];

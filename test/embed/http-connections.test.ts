@@ -6,7 +6,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { afterEach, test } from 'node:test';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import { ConnectionTracker, type ConnectionLimits } from '../../src/connections/index.ts';
-import { HttpDoor, openPort, type GuestApi, type OwnPort } from '../../src/http/index.ts';
+import { HttpDoor, openPort, type GuestApi, type OwnPort } from '../../src/gateways/http/index.ts';
 
 const PROBE = 'GET /livez HTTP/1.1\r\nhost: here\r\n\r\n';
 const OK = /^HTTP\/1\.1 200 OK\r\n[^]*ok\n$/;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { Agent, request as tlsRequest } from 'node:https';
 import { after, before, test } from 'node:test';
-import { ROUTES } from '../../src/http/routes.ts';
+import { ROUTES } from '../../src/gateways/http/routes.ts';
 import type { HoldfastNode } from '../../src/index.ts';
 import { startCluster, until, type TestCluster } from './support/cluster.ts';
 

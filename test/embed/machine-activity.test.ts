@@ -8,7 +8,7 @@ import {
   StateMap,
   type HoldfastNode,
 } from '../../src/index.ts';
-import { INITIAL_LIMITS } from '../../src/registry/language/cluster-limits.ts';
+import { INITIAL_LIMITS } from '../../src/registry/schema/cluster-limits.ts';
 import { MachineTasks } from '../../src/registry/leader/machine-tasks.ts';
 import { RegistryState } from '../../src/registry/state.ts';
 import { MachineActivity } from '../../src/server/monitoring/machine-activity.ts';

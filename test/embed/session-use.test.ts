@@ -1,9 +1,9 @@
 /** A client that leaks sessions is named before it keeps everybody from taking locks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ClusterView } from '../../src/http/page/data.ts';
-import type { HttpNode } from '../../src/http/http-node.ts';
-import { NearlyFull } from '../../src/http/ui/nearly-full.ts';
+import type { ClusterView } from '../../src/gateways/http/page/data.ts';
+import type { HttpNode } from '../../src/gateways/http/http-node.ts';
+import { NearlyFull } from '../../src/gateways/http/ui/session-limit-warning.ts';
 import { connect, Holdfast, MemoryLogStore } from '../../src/index.ts';
 
 test('[METRIC-12] sessions that run out are told with the client that has most', async () => {

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { finish } from '../../src/base/index.ts';
-import { protobufFormat, type Draft } from '../../src/etcd/api/index.ts';
-import { jsonCodec } from '../../src/etcd/json/index.ts';
+import { protobufFormat, type Draft } from '../../src/gateways/etcd/api/index.ts';
+import { jsonCodec } from '../../src/gateways/etcd/json/index.ts';
 
 const keyValue = fc.record({
   key: fc.uint8Array(),

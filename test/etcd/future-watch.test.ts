@@ -1,10 +1,10 @@
 /** A watch from a revision that is yet to come, as after a cluster was restored from a backup. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { codec, protobufFormat, type Draft } from '../../src/etcd/api/index.ts';
-import type { Client, WatchReceiver } from '../../src/etcd/node/index.ts';
-import { KeyWatch } from '../../src/etcd/watches/key-watch.ts';
-import { encodeEvents, type Revision } from '../../src/registry/language/index.ts';
+import { codec, protobufFormat, type Draft } from '../../src/gateways/etcd/api/index.ts';
+import type { Client, WatchReceiver } from '../../src/gateways/etcd/node/index.ts';
+import { KeyWatch } from '../../src/gateways/etcd/watches/key-watch.ts';
+import { encodeEvents, type Revision } from '../../src/registry/schema/index.ts';
 import { bytes } from './support/node.ts';
 
 const LATEST = 7;

@@ -5,11 +5,16 @@ import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:h
 import { after, test } from 'node:test';
 import * as fc from 'fast-check';
 import { ConnectionTracker } from '../../src/connections/index.ts';
-import { Http2Door, OK, type Call, type CallHandler } from '../../src/etcd/grpc/index.ts';
-import { frameMessage, MessageReader } from '../../src/etcd/grpc/messages.ts';
+import { Http2Door, OK, type Call, type CallHandler } from '../../src/gateways/etcd/grpc/index.ts';
+import { frameMessage, MessageReader } from '../../src/gateways/etcd/grpc/messages.ts';
 import { statusOf } from './support/client.ts';
 import { bytes } from './support/node.ts';
-import { encodeHeaders, IGNORED, type Stream, type StreamHandler } from '../../src/http2/index.ts';
+import {
+  encodeHeaders,
+  IGNORED,
+  type Stream,
+  type StreamHandler,
+} from '../../src/gateways/http2/index.ts';
 
 const MAX_MESSAGE_BYTES = 2 * 1024 * 1024;
 

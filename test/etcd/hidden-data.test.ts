@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
-import { UI_ROUTES } from '../../src/http/ui/routes.ts';
+import { UI_ROUTES } from '../../src/gateways/http/ui/routes.ts';
 import { connect } from '../../src/index.ts';
 import { served } from './support/node.ts';
 

@@ -5,9 +5,9 @@ import { createServer } from 'node:http';
 import { connect, type AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { connectionOf, ConnectionTracker } from '../../src/connections/index.ts';
-import { jsonCodec, JsonGateway } from '../../src/etcd/json/index.ts';
-import { Http1Response } from '../../src/http/http1-response.ts';
-import { RequestBody } from '../../src/http/request-body.ts';
+import { jsonCodec, JsonGateway } from '../../src/gateways/etcd/json/index.ts';
+import { Http1Response } from '../../src/gateways/http/http1-response.ts';
+import { RequestBody } from '../../src/gateways/http/request-body.ts';
 import { until } from '../embed/support/cluster.ts';
 
 test('[ETCD-23] streams that wait behind another one end with their connection', async (t) => {

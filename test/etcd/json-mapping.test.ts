@@ -8,10 +8,10 @@ import {
   FileDescriptorProtoSchema,
 } from '@bufbuild/protobuf/wkt';
 import fc from 'fast-check';
-import { codec, protobufFormat, type MessageName } from '../../src/etcd/api/index.ts';
-import { jsonCodec } from '../../src/etcd/json/index.ts';
-import { ENUMERATIONS, ONE_OF, UNSIGNED } from '../../src/etcd/json/names.ts';
-import type { FieldPlan, MessagePlan } from '../../src/etcd/protobuf/index.ts';
+import { codec, protobufFormat, type MessageName } from '../../src/gateways/etcd/api/index.ts';
+import { jsonCodec } from '../../src/gateways/etcd/json/index.ts';
+import { ENUMERATIONS, ONE_OF, UNSIGNED } from '../../src/gateways/etcd/json/names.ts';
+import type { FieldPlan, MessagePlan } from '../../src/gateways/etcd/protobuf/index.ts';
 
 const PLANS = [...codec.plans.values()];
 const TYPES = {

@@ -8,7 +8,7 @@ import { PassThrough, type Writable } from 'node:stream';
 import { test, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import fc from 'fast-check';
-import { ObjectSplitter } from '../../src/etcd/json/values.ts';
+import { ObjectSplitter } from '../../src/gateways/etcd/json/values.ts';
 import { bytes, served } from './support/node.ts';
 
 const STALL_MS = 150;

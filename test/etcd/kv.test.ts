@@ -1,7 +1,7 @@
 /** Keys and transactions as etcd's clients use them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Draft, Message } from '../../src/etcd/api/index.ts';
+import type { Draft, Message } from '../../src/gateways/etcd/api/index.ts';
 import { bytes, served, text } from './support/node.ts';
 
 const both = served();

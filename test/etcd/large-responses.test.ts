@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { codec, type Draft, type Message } from '../../src/etcd/api/index.ts';
-import { frameMessage } from '../../src/etcd/grpc/messages.ts';
-import { jsonCodec } from '../../src/etcd/json/index.ts';
+import { codec, type Draft, type Message } from '../../src/gateways/etcd/api/index.ts';
+import { frameMessage } from '../../src/gateways/etcd/grpc/messages.ts';
+import { jsonCodec } from '../../src/gateways/etcd/json/index.ts';
 import { EtcdClient, statusOf } from './support/client.ts';
 import { jsonClient } from './support/json.ts';
 import { bytes, served, text, type Served } from './support/node.ts';

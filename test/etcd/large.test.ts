@@ -1,7 +1,7 @@
 /** Ranges and revisions of many megabytes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Message } from '../../src/etcd/api/index.ts';
+import type { Message } from '../../src/gateways/etcd/api/index.ts';
 import { bytes, served, text } from './support/node.ts';
 
 const both = served();

@@ -4,15 +4,15 @@ import { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
-import { AUTH } from '../../src/etcd/auth/auth.ts';
+import { AUTH } from '../../src/gateways/etcd/auth/auth.ts';
 import {
   type CallScope,
   Callers,
   type Client,
   type SharedByClients,
   type Visit,
-} from '../../src/etcd/node/index.ts';
-import type { UnaryMethod } from '../../src/etcd/services/index.ts';
+} from '../../src/gateways/etcd/node/index.ts';
+import type { UnaryMethod } from '../../src/gateways/etcd/services/index.ts';
 import { startCluster, until } from '../embed/support/cluster.ts';
 import { EtcdClient } from './support/client.ts';
 import { bytes, served } from './support/node.ts';

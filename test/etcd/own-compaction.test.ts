@@ -1,7 +1,7 @@
 /** What etcd's clients notice when the cluster compacts its history by itself. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Draft } from '../../src/etcd/api/index.ts';
+import type { Draft } from '../../src/gateways/etcd/api/index.ts';
 import { bytes, served, text } from './support/node.ts';
 
 const KEPT = 4;

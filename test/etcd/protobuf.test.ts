@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { MalformedBytesError } from '../../src/base/index.ts';
-import { codec } from '../../src/etcd/api/index.ts';
+import { codec } from '../../src/gateways/etcd/api/index.ts';
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
 const hex = (text: string): Uint8Array =>

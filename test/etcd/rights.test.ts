@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { inspect } from 'node:util';
 import { SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
 import { Holdfast, MemoryLogStore, type Right } from '../../src/index.ts';
-import { idOf } from '../../src/etcd/node/index.ts';
-import type { StatusError } from '../../src/etcd/grpc/index.ts';
+import { idOf } from '../../src/gateways/etcd/node/index.ts';
+import type { StatusError } from '../../src/gateways/etcd/grpc/index.ts';
 import { EtcdClient, statusOf, type AnyCall } from './support/client.ts';
 import { bytes, served } from './support/node.ts';
 

@@ -1,9 +1,9 @@
 /** Clients that do not read what they watch. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { codec } from '../../src/etcd/api/index.ts';
-import { frameMessage, MessageReader } from '../../src/etcd/grpc/messages.ts';
-import { encodeHeaders } from '../../src/http2/index.ts';
+import { codec } from '../../src/gateways/etcd/api/index.ts';
+import { frameMessage, MessageReader } from '../../src/gateways/etcd/grpc/messages.ts';
+import { encodeHeaders } from '../../src/gateways/http2/index.ts';
 import {
   END_HEADERS,
   END_STREAM,

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Draft, Message } from '../../src/etcd/api/index.ts';
+import type { Draft, Message } from '../../src/gateways/etcd/api/index.ts';
 import { bytes, served, text } from './support/node.ts';
 
 const both = served();

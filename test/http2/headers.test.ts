@@ -1,7 +1,7 @@
 /** Headers as bytes: RFC 7541. The hexadecimal blocks are those of its appendix C. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { encodeHeaders, HeaderDecoder } from '../../src/http2/hpack/index.ts';
+import { encodeHeaders, HeaderDecoder } from '../../src/gateways/http2/hpack/index.ts';
 
 const MAX_LIST_BYTES = 4096;
 const SITE = ':authority www.example.com';

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { HeaderDecoder } from '../../src/http2/hpack/index.ts';
-import { Incoming, type FrameReceiver } from '../../src/http2/incoming.ts';
-import { ConnectionError } from '../../src/http2/protocol.ts';
+import { HeaderDecoder } from '../../src/gateways/http2/hpack/index.ts';
+import { Incoming, type FrameReceiver } from '../../src/gateways/http2/frame-handler.ts';
+import { ConnectionError } from '../../src/gateways/http2/protocol.ts';
 import { frame, GET, RawClient, Type } from './support/raw-client.ts';
 
 const MAX_HEADER_BYTES = 4096;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Stream, StreamHandler } from '../../src/http2/index.ts';
+import type { Stream, StreamHandler } from '../../src/gateways/http2/index.ts';
 import { DONE, OK, serve } from './support/server.ts';
 import {
   END_HEADERS,

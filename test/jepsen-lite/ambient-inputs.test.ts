@@ -9,7 +9,7 @@ import { withBreakpoints } from '../../jepsen-lite/explain/ambient/breakpoints.t
 import { whilePatched } from '../../jepsen-lite/explain/ambient/patches.ts';
 import { causeText } from '../../jepsen-lite/explain/cause-text.ts';
 import { inThisThread } from '../../jepsen-lite/explain/replica-runner.ts';
-import { findCause } from '../../jepsen-lite/explain/twins.ts';
+import { findCause } from '../../jepsen-lite/explain/replica-pairs.ts';
 import { defineStateMachine, type StateMachine } from '../../src/index.ts';
 import { Counters } from './support/counters.ts';
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { simulate, type ClusterTest, type RunsResult } from '../../jepsen-lite/index.ts';
 import { defineStateMachine, type NamedMachine } from '../../src/index.ts';
-import type { MachineSource } from '../../src/server/life/machine-options.ts';
+import type { MachineSource } from '../../src/server/lifecycle/machine-options.ts';
 import { stockTest } from './support/stock-test.ts';
 
 const save = mkdtempSync(join(tmpdir(), 'holdfast-causes-'));

@@ -12,7 +12,7 @@ import { differencesOf, differenceText } from '../../jepsen-lite/explain/differe
 import { effectsTwice } from '../../jepsen-lite/explain/effects-twice.ts';
 import { explainRun } from '../../jepsen-lite/explain/explain-run.ts';
 import { inOwnThreads, inThisThread } from '../../jepsen-lite/explain/replica-runner.ts';
-import { findCause } from '../../jepsen-lite/explain/twins.ts';
+import { findCause } from '../../jepsen-lite/explain/replica-pairs.ts';
 import { simulate } from '../../jepsen-lite/index.ts';
 import { loadMachineTest, type MachineTest } from '../../jepsen-lite/user/machine-test.ts';
 import { defineStateMachine, ofType } from '../../src/index.ts';

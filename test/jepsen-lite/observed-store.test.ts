@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Life } from '../../jepsen-lite/simulation/life.ts';
+import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
 import { ObservedStore } from '../../jepsen-lite/simulation/observed-store.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 import { snapshotMeta } from '../../src/log-store/conformance/rig.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
-import { judgePlan } from '../../jepsen-lite/plan/judge-plan.ts';
+import { judgePlan } from '../../jepsen-lite/plan/evaluate-run.ts';
 import type { PlanOptions } from '../../jepsen-lite/plan/plan-options.ts';
 import { wrongReadOf } from '../../jepsen-lite/plan/wrong-read.ts';
 import { Sometimes } from '../../jepsen-lite/simulation/sometimes.ts';

@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { parseTrace } from '../../jepsen-lite/real/crash-images/trace.ts';
 import { setTrouble, troubleHits } from '../../jepsen-lite/real/disk-shim/shim.ts';
-import { DiskTroubles } from '../../jepsen-lite/real/disk-troubles.ts';
-import { diskPlace } from './support/disk-place.ts';
+import { DiskTroubles } from '../../jepsen-lite/real/disk-faults.ts';
+import { diskPlace } from './support/disk-fixture.ts';
 
 /** Writes and syncs once for every input line, and prints the result. */
 const WRITER = `

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
-import { checkAnswered } from '../../jepsen-lite/simulation/unanswered.ts';
+import { checkAnswered } from '../../jepsen-lite/simulation/stuck-calls.ts';
 import { Violations } from '../../jepsen-lite/simulation/violations.ts';
 
 function operation(type: Operation['type'], error?: string): Operation {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { DoorCall } from '../../jepsen-lite/real/own-machine/node-door.ts';
-import { NodeDoors } from '../../jepsen-lite/real/own-machine/node-doors.ts';
+import type { DoorCall } from '../../jepsen-lite/real/own-machine/node-rpc.ts';
+import { NodeDoors } from '../../jepsen-lite/real/own-machine/rpc-client.ts';
 import { RollingUpgrade } from '../../jepsen-lite/real/own-machine/rolling-upgrade.ts';
 import { runReal } from '../../jepsen-lite/real/run-real.ts';
 import { clusterWorkloadOf } from '../../jepsen-lite/user/cluster-test.ts';

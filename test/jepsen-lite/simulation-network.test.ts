@@ -1,7 +1,7 @@
 /** What a connection in the simulated network notices about its other end. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Life } from '../../jepsen-lite/simulation/life.ts';
+import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
 import { MessageLog } from '../../jepsen-lite/simulation/message-log.ts';
 import { SimulatedNetwork } from '../../jepsen-lite/simulation/network.ts';
 import { SimulatedTransport } from '../../jepsen-lite/simulation/transport.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { drawFaults } from '../../jepsen-lite/faults/draw-faults.ts';
 import type { Fault } from '../../jepsen-lite/faults/fault.ts';
 import { SimulatedDisk } from '../../jepsen-lite/simulation/disk.ts';
-import { Clock, Life } from '../../jepsen-lite/simulation/life.ts';
+import { Clock, Life } from '../../jepsen-lite/simulation/process-clock.ts';
 import { SimulatedMedium } from '../../jepsen-lite/simulation/medium.ts';
 import { createRandom, Dice } from '../../jepsen-lite/simulation/random.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';

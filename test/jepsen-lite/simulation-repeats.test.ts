@@ -5,9 +5,9 @@ import { partsOf, RetrySafety } from '../../jepsen-lite/simulation/retry-safety.
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import type { Violations } from '../../jepsen-lite/simulation/violations.ts';
-import { encodeCommand, encodeJoined } from '../../src/registry/language/index.ts';
-import type { CommandHeader, RegistryResult } from '../../src/registry/language/index.ts';
-import { encodeResult } from '../../src/registry/language/codec/result.ts';
+import { encodeCommand, encodeJoined } from '../../src/registry/schema/index.ts';
+import type { CommandHeader, RegistryResult } from '../../src/registry/schema/index.ts';
+import { encodeResult } from '../../src/registry/schema/codec/result.ts';
 
 test('[JEPSEN-415] late messages and lost responses change no result', async () => {
   const extras = ['lateMessages', 'lostResponses'] as const;

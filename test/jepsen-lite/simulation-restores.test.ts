@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Fault } from '../../jepsen-lite/faults/fault.ts';
-import { GivenOut } from '../../jepsen-lite/simulation/given-out.ts';
+import { GivenOut } from '../../jepsen-lite/simulation/unique-tokens.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import { Violations } from '../../jepsen-lite/simulation/violations.ts';

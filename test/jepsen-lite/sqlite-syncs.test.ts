@@ -12,7 +12,7 @@ import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
 import { parseTrace, type Step } from '../../jepsen-lite/real/crash-images/trace.ts';
 import { setTrouble, type DiskShim } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { entries } from '../../src/log-store/conformance/rig.ts';
-import { diskPlace, type DiskPlace } from './support/disk-place.ts';
+import { diskPlace, type DiskPlace } from './support/disk-fixture.ts';
 
 const ADAPTER = new URL('../../adapters/sqlite/index.js', import.meta.url).href;
 const MODULE = ['--input-type=module', '-e'];

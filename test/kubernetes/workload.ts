@@ -1,7 +1,7 @@
 /** Objects of several kinds, and the steps in which a control plane works with them. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { MessageCodec } from '../../src/etcd/protobuf/index.ts';
+import { MessageCodec } from '../../src/gateways/etcd/protobuf/index.ts';
 import { ApiError, type Api, type ApiObject } from './api.ts';
 import type { Lab } from './lab.ts';
 import { forEach, until } from './waits.ts';

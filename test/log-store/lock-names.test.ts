@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { lockDirectory } from '../../src/log-store/index.ts';
-import { lockPlace } from '../../src/log-store/lock/place-lock.ts';
+import { lockPlace } from '../../src/log-store/lock/path-lock.ts';
 
 const LOCK = new URL('../../src/log-store/lock/directory-lock.js', import.meta.url);
 const ADDRESS_BYTES = 108;

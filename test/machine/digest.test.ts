@@ -1,7 +1,7 @@
 /** The digest of a command changes with everything that the command does, and with nothing else. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import { SortedMap, StateMap, type CommandContext } from '../../src/machine/index.ts';
 import { hashOfText } from '../../src/machine/state/digest.ts';
 import { refused, resultOf, Rig } from '../registry/rig.ts';

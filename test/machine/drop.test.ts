@@ -11,8 +11,8 @@ import {
   type Guest,
   type RegistryResult,
 } from '../../src/registry/index.ts';
-import { BARE_HEADER } from '../../src/registry/language/codec/command.ts';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { BARE_HEADER } from '../../src/registry/schema/codec/command.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import { Reports } from '../../src/machine/effects/reports.ts';
 import { refused, restore, resultOf, Rig, textOf } from '../registry/rig.ts';
 import { commandOf, notesOf, run, scriptedRig } from './support/scripted.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { StateMap } from '../../src/machine/index.ts';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import type { Guest } from '../../src/registry/index.ts';
 import { restored, run, stepGuest, type Step } from './support/steps.ts';
 

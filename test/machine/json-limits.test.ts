@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { z } from 'zod';
 import { codecs } from '../../src/client/index.ts';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import { defineStateMachine, type CommandCodec } from '../../src/machine/index.ts';
 import { checkJsonLimits, MAX_JSON_PARTS } from '../../src/machine/json-limits.ts';
 import { decodeAnswer } from '../../src/machine/messages.ts';

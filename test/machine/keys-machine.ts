@@ -1,6 +1,6 @@
 /** A machine whose commands are calls of `keys`, for tests of what it may do with them. */
 import type { Guest, MachineCommand, RegistryLimits, SessionId } from '../../src/registry/index.ts';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import type { CommandKeys, StateMachineOptions } from '../../src/machine/index.ts';
 import {
   decodeApplied,

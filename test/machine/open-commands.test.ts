@@ -1,7 +1,7 @@
 /** What replicas must agree on although they cannot see it in each other's snapshots. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import { StateMap } from '../../src/machine/index.ts';
 import { encodeCommand as encodeBody } from '../../src/machine/messages.ts';
 import {

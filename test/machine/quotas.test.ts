@@ -1,7 +1,7 @@
 /** Quotas count the keys that machines change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import { ofType } from '../../src/machine/index.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
 import type { Guest, Revision, TxnOp } from '../../src/registry/index.ts';

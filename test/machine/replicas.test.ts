@@ -12,7 +12,7 @@ import {
   type SessionId,
   type TxnOp,
 } from '../../src/registry/index.ts';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import { type CommandContext, StateMap } from '../../src/machine/index.ts';
 import { encodeCommand, encodeMessage, QueryKind } from '../../src/machine/messages.ts';
 import { answerOf, bytes, Rig, textOf } from '../registry/rig.ts';

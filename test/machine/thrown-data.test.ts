@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { messageOf } from '../../src/base/index.ts';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
 import { refused, Rig } from '../registry/rig.ts';
 

@@ -10,7 +10,7 @@ import {
 } from '../../src/registry/index.ts';
 import { defineStateMachine, ofType, type CommandContext } from '../../src/machine/index.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
-import { SKIPPED_PREFIX, timerId } from '../../src/registry/language/reserved-keys.ts';
+import { SKIPPED_PREFIX, timerId } from '../../src/registry/schema/reserved-keys.ts';
 import { refused, resultOf, textOf } from '../registry/rig.ts';
 import {
   commandOf,

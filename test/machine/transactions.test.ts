@@ -12,7 +12,7 @@ import {
   type TxnOp,
   type TxnOpResult,
 } from '../../src/registry/index.ts';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import { decodeApplied, encodeCommand as encodeBody } from '../../src/machine/messages.ts';
 import { bytes, refused, restore, resultOf, Rig, textOf } from '../registry/rig.ts';
 import { answersOf, commandTo, commandsOf, rigWith, type Calls } from './keys-machine.ts';

@@ -10,7 +10,7 @@ import type {
   SessionId,
 } from '../../src/registry/index.ts';
 import type { NodeSettings, NodeStatus } from '../../src/node/index.ts';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import { decodeApplied, encodeCommand as encodeBody } from '../../src/machine/messages.ts';
 import { Cluster, id, type Instance, type StartOverrides } from '../node/support/cluster.ts';
 import { refused, resultOf } from '../registry/rig.ts';

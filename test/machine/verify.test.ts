@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore, type StateMachineNode } from '../../src/index.ts';
 import { defineStateMachine, SortedMap, StateMap } from '../../src/machine/index.ts';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
 import type { Guest } from '../../src/registry/index.ts';
 import { startMachines } from '../embed/support/machines.ts';

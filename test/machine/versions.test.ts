@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeCommand, type Guest, type RegistryResult } from '../../src/registry/index.ts';
-import { DefinedGuest } from '../../src/machine/guest.ts';
+import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
 import { StateMap } from '../../src/machine/index.ts';
 import { decodeApplied, encodeCommand as encodeBody } from '../../src/machine/messages.ts';
 import { refused, restore, resultOf, Rig } from '../registry/rig.ts';

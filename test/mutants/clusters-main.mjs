@@ -19,7 +19,7 @@ function cpuMs() {
 
 async function explore([budgetMs]) {
   const { Cluster } = await import(`${KIT}/exploration/cluster.js`);
-  const { beginningOf } = await import(`${KIT}/exploration/beginning.js`);
+  const { beginningOf } = await import(`${KIT}/exploration/initial-state.js`);
   const { optionsText, settingOf } = await import(`${KIT}/exploration/budget.js`);
   const { Search } = await import(`${KIT}/exploration/search.js`);
   for (const plan of PLANS) {

@@ -1,7 +1,7 @@
 /** Tries a mutant with `explore`, and with the simulated runs that reach it. */
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { openSources } from '../../dist/jepsen-lite/exploration/open-sources.js';
+import { openSources } from '../../dist/jepsen-lite/exploration/expose-private-fields.js';
 import { hashOf } from './generate.mjs';
 import { trial } from './trial.mjs';
 

@@ -4,7 +4,7 @@ import { CommitDelay } from '../../src/node/calls/commit-delay.ts';
 import { CallClock, defaultSettings } from '../../src/node/index.ts';
 import { Instruments } from '../../src/node/runtime/instruments.ts';
 import type { NodeId } from '../../src/raft/index.ts';
-import { Life } from '../../jepsen-lite/simulation/life.ts';
+import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 
 interface Fixture {

@@ -7,7 +7,7 @@ import { Reads } from '../../src/node/calls/reads.ts';
 import type { Runtime } from '../../src/node/runtime/runtime.ts';
 import { failure } from '../../src/node/runtime/waiter.ts';
 import type { LogIndex, NodeId } from '../../src/raft/index.ts';
-import { Life } from '../../jepsen-lite/simulation/life.ts';
+import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 
 interface Served {

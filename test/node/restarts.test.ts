@@ -1,7 +1,7 @@
 /** A node that is started with much in its store. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { progressText, restoreText } from '../../src/node/disk/progress.ts';
+import { progressText, restoreText } from '../../src/node/disk/startup-progress.ts';
 import { Cluster } from './support/cluster.ts';
 import type { Instance } from './support/cluster.ts';
 

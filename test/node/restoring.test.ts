@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { World } from '../../jepsen-lite/simulation/world.ts';
-import { Life } from '../../jepsen-lite/simulation/life.ts';
+import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
 import { MemoryLogStore } from '../../src/log-store/index.ts';
 import { Applier } from '../../src/node/disk/applier.ts';
 import { EntrySkips } from '../../src/node/disk/entry-skips.ts';

@@ -8,7 +8,7 @@ import {
   leadOf,
   plantSeed,
   type Seed,
-} from '../../src/node/founding/seed.ts';
+} from '../../src/node/bootstrap/seed.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
 import type { Environment } from '../../src/node/runtime/contract.ts';
 import { Cluster, id } from './support/cluster.ts';

@@ -12,7 +12,7 @@ import type { Entry, FetchRequest, LogIndex, NodeId, Raft, Term } from '../../sr
 import { Cluster } from './support/cluster.ts';
 import type { Instance } from './support/cluster.ts';
 import type { Disk } from './support/disk.ts';
-import { Life } from '../../jepsen-lite/simulation/life.ts';
+import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 
 const ENTRY = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(1));

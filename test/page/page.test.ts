@@ -2,24 +2,29 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { THEME as REPORT_THEME } from '../../jepsen-lite/report/theme.ts';
-import { addressOf, readAddress } from '../../src/http/page/address.ts';
-import type { ClusterView, LockView, NodeView, PlaceView } from '../../src/http/page/data.ts';
-import type { ReplicasView } from '../../src/http/page/data.ts';
-import { editable, valueOf } from '../../src/http/page/editing.ts';
-import { headlineOf, problemOf } from '../../src/http/page/health.ts';
-import { readMoment } from '../../src/http/page/moment.ts';
-import { itemsIn, Pages } from '../../src/http/page/pages.ts';
-import { roundTop } from '../../src/http/page/plot.ts';
-import { holderText, isLate, waitText } from '../../src/http/page/reasons.ts';
+import { addressOf, readAddress } from '../../src/gateways/http/page/address.ts';
+import type {
+  ClusterView,
+  LockView,
+  NodeView,
+  PlaceView,
+} from '../../src/gateways/http/page/data.ts';
+import type { ReplicasView } from '../../src/gateways/http/page/data.ts';
+import { editable, valueOf } from '../../src/gateways/http/page/editing.ts';
+import { headlineOf, problemOf } from '../../src/gateways/http/page/health.ts';
+import { readMoment } from '../../src/gateways/http/page/moment.ts';
+import { itemsIn, Pages } from '../../src/gateways/http/page/pages.ts';
+import { roundTop } from '../../src/gateways/http/page/plot.ts';
+import { holderText, isLate, waitText } from '../../src/gateways/http/page/reasons.ts';
 import {
   bytesText,
   durationText,
   lineText,
   nameText,
   positionText,
-} from '../../src/http/page/text.ts';
-import { THEME } from '../../src/http/page/theme.ts';
-import { livePage } from '../../src/http/live-page.ts';
+} from '../../src/gateways/http/page/text.ts';
+import { THEME } from '../../src/gateways/http/page/theme.ts';
+import { livePage } from '../../src/gateways/http/live-page.ts';
 
 const MINUTE = 60_000;
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { codec } from '../../src/etcd/api/index.ts';
+import { codec } from '../../src/gateways/etcd/api/index.ts';
 import { UNFILTERED } from '../../src/protocol/index.ts';
 import { frame, RawClient, Type, uint32 } from '../http2/support/raw-client.ts';
 import { until } from './greedy-clients.ts';

@@ -4,9 +4,9 @@ import { request } from 'node:http';
 import { connect as connectHttp2 } from 'node:http2';
 import { test } from 'node:test';
 import { connect } from '../../src/client/index.ts';
-import { codec, type Draft, type MessageName } from '../../src/etcd/api/index.ts';
-import { frameMessage } from '../../src/etcd/grpc/messages.ts';
-import { jsonCodec } from '../../src/etcd/json/index.ts';
+import { codec, type Draft, type MessageName } from '../../src/gateways/etcd/api/index.ts';
+import { frameMessage } from '../../src/gateways/etcd/grpc/messages.ts';
+import { jsonCodec } from '../../src/gateways/etcd/json/index.ts';
 import { statusOf } from '../etcd/support/client.ts';
 import { SmallNode } from './greedy-clients.ts';
 

@@ -1,7 +1,7 @@
 /** The bytes of requests in each protocol, for tests that send them without a client. */
-import { codec } from '../../src/etcd/api/index.ts';
-import { frameMessage } from '../../src/etcd/grpc/messages.ts';
-import { encodeHeaders } from '../../src/http2/index.ts';
+import { codec } from '../../src/gateways/etcd/api/index.ts';
+import { frameMessage } from '../../src/gateways/etcd/grpc/messages.ts';
+import { encodeHeaders } from '../../src/gateways/http2/index.ts';
 import { encodeRequest, REQUEST_FRAME, type Request } from '../../src/protocol/index.ts';
 import { encodeQuery } from '../../src/registry/index.ts';
 import {

@@ -3,7 +3,7 @@
  * snapshot beside the first, as a follower does. Tells its parent how many records it held.
  */
 import { encodeCommand, RegistryStateMachine, type SessionId } from '../../src/registry/index.ts';
-import { stateBudget } from '../../src/server/life/state-budget.ts';
+import { stateBudget } from '../../src/server/lifecycle/state-budget.ts';
 
 // A node has the whole program in its heap, too.
 await import('../../src/index.ts');

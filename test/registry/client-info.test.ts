@@ -5,7 +5,7 @@ import {
   decodeSessionMetadata,
   encodeSessionMetadata,
   type ClientInfo,
-} from '../../src/registry/language/index.ts';
+} from '../../src/registry/schema/index.ts';
 
 const MARK = new TextEncoder().encode('\0client\0');
 const text = fc.string({ unit: 'grapheme' });

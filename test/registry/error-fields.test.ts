@@ -12,7 +12,7 @@ import {
   resultsWithoutFields,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { decodeResult } from '../../src/registry/language/index.ts';
+import { decodeResult } from '../../src/registry/schema/index.ts';
 import { RELEASED } from './released-errors.ts';
 import { everyLog } from './generate.ts';
 import { bytes, resultOf, Rig } from './rig.ts';

@@ -10,8 +10,8 @@ import {
   type TreeQuery,
 } from '../../src/registry/index.ts';
 import { RegistryState } from '../../src/registry/state.ts';
-import { bucketOf } from '../../src/registry/tree/tree-hash.ts';
-import { answerTree } from '../../src/registry/queries/trees.ts';
+import { bucketOf } from '../../src/registry/hash-tree/tree-hash.ts';
+import { answerTree } from '../../src/registry/queries/hash-trees.ts';
 import { answerOf, bytes } from './rig.ts';
 import { compare } from './tree-rig.ts';
 import { applyCommand } from './apply-command.ts';

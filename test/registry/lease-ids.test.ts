@@ -14,7 +14,7 @@ import {
 } from '../../src/registry/index.ts';
 import { SnapshotImage } from '../../src/registry/snapshot/seed.ts';
 import { Session } from '../../src/registry/store/session-table.ts';
-import { Hasher } from '../../src/registry/tree/tree-hash.ts';
+import { Hasher } from '../../src/registry/hash-tree/tree-hash.ts';
 import { bytes, NONE, refused, resultOf, Rig, textOf } from './rig.ts';
 
 const CHOSEN = 'f00dfeedf00dfeed' as LeaseId;

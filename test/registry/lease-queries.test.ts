@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
-import { derivedLease } from '../../src/registry/language/lease-id.ts';
+import { derivedLease } from '../../src/registry/schema/lease-id.ts';
 import {
   decodeCommand,
   decodeLeaseAnswer,

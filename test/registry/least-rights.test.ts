@@ -13,11 +13,11 @@ import {
   type RegistryResult,
   type Revision,
 } from '../../src/registry/index.ts';
-import type { Need } from '../../src/registry/language/rights-types.ts';
-import type { Requirements } from '../../src/registry/needs/need.ts';
-import { needsOf } from '../../src/registry/needs/needs-of-command.ts';
-import { needsOfQuery } from '../../src/registry/needs/needs-of-query.ts';
-import { COMMANDS, LEASE, NOW, QUERIES, SESSION, TOKEN, USER } from './doors.ts';
+import type { Need } from '../../src/registry/schema/rights-types.ts';
+import type { Requirements } from '../../src/registry/authorization/permissions.ts';
+import { needsOf } from '../../src/registry/authorization/command-permissions.ts';
+import { needsOfQuery } from '../../src/registry/authorization/query-permissions.ts';
+import { COMMANDS, LEASE, NOW, QUERIES, SESSION, TOKEN, USER } from './permission-tables.ts';
 import { idOf, RightsRig } from './rights-rig.ts';
 import { NONE, resultOf } from './rig.ts';
 

@@ -1,7 +1,7 @@
 /** Operators change limits while the nodes keep those that they were started with. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defaultLimits, INITIAL_LIMITS } from '../../src/registry/language/cluster-limits.ts';
+import { defaultLimits, INITIAL_LIMITS } from '../../src/registry/schema/cluster-limits.ts';
 import { refused, resultOf, Rig } from './rig.ts';
 
 test('[LEVEL-25] a limit that an operator set stays when nodes come with others', () => {

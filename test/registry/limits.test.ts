@@ -17,8 +17,8 @@ import {
   type Revision,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { CLUSTER_LIMIT_TABLE, INITIAL_LIMITS } from '../../src/registry/language/cluster-limits.ts';
-import { limitsAt, limitsText } from '../../src/registry/language/limits.ts';
+import { CLUSTER_LIMIT_TABLE, INITIAL_LIMITS } from '../../src/registry/schema/cluster-limits.ts';
+import { limitsAt, limitsText } from '../../src/registry/schema/limits.ts';
 import { SnapshotCut, writeSnapshot } from '../../src/registry/snapshot/snapshot-writer.ts';
 import { RegistryState } from '../../src/registry/state.ts';
 import { anyLimits, everyLog, type Step } from './generate.ts';

@@ -20,8 +20,8 @@ import {
   type RegistryQuery,
   type Revision,
 } from '../../src/registry/index.ts';
-import { UnknownQueryError } from '../../src/registry/language/codec/query.ts';
-import { COMMANDS } from './doors.ts';
+import { UnknownQueryError } from '../../src/registry/schema/codec/query.ts';
+import { COMMANDS } from './permission-tables.ts';
 import {
   commandOn,
   everyQuery,

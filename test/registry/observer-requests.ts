@@ -12,19 +12,15 @@ import {
   type SessionId,
   type TxnOp,
 } from '../../src/registry/index.ts';
-import {
-  derivedLease,
-  LEASE_SPACE_LEVEL,
-  leaseWith,
-} from '../../src/registry/language/lease-id.ts';
-import { placeKey } from '../../src/registry/language/place-keys.ts';
+import { derivedLease, LEASE_SPACE_LEVEL, leaseWith } from '../../src/registry/schema/lease-id.ts';
+import { placeKey } from '../../src/registry/schema/lock-queue-keys.ts';
 import {
   mapEntryPrefix,
   mapKey,
   noticePrefix,
   RIGHTS_KEY,
   tableEntryKey,
-} from '../../src/registry/language/reserved-keys.ts';
+} from '../../src/registry/schema/reserved-keys.ts';
 import { bytes, NONE } from './rig.ts';
 
 /** The permissions of the user who observes. */

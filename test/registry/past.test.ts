@@ -14,7 +14,7 @@ import {
   type SessionId,
 } from '../../src/registry/index.ts';
 import { PLACE_UNITS } from '../../src/registry/queries/lock-history.ts';
-import type { RegistryAnswer } from '../../src/registry/language/query-types.ts';
+import type { RegistryAnswer } from '../../src/registry/schema/query-types.ts';
 import { MAX_QUERY_SCANNED } from '../../src/registry/queries/scan.ts';
 import { answerQuery } from '../../src/registry/query.ts';
 import { RegistryState } from '../../src/registry/state.ts';

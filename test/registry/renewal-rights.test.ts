@@ -9,12 +9,8 @@ import {
   type LeaseQuery,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { withLeaseLogin } from '../../src/registry/language/codec/lease.ts';
-import {
-  derivedLease,
-  LEASE_SPACE_LEVEL,
-  leaseWith,
-} from '../../src/registry/language/lease-id.ts';
+import { withLeaseLogin } from '../../src/registry/schema/codec/lease.ts';
+import { derivedLease, LEASE_SPACE_LEVEL, leaseWith } from '../../src/registry/schema/lease-id.ts';
 import { idOf, RightsRig } from './rights-rig.ts';
 import { NONE, refused, resultOf } from './rig.ts';
 

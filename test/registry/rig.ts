@@ -23,7 +23,7 @@ import {
   type RevisionEvents,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { limitsAt } from '../../src/registry/language/limits.ts';
+import { limitsAt } from '../../src/registry/schema/limits.ts';
 
 export const NONE: Uint8Array = new Uint8Array(0);
 const NOBODY: CommandHeader = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: '' };

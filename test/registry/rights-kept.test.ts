@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { SnapshotImage } from '../../src/registry/index.ts';
-import { RIGHTS_KEY } from '../../src/registry/language/reserved-keys.ts';
+import { RIGHTS_KEY } from '../../src/registry/schema/reserved-keys.ts';
 import { everyLog } from './generate.ts';
 import { anyRightsCommand } from './rights-generate.ts';
 import { refused, restore } from './rig.ts';

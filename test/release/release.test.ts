@@ -110,7 +110,7 @@ test('a release needs a clean tree, a changelog, valid levels, and known release
   const early = { ...THIRD, release: '0.2.5' };
   assert.match(
     faultOf('0.3.0', { levels: [...TREE.levels, early] }),
-    /change 0\.2\.5 to 0\.3\.0 in src\/base\/levels\.ts for level 3$/,
+    /change 0\.2\.5 to 0\.3\.0 in src\/base\/cluster-levels\.ts for level 3$/,
   );
   const patch = { levels: [{ ...THIRD, release: '0.2.1' }], changelog: '## 0.2.1\n\n- Mended.' };
   assert.match(faultOf('0.2.1', patch), /^a patch brings no level, .*: release 0\.3\.0$/);

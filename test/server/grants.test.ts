@@ -12,7 +12,7 @@ import {
   type RegistryStateMachine,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { Grants, type GrantWait } from '../../src/server/requests/grants.ts';
+import { Grants, type GrantWait } from '../../src/server/requests/lock-grants.ts';
 import { registryWith } from './support/registry.ts';
 import { delivered, TestService, type TestChannel } from './support/service.ts';
 

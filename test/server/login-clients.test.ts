@@ -9,7 +9,7 @@ import {
   type ConnectOptions,
   type HoldfastClient,
 } from '../../src/client/index.ts';
-import { passwordLogin, tokenLogin } from '../../src/client/logins/new-login.ts';
+import { passwordLogin, tokenLogin } from '../../src/client/auth/new-login.ts';
 import { decodeResult } from '../../src/protocol/index.ts';
 import type { LoginWay, Revision, RightsCommand } from '../../src/registry/index.ts';
 import { Asker, TestCluster } from './support/cluster.ts';

@@ -1,7 +1,7 @@
 /** Tokens end by the calendar, and with the token that created them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { passwordLogin, tokenLogin } from '../../src/client/logins/new-login.ts';
+import { passwordLogin, tokenLogin } from '../../src/client/auth/new-login.ts';
 import {
   decodeAnswer,
   decodeCommand,
@@ -16,7 +16,7 @@ import {
   type Revision,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { WallClock } from '../../src/server/life/wall-clock.ts';
+import { WallClock } from '../../src/server/lifecycle/wall-clock.ts';
 import { ROOT_ROLE } from './support/rights.ts';
 
 const at = 0 as Revision;

@@ -1,7 +1,7 @@
 /** A node ends a token by its own clock, without an entry in the log. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { tokenLogin } from '../../src/client/logins/new-login.ts';
+import { tokenLogin } from '../../src/client/auth/new-login.ts';
 import { UNFILTERED } from '../../src/protocol/index.ts';
 import { encodeQuery, type Revision } from '../../src/registry/index.ts';
 import { put } from './support/registry.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { passwordLogin, tokenLogin } from '../../src/client/logins/new-login.ts';
+import { passwordLogin, tokenLogin } from '../../src/client/auth/new-login.ts';
 import { decodeLoginAnswer, type SecretType, type Response } from '../../src/protocol/index.ts';
 import { encodeQuery, GUEST, NODE, type Revision } from '../../src/registry/index.ts';
 import {

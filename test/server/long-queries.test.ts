@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Steps } from '../../src/registry/index.ts';
-import { HeldQueries } from '../../src/server/requests/held-queries.ts';
+import { HeldQueries } from '../../src/server/requests/query-backpressure.ts';
 import { LongQueries } from '../../src/server/requests/long-queries.ts';
 
 /** A node whose queries take ten steps of 1 ms. */

@@ -7,8 +7,8 @@ import {
   RegistryStateMachine,
   timeAt,
 } from '../../src/registry/index.ts';
-import { ObservedDates } from '../../src/server/life/observed-dates.ts';
-import { WallClock } from '../../src/server/life/wall-clock.ts';
+import { ObservedDates } from '../../src/server/lifecycle/observed-dates.ts';
+import { WallClock } from '../../src/server/lifecycle/wall-clock.ts';
 
 /** A clock whose entries are applied at dates that the test chooses. */
 function clockWith(applied: readonly (readonly [time: number, date: number])[]): ObservedDates {

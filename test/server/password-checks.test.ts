@@ -1,8 +1,8 @@
 /** How a node keeps the cost of checking passwords small. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KnownPasswords } from '../../src/server/logins/known-passwords.ts';
-import { Turns } from '../../src/server/logins/turns.ts';
+import { KnownPasswords } from '../../src/server/auth/password-cache.ts';
+import { Turns } from '../../src/server/auth/serial-queue.ts';
 
 test('[HTTP-35] one password is hashed at a time, and few wait', async () => {
   const turns = new Turns(2);

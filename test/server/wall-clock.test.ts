@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { dateOf, RegistryStateMachine, timeAt } from '../../src/registry/index.ts';
-import { WallClock } from '../../src/server/life/wall-clock.ts';
+import { WallClock } from '../../src/server/lifecycle/wall-clock.ts';
 
 const NOON = 1_700_000_000_000;
 const HOUR = 3_600_000;

@@ -12,13 +12,13 @@ const SEARCHES = [
 /** The files that search a message, each with its reason. */
 const ALLOWED: Readonly<Record<string, string>> = {
   'adapters/level/level-medium.ts': 'LevelDB passes on only the text of a system error',
-  'src/base/descriptors.ts': 'the same',
+  'src/base/file-descriptors.ts': 'the same',
   'src/base/legacy-error-fields.ts': 'older nodes send no fields',
-  'src/base/refusals.ts': 'JavaScript has no code for a lack of memory',
+  'src/base/apply-errors.ts': 'JavaScript has no code for a lack of memory',
   'src/cli/config/start-options.ts': "adds where the operator's own settings come from",
   'src/cli/exit.ts': 'prints advice only once',
   'src/client/link/tcp-endpoint.ts': 'adds a hint to a fixed text of Node.js',
-  'src/machine/guest.ts': "adds a hint to JavaScript's errors about frozen objects",
+  'src/machine/hosted-machine.ts': "adds a hint to JavaScript's errors about frozen objects",
   'src/connections/port.ts': 'adds a hint to a fixed text of OpenSSL',
 };
 

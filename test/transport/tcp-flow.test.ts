@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
 import { encodePeerMessage } from '../../src/transport/message-codec.ts';
-import { QueueLimit } from '../../src/transport/tcp/queue-limit.ts';
+import { QueueLimit } from '../../src/transport/tcp/queue-backpressure.ts';
 import {
   encodeFrame,
   FrameKind,

@@ -2,7 +2,7 @@
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { readHistory } from '../../jepsen-lite/history/read.ts';
 import type { Verdict } from '../../jepsen-lite/checkers/verdict.ts';
-import { judge } from '../../jepsen-lite/workloads/judging.ts';
+import { judge } from '../../jepsen-lite/workloads/evaluate.ts';
 import { historyFile } from './client-messages.ts';
 import { workloadsOf } from './load.ts';
 

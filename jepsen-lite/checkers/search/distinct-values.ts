@@ -9,7 +9,7 @@ import type { Operation } from '../../history/operation.ts';
 import type { Contradiction } from '../rules.ts';
 import { byCall } from '../values.ts';
 import { NONE, type Accesses } from './accesses.ts';
-import { placeRefused } from './refusals.ts';
+import { placeRefused } from './no-op-calls.ts';
 import { explainConflict, explainInversion, sortRuns, type RunStory } from './run-order.ts';
 import { ValueLinks, type Run } from './value-links.ts';
 

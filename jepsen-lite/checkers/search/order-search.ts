@@ -1,6 +1,6 @@
 /** The search for an order that explains a history; see `linearizability.ts`. */
 import type { Operation } from '../../history/operation.ts';
-import { MetPositions } from './met-positions.ts';
+import { MetPositions } from './visited-positions.ts';
 import { PendingList } from './pending-list.ts';
 import type { Rules } from './rules.ts';
 import { IMPOSSIBLE } from './rules.ts';

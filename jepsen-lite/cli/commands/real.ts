@@ -9,7 +9,7 @@ import { printJson, printText } from '../../../src/cli/output.ts';
 import { startProgress } from '../../../src/cli/progress.ts';
 import { usualStoreKind } from '../../../src/cli/store-choice.ts';
 import { ALL_GROUPS, MACHINE_GROUPS, type FaultGroup } from '../../real/fault-groups.ts';
-import { legsOfAll, type Leg } from '../../real/legs.ts';
+import { legsOfAll, type Leg } from '../../real/stages.ts';
 import type { RealOptions } from '../../real/options.ts';
 import { NOT_FOR_MACHINES } from '../../real/own-machine/own-machine.ts';
 import { runReal } from '../../real/run-real.ts';

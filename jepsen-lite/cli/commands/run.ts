@@ -7,10 +7,10 @@ import { examples } from '../../../src/cli/help.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';
 import { startProgress } from '../../../src/cli/progress.ts';
 import { loadPlan } from '../../plan/check-plan.ts';
-import { PLAN_GROUPS } from '../../plan/draw.ts';
+import { PLAN_GROUPS } from '../../plan/draw-faults.ts';
 import { runPlan, type PlanResult } from '../../plan/run-plan.ts';
 import type { PlanOptions } from '../../plan/plan-options.ts';
-import { servedShare, storyOf } from '../../plan/story.ts';
+import { servedShare, storyOf } from '../../plan/violation-text.ts';
 import { outcomeOf } from '../../simulation/outcome.ts';
 import {
   explanationLines,

@@ -1,7 +1,7 @@
 /** A client that runs a command line for each call. */
 import { spawn } from 'node:child_process';
 import { HoldfastError } from '../../../src/base/index.ts';
-import { KeptProcess, NOT_FOUND } from '../../real/kept-process.ts';
+import { KeptProcess, NOT_FOUND } from '../../real/managed-process.ts';
 import {
   argumentsOf,
   missingCall,

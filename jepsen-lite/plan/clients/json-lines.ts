@@ -2,7 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { HoldfastError, messageOf } from '../../../src/base/index.ts';
 import { parseExactly } from '../../history/large-numbers.ts';
-import { KeptProcess, NOT_FOUND } from '../../real/kept-process.ts';
+import { KeptProcess, NOT_FOUND } from '../../real/managed-process.ts';
 import {
   argumentsOf,
   variablesOf,

@@ -23,7 +23,7 @@ import type { ClusterTest } from '../../user/cluster-test.ts';
 import { importTest } from '../../user/import-test.ts';
 import type { MachineTest } from '../../user/machine-test.ts';
 import { NotedMachine, type MachineNote } from './machine-notes.ts';
-import type { DoorAnswer, DoorCall, DoorOpened, NodeDoor } from './node-door.ts';
+import type { DoorAnswer, DoorCall, DoorOpened, NodeDoor } from './node-rpc.ts';
 
 const text = { type: 'string', default: '' } as const;
 const { values } = parseArgs({

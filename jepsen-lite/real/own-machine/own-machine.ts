@@ -9,10 +9,10 @@ import type { RunRecord } from '../../simulation/run-record.ts';
 import type { RealOptions } from '../options.ts';
 import type { ProcessCluster, ProcessClusterOptions } from '../process-cluster.ts';
 import { RecordingContext, type ContextParts } from '../recorder.ts';
-import { DoorAccess } from './door-access.ts';
-import type { DoorAnswer, DoorOpened } from './node-door.ts';
+import { DoorAccess } from './rpc-access.ts';
+import type { DoorAnswer, DoorOpened } from './node-rpc.ts';
 import type { MachineNote } from './machine-notes.ts';
-import { NodeDoors } from './node-doors.ts';
+import { NodeDoors } from './rpc-client.ts';
 import { RunNotes } from './run-notes.ts';
 
 const NODE_MAIN = fileURLToPath(new URL('./node-main.js', import.meta.url));

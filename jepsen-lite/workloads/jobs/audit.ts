@@ -4,7 +4,7 @@ import { decodeAnswer, encodeMessage, QueryKind } from '../../../src/machine/mes
 import { runName, type Audit, type Job, type Waiting } from '../../checkers/jobs/records.ts';
 import type { WorkloadContext } from '../workload.ts';
 import { jobs, type Command } from './machine.ts';
-import type { Outside } from './outside.ts';
+import type { Outside } from './external-system.ts';
 
 const ROUNDS = 40;
 const PAUSE_MS = 500;

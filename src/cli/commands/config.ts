@@ -1,7 +1,7 @@
 /** The command config: shows what `serve` would go by with the same flags, and checks it. */
 import type { Command } from 'commander';
 import { withServeFlags } from '../config/flags.ts';
-import type { SettingInForce } from '../config/in-force.ts';
+import type { SettingInForce } from '../config/effective-settings.ts';
 import { globalFormat } from '../context.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printText, table } from '../output.ts';
@@ -25,7 +25,7 @@ ${examples('holdfast config --config node.yaml', 'holdfast config --config node.
       const format = globalFormat(command);
       // Loaded here, since they load the node.
       const { loadConfig } = await import('../config/load.ts');
-      const { settingsInForce } = await import('../config/in-force.ts');
+      const { settingsInForce } = await import('../config/effective-settings.ts');
       const config = await loadConfig(command);
       for (const notice of config.notices) process.stderr.write(`${program.name()}: ${notice}\n`);
       refuseWithoutData(config.values);

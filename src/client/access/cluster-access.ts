@@ -12,7 +12,7 @@ import {
   type Role,
   type SessionId,
   type User,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import type {
   AccessStatus,
   CloseAccessOptions,
@@ -32,11 +32,11 @@ import type {
 } from '../api/access.ts';
 import type { CallOptions, Key } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
-import { answerOf, type QueryAnswer } from '../calls/answers.ts';
+import { answerOf, type QueryAnswer } from '../calls/results.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { explainUnknown } from '../history/past-reads.ts';
-import { passwordLogin, tokenLogin } from '../logins/new-login.ts';
+import { passwordLogin, tokenLogin } from '../auth/new-login.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { consistencyOf, parseDuration, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, encodePrefix, textOf } from '../values/records.ts';

@@ -11,7 +11,7 @@ import {
   type Revision,
   type Role,
   type User,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import type {
   AccessStatus,
   Identity,

@@ -7,7 +7,7 @@ import type {
   Power,
   Role,
   Verb,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import type { GrantDetails, NamedRange, NamesRight, Right, RoleDetails } from '../api/access.ts';
 import { encodeKey, encodePrefix, textOf } from '../values/records.ts';
 

@@ -1,6 +1,6 @@
 /** The types for users with their logins, their roles, and the rights of roles. */
 
-import type { NameKind, Power, Verb } from '../../registry/language/index.ts';
+import type { NameKind, Power, Verb } from '../../registry/schema/index.ts';
 import type { CallOptions, Duration, Key } from './common.ts';
 import type { ReadOptions } from './keys.ts';
 

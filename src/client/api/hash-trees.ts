@@ -1,6 +1,6 @@
 /** Comparing replicas by hash trees; see `Registry.hashTree`. */
 
-import type { TreeHash } from '../../registry/language/index.ts';
+import type { TreeHash } from '../../registry/schema/index.ts';
 import type { CallOptions, Key } from './common.ts';
 import type { SessionRef } from './sessions.ts';
 

@@ -1,10 +1,5 @@
 /** Earlier moments of the registry: when revisions were made, and what changed in them. */
-import type {
-  ChangeType,
-  ClientInfo,
-  KeyEvent,
-  SessionEnd,
-} from '../../registry/language/index.ts';
+import type { ChangeType, ClientInfo, KeyEvent, SessionEnd } from '../../registry/schema/index.ts';
 import type { Key } from './common.ts';
 import type { ReadOptions, RegistryRecord } from './keys.ts';
 

@@ -1,6 +1,6 @@
 /** The limits of a cluster, which operators can read and change. */
 
-import type { RegistryLimits } from '../../registry/language/index.ts';
+import type { RegistryLimits } from '../../registry/schema/index.ts';
 import type { CallOptions } from './common.ts';
 import type { ReadOptions } from './keys.ts';
 

@@ -1,4 +1,4 @@
-import type { LockMode } from '../../registry/language/index.ts';
+import type { LockMode } from '../../registry/schema/index.ts';
 import type { CallOptions, Duration, Key, Value } from './common.ts';
 import type { GetOptions, LockRef } from './keys.ts';
 import type { SessionRef } from './sessions.ts';

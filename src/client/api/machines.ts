@@ -1,5 +1,5 @@
 /** State machines of users, as clients call them. */
-import type { TimerRecord } from '../../registry/language/index.ts';
+import type { TimerRecord } from '../../registry/schema/index.ts';
 import type { CallOptions } from './common.ts';
 import type { ReadOptions, WriteOptions } from './keys.ts';
 import type { MachineWatch, MachineWatchOptions } from './machine-events.ts';

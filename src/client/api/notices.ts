@@ -1,6 +1,6 @@
 /** Notices: how a session learns that one of its edges to a table's entry has ended. */
 
-import type { SessionEnd } from '../../registry/language/index.ts';
+import type { SessionEnd } from '../../registry/schema/index.ts';
 import type { SessionRef } from './sessions.ts';
 import type { Connection } from './tables.ts';
 

@@ -1,4 +1,4 @@
-import type { ClientInfo, SessionEnd } from '../../registry/language/index.ts';
+import type { ClientInfo, SessionEnd } from '../../registry/schema/index.ts';
 import type { CallOptions, Duration, Value } from './common.ts';
 
 /** Options of `openSession`. */

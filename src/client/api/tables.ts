@@ -1,6 +1,6 @@
 /** Tables: separate sets of keys whose entries are tied to sessions by edges. */
 
-import type { EdgeType } from '../../registry/language/index.ts';
+import type { EdgeType } from '../../registry/schema/index.ts';
 import type { CallOptions, Key, Value } from './common.ts';
 import type { ReadOptions, RegistryRecord, WriteOptions } from './keys.ts';
 import type { SessionRef } from './sessions.ts';

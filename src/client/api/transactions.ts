@@ -1,4 +1,4 @@
-import type { TxnCommand, TxnCompare, TxnOp, TxnOpResult } from '../../registry/language/index.ts';
+import type { TxnCommand, TxnCompare, TxnOp, TxnOpResult } from '../../registry/schema/index.ts';
 import type { Duration, Key, Value } from './common.ts';
 import type { ListOptions, RegistryRecord, WriteOptions } from './keys.ts';
 import type { SessionRef } from './sessions.ts';

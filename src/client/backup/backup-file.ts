@@ -10,11 +10,11 @@ import {
   messageOf,
 } from '../../base/index.ts';
 import { unawaited } from '../../system/index.ts';
-import type { ReadSnapshot, SnapshotSummary } from '../../registry/language/index.ts';
+import type { ReadSnapshot, SnapshotSummary } from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { BackupDecoder, type BackupMetadata } from '../../protocol/index.ts';
 import { checkPath } from '../../system/typed-path.ts';
-import { backupPlace } from './backup-place.ts';
+import { backupPlace } from './backup-target.ts';
 import type { SaveOptions } from '../api/backup.ts';
 
 /** A backup that was read completely and is valid. */

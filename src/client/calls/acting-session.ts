@@ -1,6 +1,6 @@
 /** The sessions for which a registry client sends commands. */
-import type { SessionId } from '../../registry/language/index.ts';
-import type { Sequencer } from './sequencer.ts';
+import type { SessionId } from '../../registry/schema/index.ts';
+import type { Sequencer } from './write-sequencer.ts';
 import type { Session, SessionOptions, SessionRef } from '../api/sessions.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 

@@ -1,10 +1,10 @@
 import { HoldfastError } from '../../base/index.ts';
-import { checkNamedLimits, type RegistryLimits } from '../../registry/language/index.ts';
+import { checkNamedLimits, type RegistryLimits } from '../../registry/schema/index.ts';
 import { consistencyOf } from '../values/arguments.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { ClusterLimits } from '../api/limits.ts';
-import { answerOf } from './answers.ts';
+import { answerOf } from './results.ts';
 import type { RegistryCalls } from './registry-calls.ts';
 
 /** Reads and changes the limits of the cluster. */

@@ -1,5 +1,5 @@
 /** Finds out whether a `session-expired` can be about another session than the acting one. */
-import type { RegistryCommand, TxnOp } from '../../registry/language/index.ts';
+import type { RegistryCommand, TxnOp } from '../../registry/schema/index.ts';
 
 /**
  * Whether the registry rejects this command with `session-expired` when a session that it names has

@@ -10,11 +10,11 @@ import type {
   RangeQuery,
   RangeSelection,
   Revision,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 import { pageRange } from '../values/records.ts';
 import type { CountOptions, ListOptions, ReadOptions } from '../api/keys.ts';
-import { answerOf, type QueryAnswer } from './answers.ts';
+import { answerOf, type QueryAnswer } from './results.ts';
 import type { RegistryCalls } from './registry-calls.ts';
 
 const SORTS: ReadonlySet<string> = new Set([

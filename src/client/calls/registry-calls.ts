@@ -16,7 +16,7 @@ import {
   type RegistryCommand,
   type RegistryQuery,
   type SentCommand,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { readAnswer } from '../link/errors.ts';
 import type { CallOutcome, Link, LinkAnswer, LinkCall } from '../link/link.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
@@ -30,7 +30,7 @@ import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { SessionRef } from '../api/sessions.ts';
 import type { ActingSession, ClientSessions } from './acting-session.ts';
-import { answerOf, type CommandResult, type QueryAnswer, unexpectedAnswer } from './answers.ts';
+import { answerOf, type CommandResult, type QueryAnswer, unexpectedAnswer } from './results.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { withCaller } from './caller-trace.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';

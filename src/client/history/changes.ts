@@ -14,7 +14,7 @@ import {
   type ReservedKind,
   type Revision,
   type SessionId,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import type {
   ChangesOptions,
   ChangesPage,
@@ -23,7 +23,7 @@ import type {
   RevisionChanges,
 } from '../api/history.ts';
 import type { ReadOptions } from '../api/keys.ts';
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { wholeNumber } from '../values/arguments.ts';
 import { prefixRange, textOf, toReadRecord } from '../values/records.ts';

@@ -1,4 +1,4 @@
-import type { Revision } from '../../registry/language/index.ts';
+import type { Revision } from '../../registry/schema/index.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { wholeNumber } from '../values/arguments.ts';

@@ -1,8 +1,8 @@
 /** What all reads as of an earlier revision have in common. */
 import { HoldfastError } from '../../base/index.ts';
-import type { PastQuery, Revision } from '../../registry/language/index.ts';
+import type { PastQuery, Revision } from '../../registry/schema/index.ts';
 import type { ReadOptions } from '../api/keys.ts';
-import type { QueryAnswer } from '../calls/answers.ts';
+import type { QueryAnswer } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';

@@ -5,10 +5,10 @@ import {
   type ClockStep,
   type PastAnswer,
   type RevisionTime,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import type { RevisionDate, Timeline } from '../api/history.ts';
 import type { ReadOptions } from '../api/keys.ts';
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { reader } from './past-reads.ts';
 

@@ -5,7 +5,7 @@ import type {
   RangeQuery,
   RegistryQuery,
   Revision,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import type { Key } from '../api/common.ts';
 import type {
   CountOptions,
@@ -14,7 +14,7 @@ import type {
   ListPage,
   RegistryRecord,
 } from '../api/keys.ts';
-import { answerOf, type QueryAnswer } from '../calls/answers.ts';
+import { answerOf, type QueryAnswer } from '../calls/results.ts';
 import { countAll, countQuery, listQuery, readPage } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';

@@ -2,7 +2,7 @@
 import { HoldfastError } from '../../base/index.ts';
 import type { Key, Value } from '../api/common.ts';
 import type { PutOptions, RegistryRecord, WriteOptions } from '../api/keys.ts';
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import {
   encodeKey,

@@ -2,7 +2,7 @@
 import { channel } from 'node:diagnostics_channel';
 import type { HoldfastError } from '../../base/index.ts';
 import { publishGuarded } from '../../system/index.ts';
-import { decodeCommand, decodeQuery } from '../../registry/language/index.ts';
+import { decodeCommand, decodeQuery } from '../../registry/schema/index.ts';
 import type { CallOutcome, LinkAnswer, LinkRequest } from './link.ts';
 
 /**

@@ -2,7 +2,7 @@ import { IdTable } from '../../base/index.ts';
 import { finishes, type Channel, type Request, type Response } from '../../protocol/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import type { OpenEndpoint, RefusalCode } from './link.ts';
-import { SilenceTimer } from './silence-timer.ts';
+import { SilenceTimer } from './idle-timer.ts';
 
 /** A request that waits for responses under its id. */
 export interface Exchange {

@@ -1,6 +1,6 @@
 /** Adds to a rejection how the limits that caused it can be changed. */
 import type { ErrorFields } from '../../base/index.ts';
-import { defaultLimits } from '../../registry/language/index.ts';
+import { defaultLimits } from '../../registry/schema/index.ts';
 
 /** The messages about these limits have a remedy of their own. */
 const WITHOUT_REMEDY: ReadonlySet<string> = new Set([

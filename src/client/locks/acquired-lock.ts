@@ -1,4 +1,4 @@
-import type { LockMode } from '../../registry/language/index.ts';
+import type { LockMode } from '../../registry/schema/index.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { Lock } from '../api/locks.ts';
 import type { Session } from '../api/sessions.ts';

@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import type { ByteString, FencingToken, SessionId } from '../../registry/language/index.ts';
+import type { ByteString, FencingToken, SessionId } from '../../registry/schema/index.ts';
 import type { CallOptions, Key } from '../api/common.ts';
 import type { LockRef } from '../api/keys.ts';
 import type { AcquireOptions, HeldLock, Lock, LockOptions, WithLockOptions } from '../api/locks.ts';

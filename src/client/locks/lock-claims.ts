@@ -1,4 +1,4 @@
-import type { ByteString, FencingToken, SessionId } from '../../registry/language/index.ts';
+import type { ByteString, FencingToken, SessionId } from '../../registry/schema/index.ts';
 
 /** A caller's claim to the place that its session has in a lock's queue. */
 export interface Claim {

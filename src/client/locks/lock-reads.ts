@@ -6,11 +6,11 @@ import type {
   LockQueueEntry,
   PastQuery,
   Revision,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import type { Key } from '../api/common.ts';
 import type { GetOptions, ReadOptions } from '../api/keys.ts';
 import type { LockPlace, LocksOptions, LocksPage } from '../api/locks.ts';
-import { answerOf, type QueryAnswer } from '../calls/answers.ts';
+import { answerOf, type QueryAnswer } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { reader, revisionIn } from '../history/past-reads.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';

@@ -1,6 +1,6 @@
 /** Converts options and descriptions of locks between users' and the registry's forms. */
 import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
-import type { LockInfo, LockQueueEntry, LockTerms } from '../../registry/language/index.ts';
+import type { LockInfo, LockQueueEntry, LockTerms } from '../../registry/schema/index.ts';
 import { parseDuration, wholeNumber } from '../values/arguments.ts';
 import { encodeMetadata, lockRef, textOf } from '../values/records.ts';
 import type { LockDetails, LockOptions, LockPlace } from '../api/locks.ts';

@@ -1,11 +1,11 @@
-import { queueKey, type LockMode, type LockPlaceRef } from '../../registry/language/index.ts';
+import { queueKey, type LockMode, type LockPlaceRef } from '../../registry/schema/index.ts';
 import type { WatchAttachment, WatchResponse } from '../link/link.ts';
 import type { WaitEnd } from '../time/waiting.ts';
 import { watchPlace } from '../watches/open-watch.ts';
 import { watchUntil, type OpenWatch } from '../watches/watch-until.ts';
 import type { WatchEvent } from '../api/watches.ts';
-import { answerOf, type QueryAnswer, unexpectedAnswer } from '../calls/answers.ts';
-import { persistently } from '../calls/persistently.ts';
+import { answerOf, type QueryAnswer, unexpectedAnswer } from '../calls/results.ts';
+import { persistently } from '../calls/retry-with-backoff.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 /** A place in a lock's queue. */

@@ -1,5 +1,5 @@
 import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
-import type { ByteString, FencingToken, LockMode } from '../../registry/language/index.ts';
+import type { ByteString, FencingToken, LockMode } from '../../registry/schema/index.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { parseDuration } from '../values/arguments.ts';
@@ -13,9 +13,9 @@ import { sharedController, WaitEnd } from '../time/waiting.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { HeldLock, Lock } from '../api/locks.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import { withCaller } from '../calls/caller-trace.ts';
-import { persistently } from '../calls/persistently.ts';
+import { persistently } from '../calls/retry-with-backoff.ts';
 import type { Prepared, RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { Deadlines, type Expiring } from '../time/deadlines.ts';

@@ -1,6 +1,6 @@
 /** The calls that show and settle a machine's work: timers, pending effects and dead letters. */
 import { byteStringToUtf8, HoldfastError } from '../../base/index.ts';
-import { CommandKind, MAX_BATCH } from '../../registry/language/index.ts';
+import { CommandKind, MAX_BATCH } from '../../registry/schema/index.ts';
 import type { ReadOptions, WriteOptions } from '../api/keys.ts';
 import type { RawMachine, RawWork } from '../api/machines.ts';
 import {

@@ -1,6 +1,6 @@
 /** Calls a state machine for tools that lack its definition. The node encodes their commands. */
 import { HoldfastError } from '../../base/index.ts';
-import { QueryKind } from '../../registry/language/index.ts';
+import { QueryKind } from '../../registry/schema/index.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { NamedMachine, RawMachine, RawWork } from '../api/machines.ts';
 import {

@@ -15,7 +15,7 @@ import {
   type KeyRange,
   type KeyRecord,
   type RevisionEvents,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import type { MachineEvent, MachineWatch, MachineWatchOptions } from '../api/machine-events.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { wholeNumber } from '../values/arguments.ts';

@@ -9,7 +9,7 @@ import {
   type ByteString,
   type KeyRecord,
   type Revision,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { dateNow } from '../../system/index.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { RawWork, RawWorkOptions } from '../api/machines.ts';

@@ -1,7 +1,7 @@
 import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
-import type { MachineCommand } from '../../registry/language/index.ts';
+import type { MachineCommand } from '../../registry/schema/index.ts';
 import { machineOperation } from '../transactions/operations.ts';
 import { consistencyOf } from '../values/arguments.ts';
 import type { CallOptions } from '../api/common.ts';

@@ -12,7 +12,7 @@ import {
   type MapOptions as StoredOptions,
   type MapRef,
   type Revision,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { consistencyOf } from '../values/arguments.ts';
 import { textOf } from '../values/records.ts';
 import { readAnswer } from '../link/errors.ts';
@@ -22,7 +22,7 @@ import type { ReadOptions, WriteOptions } from '../api/keys.ts';
 import type { MapDetails } from '../api/maps.ts';
 import type { Watch } from '../api/watches.ts';
 import type { ActingSession } from '../calls/acting-session.ts';
-import { answerOf, type CommandResult, type QueryAnswer } from '../calls/answers.ts';
+import { answerOf, type CommandResult, type QueryAnswer } from '../calls/results.ts';
 import { recordPages, type RecordPage } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';

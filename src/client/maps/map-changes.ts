@@ -11,7 +11,7 @@ import {
   mapEntryPrefix,
   mapMarkKey,
   MAX_NAME_BYTES,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import type { Decoded } from './map-values.ts';
 import type { InvalidMapEntry, MapEntry, MapEvent } from '../api/maps.ts';
 import type { WatchEvent } from '../api/watches.ts';

@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import { persistently } from '../calls/persistently.ts';
+import { persistently } from '../calls/retry-with-backoff.ts';
 import type { MapAccess } from './map-access.ts';
 import { type Decode, recordChange, watchedChange } from './map-changes.ts';
 import type { MapReplica } from './map-replica.ts';

@@ -2,11 +2,11 @@ import { HoldfastError } from '../../base/index.ts';
 import { addAbortListener, removeAbortListener } from '../../system/index.ts';
 import { ClientSession } from '../sessions/client-session.ts';
 import { MapAccess } from './map-access.ts';
-import type { ByteString, MapOptions as StoredOptions } from '../../registry/language/index.ts';
+import type { ByteString, MapOptions as StoredOptions } from '../../registry/schema/index.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { SessionRef } from '../api/sessions.ts';
 import type { ActingSession } from '../calls/acting-session.ts';
-import { persistently } from '../calls/persistently.ts';
+import { persistently } from '../calls/retry-with-backoff.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 const FINAL: ReadonlySet<string> = new Set(['no-such-map', 'map-conflict', 'closed']);

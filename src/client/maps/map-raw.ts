@@ -1,4 +1,4 @@
-import { type KeyRecord, mapEntryPrefix } from '../../registry/language/index.ts';
+import { type KeyRecord, mapEntryPrefix } from '../../registry/schema/index.ts';
 import { toReadRecord, encodeValue } from '../values/records.ts';
 import type { MapAccess } from './map-access.ts';
 import { encodeMapKey } from './map-changes.ts';

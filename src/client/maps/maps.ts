@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import { type ByteString, MAP_PREFIX } from '../../registry/language/index.ts';
+import { type ByteString, MAP_PREFIX } from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { checkSchema } from '../values/schemas.ts';
 import { detailsIn, MapAccess } from './map-access.ts';

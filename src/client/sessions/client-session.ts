@@ -1,7 +1,7 @@
 import { HoldfastError } from '../../base/index.ts';
-import type { RegistryCommand, SessionId } from '../../registry/language/index.ts';
+import type { RegistryCommand, SessionId } from '../../registry/schema/index.ts';
 import { checkOnRead } from '../../system/index.ts';
-import { Sequencer } from '../calls/sequencer.ts';
+import { Sequencer } from '../calls/write-sequencer.ts';
 import type { Lease, SessionClock } from '../time/session-clock.ts';
 import { sharedController } from '../time/waiting.ts';
 import type { CallOptions } from '../api/common.ts';

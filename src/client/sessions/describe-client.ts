@@ -1,4 +1,4 @@
-import type { ClientInfo } from '../../registry/language/index.ts';
+import type { ClientInfo } from '../../registry/schema/index.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { programNamed } from '../time/environment.ts';
 

@@ -7,7 +7,7 @@ import {
   type LeaseAnswer,
   type LeaseQuery,
   type SessionId,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { readAnswer } from '../link/errors.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';

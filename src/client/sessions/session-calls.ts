@@ -1,12 +1,12 @@
 /** The calls of the `Registry` that list and close the sessions of any client. */
 import type { Consistency } from '../../base/index.ts';
-import type { Revision, SessionId, SessionInfo } from '../../registry/language/index.ts';
+import type { Revision, SessionId, SessionInfo } from '../../registry/schema/index.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { SessionsOptions } from '../api/session-list.ts';
 import type { SessionDetails } from '../api/sessions.ts';
 import { NO_SESSION } from '../calls/acting-session.ts';
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { reader, revisionIn } from '../history/past-reads.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';

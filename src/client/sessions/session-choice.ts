@@ -3,7 +3,7 @@ import {
   encodeSessionMetadata,
   type RegistryCommand,
   type SessionId,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { SessionClock } from '../time/session-clock.ts';
 import { wholeNumber } from '../values/arguments.ts';
@@ -17,7 +17,7 @@ import { Renewals, renewLeases } from './renewals.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { SessionOptions, SessionRef } from '../api/sessions.ts';
 import { type ActingSession, type ClientSessions, NO_SESSION } from '../calls/acting-session.ts';
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 

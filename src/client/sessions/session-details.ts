@@ -2,7 +2,7 @@ import {
   decodeSessionMetadata,
   type PastSession,
   type SessionInfo,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import type { SessionDetails } from '../api/sessions.ts';
 import { textOf } from '../values/records.ts';
 

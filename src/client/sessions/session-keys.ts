@@ -1,8 +1,8 @@
 /** Reads one session with the names of its keys. */
 import { HoldfastError } from '../../base/index.ts';
-import { NO_LEASE, type ByteString, type SessionId } from '../../registry/language/index.ts';
+import { NO_LEASE, type ByteString, type SessionId } from '../../registry/schema/index.ts';
 import type { SessionKeysOptions, SessionWithKeys } from '../api/session-list.ts';
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, textOf } from '../values/records.ts';

@@ -10,9 +10,9 @@ import {
   type Revision,
   type SessionId,
   type TableNotice,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { readAnswer } from '../link/errors.ts';
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 

@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import type { ConnectionId, SessionId, TableNotice } from '../../registry/language/index.ts';
+import type { ConnectionId, SessionId, TableNotice } from '../../registry/schema/index.ts';
 import { pause, type StopSignal, WaitEnd } from '../time/waiting.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
 import {
@@ -18,7 +18,7 @@ import { watchKeys } from '../watches/open-watch.ts';
 import { type OpenWatch, watchUntil } from '../watches/watch-until.ts';
 import type { Notice, NoticeOptions, Notices } from '../api/notices.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
-import { persistently } from '../calls/persistently.ts';
+import { persistently } from '../calls/retry-with-backoff.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 

@@ -9,14 +9,14 @@ import {
   type EdgeType,
   type KeyRecord,
   type TableNotice,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { consistencyOf } from '../values/arguments.ts';
 import { toReadRecord, encodeKey, textOf } from '../values/records.ts';
 import type { Key } from '../api/common.ts';
 import type { ReadOptions, RegistryRecord } from '../api/keys.ts';
 import type { Notice } from '../api/notices.ts';
 import type { Connection, ConnectionRef } from '../api/tables.ts';
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 const NAME_RULE = `a table's name has 1 to ${MAX_NAME_BYTES} bytes, none of them zero`;

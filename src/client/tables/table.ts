@@ -7,7 +7,7 @@ import {
   type SessionId,
   type TableCommand,
   tableEntryPrefix,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, encodePrefix, encodeValue, textOf, withOwnPrefix } from '../values/records.ts';
@@ -32,7 +32,7 @@ import type {
   Table,
 } from '../api/tables.ts';
 import { NO_SESSION } from '../calls/acting-session.ts';
-import { answerOf, type CommandResult } from '../calls/answers.ts';
+import { answerOf, type CommandResult } from '../calls/results.ts';
 import { recordPages } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 

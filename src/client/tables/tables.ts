@@ -1,4 +1,4 @@
-import { TABLE_PREFIX, tableInKey } from '../../registry/language/index.ts';
+import { TABLE_PREFIX, tableInKey } from '../../registry/schema/index.ts';
 import { textOf } from '../values/records.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { recordsUnder } from '../calls/reads.ts';
@@ -9,7 +9,7 @@ import type { Key } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { NoticeOptions, Notices } from '../api/notices.ts';
 import type { Table, TableDetails, TableOptions } from '../api/tables.ts';
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 /** Opens and lists tables, and reads the notices of their edges. */

@@ -1,4 +1,4 @@
-import { answerOf } from '../calls/answers.ts';
+import { answerOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { Commit } from './transaction.ts';
 

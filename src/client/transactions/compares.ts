@@ -5,7 +5,7 @@ import {
   type KeyRange,
   type SessionId,
   type TxnCompare,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { wholeNumber } from '../values/arguments.ts';
 import { encodeKey, encodeValue, prefixRange } from '../values/records.ts';
 import type { Key, Value } from '../api/common.ts';

@@ -7,7 +7,7 @@ import {
   type MachineCommand,
   type TxnOp,
   type TxnOpResult,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { wholeNumber } from '../values/arguments.ts';
 import {
   viewToReadRecord,

@@ -4,7 +4,7 @@ import {
   type TxnBranchResult,
   type TxnCommand,
   type TxnOp,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import type { WriteOptions } from '../api/keys.ts';
 import type {

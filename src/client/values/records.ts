@@ -17,7 +17,7 @@ import {
   type KeyRecord,
   type KeyView,
   type LockHolder,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { jsonText } from './json-text.ts';
 import type { Codec, Key, Value } from '../api/common.ts';
 import type { LockRef, RegistryRecord } from '../api/keys.ts';

@@ -1,5 +1,5 @@
 import { UNFILTERED } from '../../protocol/index.ts';
-import type { ByteString } from '../../registry/language/index.ts';
+import type { ByteString } from '../../registry/schema/index.ts';
 import type { StopSignal } from '../time/waiting.ts';
 import {
   appendEvents,

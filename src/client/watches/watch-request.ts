@@ -6,7 +6,7 @@ import {
   FIRST_CLIENT_KEY,
   type KeyEvent,
   type RevisionEvents,
-} from '../../registry/language/index.ts';
+} from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { wholeNumber } from '../values/arguments.ts';
 import { toReadRecord, encodeKey, prefixRange } from '../values/records.ts';

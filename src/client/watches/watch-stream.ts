@@ -1,7 +1,7 @@
 import { HoldfastError, unreachable } from '../../base/index.ts';
 import { addAbortListener, removeAbortListener } from '../../system/index.ts';
 import { type Request, type Response, WATCH_WINDOW_BYTES } from '../../protocol/index.ts';
-import { decodeEvents } from '../../registry/language/index.ts';
+import { decodeEvents } from '../../registry/schema/index.ts';
 import { type StopSignal, WaitEnd } from '../time/waiting.ts';
 import type { WatchAttachment, WatchResponse, WatchSubscriber } from '../link/link.ts';
 import type { AppendItems, WatchSubject } from './watch-request.ts';

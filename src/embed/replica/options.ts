@@ -5,7 +5,7 @@ import { parseDuration, type Discover, type Duration } from '../../client/index.
 import { discoveryOf, type Discovery } from '../../client/link/discovery.ts';
 import { addressSchema, describeIssues, plainRules } from '../../protocol/index.ts';
 import { httpPlace } from '../http-options.ts';
-import { resolveOptions, type ResolvedOptions } from '../../server/life/server-options.ts';
+import { resolveOptions, type ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import type { RegistryNodeSetup } from '../registry-node.ts';
 
 /** What replicas have in place of `id` and `peers`. */

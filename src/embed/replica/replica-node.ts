@@ -11,7 +11,7 @@ import type { Metric } from '../../metrics/index.ts';
 import { KeptLog, pollForLeader, systemEnvironment } from '../../node/index.ts';
 import type { Environment, LogLevel, NodeStatus } from '../../node/index.ts';
 import { readStoredMember, StoreLock } from '../../replica/index.ts';
-import { refuseAborted, startError } from '../../server/life/start-server.ts';
+import { refuseAborted, startError } from '../../server/lifecycle/start-server.ts';
 import { addAbortListener, removeAbortListener } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import { ClientNode } from '../client-node.ts';

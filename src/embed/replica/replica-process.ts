@@ -13,7 +13,7 @@ import {
   serveAsSpare,
 } from '../../server/index.ts';
 import type { RunningServer } from '../../server/index.ts';
-import { resolveOptions, type ResolvedOptions } from '../../server/life/server-options.ts';
+import { resolveOptions, type ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import { OfferClient, ReplicaPort } from '../../transport/index.ts';
 import { Leaderships } from '../leaderships.ts';
 import { processMetrics } from '../process-metrics.ts';

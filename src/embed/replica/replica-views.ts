@@ -1,6 +1,6 @@
 /** What HTTP shows of a replica, with a node and without one. */
 import { NEWEST_LEVEL, type ReplicaStatus } from '../../base/index.ts';
-import type { Check, HttpNode } from '../../http/index.ts';
+import type { Check, HttpNode } from '../../gateways/http/index.ts';
 
 /** Readiness is always that of the replica, which lasts when the leader is lost. */
 function readinessOf({ waitsFor }: ReplicaStatus): Check[] {

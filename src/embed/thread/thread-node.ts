@@ -6,7 +6,7 @@ import { systemClientEnvironment, type RegistryOptions } from '../../client/inde
 import { registrySettings, type RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
 import { KeptLog, type LogLevel, type NodeStatus } from '../../node/index.ts';
-import { refuseAborted } from '../../server/life/start-server.ts';
+import { refuseAborted } from '../../server/lifecycle/start-server.ts';
 import { refuseFakeTimers } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import { ClientNode, type NodeClient } from '../client-node.ts';

@@ -2,7 +2,7 @@
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import type { KeptLog } from '../../node/index.ts';
-import { startError } from '../../server/life/start-server.ts';
+import { startError } from '../../server/lifecycle/start-server.ts';
 import { addAbortListener, removeAbortListener, systemTimers } from '../../system/index.ts';
 import type { Leaderships } from '../leaderships.ts';
 import { HELLO, type Hello, type NodeCalls, type NodeReads } from './contract.ts';

@@ -20,7 +20,7 @@ import { defineRecorded } from './recorded/cases.ts';
 import { Rig } from './rig.ts';
 import type { Define } from './rig.ts';
 import { defineSnapshots } from './snapshots.ts';
-import { defineVerbs } from './verbs.ts';
+import { defineVerbs } from './methods.ts';
 
 const NAMES = optionNames<DurableStoreOptions>({
   test: true,

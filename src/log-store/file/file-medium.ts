@@ -9,9 +9,9 @@ import type { BlockChange, BlockMedium, RecordName } from '../block-medium.ts';
 import { verifyBlock } from '../block-verify.ts';
 import { makeDirectory, syncNames, unusablePlace } from '../directory.ts';
 import { corruptData, writeFailure } from '../errors.ts';
-import { lockPlace, type PlaceLock } from '../lock/place-lock.ts';
+import { lockPlace, type PlaceLock } from '../lock/path-lock.ts';
 import { ReadBuffer } from '../read-buffer.ts';
-import { Rests } from '../rests.ts';
+import { Rests } from '../scan-pauses.ts';
 import { SnapshotFiles } from '../snapshot-files.ts';
 import {
   ACKNOWLEDGED,

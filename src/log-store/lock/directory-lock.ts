@@ -1,6 +1,6 @@
 /** A lock for log stores that users write. The stores of this package have their own. */
 import { join } from 'node:path';
-import { lockPlace } from './place-lock.ts';
+import { lockPlace } from './path-lock.ts';
 
 export interface DirectoryLock {
   /** Allows other stores to use the directory. May be repeated. */

@@ -1,5 +1,5 @@
 import { ENTRY_BYTES, HeapMeter } from './heap-meter.ts';
-import type { Change, Journal } from './journal.ts';
+import type { Change, Journal } from './undo-journal.ts';
 import { LONG_ENTRY_BYTES, peekValue, readValue, storedValue } from './off-heap.ts';
 import type { CutPage } from './table.ts';
 import { compareKeys, givenKey, type Bound, type SortedKey } from './sorted-key.ts';

@@ -1,10 +1,10 @@
 import { HoldfastError, messageOf, type StateEntry } from '../../base/index.ts';
 import { addChange, Change } from './digest.ts';
 import { entriesIn } from './entries.ts';
-import { firstState, type Fields } from './first-state.ts';
+import { firstState, type Fields } from './initial-state.ts';
 import { heapBytesOf } from './heap-meter.ts';
 import { lastHash, lastSize, sealed } from './json.ts';
-import { Journal } from './journal.ts';
+import { Journal } from './undo-journal.ts';
 import { keepDecoded } from './off-heap.ts';
 import { SnapshotReader, writeSnapshot, type MapKind, type StateCut } from './snapshot.ts';
 import { SortedMap, sortedTableOf } from './sorted-map.ts';

@@ -1,5 +1,5 @@
 import { ENTRY_BYTES, HeapMeter } from './heap-meter.ts';
-import type { Change, Journal } from './journal.ts';
+import type { Change, Journal } from './undo-journal.ts';
 import { peekValue, readValue, storedValue } from './off-heap.ts';
 import { compactString, noteSource } from './strings.ts';
 

@@ -7,7 +7,7 @@ import { decodeAnswers, encodeWork, firstIdOfLife } from './forward-codec.ts';
 import type { SlotAnswer } from './forward-codec.ts';
 import type { Answer } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { CallClock } from '../runtime/call-clock.ts';
+import type { CallClock } from '../runtime/call-timing.ts';
 import { answerMeasured, failure } from '../runtime/waiter.ts';
 import type { UnavailableAnswer, Waiter } from '../runtime/waiter.ts';
 

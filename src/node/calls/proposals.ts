@@ -1,7 +1,7 @@
 /** Commands in this node's log whose callers wait until the entry at their index is applied. */
 import { HoldfastError, KIB } from '../../base/index.ts';
 import type { Entry, LogIndex, Raft, Term } from '../../raft/index.ts';
-import type { CallClock } from '../runtime/call-clock.ts';
+import type { CallClock } from '../runtime/call-timing.ts';
 import type { Answer } from '../runtime/contract.ts';
 import { commandsAppended } from '../runtime/command-events.ts';
 import type { Runtime } from '../runtime/runtime.ts';

@@ -1,7 +1,7 @@
 /** Waits until the local state is fresh enough for each read. */
 import type { Consistency, ErrorCode, HoldfastError } from '../../base/index.ts';
 import type { LogIndex, Raft, ReadResult } from '../../raft/index.ts';
-import type { CallClock } from '../runtime/call-clock.ts';
+import type { CallClock } from '../runtime/call-timing.ts';
 import { firstIdOfLife } from './forward-codec.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { failure } from '../runtime/waiter.ts';

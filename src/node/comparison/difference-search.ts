@@ -8,7 +8,7 @@ import type { StateVerification } from '../runtime/contract.ts';
 import { nextTurn, type Runtime } from '../runtime/runtime.ts';
 import { bucketsToList, differencesIn } from './differences.ts';
 import { decodeList, decodeSums, type BucketSum } from './entry-hashes.ts';
-import type { EntryQuestion, EntryQuestions } from './entry-questions.ts';
+import type { EntryQuestion, EntryQuestions } from './entry-queries.ts';
 
 /** The first level of the releases that answer questions about entries. */
 const ANSWERS_FROM_LEVEL = 3;

@@ -154,8 +154,8 @@ export function decodeList(bytes: Uint8Array): readonly ListedEntry[] {
 }
 
 /**
- * Detects accidents, as the registry's hashes do: see `registry/tree/tree-hash.ts`. Another `seed`
- * gives another hash.
+ * Detects accidents, as the registry's hashes do: see `registry/hash-tree/tree-hash.ts`. Another
+ * `seed` gives another hash.
  */
 function hashOf(text: string, seed: number): number {
   let low = (seed % WORDS) ^ text.length;

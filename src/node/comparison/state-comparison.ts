@@ -15,10 +15,10 @@ import type { ComparedMember, StateVerification } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 import type { UnavailableAnswer } from '../runtime/waiter.ts';
-import { cutSnapshot } from '../snapshots/snapshot-cut.ts';
+import { cutSnapshot } from '../snapshots/snapshot-stream.ts';
 import { differencesText } from './differences.ts';
 import { DifferenceSearch, type Differences, type Search } from './difference-search.ts';
-import { EntryQuestions } from './entry-questions.ts';
+import { EntryQuestions } from './entry-queries.ts';
 
 /**
  * The most states that are hashed at a time, since each keeps a copy of the state. A node that was

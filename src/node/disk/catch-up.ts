@@ -2,8 +2,8 @@
 import type { LogIndex, Raft } from '../../raft/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Applier } from './applier.ts';
-import { progressText, restoreText } from './progress.ts';
-import type { Progress } from './progress.ts';
+import { progressText, restoreText } from './startup-progress.ts';
+import type { Progress } from './startup-progress.ts';
 
 export class CatchUp {
   readonly #runtime: Runtime;

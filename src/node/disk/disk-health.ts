@@ -2,7 +2,7 @@
 import type { HoldfastError } from '../../base/index.ts';
 import type { Raft } from '../../raft/index.ts';
 import type { CampaignPermit } from '../calls/campaign-permit.ts';
-import { DiskPace } from './disk-pace.ts';
+import { DiskPace } from './disk-latency.ts';
 import type { DiskWriter } from './disk-writer.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 

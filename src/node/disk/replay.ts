@@ -6,7 +6,7 @@ import type { Environment, LogNoteKeeper } from '../runtime/contract.ts';
 import { noteIn } from '../runtime/log-note.ts';
 import { nextTurn } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
-import { isSeed } from '../founding/seed.ts';
+import { isSeed } from '../bootstrap/seed.ts';
 import { applyFailure } from './apply-failure.ts';
 import { EntrySkips } from './entry-skips.ts';
 import { restoreFrom, tellVersions } from './restore.ts';

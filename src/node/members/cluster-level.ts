@@ -15,7 +15,7 @@ import type { LogIndex, Membership, MembershipTarget, NodeId, Raft } from '../..
 import type { ReleaseIdentity } from '../../transport/index.ts';
 import type { Peers } from './peers.ts';
 import type { LevelStatus, MachineVersionStatus } from '../runtime/contract.ts';
-import { wholeTimeout } from '../runtime/followed-settings.ts';
+import { wholeTimeout } from '../runtime/effective-settings.ts';
 import { versionOf } from '../runtime/machine-version.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 

@@ -2,7 +2,7 @@
 import { majority } from '../../raft/index.ts';
 import type { NodeId, Raft } from '../../raft/index.ts';
 import type { NodeSettings } from '../runtime/settings.ts';
-import { wholeTimeout } from '../runtime/followed-settings.ts';
+import { wholeTimeout } from '../runtime/effective-settings.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Peers } from './peers.ts';
 

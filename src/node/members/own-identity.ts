@@ -11,10 +11,10 @@ import type {
 } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 import { knownVersion } from '../runtime/machine-version.ts';
-import { foundingTerms } from '../founding/founding-terms.ts';
+import { foundingTerms } from '../bootstrap/bootstrap-terms.ts';
 import { promiseOf } from '../runtime/raft-options.ts';
-import { wholeTimeout } from '../runtime/followed-settings.ts';
-import { foundingIndex, type Seed } from '../founding/seed.ts';
+import { wholeTimeout } from '../runtime/effective-settings.ts';
+import { foundingIndex, type Seed } from '../bootstrap/seed.ts';
 
 export interface IdentityHooks {
   /** Undefined before this node knows its cluster. */

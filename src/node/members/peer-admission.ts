@@ -9,7 +9,7 @@ import {
   differingLines,
   grewFrom,
   shownDigest,
-} from '../founding/founding-terms.ts';
+} from '../bootstrap/bootstrap-terms.ts';
 import { versionOf } from '../runtime/machine-version.ts';
 import { FIRST_RELEASE, type OwnIdentity } from './own-identity.ts';
 

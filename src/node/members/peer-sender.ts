@@ -2,7 +2,7 @@
 import type { AppendRequest, HeartbeatRequest, NodeId } from '../../raft/index.ts';
 import type { PeerMessage, Transport } from '../../transport/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { MessageLog } from '../runtime/message-log.ts';
+import { MessageLog } from '../runtime/message-logger.ts';
 import { RoundTrips } from './round-trips.ts';
 
 /** How long a message may be held. */

@@ -9,7 +9,7 @@ import type {
   StateBudget,
 } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
-import { foundingText } from '../founding/founding-terms.ts';
+import { foundingText } from '../bootstrap/bootstrap-terms.ts';
 import { KnownMembers } from './known-members.ts';
 import { KnownPositions } from './known-positions.ts';
 import { FIRST_RELEASE, type OwnIdentity } from './own-identity.ts';

@@ -6,7 +6,7 @@ import type { Answer } from '../runtime/contract.ts';
 import { failure } from '../runtime/waiter.ts';
 import type { OwnMembership } from './own-membership.ts';
 import type { Peers } from './peers.ts';
-import type { Presence } from './presence.ts';
+import type { Presence } from './missing-members.ts';
 
 /** What a node knows of itself and its cluster. */
 interface Situation {

@@ -14,7 +14,7 @@ import type { LogStore } from '../../log-store/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Entry, Member, Membership, NodeId, Role } from '../../raft/index.ts';
 import type { Offer, Placement, StateBudget, Transport } from '../../transport/index.ts';
-import type { CallClock } from './call-clock.ts';
+import type { CallClock } from './call-timing.ts';
 import type { NodeSettings } from './settings.ts';
 import type { StateMachine } from './state-machine.ts';
 

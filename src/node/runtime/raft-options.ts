@@ -2,7 +2,7 @@
 import { MIB } from '../../base/index.ts';
 import type { NodeId, Paces, RaftOptions } from '../../raft/index.ts';
 import type { NodeOptions } from './contract.ts';
-import { following } from './followed-settings.ts';
+import { following } from './effective-settings.ts';
 import type { NodeSettings } from './settings.ts';
 
 /** Bytes of committed entries given to the state machine at once. */

@@ -9,7 +9,7 @@ import {
   setTimeout,
 } from '../../system/index.ts';
 import type { Environment } from './contract.ts';
-import { KeptLog } from './kept-log.ts';
+import { KeptLog } from './node-logger.ts';
 
 const ID_BYTES = 16;
 

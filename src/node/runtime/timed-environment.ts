@@ -1,4 +1,4 @@
-import type { CallClock } from './call-clock.ts';
+import type { CallClock } from './call-timing.ts';
 import type { Environment } from './contract.ts';
 
 /** Returns the same environment, except that `clock` notes each reading of its clock. */

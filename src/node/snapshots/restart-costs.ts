@@ -4,8 +4,8 @@
  */
 import { MIB } from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';
-import type { SaveEffort } from './snapshot-cut.ts';
-import { isLarge, MAX_COMMON_BYTES } from './snapshot-points.ts';
+import type { SaveEffort } from './snapshot-stream.ts';
+import { isLarge, MAX_COMMON_BYTES } from './snapshot-schedule.ts';
 
 /** Reading the log from the store takes this long, beside what the state machine needs for it. */
 const READ_MS_PER_ENTRY = 0.005;

@@ -1,6 +1,6 @@
-import type { Act, CommandOf } from '../act.ts';
-import type { Revision } from '../language/basics.ts';
-import { refuse } from '../refusal.ts';
+import type { Act, CommandOf } from '../execution-context.ts';
+import type { Revision } from '../schema/basics.ts';
+import { refuse } from '../limit-checks.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
 import type { Compaction } from '../store/compaction.ts';
 

@@ -1,15 +1,15 @@
 /** Keeps the timers and effects that failed for good, until someone retries or discards them. */
-import type { Act } from '../act.ts';
-import type { ByteString } from '../language/basics.ts';
-import { MAX_BATCH } from '../language/machine-kinds.ts';
-import { deadLetterKey } from '../language/reserved-keys.ts';
+import type { Act } from '../execution-context.ts';
+import type { ByteString } from '../schema/basics.ts';
+import { MAX_BATCH } from '../schema/machine-kinds.ts';
+import { deadLetterKey } from '../schema/reserved-keys.ts';
 import {
   decodeTimer,
   encodeTimer,
   type TimerHeader,
   type TimerRecord,
-} from '../language/timer-record.ts';
-import { GuestRecords } from './guest-records.ts';
+} from '../schema/timer-record.ts';
+import { GuestRecords } from './machine-records.ts';
 
 /** The changes of dead letters in one command. A batch of `MAX_BATCH` fits any `maxTxnOps`. */
 export class DeadLetters {

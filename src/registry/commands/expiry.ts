@@ -1,14 +1,14 @@
 /** Deletes the keys whose time has come, before a command is carried out. */
 import { FIRST_LEVEL } from '../../base/index.ts';
-import { placeInKey } from '../language/place-keys.ts';
-import { isTimer } from '../language/reserved-keys.ts';
+import { placeInKey } from '../schema/lock-queue-keys.ts';
+import { isTimer } from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
 import type { Steps } from '../steps.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import type { MvccStore } from '../store/mvcc-store.ts';
 import { isOfOneKey } from './txn-check.ts';
-import type { RegistryCommand, TxnCommand } from '../language/types.ts';
-import { NO_SESSION, type ByteString } from '../language/basics.ts';
+import type { RegistryCommand, TxnCommand } from '../schema/types.ts';
+import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 
 /**
  * At most this many keys expire in one revision. When more are due they take several revisions, so

@@ -1,11 +1,11 @@
-import { type Act, type CommandOf, refuseIfLocked, viewOf } from '../act.ts';
+import { type Act, type CommandOf, refuseIfLocked, viewOf } from '../execution-context.ts';
 import { conflictOf, joinQueue } from './locks.ts';
 import { EXCLUSIVE, NO_METADATA } from '../store/lock-terms.ts';
-import { checkKey, checkKnownKey, checkTtl, checkValue, refuse } from '../refusal.ts';
+import { checkKey, checkKnownKey, checkTtl, checkValue, refuse } from '../limit-checks.ts';
 import { refusePutBeyondQuota } from './quotas.ts';
 import type { KeyVersion } from '../store/key-version.ts';
-import type { PutRequest, RegistryRefusal, RegistryResult } from '../language/types.ts';
-import { NO_SESSION } from '../language/basics.ts';
+import type { PutRequest, RegistryRefusal, RegistryResult } from '../schema/types.ts';
+import { NO_SESSION } from '../schema/basics.ts';
 
 export function put(act: Act, command: CommandOf<'put'>): RegistryResult {
   const { state } = act;

@@ -2,8 +2,8 @@
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import type { MvccStore } from '../store/mvcc-store.ts';
-import type { KeyRange } from '../language/types.ts';
-import type { ByteString } from '../language/basics.ts';
+import type { KeyRange } from '../schema/types.ts';
+import type { ByteString } from '../schema/basics.ts';
 
 /** Sorts after every byte that may follow a prefix. */
 const ABOVE_BYTES = '\u0100';

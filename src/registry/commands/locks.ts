@@ -1,14 +1,9 @@
-import { type Act, type CommandOf, lockedBy } from '../act.ts';
+import { type Act, type CommandOf, lockedBy } from '../execution-context.ts';
 import type { LockQueue, Place } from '../store/lock-queue.ts';
 import { storeTerms } from '../store/lock-terms.ts';
-import { checkKey, checkLabel, checkTerms, refuse, show } from '../refusal.ts';
-import type {
-  FencingToken,
-  LockTerms,
-  RegistryRefusal,
-  RegistryResult,
-} from '../language/types.ts';
-import type { ByteString } from '../language/basics.ts';
+import { checkKey, checkLabel, checkTerms, refuse, show } from '../limit-checks.ts';
+import type { FencingToken, LockTerms, RegistryRefusal, RegistryResult } from '../schema/types.ts';
+import type { ByteString } from '../schema/basics.ts';
 
 /** Adds the acting session to the lock's queue, as part of the revision under way. */
 export function joinQueue(

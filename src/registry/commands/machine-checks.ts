@@ -1,8 +1,8 @@
 /**
  * The commands that compare what machines did with the leader's digests, and accept a difference.
  */
-import type { Act, CommandOf } from '../act.ts';
-import type { RegistryResult } from '../language/types.ts';
+import type { Act, CommandOf } from '../execution-context.ts';
+import type { RegistryResult } from '../schema/types.ts';
 import { refuseUnlessInForce } from './machines.ts';
 
 export function checkMachines(

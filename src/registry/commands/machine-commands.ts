@@ -1,7 +1,7 @@
 /** Dispatches the commands that concern users' state machines. */
 import { unreachable } from '../../base/index.ts';
-import type { Act, CommandOf } from '../act.ts';
-import type { MachineUpkeepCommand } from '../language/machine-types.ts';
+import type { Act, CommandOf } from '../execution-context.ts';
+import type { MachineUpkeepCommand } from '../schema/machine-types.ts';
 import type { Progress } from '../steps.ts';
 import { acceptMachine, checkMachines } from './machine-checks.ts';
 import { resetMachineDate } from './machine-date.ts';

@@ -1,7 +1,7 @@
 /** Takes the date of machines back to the leader's clock, after a clock that was far ahead. */
-import type { Act, CommandOf } from '../act.ts';
-import { datedTimerKey } from '../language/reserved-keys.ts';
-import { refuse } from '../refusal.ts';
+import type { Act, CommandOf } from '../execution-context.ts';
+import { datedTimerKey } from '../schema/reserved-keys.ts';
+import { refuse } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
 import { after, ITEMS_PER_STEP, type Progress, type Steps } from '../steps.ts';
 import type { KeyEntry } from '../store/key-version.ts';

@@ -1,5 +1,5 @@
 /** Removes a state machine of users, for ever. */
-import type { Act, CommandOf } from '../act.ts';
+import type { Act, CommandOf } from '../execution-context.ts';
 import {
   datedTimerKey,
   deadLetterKey,
@@ -7,8 +7,8 @@ import {
   eventOrderKey,
   eventsKey,
   timerKey,
-} from '../language/reserved-keys.ts';
-import { NO_SESSION, type ByteString } from '../language/basics.ts';
+} from '../schema/reserved-keys.ts';
+import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
 import { liveWithPrefix } from './live-keys.ts';
 import { useMachines } from './machine-versions.ts';

@@ -4,9 +4,9 @@
  * code replays that entry, and so change history.
  */
 import { byteStringToUtf8 } from '../../base/index.ts';
-import type { Act, CommandOf } from '../act.ts';
-import type { ByteString } from '../language/basics.ts';
-import type { RegistryResult } from '../language/types.ts';
+import type { Act, CommandOf } from '../execution-context.ts';
+import type { ByteString } from '../schema/basics.ts';
+import type { RegistryResult } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
 import { useMachines } from './machine-versions.ts';
 import { noteDigest, refusalOf } from './machines.ts';

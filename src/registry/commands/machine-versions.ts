@@ -1,11 +1,11 @@
 /** Puts state machines of users in force, each in a version that every member has. */
-import type { Act, CommandOf } from '../act.ts';
-import { inForceText } from '../guests-in-force.ts';
-import { MACHINES_KEY } from '../language/reserved-keys.ts';
-import { NO_SESSION } from '../language/basics.ts';
-import type { MachinesInForce } from '../language/machine-types.ts';
-import type { RegistryResult } from '../language/types.ts';
-import { checkName, refuse, show } from '../refusal.ts';
+import type { Act, CommandOf } from '../execution-context.ts';
+import { inForceText } from '../active-machines.ts';
+import { MACHINES_KEY } from '../schema/reserved-keys.ts';
+import { NO_SESSION } from '../schema/basics.ts';
+import type { MachinesInForce } from '../schema/machine-types.ts';
+import type { RegistryResult } from '../schema/types.ts';
+import { checkName, refuse, show } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
 
 /**

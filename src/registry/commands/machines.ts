@@ -9,24 +9,24 @@ import {
   oneLine,
   utf8ToByteString,
 } from '../../base/index.ts';
-import type { Act } from '../act.ts';
-import { type Guest, RefusedCall } from '../guest.ts';
-import { refuse, show } from '../refusal.ts';
-import { CommandKind, isInspection } from '../language/machine-kinds.ts';
-import { CALENDAR_LEVEL } from '../language/timer-record.ts';
+import type { Act } from '../execution-context.ts';
+import { type Guest, RefusedCall } from '../hosted-machines.ts';
+import { refuse, show } from '../limit-checks.ts';
+import { CommandKind, isInspection } from '../schema/machine-kinds.ts';
+import { CALENDAR_LEVEL } from '../schema/timer-record.ts';
 import { describeDivergence } from '../machine-digests.ts';
 import type { RegistryState } from '../state.ts';
 import { heapOfResults } from '../store/dedup-window.ts';
-import type { ByteString } from '../language/basics.ts';
-import type { MachineCommand, MachineQuery, MachineReply } from '../language/machine-types.ts';
-import type { RegistryRefusal } from '../language/types.ts';
+import type { ByteString } from '../schema/basics.ts';
+import type { MachineCommand, MachineQuery, MachineReply } from '../schema/machine-types.ts';
+import type { RegistryRefusal } from '../schema/types.ts';
 import { DeadLetters } from './dead-letters.ts';
-import { OpenCall } from './guest-call.ts';
-import { GuestEvents } from './guest-events.ts';
-import { fitsInMemory, mayGrow, refuseGrowth } from './guest-growth.ts';
-import { GuestKeys, lengthOf } from './guest-keys.ts';
+import { OpenCall } from './machine-call.ts';
+import { GuestEvents } from './machine-events.ts';
+import { fitsInMemory, mayGrow, refuseGrowth } from './machine-growth.ts';
+import { GuestKeys, lengthOf } from './machine-keys.ts';
 import { type LengthChange, refuseBeyondQuota } from './quotas.ts';
-import { GuestTimers } from './guest-timers.ts';
+import { GuestTimers } from './machine-timers.ts';
 
 /** Refusals are kept for repetitions, so what a machine throws is cut to this length. */
 const MAX_MESSAGE_CHARS = 1000;

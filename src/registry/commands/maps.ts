@@ -1,11 +1,11 @@
 import { limitFields, unreachable } from '../../base/index.ts';
-import { type Act, type CommandOf, viewOf } from '../act.ts';
+import { type Act, type CommandOf, viewOf } from '../execution-context.ts';
 import { EMPTY_VALUE, type KeyVersion } from '../store/key-version.ts';
 import { liveWithin } from './live-keys.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
-import { decodeMapOptions, encodeMapOptions } from '../language/map-definition.ts';
-import type { MapCommand, MapOptions, MapRef } from '../language/map-types.ts';
-import { checkEntryKey, checkName, checkValue, refuse, show } from '../refusal.ts';
+import { decodeMapOptions, encodeMapOptions } from '../schema/map-definition.ts';
+import type { MapCommand, MapOptions, MapRef } from '../schema/map-types.ts';
+import { checkEntryKey, checkName, checkValue, refuse, show } from '../limit-checks.ts';
 import {
   mapEntryPrefix,
   mapKey,
@@ -14,10 +14,10 @@ import {
   nameIn,
   openerKey,
   openerPrefix,
-} from '../language/reserved-keys.ts';
+} from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
-import type { KeyEvent, KeyRange, RegistryRefusal, RegistryResult } from '../language/types.ts';
-import { NO_SESSION, type ByteString, type Revision } from '../language/basics.ts';
+import type { KeyEvent, KeyRange, RegistryRefusal, RegistryResult } from '../schema/types.ts';
+import { NO_SESSION, type ByteString, type Revision } from '../schema/basics.ts';
 
 export function changeMap(act: Act, command: MapCommand): Progress {
   const refusal = checkName('map', command.map);

@@ -1,8 +1,8 @@
 /** Limits of what the keys under a prefix take together. */
 import { limitFields } from '../../base/index.ts';
-import type { ByteString } from '../language/basics.ts';
-import type { RegistryRefusal } from '../language/types.ts';
-import { refuse, show } from '../refusal.ts';
+import type { ByteString } from '../schema/basics.ts';
+import type { RegistryRefusal } from '../schema/types.ts';
+import { refuse, show } from '../limit-checks.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { MvccStore } from '../store/mvcc-store.ts';
 import type { QuotaTally } from '../store/quota-tallies.ts';

@@ -1,9 +1,9 @@
 import { KIB, limitFields, MIB, unreachable } from '../../base/index.ts';
-import type { Act, CommandOf } from '../act.ts';
-import { NO_SESSION } from '../language/basics.ts';
-import { SIZES_FIRST_LEVEL } from '../language/codec/item-limit.ts';
-import type { RegistryLimits } from '../language/cluster-limits.ts';
-import { RIGHTS_KEY } from '../language/reserved-keys.ts';
+import type { Act, CommandOf } from '../execution-context.ts';
+import { NO_SESSION } from '../schema/basics.ts';
+import { SIZES_FIRST_LEVEL } from '../schema/codec/item-limit.ts';
+import type { RegistryLimits } from '../schema/cluster-limits.ts';
+import { RIGHTS_KEY } from '../schema/reserved-keys.ts';
 import type {
   Grant,
   Login,
@@ -12,12 +12,12 @@ import type {
   RightsRecords,
   Role,
   User,
-} from '../language/rights-types.ts';
-import type { RegistryRefusal, RegistryResult } from '../language/types.ts';
-import { checkKey, checkName, refuse, show } from '../refusal.ts';
+} from '../schema/rights-types.ts';
+import type { RegistryRefusal, RegistryResult } from '../schema/types.ts';
+import { checkKey, checkName, refuse, show } from '../limit-checks.ts';
 import { after, type Progress } from '../steps.ts';
 import { GUEST, type Rights, ROOT } from '../store/rights.ts';
-import { withoutOrphans, withTerms } from './login-terms.ts';
+import { withoutOrphans, withTerms } from './login-expiry.ts';
 import { countKeys } from './quotas.ts';
 
 /** Each change copies its list, and snapshots begin with all of them. */

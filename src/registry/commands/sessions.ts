@@ -1,15 +1,15 @@
 import { limitFields } from '../../base/index.ts';
-import type { Act, CommandOf } from '../act.ts';
-import { Endings } from './endings.ts';
-import { checkLabel, checkSessionTtl, refuse, show } from '../refusal.ts';
-import { endSessions } from './session-ends.ts';
+import type { Act, CommandOf } from '../execution-context.ts';
+import { Endings } from './ending-sessions.ts';
+import { checkLabel, checkSessionTtl, refuse, show } from '../limit-checks.ts';
+import { endSessions } from './session-cleanup.ts';
 import { after, type Progress } from '../steps.ts';
 import { GUEST, NODE } from '../store/rights.ts';
 import { Session } from '../store/session-table.ts';
-import { NO_LEASE } from '../language/lease-id.ts';
+import { NO_LEASE } from '../schema/lease-id.ts';
 import type { RegistryState } from '../state.ts';
-import type { RegistryRefusal, RegistryResult, SessionRequest } from '../language/types.ts';
-import type { LeaseId, SessionId } from '../language/basics.ts';
+import type { RegistryRefusal, RegistryResult, SessionRequest } from '../schema/types.ts';
+import type { LeaseId, SessionId } from '../schema/basics.ts';
 
 /**
  * Opens a session with a lease id that its client chose. It may also live as long as a key with a

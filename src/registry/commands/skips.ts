@@ -5,12 +5,12 @@
  * with the same token take part in a skip, and all others get the state by a snapshot.
  */
 import { byteStringToBytes, crc32, finish } from '../../base/index.ts';
-import { NO_SESSION, type ByteString } from '../language/basics.ts';
-import { headerOf } from '../language/codec/command.ts';
-import { behindName, nameIn, SKIPPED_PREFIX } from '../language/reserved-keys.ts';
-import type { ReadCommand } from '../read-command.ts';
-import { refuse } from '../refusal.ts';
-import type { RegistryContext } from '../replica.ts';
+import { NO_SESSION, type ByteString } from '../schema/basics.ts';
+import { headerOf } from '../schema/codec/command.ts';
+import { behindName, nameIn, SKIPPED_PREFIX } from '../schema/reserved-keys.ts';
+import type { ReadCommand } from '../parse-command.ts';
+import { refuse } from '../limit-checks.ts';
+import type { RegistryContext } from '../node-contract.ts';
 import type { RegistryState } from '../state.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import { liveWithPrefix } from './live-keys.ts';

@@ -1,12 +1,12 @@
 /** The records of a table's edges. */
-import { edgeNumber, edgeOf } from '../language/codec/table.ts';
+import { edgeNumber, edgeOf } from '../schema/codec/table.ts';
 import { liveWithPrefix } from './live-keys.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import type { MvccStore } from '../store/mvcc-store.ts';
 import type { Steps } from '../steps.ts';
-import { edgeKey, entryEdgePrefix, placeOfEdge } from '../language/reserved-keys.ts';
-import type { ConnectionId, EdgeType } from '../language/table-types.ts';
-import type { ByteString, SessionId } from '../language/basics.ts';
+import { edgeKey, entryEdgePrefix, placeOfEdge } from '../schema/reserved-keys.ts';
+import type { ConnectionId, EdgeType } from '../schema/table-types.ts';
+import type { ByteString, SessionId } from '../schema/basics.ts';
 
 export interface Edge {
   readonly table: ByteString;

@@ -1,16 +1,16 @@
 import { limitFields, unreachable } from '../../base/index.ts';
-import type { Act, CommandOf } from '../act.ts';
-import { Endings } from './endings.ts';
+import type { Act, CommandOf } from '../execution-context.ts';
+import { Endings } from './ending-sessions.ts';
 import { EMPTY_VALUE, type KeyEntry, storeValue } from '../store/key-version.ts';
-import { checkEntryKey, checkName, checkValue, refuse, show } from '../refusal.ts';
-import { noticeKey, tableEntryKey, tableKey } from '../language/reserved-keys.ts';
-import { endSessions } from './session-ends.ts';
+import { checkEntryKey, checkName, checkValue, refuse, show } from '../limit-checks.ts';
+import { noticeKey, tableEntryKey, tableKey } from '../schema/reserved-keys.ts';
+import { endSessions } from './session-cleanup.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
 import { bindsEntry, type Edge, edgeRecords, findEdge, putEdge, readEdge } from './table-edges.ts';
-import { eraseEntry, takeDownTable, notifyPeer } from './table-ends.ts';
-import type { ConnectionId, EdgeRequest, TableCommand } from '../language/table-types.ts';
-import type { RegistryRefusal, RegistryResult } from '../language/types.ts';
-import { NO_SESSION, type ByteString, type SessionId } from '../language/basics.ts';
+import { eraseEntry, takeDownTable, notifyPeer } from './table-cleanup.ts';
+import type { ConnectionId, EdgeRequest, TableCommand } from '../schema/table-types.ts';
+import type { RegistryRefusal, RegistryResult } from '../schema/types.ts';
+import { NO_SESSION, type ByteString, type SessionId } from '../schema/basics.ts';
 
 export function changeTable(act: Act, command: TableCommand): Progress {
   switch (command.type) {

@@ -3,21 +3,21 @@
  * postponed, or it becomes a dead letter.
  */
 import { backoffMs, byteStringToUtf8 } from '../../base/index.ts';
-import type { Act, CommandOf } from '../act.ts';
-import type { Caller } from '../guest.ts';
-import { NO_SESSION, type ByteString } from '../language/basics.ts';
-import { behindName, datedTimerKey, isDatedTimer, nameIn } from '../language/reserved-keys.ts';
+import type { Act, CommandOf } from '../execution-context.ts';
+import type { Caller } from '../hosted-machines.ts';
+import { NO_SESSION, type ByteString } from '../schema/basics.ts';
+import { behindName, datedTimerKey, isDatedTimer, nameIn } from '../schema/reserved-keys.ts';
 import {
   CALENDAR_LEVEL,
   decodeTimer,
   encodeTimer,
   type TimerRecord,
-} from '../language/timer-record.ts';
-import type { RegistryRefusal, RegistryResult } from '../language/types.ts';
+} from '../schema/timer-record.ts';
+import type { RegistryRefusal, RegistryResult } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import { DeadLetters } from './dead-letters.ts';
-import { bytesOfRecord } from './guest-growth.ts';
+import { bytesOfRecord } from './machine-growth.ts';
 import { callMachine } from './machines.ts';
 
 /**

@@ -1,5 +1,5 @@
 import { finish, unreachable } from '../../base/index.ts';
-import { type Act, viewOf } from '../act.ts';
+import { type Act, viewOf } from '../execution-context.ts';
 import type { KeyEntry, KeyVersion } from '../store/key-version.ts';
 import { putKey } from './keys.ts';
 import { countRange, readRange } from '../queries/ranges.ts';
@@ -17,8 +17,8 @@ import type {
   TxnCommand,
   TxnOp,
   TxnOpResult,
-} from '../language/types.ts';
-import { NO_SESSION, type ByteString } from '../language/basics.ts';
+} from '../schema/types.ts';
+import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 
 /**
  * Carries out a transaction. All that can refuse it is checked before the first change, so it is

@@ -1,13 +1,13 @@
 /** Checks a transaction without looking at the stored keys. */
 import { limitFields, unreachable } from '../../base/index.ts';
-import type { Act } from '../act.ts';
-import { checkTxnBounds } from '../queries/bounds.ts';
+import type { Act } from '../execution-context.ts';
+import { checkTxnBounds } from '../queries/key-limits.ts';
 import { checkKeyRange } from '../queries/ranges.ts';
-import { checkKey, checkTtl, checkValue, refuse, show } from '../refusal.ts';
+import { checkKey, checkTtl, checkValue, refuse, show } from '../limit-checks.ts';
 import type { Steps } from '../steps.ts';
 import { checkPut } from './keys.ts';
-import type { KeyRange, LeasePut, RegistryRefusal, TxnCommand, TxnOp } from '../language/types.ts';
-import type { ByteString } from '../language/basics.ts';
+import type { KeyRange, LeasePut, RegistryRefusal, TxnCommand, TxnOp } from '../schema/types.ts';
+import type { ByteString } from '../schema/basics.ts';
 
 /**
  * Checks all branches, whichever will run, so that the same transaction is refused in every state.

@@ -1,9 +1,9 @@
 /** The keys that machines read and change in a transaction, beside its other operations. */
-import { NO_SESSION, type ByteString, type KeyRecord, type SessionId } from '../language/basics.ts';
-import { FIRST_CLIENT_KEY } from '../language/reserved-keys.ts';
-import type { KeyRange, LeasePut, RegistryRefusal, TxnCommand, TxnOp } from '../language/types.ts';
+import { NO_SESSION, type ByteString, type KeyRecord, type SessionId } from '../schema/basics.ts';
+import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
+import type { KeyRange, LeasePut, RegistryRefusal, TxnCommand, TxnOp } from '../schema/types.ts';
 import { byteStringToBytes } from '../../base/index.ts';
-import { GuestKeys } from './guest-keys.ts';
+import { GuestKeys } from './machine-keys.ts';
 import { changedTwice, covers } from './txn-check.ts';
 
 /** An operation of a transaction that reads or changes keys by itself. */

@@ -1,6 +1,6 @@
 /** Decides what a transaction will do, and whether it is allowed, before anything is changed. */
 import { limitFields, unreachable } from '../../base/index.ts';
-import { type Act, refuseIfLocked } from '../act.ts';
+import { type Act, refuseIfLocked } from '../execution-context.ts';
 import {
   byteStringOf,
   compareStored,
@@ -8,7 +8,7 @@ import {
   type KeyVersion,
 } from '../store/key-version.ts';
 import { heapOfResults } from '../store/dedup-window.ts';
-import { SIZES_FIRST_LEVEL } from '../language/codec/item-limit.ts';
+import { SIZES_FIRST_LEVEL } from '../schema/codec/item-limit.ts';
 import {
   bytesOfRead,
   checkRange,
@@ -17,8 +17,8 @@ import {
   RECORD_BYTES,
   spendOnRange,
 } from '../queries/ranges.ts';
-import { refuse, show } from '../refusal.ts';
-import { FIRST_CLIENT_KEY } from '../language/reserved-keys.ts';
+import { refuse, show } from '../limit-checks.ts';
+import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import { ScanBudget, scanInSteps, UNLIMITED } from '../queries/scan.ts';
 import type { Steps } from '../steps.ts';
 import type {
@@ -30,18 +30,18 @@ import type {
   TxnCommand,
   TxnCompare,
   TxnOp,
-} from '../language/types.ts';
-import { compareLeases, NO_LEASE, sessionIn } from '../language/lease-id.ts';
+} from '../schema/types.ts';
+import { compareLeases, NO_LEASE, sessionIn } from '../schema/lease-id.ts';
 import {
   NO_SESSION,
   type ByteString,
   type LeaseId,
   type Revision,
   type SessionId,
-} from '../language/basics.ts';
-import { placeInKey } from '../language/place-keys.ts';
-import { usesMachines } from '../language/codec/txn.ts';
-import type { MachineCommand } from '../language/machine-types.ts';
+} from '../schema/basics.ts';
+import { placeInKey } from '../schema/lock-queue-keys.ts';
+import { usesMachines } from '../schema/codec/txn.ts';
+import type { MachineCommand } from '../schema/machine-types.ts';
 import { OpenMachines } from './machines.ts';
 import { isOfOneKey } from './txn-check.ts';
 import { type KeyStep, TxnKeys } from './txn-keys.ts';

@@ -2,11 +2,11 @@
  * Decides which commands may enter the log while the state is nearly full, or a machine differs.
  */
 import { HoldfastError, MalformedBytesError } from '../../base/index.ts';
-import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth.ts';
+import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth-estimate.ts';
 import { refuseDiverged } from '../commands/machines.ts';
-import type { ByteString } from '../language/basics.ts';
-import { decodeWithin, type DecodedCommand } from '../language/codec/command.ts';
-import type { RegistryCommand, TxnOp } from '../language/types.ts';
+import type { ByteString } from '../schema/basics.ts';
+import { decodeWithin, type DecodedCommand } from '../schema/codec/command.ts';
+import type { RegistryCommand, TxnOp } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
 
 /**

@@ -1,18 +1,18 @@
-import { encodeCommand, BARE_HEADER } from '../language/codec/command.ts';
+import { encodeCommand, BARE_HEADER } from '../schema/codec/command.ts';
 import type { HoldfastError } from '../../base/index.ts';
 import { checkServed, growthWithin } from './admission.ts';
 import { MachineTasks } from './machine-tasks.ts';
 import { PROPOSE_AGAIN_MS, SessionLeases } from './leases.ts';
-import { limitsAt, sameLimits } from '../language/limits.ts';
+import { limitsAt, sameLimits } from '../schema/limits.ts';
 import type { RegistryState } from '../state.ts';
-import { MACHINES_LEVEL } from '../language/codec/machine.ts';
-import { MEMORY_LIMIT_LEVEL } from '../language/codec/memory-limit.ts';
+import { MACHINES_LEVEL } from '../schema/codec/machine.ts';
+import { MEMORY_LIMIT_LEVEL } from '../schema/codec/memory-limit.ts';
 import { MACHINES_SHARE, SMALL_HISTORY_SHARE } from '../memory-budget.ts';
-import { RIGHTS_LEVEL } from '../language/codec/rights.ts';
+import { RIGHTS_LEVEL } from '../schema/codec/rights.ts';
 import { NODE } from '../store/rights.ts';
-import type { RegistryCommand } from '../language/types.ts';
-import type { ByteString, Revision } from '../language/basics.ts';
-import type { MemoryLimit, RegistryLimits } from '../language/cluster-limits.ts';
+import type { RegistryCommand } from '../schema/types.ts';
+import type { ByteString, Revision } from '../schema/basics.ts';
+import type { MemoryLimit, RegistryLimits } from '../schema/cluster-limits.ts';
 
 /** Fits the node's contract by shape. */
 interface ClusterView {

@@ -1,17 +1,17 @@
 import { Heap, MalformedBytesError } from '../../base/index.ts';
-import { encodeCommand, BARE_HEADER } from '../language/codec/command.ts';
-import { decodeLeaseQuery, encodeLeaseAnswer, splitLeaseLogin } from '../language/codec/lease.ts';
-import { MAX_COMMAND_ITEMS } from '../language/codec/item-limit.ts';
-import { atLevel } from '../language/codec/error-fields.ts';
-import { encodeResult } from '../language/codec/result.ts';
-import { refuseLogin } from '../acting-session.ts';
+import { encodeCommand, BARE_HEADER } from '../schema/codec/command.ts';
+import { decodeLeaseQuery, encodeLeaseAnswer, splitLeaseLogin } from '../schema/codec/lease.ts';
+import { MAX_COMMAND_ITEMS } from '../schema/codec/item-limit.ts';
+import { atLevel } from '../schema/codec/error-fields.ts';
+import { encodeResult } from '../schema/codec/result.ts';
+import { refuseLogin } from '../login-checks.ts';
 import type { RegistryState } from '../state.ts';
 import { GUEST, NODE } from '../store/rights.ts';
 import type { KeyEntry } from '../store/key-version.ts';
-import { isReserved } from '../language/reserved-keys.ts';
-import { sessionIn } from '../language/lease-id.ts';
-import type { LeaseQuery, LeaseState } from '../language/types.ts';
-import type { SessionId } from '../language/basics.ts';
+import { isReserved } from '../schema/reserved-keys.ts';
+import { sessionIn } from '../schema/lease-id.ts';
+import type { LeaseQuery, LeaseState } from '../schema/types.ts';
+import type { SessionId } from '../schema/basics.ts';
 
 /** A proposal without effect is repeated after this much cluster time. */
 export const PROPOSE_AGAIN_MS = 1000;

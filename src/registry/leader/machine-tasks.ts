@@ -1,11 +1,11 @@
 /** What the leader proposes for users' state machines: runs of schedules, digests, migrations. */
 import { byteStringToUtf8, messageOf, oneLine, utf8ToByteString } from '../../base/index.ts';
 import { tryMigration } from '../commands/machine-migration.ts';
-import type { ByteString } from '../language/basics.ts';
-import { BARE_HEADER, encodeCommand } from '../language/codec/command.ts';
-import type { SchedulePlan } from '../language/machine-types.ts';
-import { behindName, nameIn } from '../language/reserved-keys.ts';
-import { CALENDAR_LEVEL, decodeTimer } from '../language/timer-record.ts';
+import type { ByteString } from '../schema/basics.ts';
+import { BARE_HEADER, encodeCommand } from '../schema/codec/command.ts';
+import type { SchedulePlan } from '../schema/machine-types.ts';
+import { behindName, nameIn } from '../schema/reserved-keys.ts';
+import { CALENDAR_LEVEL, decodeTimer } from '../schema/timer-record.ts';
 import type { RegistryState } from '../state.ts';
 
 /** A date takes about 0.3 ms to compute, and up to 10 ms if there is none. */

@@ -1,5 +1,5 @@
 /** The changes that history still has, newest first. */
-import { checkBounds, MAX_PAGE_BYTES } from './bounds.ts';
+import { checkBounds, MAX_PAGE_BYTES } from './key-limits.ts';
 import { checkKeyRange } from './ranges.ts';
 import { findSessions } from './past-sessions.ts';
 import { LockHistory } from './lock-history.ts';
@@ -10,13 +10,13 @@ import {
   isReserved,
   reservedKind,
   type ReservedKind,
-} from '../language/reserved-keys.ts';
+} from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
 import { type KeyVersion, sessionOf } from '../store/key-version.ts';
-import type { PastChange, PastQuery, PastRevision, PastSession } from '../language/past-types.ts';
-import type { RegistryAnswer } from '../language/query-types.ts';
-import type { KeyRange } from '../language/types.ts';
-import { NO_SESSION, type ByteString, type Revision, type SessionId } from '../language/basics.ts';
+import type { PastChange, PastQuery, PastRevision, PastSession } from '../schema/past-types.ts';
+import type { RegistryAnswer } from '../schema/query-types.ts';
+import type { KeyRange } from '../schema/types.ts';
+import { NO_SESSION, type ByteString, type Revision, type SessionId } from '../schema/basics.ts';
 
 /** The registry's own records that mean something to users. */
 const SHOWN: ReadonlySet<ReservedKind> = new Set([

@@ -9,8 +9,8 @@ import { countByScan, type RangeCount } from './ranges.ts';
 import { ScanBudget } from './scan.ts';
 import type { RegistryState } from '../state.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
-import type { KeyRange, RangeQuery } from '../language/types.ts';
-import type { ByteString } from '../language/basics.ts';
+import type { KeyRange, RangeQuery } from '../schema/types.ts';
+import type { ByteString } from '../schema/basics.ts';
 
 /** The index counts expired keys until they are deleted. With more of them, a count scans. */
 const MAX_DUE_KEYS = 4096;

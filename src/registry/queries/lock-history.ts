@@ -2,10 +2,10 @@ import { placeIn, placesAt, queueOf } from './past-locks.ts';
 import type { ScanBudget } from './scan.ts';
 import { byteStringOf, type KeyVersion } from '../store/key-version.ts';
 import type { LockQueue, Place } from '../store/lock-queue.ts';
-import { lockOfPlace, sessionOfPlace } from '../language/place-keys.ts';
+import { lockOfPlace, sessionOfPlace } from '../schema/lock-queue-keys.ts';
 import type { RegistryState } from '../state.ts';
-import type { ChangeType, PastChange } from '../language/past-types.ts';
-import type { ByteString, Revision } from '../language/basics.ts';
+import type { ChangeType, PastChange } from '../schema/past-types.ts';
+import type { ByteString, Revision } from '../schema/basics.ts';
 
 /** Rebuilding a queue, and each place in it, takes this many times as long as visiting a key. */
 export const PLACE_UNITS = 10;

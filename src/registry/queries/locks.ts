@@ -1,12 +1,12 @@
-import { checkLockBounds, checkLockName } from './bounds.ts';
+import { checkLockBounds, checkLockName } from './key-limits.ts';
 import { Page } from './page.ts';
-import { refuse, show } from '../refusal.ts';
+import { refuse, show } from '../limit-checks.ts';
 import { readStoredTerms } from '../store/lock-terms.ts';
 import type { LockQueue, Place } from '../store/lock-queue.ts';
 import type { RegistryState } from '../state.ts';
-import type { RegistryAnswer, RegistryQuery } from '../language/query-types.ts';
-import type { LockInfo, LockPlaceRef, LockQueueEntry, LockStanding } from '../language/types.ts';
-import type { SessionId } from '../language/basics.ts';
+import type { RegistryAnswer, RegistryQuery } from '../schema/query-types.ts';
+import type { LockInfo, LockPlaceRef, LockQueueEntry, LockStanding } from '../schema/types.ts';
+import type { SessionId } from '../schema/basics.ts';
 
 /** At most this many holders of each lock are listed. */
 const MAX_SHOWN_HOLDERS = 16;

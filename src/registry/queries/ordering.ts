@@ -2,7 +2,7 @@
 import { Heap } from '../../base/index.ts';
 import { compareStored, type KeyVersion } from '../store/key-version.ts';
 import { sortInSteps, type Steps } from '../steps.ts';
-import type { RangeSelection } from '../language/types.ts';
+import type { RangeSelection } from '../schema/types.ts';
 
 /** Comparing this many bytes of two values takes as long as handling one item of a sort. */
 const BYTES_PER_ITEM = 64;

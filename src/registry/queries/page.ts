@@ -1,4 +1,4 @@
-import { MAX_PAGE_BYTES } from './bounds.ts';
+import { MAX_PAGE_BYTES } from './key-limits.ts';
 
 /**
  * One page of an answer. It ends before the item that would exceed a limit, and has at least one.

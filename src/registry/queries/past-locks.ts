@@ -1,20 +1,20 @@
 /** Locks and their queues at an earlier revision, from the history of the places in the queues. */
-import { checkLockBounds, checkLockName } from './bounds.ts';
+import { checkLockBounds, checkLockName } from './key-limits.ts';
 import { infoOf, type Leases, placesOf, sizeOf } from './locks.ts';
 import { Page } from './page.ts';
 import { checkKeyRange } from './ranges.ts';
-import { checkRevision, meantRevision, timeOfRevision } from './moments.ts';
+import { checkRevision, meantRevision, timeOfRevision } from './revision-times.ts';
 import { MAX_QUERY_SCANNED, ScanBudget } from './scan.ts';
-import { refuse } from '../refusal.ts';
+import { refuse } from '../limit-checks.ts';
 import { KeyEntry, type KeyVersion } from '../store/key-version.ts';
 import { LockQueue, type Place, placeOf } from '../store/lock-queue.ts';
 import { readStoredTerms } from '../store/lock-terms.ts';
-import { sessionOfPlace } from '../language/place-keys.ts';
+import { sessionOfPlace } from '../schema/lock-queue-keys.ts';
 import type { RegistryState } from '../state.ts';
-import type { PastQuery } from '../language/past-types.ts';
-import type { RegistryAnswer } from '../language/query-types.ts';
-import type { LockInfo } from '../language/types.ts';
-import type { ByteString, Revision } from '../language/basics.ts';
+import type { PastQuery } from '../schema/past-types.ts';
+import type { RegistryAnswer } from '../schema/query-types.ts';
+import type { LockInfo } from '../schema/types.ts';
+import type { ByteString, Revision } from '../schema/basics.ts';
 
 type QueryOf<Type extends PastQuery['type']> = Extract<PastQuery, { type: Type }>;
 

@@ -1,17 +1,17 @@
 /** Sessions at an earlier revision, and those that made changes. */
-import { MAX_PAGE_BYTES } from './bounds.ts';
-import { checkRevision, meantRevision, timeOfRevision } from './moments.ts';
+import { MAX_PAGE_BYTES } from './key-limits.ts';
+import { checkRevision, meantRevision, timeOfRevision } from './revision-times.ts';
 import { Page } from './page.ts';
-import { refuse } from '../refusal.ts';
-import { MAX_ASKED } from '../language/past-types.ts';
-import { GUEST } from '../language/built-in-rights.ts';
+import { refuse } from '../limit-checks.ts';
+import { MAX_ASKED } from '../schema/past-types.ts';
+import { GUEST } from '../schema/built-in-rights.ts';
 import { changeAt } from '../store/history.ts';
 import { type Actor, sessionOf } from '../store/key-version.ts';
 import type { RegistryState } from '../state.ts';
 import type { Session } from '../store/session-table.ts';
-import type { PastQuery, PastSession } from '../language/past-types.ts';
-import type { RegistryAnswer } from '../language/query-types.ts';
-import type { Revision, SessionId } from '../language/basics.ts';
+import type { PastQuery, PastSession } from '../schema/past-types.ts';
+import type { RegistryAnswer } from '../schema/query-types.ts';
+import type { Revision, SessionId } from '../schema/basics.ts';
 
 /** The assumed size of a session, without its label and metadata. */
 const SESSION_BYTES = 64;

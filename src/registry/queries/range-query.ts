@@ -1,14 +1,14 @@
 /** Runs a query for a range, in steps between which commands may be applied. */
-import { checkBounds, MAX_PAGE_BYTES } from './bounds.ts';
+import { checkBounds, MAX_PAGE_BYTES } from './key-limits.ts';
 import { countAtRevision } from './counts.ts';
-import { dueTimeOf, meantRevision } from './moments.ts';
+import { dueTimeOf, meantRevision } from './revision-times.ts';
 import { checkRange, inKeyOrder, readRange } from './ranges.ts';
-import { refuse } from '../refusal.ts';
+import { refuse } from '../limit-checks.ts';
 import { MAX_QUERY_SCANNED, ScanBudget } from './scan.ts';
 import type { RegistryState } from '../state.ts';
 import type { Steps } from '../steps.ts';
-import type { RegistryAnswer } from '../language/query-types.ts';
-import type { RangeQuery } from '../language/types.ts';
+import type { RegistryAnswer } from '../schema/query-types.ts';
+import type { RangeQuery } from '../schema/types.ts';
 
 /**
  * The result is as of the first step, and is valid until the next command. No command may be

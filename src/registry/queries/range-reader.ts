@@ -1,14 +1,14 @@
 import type { HistoryPin } from '../store/compaction.ts';
 import { countAtRevision } from './counts.ts';
-import { checkRevision, dueTimeOf } from './moments.ts';
+import { checkRevision, dueTimeOf } from './revision-times.ts';
 import { firstRecords } from './ranges.ts';
-import { findResumption } from './resumption.ts';
+import { findResumption } from './watch-resumption.ts';
 import { ScanBudget } from './scan.ts';
 import type { RegistryState } from '../state.ts';
 import type { Steps } from '../steps.ts';
-import type { OutdatedWatch, Resumption } from '../language/past-types.ts';
-import type { RangeQuery } from '../language/types.ts';
-import type { KeyRecord, Revision } from '../language/basics.ts';
+import type { OutdatedWatch, Resumption } from '../schema/past-types.ts';
+import type { RangeQuery } from '../schema/types.ts';
+import type { KeyRecord, Revision } from '../schema/basics.ts';
 
 /**
  * Reads ranges of any size at fixed revisions, while commands are applied between its steps. Its

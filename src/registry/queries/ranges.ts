@@ -1,14 +1,14 @@
-import { SIZES_FIRST_LEVEL } from '../language/codec/item-limit.ts';
+import { SIZES_FIRST_LEVEL } from '../schema/codec/item-limit.ts';
 import { EMPTY_VALUE, KeyVersion } from '../store/key-version.ts';
-import { checkRevision } from './moments.ts';
+import { checkRevision } from './revision-times.ts';
 import { FirstInOrder, hasFilter, isByKey, matches } from './ordering.ts';
 import { recentVersions } from './recent-versions.ts';
-import { refuse } from '../refusal.ts';
+import { refuse } from '../limit-checks.ts';
 import { type ScanBudget, scanInSteps } from './scan.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { RegistryState } from '../state.ts';
-import type { KeyRange, KeyView, RangeQuery, RegistryRefusal } from '../language/types.ts';
-import type { ByteString, Revision } from '../language/basics.ts';
+import type { KeyRange, KeyView, RangeQuery, RegistryRefusal } from '../schema/types.ts';
+import type { ByteString, Revision } from '../schema/basics.ts';
 
 /** The assumed size of a record, without its key and value. */
 export const RECORD_BYTES = 64;

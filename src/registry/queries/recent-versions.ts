@@ -4,7 +4,7 @@ import { isDueAt, type KeyVersion } from '../store/key-version.ts';
 import { isByKey, matches } from './ordering.ts';
 import type { RegistryState } from '../state.ts';
 import { ITEMS_PER_STEP, sortByKey, type Steps } from '../steps.ts';
-import type { RangeQuery } from '../language/types.ts';
+import type { RangeQuery } from '../schema/types.ts';
 
 /**
  * Returns versions of the range in key order, among which are its first `wanted`. That works for a

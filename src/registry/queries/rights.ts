@@ -1,12 +1,7 @@
-import type {
-  LoginWay,
-  RightsAnswer,
-  RightsQuery,
-  RightsRecords,
-} from '../language/rights-types.ts';
-import { refuse } from '../refusal.ts';
+import type { LoginWay, RightsAnswer, RightsQuery, RightsRecords } from '../schema/rights-types.ts';
+import { refuse } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
-import type { RegistryRefusal } from '../language/types.ts';
+import type { RegistryRefusal } from '../schema/types.ts';
 
 const NO_BYTES = new Uint8Array(0);
 

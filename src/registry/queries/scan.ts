@@ -1,8 +1,8 @@
 import { isDueAt, type KeyEntry, type KeyVersion } from '../store/key-version.ts';
 import type { RegistryState } from '../state.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
-import type { KeyRange } from '../language/types.ts';
-import type { ByteString, Revision } from '../language/basics.ts';
+import type { KeyRange } from '../schema/types.ts';
+import type { ByteString, Revision } from '../schema/basics.ts';
 
 /**
  * After visiting this many keys, a query returns what it has, so that other requests get their

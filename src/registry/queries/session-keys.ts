@@ -1,8 +1,8 @@
 /** One session with the names of its keys. */
-import { refuse } from '../refusal.ts';
-import { FIRST_CLIENT_KEY } from '../language/reserved-keys.ts';
-import type { ByteString } from '../language/basics.ts';
-import type { RegistryAnswer, RegistryQuery } from '../language/query-types.ts';
+import { refuse } from '../limit-checks.ts';
+import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
+import type { ByteString } from '../schema/basics.ts';
+import type { RegistryAnswer, RegistryQuery } from '../schema/query-types.ts';
 import type { RegistryState } from '../state.ts';
 import type { Session } from '../store/session-table.ts';
 import { Page } from './page.ts';

@@ -1,16 +1,16 @@
 /** Builds a state from the data of another system, by the rules of the registry's commands. */
 import { finish, NEWEST_LEVEL } from '../../base/index.ts';
-import type { Act } from '../act.ts';
+import type { Act } from '../execution-context.ts';
 import { changeRights } from '../commands/rights.ts';
 import { openLease } from '../commands/sessions.ts';
-import { NO_SESSION, type LeaseId, type Revision, type SessionId } from '../language/basics.ts';
-import { defaultLimits, type RegistryLimits } from '../language/cluster-limits.ts';
-import { LONGEST_KEY_BYTES } from '../language/reserved-keys.ts';
-import type { RightsCommand } from '../language/rights-types.ts';
-import type { ImportedState } from '../language/snapshot-types.ts';
-import type { RegistryResult } from '../language/types.ts';
-import { raiseLevel } from '../level.ts';
-import { checkKey, show } from '../refusal.ts';
+import { NO_SESSION, type LeaseId, type Revision, type SessionId } from '../schema/basics.ts';
+import { defaultLimits, type RegistryLimits } from '../schema/cluster-limits.ts';
+import { LONGEST_KEY_BYTES } from '../schema/reserved-keys.ts';
+import type { RightsCommand } from '../schema/rights-types.ts';
+import type { ImportedState } from '../schema/snapshot-types.ts';
+import type { RegistryResult } from '../schema/types.ts';
+import { raiseLevel } from '../level-upgrade.ts';
+import { checkKey, show } from '../limit-checks.ts';
 import { RegistryState } from '../state.ts';
 import { ROOT } from '../store/rights.ts';
 

@@ -13,8 +13,8 @@
 import { finish, FIRST_LEVEL } from '../../base/index.ts';
 import { liveWithin } from '../commands/live-keys.ts';
 import { expireSessions } from '../commands/sessions.ts';
-import { recordLevel } from '../level.ts';
-import { isReserved } from '../language/reserved-keys.ts';
+import { recordLevel } from '../level-upgrade.ts';
+import { isReserved } from '../schema/reserved-keys.ts';
 import { importedState } from './imported-state.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
 import { PAUSE, SnapshotCut, writeSnapshot } from './snapshot-writer.ts';
@@ -26,8 +26,8 @@ import type {
   ReadSnapshot,
   RegistrySeed,
   SnapshotSummary,
-} from '../language/snapshot-types.ts';
-import { NO_SESSION, type Revision } from '../language/basics.ts';
+} from '../schema/snapshot-types.ts';
+import { NO_SESSION, type Revision } from '../schema/basics.ts';
 
 /** Reads a snapshot, to describe its contents or to make a seed of it. */
 export class SnapshotImage implements ReadSnapshot {

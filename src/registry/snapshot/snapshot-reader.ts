@@ -6,23 +6,23 @@ import {
   NEWEST_LEVEL,
   NewerFormatError,
 } from '../../base/index.ts';
-import { causeOf } from '../language/codec/events.ts';
-import { readLimits } from '../language/codec/limits.ts';
-import { readMemoryLimit } from '../language/codec/memory-limit.ts';
-import { CLAIMS_LEVEL } from '../language/codec/claims.ts';
-import { rightsChangedAt } from '../commands/login-terms.ts';
-import { readLoginTerms, readRights, RIGHTS_LEVEL } from '../language/codec/rights.ts';
-import { readRecord } from '../language/codec/record.ts';
-import { decodeResult } from '../language/codec/result.ts';
+import { causeOf } from '../schema/codec/events.ts';
+import { readLimits } from '../schema/codec/limits.ts';
+import { readMemoryLimit } from '../schema/codec/memory-limit.ts';
+import { CLAIMS_LEVEL } from '../schema/codec/claims.ts';
+import { rightsChangedAt } from '../commands/login-expiry.ts';
+import { readLoginTerms, readRights, RIGHTS_LEVEL } from '../schema/codec/rights.ts';
+import { readRecord } from '../schema/codec/record.ts';
+import { decodeResult } from '../schema/codec/result.ts';
 import { copyVersion } from '../store/key-version.ts';
-import { limitsFault } from '../language/limits.ts';
-import { DATED_LEVEL, NotedDates } from '../store/noted-dates.ts';
+import { limitsFault } from '../schema/limits.ts';
+import { DATED_LEVEL, NotedDates } from '../store/leader-dates.ts';
 import { Session } from '../store/session-table.ts';
 import { BLOCK_HEADER_BYTES, BLOCK_MARK, ItemTag, SnapshotVersion } from './snapshot-format.ts';
-import { LEASES_LEVEL, readLease } from '../language/lease-id.ts';
-import type { Guest } from '../guest.ts';
+import { LEASES_LEVEL, readLease } from '../schema/lease-id.ts';
+import type { Guest } from '../hosted-machines.ts';
 import { readCompaction } from './compaction-item.ts';
-import { GuestPartsReader, readMachines, readMarks } from './guest-parts.ts';
+import { GuestPartsReader, readMachines, readMarks } from './machine-parts.ts';
 import { RegistryState } from '../state.ts';
 import type {
   KeyEvent,
@@ -30,9 +30,9 @@ import type {
   RegistryResult,
   TxnBranchResult,
   TxnOpResult,
-} from '../language/types.ts';
-import type { ByteString, KeyRecord, Revision, SessionId } from '../language/basics.ts';
-import type { RegistryLimits } from '../language/cluster-limits.ts';
+} from '../schema/types.ts';
+import type { ByteString, KeyRecord, Revision, SessionId } from '../schema/basics.ts';
+import type { RegistryLimits } from '../schema/cluster-limits.ts';
 
 /** Its message names the block already. */
 class DamagedBlockError extends MalformedBytesError {}

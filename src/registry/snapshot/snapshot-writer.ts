@@ -1,22 +1,22 @@
 import { ByteWriter, crc32, FIRST_LEVEL } from '../../base/index.ts';
-import { causeNumber } from '../language/codec/events.ts';
-import { CLAIMS_LEVEL } from '../language/codec/claims.ts';
-import { writeLimits } from '../language/codec/limits.ts';
-import { MEMORY_LIMIT_LEVEL, writeMemoryLimit } from '../language/codec/memory-limit.ts';
-import { writeRecord } from '../language/codec/record.ts';
-import { encodeResult } from '../language/codec/result.ts';
+import { causeNumber } from '../schema/codec/events.ts';
+import { CLAIMS_LEVEL } from '../schema/codec/claims.ts';
+import { writeLimits } from '../schema/codec/limits.ts';
+import { MEMORY_LIMIT_LEVEL, writeMemoryLimit } from '../schema/codec/memory-limit.ts';
+import { writeRecord } from '../schema/codec/record.ts';
+import { encodeResult } from '../schema/codec/result.ts';
 import {
   LOGIN_TERMS_LEVEL,
   RIGHTS_LEVEL,
   writeLoginTerms,
   writeRights,
-} from '../language/codec/rights.ts';
+} from '../schema/codec/rights.ts';
 import type { DedupWindow } from '../store/dedup-window.ts';
 import type { EndedLease } from '../store/ended-leases.ts';
 import { changeAt, changeCount } from '../store/history.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import type { PackedKey } from '../store/packed-keys.ts';
-import { DATED_LEVEL, type DatedSpan } from '../store/noted-dates.ts';
+import { DATED_LEVEL, type DatedSpan } from '../store/leader-dates.ts';
 import { type Session, writeSessionFields } from '../store/session-table.ts';
 import {
   BLOCK_BYTES,
@@ -26,17 +26,17 @@ import {
   ItemTag,
   SnapshotVersion,
 } from './snapshot-format.ts';
-import type { GuestParts } from '../guest.ts';
-import { CALENDAR_LEVEL } from '../language/timer-record.ts';
-import { TAKEOVER_LEVEL } from '../language/codec/compact.ts';
+import type { GuestParts } from '../hosted-machines.ts';
+import { CALENDAR_LEVEL } from '../schema/timer-record.ts';
+import { TAKEOVER_LEVEL } from '../schema/codec/compact.ts';
 import { type CompactionCut, cutCompaction, writeCompaction } from './compaction-item.ts';
-import { type MachineMarks, marksOf, writeMarks } from './guest-parts.ts';
-import { MACHINES_LEVEL } from '../language/codec/machine.ts';
-import { LEASES_LEVEL, writeLease } from '../language/lease-id.ts';
+import { type MachineMarks, marksOf, writeMarks } from './machine-parts.ts';
+import { MACHINES_LEVEL } from '../schema/codec/machine.ts';
+import { LEASES_LEVEL, writeLease } from '../schema/lease-id.ts';
 import type { RegistryState } from '../state.ts';
-import type { MemoryLimit, RegistryLimits } from '../language/cluster-limits.ts';
-import type { RightsRecords } from '../language/rights-types.ts';
-import type { ByteString, Revision } from '../language/basics.ts';
+import type { MemoryLimit, RegistryLimits } from '../schema/cluster-limits.ts';
+import type { RightsRecords } from '../schema/rights-types.ts';
+import type { ByteString, Revision } from '../schema/basics.ts';
 
 /** The header and a payload of `BLOCK_BYTES`. */
 const FULL_BYTES = BLOCK_HEADER_BYTES + BLOCK_BYTES;

@@ -1,5 +1,5 @@
-import type { ByteString } from '../language/basics.ts';
-import type { KeyRange } from '../language/types.ts';
+import type { ByteString } from '../schema/basics.ts';
+import type { KeyRange } from '../schema/types.ts';
 
 /** Some keys from `first` to `last`, both included, were deleted up to `revision`. */
 export interface DeletedSpan {

@@ -3,9 +3,9 @@ import { CompactedDeletes } from './compacted-deletes.ts';
 import { changeAt, changeCount, type Changes } from './history.ts';
 import type { KeyVersion } from './key-version.ts';
 import type { MvccStore } from './mvcc-store.ts';
-import type { RegistryLimits } from '../language/cluster-limits.ts';
-import { isReserved } from '../language/reserved-keys.ts';
-import type { Revision } from '../language/basics.ts';
+import type { RegistryLimits } from '../schema/cluster-limits.ts';
+import { isReserved } from '../schema/reserved-keys.ts';
+import type { Revision } from '../schema/basics.ts';
 
 /**
  * With each applied command this many changes are cleaned up, plus twice the number that the

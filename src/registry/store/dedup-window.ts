@@ -5,9 +5,9 @@ import type {
   RegistryErrorCode,
   RegistryResult,
   TxnBranchResult,
-} from '../language/types.ts';
-import type { KeyRecord } from '../language/basics.ts';
-import type { RegistryLimits } from '../language/cluster-limits.ts';
+} from '../schema/types.ts';
+import type { KeyRecord } from '../schema/basics.ts';
+import type { RegistryLimits } from '../schema/cluster-limits.ts';
 
 const FIRST_CAPACITY = 8;
 /** The assumed size of a kept answer, without its contents. */

@@ -1,4 +1,4 @@
-import type { LeaseId, SessionId } from '../language/basics.ts';
+import type { LeaseId, SessionId } from '../schema/basics.ts';
 
 export interface EndedLease {
   readonly session: SessionId;

@@ -1,7 +1,7 @@
 import { MIB } from '../../base/index.ts';
 import type { Session } from './session-table.ts';
-import type { SessionEnd } from '../language/table-types.ts';
-import type { Revision, SessionId } from '../language/basics.ts';
+import type { SessionEnd } from '../schema/table-types.ts';
+import type { Revision, SessionId } from '../schema/basics.ts';
 
 interface EndedSession extends Pick<
   Session,

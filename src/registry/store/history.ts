@@ -1,7 +1,7 @@
 import { invariant } from '../../base/index.ts';
 import { eventOf, type KeyVersion } from './key-version.ts';
-import type { KeyEvent, RevisionEvents } from '../language/types.ts';
-import type { ByteString, Revision } from '../language/basics.ts';
+import type { KeyEvent, RevisionEvents } from '../schema/types.ts';
+import type { ByteString, Revision } from '../schema/basics.ts';
 
 /** Removed revisions that may stay at the front of the list before the list is moved up. */
 const SLACK = 1024;

@@ -1,6 +1,6 @@
 import type { KeyEntry } from './key-version.ts';
 import type { PackedKey, PackedKeys } from './packed-keys.ts';
-import type { ByteString } from '../language/basics.ts';
+import type { ByteString } from '../schema/basics.ts';
 
 const SHARD_BITS = 6;
 const SHARDS = 1 << SHARD_BITS;

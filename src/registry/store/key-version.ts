@@ -6,9 +6,9 @@ import {
   copyBytes,
   invariant,
 } from '../../base/index.ts';
-import type { ValueWritingRecord } from '../language/codec/record.ts';
-import type { KeyEvent } from '../language/types.ts';
-import type { ByteString, KeyRecord, Revision, SessionId } from '../language/basics.ts';
+import type { ValueWritingRecord } from '../schema/codec/record.ts';
+import type { KeyEvent } from '../schema/types.ts';
+import type { ByteString, KeyRecord, Revision, SessionId } from '../schema/basics.ts';
 import type { NodeNames } from './node-names.ts';
 
 /**

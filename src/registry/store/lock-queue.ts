@@ -1,7 +1,7 @@
 import type { KeyEntry } from './key-version.ts';
 import { SmallMap } from './small-map.ts';
-import type { FencingToken, LockHolder, LockTerms } from '../language/types.ts';
-import type { ByteString, SessionId } from '../language/basics.ts';
+import type { FencingToken, LockHolder, LockTerms } from '../schema/types.ts';
+import type { ByteString, SessionId } from '../schema/basics.ts';
 
 /** One session's place in a lock's queue. */
 export interface Place extends LockHolder {

@@ -10,9 +10,9 @@ import {
   placeKey,
   queueKey,
   sessionOfPlace,
-} from '../language/place-keys.ts';
-import type { FencingToken, LockHolder } from '../language/types.ts';
-import type { ByteString, Revision, SessionId } from '../language/basics.ts';
+} from '../schema/lock-queue-keys.ts';
+import type { FencingToken, LockHolder } from '../schema/types.ts';
+import type { ByteString, Revision, SessionId } from '../schema/basics.ts';
 
 /**
  * Finds the queue of each lock, so that a write can look up the holder in constant time. This index

@@ -1,7 +1,7 @@
 import { ByteReader, ByteWriter } from '../../base/index.ts';
 import { bytesOf, type StoredValue, storeValue } from './key-version.ts';
-import { modeNumber, modeOf } from '../language/codec/lock.ts';
-import type { LockTerms } from '../language/types.ts';
+import { modeNumber, modeOf } from '../schema/codec/lock.ts';
+import type { LockTerms } from '../schema/types.ts';
 
 /** Exclusive, without lock-delay: the terms of a put with `lock`. */
 export const EXCLUSIVE: LockTerms = { mode: 'exclusive', permits: 0, limit: 0, delayMs: 0 };

@@ -5,8 +5,8 @@
  * has to end by the calendar, so its end is converted to a date when the login is created, by the
  * date that the leader has noted in the log.
  */
-import type { Login } from '../language/rights-types.ts';
-import type { DatedSpan, NotedDates } from './noted-dates.ts';
+import type { Login } from '../schema/rights-types.ts';
+import type { DatedSpan, NotedDates } from './leader-dates.ts';
 import type { Rights } from './rights.ts';
 
 interface DatedRights {

@@ -14,15 +14,15 @@ import { NodeNames } from './node-names.ts';
 import { PackedKeys, type PackedKey } from './packed-keys.ts';
 import { VersionPool } from './version-pool.ts';
 import { LockTable } from './lock-table.ts';
-import { MapTallies, RecordCounts } from './tallies.ts';
+import { MapTallies, RecordCounts } from './record-counts.ts';
 import { QuotaTallies } from './quota-tallies.ts';
 import { OrderedIndex } from './ordered-index.ts';
-import { isDatedTimer, isReserved } from '../language/reserved-keys.ts';
+import { isDatedTimer, isReserved } from '../schema/reserved-keys.ts';
 import { SessionTable } from './session-table.ts';
 import { StateMemory } from './state-memory.ts';
 import { ValueSlabs } from './value-slabs.ts';
-import type { KeyEvent, KeyRange } from '../language/types.ts';
-import type { ByteString, KeyRecord, Revision, SessionId } from '../language/basics.ts';
+import type { KeyEvent, KeyRange } from '../schema/types.ts';
+import type { ByteString, KeyRecord, Revision, SessionId } from '../schema/basics.ts';
 
 /** The approximate size in a snapshot of a record's revisions, times and lengths. */
 export const RECORD_OVERHEAD_BYTES = 24;

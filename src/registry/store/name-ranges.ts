@@ -1,5 +1,5 @@
-import type { KeyRange } from '../language/types.ts';
-import type { ByteString } from '../language/basics.ts';
+import type { KeyRange } from '../schema/types.ts';
+import type { ByteString } from '../schema/basics.ts';
 
 /** Ranges of names, merged and in order, so that a look-up is one binary search. */
 export class NameRanges {

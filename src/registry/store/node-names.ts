@@ -1,4 +1,4 @@
-import type { ByteString } from '../language/basics.ts';
+import type { ByteString } from '../schema/basics.ts';
 
 /** Clusters have few nodes. The collected names are dropped when there are more than this. */
 const MAX_NAMES = 256;

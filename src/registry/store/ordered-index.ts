@@ -1,4 +1,4 @@
-import type { ByteString } from '../language/basics.ts';
+import type { ByteString } from '../schema/basics.ts';
 
 /**
  * The most items in a chunk. Inserting moves half of them, so it is small; with a much smaller one

@@ -1,8 +1,8 @@
 import { ByteReader, type ByteWriter } from '../../base/index.ts';
-import type { ByteString, KeyRecord } from '../language/basics.ts';
-import { readRecord, skipRecordBody } from '../language/codec/record.ts';
-import { mayBePlace } from '../language/place-keys.ts';
-import { isReserved } from '../language/reserved-keys.ts';
+import type { ByteString, KeyRecord } from '../schema/basics.ts';
+import { readRecord, skipRecordBody } from '../schema/codec/record.ts';
+import { mayBePlace } from '../schema/lock-queue-keys.ts';
+import { isReserved } from '../schema/reserved-keys.ts';
 import { copyVersion, KeyEntry, SlabValue, type Slab } from './key-version.ts';
 import type { NodeNames } from './node-names.ts';
 import { fitsSlab, MAX_SLAB_VALUE, SLAB_BYTES, type ValueSlabs } from './value-slabs.ts';

@@ -1,6 +1,6 @@
-import type { ByteString } from '../language/basics.ts';
-import { isReserved } from '../language/reserved-keys.ts';
-import type { Quota } from '../language/rights-types.ts';
+import type { ByteString } from '../schema/basics.ts';
+import { isReserved } from '../schema/reserved-keys.ts';
+import type { Quota } from '../schema/rights-types.ts';
 
 /** What the keys that begin with a quota's prefix take now. */
 export interface QuotaTally {

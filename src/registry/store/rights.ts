@@ -1,11 +1,11 @@
 import { ByteWriter, crc32, prefixEnd, unreachable } from '../../base/index.ts';
-import { writeRights } from '../language/codec/rights.ts';
-import { GUEST, NODE, ROOT } from '../language/built-in-rights.ts';
-import { NameIndex } from '../language/names.ts';
-import { FIRST_CLIENT_KEY } from '../language/reserved-keys.ts';
-import type { Login, Need, RightsRecords, Role, User } from '../language/rights-types.ts';
-import type { ByteString, Revision, SessionId } from '../language/basics.ts';
-import { Access } from './access.ts';
+import { writeRights } from '../schema/codec/rights.ts';
+import { GUEST, NODE, ROOT } from '../schema/built-in-rights.ts';
+import { NameIndex } from '../schema/name-lookup.ts';
+import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
+import type { Login, Need, RightsRecords, Role, User } from '../schema/rights-types.ts';
+import type { ByteString, Revision, SessionId } from '../schema/basics.ts';
+import { Access } from './role-access.ts';
 
 export { GUEST, NODE, ROOT };
 

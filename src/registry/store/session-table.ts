@@ -1,17 +1,17 @@
 import { DedupWindow } from './dedup-window.ts';
 import { EndedLeases } from './ended-leases.ts';
 import type { KeyEntry } from './key-version.ts';
-import { GUEST } from '../language/built-in-rights.ts';
-import { isEdgeOrNotice } from '../language/reserved-keys.ts';
+import { GUEST } from '../schema/built-in-rights.ts';
+import { isEdgeOrNotice } from '../schema/reserved-keys.ts';
 import type { StateMemory } from './state-memory.ts';
-import type { ByteString, LeaseId, Revision, SessionId } from '../language/basics.ts';
+import type { ByteString, LeaseId, Revision, SessionId } from '../schema/basics.ts';
 import {
   derivedLease,
   LEASE_SPACE_LEVEL,
   NO_LEASE,
   sessionDeriving,
   sessionIn,
-} from '../language/lease-id.ts';
+} from '../schema/lease-id.ts';
 import { FIRST_LEVEL, invariant, type ByteWriter } from '../../base/index.ts';
 
 /** What a session was opened with. It never changes. */

@@ -13,14 +13,14 @@ import {
   type KeyRange,
 } from '../../registry/index.ts';
 import { hostOf } from '../../wire/index.ts';
-import type { LoginAttempt, LoginAudit, LoginClient } from '../logins/failed-logins.ts';
+import type { LoginAttempt, LoginAudit, LoginClient } from '../auth/failed-logins.ts';
 import type { ConnectedClient } from '../requests/connected-client.ts';
 import type { OpenRequest } from '../requests/open-request.ts';
 import { nodeAction } from '../requests/operator-actions.ts';
 import { readCommand, readQuery } from '../requests/read-command.ts';
 import type { AuditFile } from './audit-file.ts';
 import { changedNames, readNames, requestName, textJson } from './command-names.ts';
-import { FailureBudget } from './failure-budget.ts';
+import { FailureBudget } from './failure-rate-limit.ts';
 
 type ErrorResponse = Extract<Response, { type: 'error' }>;
 

@@ -2,9 +2,9 @@ import type { TrackedConnection } from '../../connections/index.ts';
 import { queueMicrotask } from '../../system/index.ts';
 import type { Channel, ChannelEvents, Request, Response } from '../../protocol/index.ts';
 import { CLIENT_IN_PROCESS, type ConnectedClient } from '../requests/connected-client.ts';
-import { Conversation, type ClientEnd } from '../requests/conversation.ts';
-import type { ConversationContext, Outlet } from '../requests/conversation-context.ts';
-import type { VisitorBacklog } from './visitor-backlog.ts';
+import { Conversation, type ClientEnd } from '../requests/request-handler.ts';
+import type { ConversationContext, Outlet } from '../requests/handler-context.ts';
+import type { VisitorBacklog } from './gateway-backpressure.ts';
 
 /** Callbacks for the code that opens a channel. */
 export interface LocalChannelHooks {

@@ -1,5 +1,5 @@
 import type { RaftNode } from '../../node/index.ts';
-import type { ClientEnd } from '../requests/conversation.ts';
+import type { ClientEnd } from '../requests/request-handler.ts';
 
 interface Judged {
   readonly wasMember: boolean;

@@ -33,8 +33,8 @@ import {
   type FrameFlow,
 } from '../../wire/index.ts';
 import { clientAt, describeClient, type ConnectedClient } from '../requests/connected-client.ts';
-import { Conversation, type ClientEnd } from '../requests/conversation.ts';
-import type { ConversationContext, Outlet } from '../requests/conversation-context.ts';
+import { Conversation, type ClientEnd } from '../requests/request-handler.ts';
+import type { ConversationContext, Outlet } from '../requests/handler-context.ts';
 import type { ServiceLimits } from '../limits.ts';
 import type { PacedWrites } from './paced-writes.ts';
 

@@ -1,8 +1,8 @@
 /** Finds the quotas and users that are near their limits. */
 import { gauge, type Metric } from '../../metrics/index.ts';
 import { GUEST, type RegistryStateMachine } from '../../registry/index.ts';
-import { shownBytes } from '../requests/shown-bytes.ts';
-import type { UserShares } from '../requests/user-shares.ts';
+import { shownBytes } from '../requests/log-text.ts';
+import type { UserShares } from '../requests/user-limits.ts';
 
 /** From this share on a limit is near. */
 const NEAR = 0.9;

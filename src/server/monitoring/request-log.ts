@@ -6,7 +6,7 @@ import { describeClient, type ConnectedClient } from '../requests/connected-clie
 import type { ServiceLimits } from '../limits.ts';
 import type { OpenCall, OpenRequest } from '../requests/open-request.ts';
 import { readCommand } from '../requests/read-command.ts';
-import { LineBudget } from './line-budget.ts';
+import { LineBudget } from './log-rate-limit.ts';
 import { describeStages, describeRequest } from './slow-request.ts';
 
 type LogEnvironment = Pick<Environment, 'log' | 'setTimer'>;

@@ -4,7 +4,7 @@ import type { Request } from '../../protocol/index.ts';
 import type { ByteString, RegistryCommand, RegistryQuery } from '../../registry/index.ts';
 import type { OpenCall } from '../requests/open-request.ts';
 import { readCommand, readQuery } from '../requests/read-command.ts';
-import { shownBytes } from '../requests/shown-bytes.ts';
+import { shownBytes } from '../requests/log-text.ts';
 
 /** For example `put 'config/rate'`, or `12 commands from put 'config/rate' on`. */
 export function describeRequest(request: Request): string {

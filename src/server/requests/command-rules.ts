@@ -8,7 +8,7 @@ import {
   rightsChangeIn,
 } from '../../registry/index.ts';
 import type { RegistryLimits, useOfCommand } from '../../registry/index.ts';
-import type { ConversationContext } from './conversation-context.ts';
+import type { ConversationContext } from './handler-context.ts';
 import { readCommand } from './read-command.ts';
 import { errorOfRejection, tooLarge } from './request-rules.ts';
 

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { oneLine } from '../../base/index.ts';
 import type { ClientConnection } from '../../transport/index.ts';
 import { formatAddress, type ClientProgram } from '../../wire/index.ts';
-import { loginNamesOf } from '../logins/certificate-logins.ts';
+import { loginNamesOf } from '../auth/certificate-logins.ts';
 
 /** The client at the other end of a connection, as the log of the node names it. */
 export interface ConnectedClient {

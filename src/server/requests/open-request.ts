@@ -3,7 +3,7 @@ import { unreachable, type Outcome } from '../../base/index.ts';
 import type { CallStages } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
 import type { Backup } from './backups.ts';
-import type { GrantWait } from './grants.ts';
+import type { GrantWait } from './lock-grants.ts';
 import { concernsPlaces } from './request-rules.ts';
 import type { Watcher } from '../watches/watcher.ts';
 

@@ -11,7 +11,7 @@ import {
 import type { ConnectedClient } from './connected-client.ts';
 import { readCommand } from './read-command.ts';
 import { rightsAction } from './rights-actions.ts';
-import { shownBytes } from './shown-bytes.ts';
+import { shownBytes } from './log-text.ts';
 
 const MAINTAIN: Readonly<Record<MaintainAction, string>> = {
   quarantine: 'put this node into quarantine',

@@ -3,7 +3,7 @@ import type { HoldfastError } from '../../base/index.ts';
 import type { RaftNode } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
 import { judge, NODE, RIGHTS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts';
-import { needsOfRequest } from './needs-of-request.ts';
+import { needsOfRequest } from './request-permissions.ts';
 import { errorOfRejection } from './request-rules.ts';
 
 /** How long an operator waits who asks something of a node that is cut off. */

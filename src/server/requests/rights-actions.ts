@@ -10,7 +10,7 @@ import {
   type Role,
   type User,
 } from '../../registry/index.ts';
-import { shownBytes } from './shown-bytes.ts';
+import { shownBytes } from './log-text.ts';
 
 /** `rights` are those before the change, which still have the names of what it removes. */
 export function rightsAction(command: RightsCommand, rights: Rights): string {

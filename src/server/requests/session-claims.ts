@@ -18,7 +18,7 @@ import {
   type SessionId,
 } from '../../registry/index.ts';
 import type { ConnectedClient } from './connected-client.ts';
-import type { ConversationContext } from './conversation-context.ts';
+import type { ConversationContext } from './handler-context.ts';
 
 /** The most sessions in one command. The rest follow in later commands. */
 const MAX_TOGETHER = 512;

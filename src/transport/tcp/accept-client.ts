@@ -1,7 +1,7 @@
 import { MalformedBytesError } from '../../base/index.ts';
 import { decodeClientHello, refuseClient } from '../../wire/index.ts';
 import type { ClientHello, Hello, Refusal } from '../../wire/index.ts';
-import { rejectHello, type Introduction } from './introduction.ts';
+import { rejectHello, type Introduction } from './inbound-handshake.ts';
 import type { ClientConnection } from './options.ts';
 
 const NO_CLIENTS =

@@ -18,13 +18,13 @@ import type { TransportEnvironment } from '../environment.ts';
 import { decodeIdentity, encodeIdentity } from '../identity-codec.ts';
 import { decodePeerMessage } from '../message-codec.ts';
 import type { Envelope } from '../message-fields.ts';
-import { isSameStore, refuseRival } from '../rival.ts';
-import { LifeCheck } from './life-check.ts';
-import type { Introduction } from './introduction.ts';
+import { isSameStore, refuseRival } from '../duplicate-node.ts';
+import { LifeCheck } from './liveness-check.ts';
+import type { Introduction } from './inbound-handshake.ts';
 import type { TcpLimits } from './options.ts';
 import { untilPing } from './ping-time.ts';
-import type { PeerJudge } from './peer-judge.ts';
-import type { StrangerNotices } from './stranger-notices.ts';
+import type { PeerJudge } from './peer-verifier.ts';
+import type { StrangerNotices } from './rejection-log.ts';
 
 const PONG = encodeFrame(FrameKind.pong, new Uint8Array(0));
 

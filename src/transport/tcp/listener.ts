@@ -10,7 +10,7 @@ import {
   type WireError,
 } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
-import type { Acceptor, Introduction } from './introduction.ts';
+import type { Acceptor, Introduction } from './inbound-handshake.ts';
 import type { HttpHandler, TlsOptions } from './options.ts';
 
 export interface ListenerOptions {

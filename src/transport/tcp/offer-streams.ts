@@ -20,7 +20,7 @@ import type { TransportEnvironment } from '../environment.ts';
 import { decodeOffer, decodeOfferResponse, encodeOfferMessage } from '../offer-codec.ts';
 import type { Offer, OfferResponse, OfferResult } from '../offer.ts';
 import { dial } from './dial.ts';
-import { rejectHello, type Introduction } from './introduction.ts';
+import { rejectHello, type Introduction } from './inbound-handshake.ts';
 import type { TlsOptions } from './options.ts';
 
 const OFFER_FRAME = FIRST_FREE_KIND;

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import type { ConnectionTracker } from '../../connections/index.ts';
 import type { ClientHello, FrameDecoder } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
-import type { Acceptor, Introduction } from './introduction.ts';
+import type { Acceptor, Introduction } from './inbound-handshake.ts';
 
 /** Every limit and interval of the transport. Names contain the units. */
 export interface TcpLimits {

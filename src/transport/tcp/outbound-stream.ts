@@ -17,13 +17,13 @@ import type { PeerIdentity, PeerMessage, TransportHandlers } from '../contract.t
 import type { TransportEnvironment } from '../environment.ts';
 import { decodeIdentity, encodeIdentity } from '../identity-codec.ts';
 import { encodePeerMessage } from '../message-codec.ts';
-import { RepeatedNotice } from '../repeated-notice.ts';
+import { RepeatedNotice } from '../log-once.ts';
 import { dial } from './dial.ts';
-import { writeAnswer } from './life-check.ts';
+import { writeAnswer } from './liveness-check.ts';
 import type { TcpLimits, TlsOptions } from './options.ts';
 import { untilPing } from './ping-time.ts';
-import type { PeerJudge } from './peer-judge.ts';
-import { QueueLimit } from './queue-limit.ts';
+import type { PeerJudge } from './peer-verifier.ts';
+import { QueueLimit } from './queue-backpressure.ts';
 
 export interface OutboundOptions {
   readonly streamKind: 'peer' | 'bulk';
@@ -35,7 +35,9 @@ export interface OutboundOptions {
   readonly tls: TlsOptions | undefined;
   readonly environment: TransportEnvironment;
   readonly handlers: TransportHandlers;
-  /** Another process on the store of this peer is connected to this node: see `rival.ts`. */
+  /**
+   * Another process on the store of this peer is connected to this node: see `duplicate-node.ts`.
+   */
   readonly hasRival: (peer: PeerIdentity) => boolean;
   readonly judge: PeerJudge;
   readonly opened: (peer: PeerIdentity) => void;

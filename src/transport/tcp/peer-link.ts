@@ -2,10 +2,10 @@ import type { Socket } from 'node:net';
 import type { NodeId } from '../../raft/index.ts';
 import type { PeerIdentity, PeerMessage, TransportHandlers } from '../contract.ts';
 import type { TransportEnvironment } from '../environment.ts';
-import { isBulk } from '../lane.ts';
+import { isBulk } from '../message-priority.ts';
 import type { TcpLimits, TlsOptions } from './options.ts';
 import { OutboundStream } from './outbound-stream.ts';
-import type { PeerJudge } from './peer-judge.ts';
+import type { PeerJudge } from './peer-verifier.ts';
 
 export interface PeerLinkOptions {
   readonly id: NodeId;

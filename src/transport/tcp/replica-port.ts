@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { Offer, OfferResponse } from '../offer.ts';
 import { acceptClient } from './accept-client.ts';
-import type { Acceptor, Introduction } from './introduction.ts';
+import type { Acceptor, Introduction } from './inbound-handshake.ts';
 import { Listener, type ListenerOptions } from './listener.ts';
 import { OfferServer } from './offer-streams.ts';
 import type { ClientConnection } from './options.ts';

@@ -8,12 +8,12 @@ import { acceptClient } from './accept-client.ts';
 import { DescriptorWatch } from './descriptor-watch.ts';
 import { ExpiryWatch } from './expiry-watch.ts';
 import { InboundStreams } from './inbound-streams.ts';
-import { rejectHello, type Acceptor, type Introduction } from './introduction.ts';
+import { rejectHello, type Acceptor, type Introduction } from './inbound-handshake.ts';
 import { Listener } from './listener.ts';
 import { DEFAULT_TCP_LIMITS, type TcpLimits, type TcpTransportOptions } from './options.ts';
-import { PeerJudge } from './peer-judge.ts';
+import { PeerJudge } from './peer-verifier.ts';
 import { PeerLink } from './peer-link.ts';
-import { StrangerNotices } from './stranger-notices.ts';
+import { StrangerNotices } from './rejection-log.ts';
 import { tlsCertificates } from './tls-certificates.ts';
 import { tryAnew } from './trial-connection.ts';
 

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { certificatesIn, namesId } from '../../wire/index.ts';
 import type { PeerCertificates, TlsOptions } from './options.ts';
-import type { CertificateSource } from './peer-judge.ts';
+import type { CertificateSource } from './peer-verifier.ts';
 
 /**
  * The rule for certificates of nodes, or undefined when none are required. By default it follows

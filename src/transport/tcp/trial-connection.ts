@@ -7,7 +7,7 @@ import type { TransportEnvironment } from '../environment.ts';
 import { encodeIdentity } from '../identity-codec.ts';
 import { dial } from './dial.ts';
 import type { TcpLimits, TlsOptions } from './options.ts';
-import type { PeerJudge } from './peer-judge.ts';
+import type { PeerJudge } from './peer-verifier.ts';
 
 /**
  * Peers refuse this name after they have checked the certificate, and before anything else. So a

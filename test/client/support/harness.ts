@@ -1,5 +1,5 @@
 import { HoldfastError, type RegistryOptions } from '../../../src/client/index.ts';
-import { ClusterLink } from '../../../src/client/link/cluster-link.ts';
+import { ClusterLink } from '../../../src/client/link/retrying-link.ts';
 import type { OpenEndpoint } from '../../../src/client/link/link.ts';
 import { MemberCalls } from '../../../src/client/link/member-calls.ts';
 import { registrySettings, type RegistrySettings } from '../../../src/client/values/settings.ts';

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import { connect as connectTls } from 'node:tls';
 import { HoldfastError } from '../../../src/base/index.ts';
-import { StatusError } from '../../../src/etcd/grpc/index.ts';
+import { StatusError } from '../../../src/gateways/etcd/grpc/index.ts';
 import { connect, type HoldfastClient } from '../../../src/index.ts';
 import { EtcdClient } from '../support/client.ts';
 

@@ -1,9 +1,9 @@
 /** A small client of etcd's API over the HTTP/2 of Node.js. */
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import type { Duplex } from 'node:stream';
-import { codec, type Draft, type Message } from '../../../src/etcd/api/index.ts';
-import { frameMessage, MessageReader } from '../../../src/etcd/grpc/messages.ts';
-import { StatusError } from '../../../src/etcd/grpc/index.ts';
+import { codec, type Draft, type Message } from '../../../src/gateways/etcd/api/index.ts';
+import { frameMessage, MessageReader } from '../../../src/gateways/etcd/grpc/messages.ts';
+import { StatusError } from '../../../src/gateways/etcd/grpc/index.ts';
 
 const MAX_MESSAGE_BYTES = 256 * 1024 * 1024;
 

@@ -8,7 +8,7 @@ import {
   type ConnectionHandler,
   type Stream,
   type StreamHandler,
-} from '../../../src/http2/index.ts';
+} from '../../../src/gateways/http2/index.ts';
 
 export const OK: Uint8Array = encodeHeaders({ ':status': '200' });
 export const DONE: Uint8Array = encodeHeaders({ done: 'yes' });

@@ -3,9 +3,9 @@
  * texts that leave out nothing. Prints how many states each has, and the situations that only one
  * of them has reached: terms, votes, roles, logs and disks of all nodes.
  */
-import { CoreText, type StateText } from '../../../jepsen-lite/exploration/core-text.ts';
+import { CoreText, type StateText } from '../../../jepsen-lite/exploration/core-fingerprint.ts';
 import type { Setting } from '../../../jepsen-lite/exploration/budget.ts';
-import { openSources } from '../../../jepsen-lite/exploration/open-sources.ts';
+import { openSources } from '../../../jepsen-lite/exploration/expose-private-fields.ts';
 import { loadPlanted } from '../../../jepsen-lite/mutants/planted-modules.ts';
 
 /** Everything that is reachable from a value. */
@@ -28,7 +28,7 @@ const whole: StateText = {
 
 loadPlanted(await openSources());
 const { Cluster, electionTicksOf } = await import('../../../jepsen-lite/exploration/cluster.ts');
-const { beginningOf } = await import('../../../jepsen-lite/exploration/beginning.ts');
+const { beginningOf } = await import('../../../jepsen-lite/exploration/initial-state.ts');
 const { Search } = await import('../../../jepsen-lite/exploration/search.ts');
 
 async function situations(setting: Setting, text: StateText): Promise<[number, Set<string>]> {

@@ -1,5 +1,5 @@
 /** A machine whose small commands make much of whatever a machine can make. */
-import { DefinedGuest } from '../../../src/machine/guest.ts';
+import { DefinedGuest } from '../../../src/machine/hosted-machine.ts';
 import { StateMap, type StateMachineOptions } from '../../../src/machine/index.ts';
 import { encodeCommand, encodeMessage } from '../../../src/machine/messages.ts';
 import type { Guest, MachineCommand } from '../../../src/registry/index.ts';

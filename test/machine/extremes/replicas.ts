@@ -6,7 +6,7 @@ import {
   type RegistryCommand,
   type TxnOp,
 } from '../../../src/registry/index.ts';
-import { BARE_HEADER } from '../../../src/registry/language/codec/command.ts';
+import { BARE_HEADER } from '../../../src/registry/schema/codec/command.ts';
 import { Rig } from '../../registry/rig.ts';
 import { machines } from './hoarder.ts';
 

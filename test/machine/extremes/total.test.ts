@@ -22,9 +22,9 @@ import {
   type Revision,
   type SessionId,
 } from '../../../src/registry/index.ts';
-import { BARE_HEADER, isReservedForLeader } from '../../../src/registry/language/codec/command.ts';
-import { resultsIn } from '../../../src/registry/language/codec/joined.ts';
-import { timerId } from '../../../src/registry/language/reserved-keys.ts';
+import { BARE_HEADER, isReservedForLeader } from '../../../src/registry/schema/codec/command.ts';
+import { resultsIn } from '../../../src/registry/schema/codec/batch.ts';
+import { timerId } from '../../../src/registry/schema/reserved-keys.ts';
 import { NONE } from '../../registry/rig.ts';
 import { generate, header, TYPES } from './commands.ts';
 import { hoard } from './hoarder.ts';

@@ -13,7 +13,7 @@ import {
   type SortTarget,
   type TxnOp,
 } from '../../../src/registry/index.ts';
-import { BARE_HEADER } from '../../../src/registry/language/codec/command.ts';
+import { BARE_HEADER } from '../../../src/registry/schema/codec/command.ts';
 import { hoard } from './hoarder.ts';
 import { fill, Replicas, rigAt } from './replicas.ts';
 import { nest } from './transactions.ts';

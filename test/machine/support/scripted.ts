@@ -6,7 +6,7 @@ import {
   type MachineCommand,
   type SessionId,
 } from '../../../src/registry/index.ts';
-import { DefinedGuest } from '../../../src/machine/guest.ts';
+import { DefinedGuest } from '../../../src/machine/hosted-machine.ts';
 import { ofType, type ScheduleOptions } from '../../../src/machine/index.ts';
 import {
   decodeApplied,

@@ -1,6 +1,6 @@
 /** A state machine without a node, whose commands are functions of the test. */
 import { SortedMap, StateMap, type CommandContext } from '../../../src/machine/index.ts';
-import { DefinedGuest } from '../../../src/machine/guest.ts';
+import { DefinedGuest } from '../../../src/machine/hosted-machine.ts';
 import { decodeApplied, encodeCommand } from '../../../src/machine/messages.ts';
 import type { Guest, GuestCall } from '../../../src/registry/index.ts';
 

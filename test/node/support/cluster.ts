@@ -19,7 +19,7 @@ import { bytes, CountingMachine, text } from './machine.ts';
 import type { Applied } from './machine.ts';
 import { FaultyTransport } from './wire.ts';
 import type { WireFaults } from './wire.ts';
-import { Life } from '../../../jepsen-lite/simulation/life.ts';
+import { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
 import { World } from '../../../jepsen-lite/simulation/world.ts';
 
 export interface ClusterOptions {

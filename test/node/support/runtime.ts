@@ -1,5 +1,5 @@
 /** The runtime of the node `a`, for parts that are tested without a turn loop. */
-import { Life } from '../../../jepsen-lite/simulation/life.ts';
+import { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
 import type { World } from '../../../jepsen-lite/simulation/world.ts';
 import { CallClock, defaultSettings } from '../../../src/node/index.ts';
 import { Instruments } from '../../../src/node/runtime/instruments.ts';

@@ -3,7 +3,7 @@ import { PeerSender } from '../../../src/node/members/peer-sender.ts';
 import { Instruments } from '../../../src/node/runtime/instruments.ts';
 import type { PeerMessage } from '../../../src/transport/index.ts';
 import { MemoryNetwork, MemoryTransport } from '../../transport/support/memory-network.ts';
-import { Life } from '../../../jepsen-lite/simulation/life.ts';
+import { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
 import { World } from '../../../jepsen-lite/simulation/world.ts';
 
 class NotingTransport extends MemoryTransport {

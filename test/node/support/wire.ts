@@ -7,7 +7,7 @@ import type {
   TransportHandlers,
 } from '../../../src/transport/index.ts';
 import type { Refusal } from '../../../src/wire/index.ts';
-import type { Life } from '../../../jepsen-lite/simulation/life.ts';
+import type { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
 import type { World } from '../../../jepsen-lite/simulation/world.ts';
 
 export interface WireFaults {

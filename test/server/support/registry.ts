@@ -13,7 +13,7 @@ import {
   type RevisionEvents,
   type SessionId,
 } from '../../../src/registry/index.ts';
-import { limitsAt } from '../../../src/registry/language/limits.ts';
+import { limitsAt } from '../../../src/registry/schema/limits.ts';
 import type { WatchFilter } from '../../../src/protocol/index.ts';
 
 const HEADER: CommandHeader = {

@@ -11,8 +11,8 @@ import type {
 } from '../../../src/transport/index.ts';
 import type { TransportEnvironment } from '../../../src/transport/environment.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../../src/transport/message-codec.ts';
-import { RepeatedNotice } from '../../../src/transport/repeated-notice.ts';
-import { isSameStore, refuseRival } from '../../../src/transport/rival.ts';
+import { RepeatedNotice } from '../../../src/transport/log-once.ts';
+import { isSameStore, refuseRival } from '../../../src/transport/duplicate-node.ts';
 
 const DEFAULT_RETRY_MS = 20;
 

@@ -1,0 +1,118 @@
+/** Records what the nodes of a run have one machine beside the registry do, for `GuestReplica`. */
+import type { AppliedCommand } from '../../src/node/index.ts';
+import type { Guest, GuestCall, GuestReader } from '../../src/registry/index.ts';
+import type { KeyView } from '../../src/registry/schema/types.ts';
+import { callWith, GuestReplica } from './hosted-replica.ts';
+import type { RecordedContext, RegistryCall, RegistryResponse } from './hosted-replica.ts';
+import { SeenMachines } from './seen-machines.ts';
+
+/** A command whose changes are neither committed nor taken back yet. */
+interface OpenCommand {
+  readonly command: Uint8Array;
+  readonly context: RecordedContext;
+  result?: Uint8Array;
+}
+
+export class GuestLog {
+  readonly seen: SeenMachines = new SeenMachines();
+  /** By node, the last command in its state. It is unknown from a restore to the next command. */
+  readonly positions: Map<string, number> = new Map();
+  /** The number of commands that had an effect. */
+  kept = 0;
+  readonly #commands = new Map<string, AppliedCommand>();
+  #lastIndex = 0;
+
+  /** In the order of the log, since some node is the first at each entry. */
+  get commands(): readonly AppliedCommand[] {
+    return [...this.#commands.values()];
+  }
+
+  /** Returns the machine for the node, which behaves like `guest`. */
+  recorded(node: string, guest: Guest): Guest {
+    this.seen.started(node, new GuestReplica(guest));
+    this.positions.set(node, 0);
+    const open: OpenCommand[] = [];
+    const end = (isKept: boolean): void => {
+      for (const command of open.splice(0)) this.#add(node, command, isKept);
+    };
+    const recording: Partial<Guest> = {
+      run: (body, call) => run(guest, body, call, open),
+      migrate: (from, to) => {
+        open.push(this.#migration(from, to));
+        guest.migrate?.(from, to);
+      },
+      commit: () => {
+        guest.commit();
+        end(true);
+      },
+      takeBack: () => {
+        guest.takeBack();
+        end(false);
+      },
+      reader: (): GuestReader => {
+        this.positions.delete(node);
+        return guest.reader();
+      },
+    };
+    return new Proxy(guest, {
+      get: (target, key): unknown => {
+        const found: unknown = Reflect.get(key in recording ? recording : target, key);
+        return typeof found === 'function' ? found.bind(target) : found;
+      },
+    });
+  }
+
+  /** A migration has no index, so it gets one between those of the commands around it. */
+  #migration(migratesFrom: number, version: number): OpenCommand {
+    const context = { index: this.#lastIndex + 0.5, term: 0, time: 0, isKept: false };
+    const command = Buffer.from(`the migration to version ${version}`);
+    return { command, context: { ...context, migratesFrom, version } };
+  }
+
+  #add(node: string, { command, context, result }: OpenCommand, isKept: boolean): void {
+    const { index, time } = context;
+    const when = 'facts' in context ? `${index} ${time}` : '';
+    const key = `${isKept} ${when} ${Buffer.from(command).toString('latin1')}`;
+    const known = this.#commands.get(key);
+    if (known === undefined) {
+      const recorded: RecordedContext = { ...context, isKept };
+      this.#commands.set(key, { command, context: recorded });
+    }
+    if (!isKept) return;
+    this.positions.set(node, known?.context.index ?? index);
+    if (result === undefined) return;
+    this.seen.answered(node, index, result);
+    if (known !== undefined) return;
+    this.kept += 1;
+    this.#lastIndex = index;
+  }
+}
+
+function run(guest: Guest, body: Uint8Array, call: GuestCall, open: OpenCommand[]): Uint8Array {
+  const { index, term, time, date, caller, version, level, session } = call;
+  const facts = { index, term, time, date, caller, version, level, session };
+  const responses: RegistryResponse[] = [];
+  const context = { index, term, time, version, facts, responses, isKept: false };
+  const command: OpenCommand = { command: Uint8Array.from(body), context };
+  open.push(command);
+  const respond = (to: RegistryCall, given: readonly unknown[]): unknown => {
+    try {
+      const value: unknown = Reflect.apply(call[to], call, given);
+      responses.push({ to, value: to === 'find' ? copyOf(value as KeyView) : value });
+      return value;
+    } catch (error) {
+      responses.push({ to, error });
+      throw error;
+    }
+  };
+  command.result = guest.run(body, callWith(facts, respond));
+  return command.result;
+}
+
+/** The registry reuses its records. */
+function copyOf({ record, lock }: KeyView): KeyView {
+  if (record === undefined) return { record, lock: lock && { ...lock } };
+  const { key, createRevision, modRevision, version, session, expiresAt, node, time } = record;
+  const copy = { key, createRevision, modRevision, version, session, expiresAt, node, time };
+  return { record: { ...copy, value: Uint8Array.from(record.value) }, lock: lock && { ...lock } };
+}

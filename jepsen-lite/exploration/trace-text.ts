@@ -1,0 +1,93 @@
+/** Tells the steps of one path, each with what it changed. */
+import { isFinding, type Cluster, type ClusterState } from './cluster.ts';
+import type { Finding } from './finding.ts';
+import type { NodeView } from './node-view.ts';
+import { isQuiet, RunningOn } from './liveness.ts';
+import { stepText, type Step } from './step.ts';
+
+export interface StoryLine {
+  /** What happened. */
+  readonly step: string;
+  /** The state of the node after it, if the step has changed what rules look at. */
+  readonly node?: string;
+  readonly finding?: Finding;
+}
+
+/** If nothing else goes wrong, so many steps are told at most. */
+const MOST_TOLD = 40;
+
+/** @param path the number of each step among those that are possible there */
+export function storyOf(
+  cluster: Cluster,
+  start: ClusterState,
+  path: readonly number[],
+): readonly StoryLine[] {
+  const story: StoryLine[] = [];
+  let state = start;
+  for (const wanted of path) {
+    const taken = stepAt(cluster, state, wanted);
+    if (taken === undefined) {
+      return [
+        ...story,
+        { step: `there is no step ${wanted} here: it was taken with other options` },
+      ];
+    }
+    story.push(lineOf(cluster, state, taken.step, taken.next));
+    if (isFinding(taken.next)) return story;
+    state = taken.next;
+  }
+  return isQuiet(cluster, state) ? [...story, ...endOf(cluster, state)] : story;
+}
+
+/** What happens from here on by itself, if that breaks a rule. */
+function endOf(cluster: Cluster, state: ClusterState): readonly StoryLine[] {
+  const lines: StoryLine[] = [{ step: 'from here on, everything happens in the expected order' }];
+  const finding = new RunningOn(cluster, (before, step, next) => {
+    if (lines.length <= MOST_TOLD || isFinding(next)) {
+      lines.push(lineOf(cluster, before, step, next));
+    }
+  }).faultOf(state);
+  if (finding === undefined) return [];
+  if (finding.check === 'liveness') lines.push({ step: 'and so on', finding });
+  return lines;
+}
+
+function lineOf(
+  cluster: Cluster,
+  state: ClusterState,
+  step: Step,
+  next: ClusterState | Finding,
+): StoryLine {
+  const text = stepText(step, (message) => cluster.nodes.message(message), cluster.views(state));
+  if (isFinding(next)) return { step: text, finding: next };
+  const before = nodeText(cluster.views(state)[step.node]!);
+  const after = nodeText(cluster.views(next)[step.node]!);
+  return after === before ? { step: text } : { step: text, node: after };
+}
+
+function stepAt(
+  cluster: Cluster,
+  state: ClusterState,
+  wanted: number,
+): { readonly step: Step; readonly next: ClusterState | Finding } | undefined {
+  let found: { readonly step: Step; readonly next: ClusterState | Finding } | undefined;
+  let number = 0;
+  cluster.eachStep(state, (step, next) => {
+    if (number++ === wanted) found = { step, next };
+  });
+  return found;
+}
+
+const ROLES = {
+  follower: 'follower',
+  preCandidate: 'asks for pre-votes',
+  candidate: 'candidate',
+  leader: 'leader',
+} as const;
+
+/** Such as `a: leader, term 2, log 1 2 2, committed 1`. The log shows the term of each entry. */
+function nodeText({ id, role, term, terms, commit, writes }: NodeView): string {
+  const log = terms.length === 1 ? 'empty log' : `log ${terms.slice(1).join(' ')}`;
+  const writing = writes === 0 ? '' : `, writes under way: ${writes}`;
+  return `${id}: ${ROLES[role]}, term ${term}, ${log}, committed ${commit}${writing}`;
+}

@@ -1,0 +1,102 @@
+/** Judges the history of a plan's run, and makes its record. */
+import { basename } from 'node:path';
+import { checkers } from '../checkers/index.ts';
+import type { Checker } from '../checkers/verdict.ts';
+import { withFaultCounts } from '../report/coverage.ts';
+import { RUN_RECORD_VERSION } from '../simulation/run-record.ts';
+import type { CheckResult, Explanation, RunRecord, Violation } from '../simulation/run-record.ts';
+import type { Sometimes } from '../simulation/sometimes.ts';
+import type { Violations } from '../simulation/violations.ts';
+import { checkerOf } from '../user/machine-workload.ts';
+import { judge, type BrokenPromise } from '../workloads/evaluate.ts';
+import { DEFAULT_MODEL } from './calls.ts';
+import { kindsOf, PLAN_GROUPS } from './draw-faults.ts';
+import type { Plan } from './plan.ts';
+import type { PlanOptions } from './plan-options.ts';
+import { wrongReadOf } from './wrong-read.ts';
+
+/** What happened in a run. */
+export interface PlanFacts extends Pick<
+  RunRecord,
+  'phases' | 'faults' | 'history' | 'nodes' | 'durationMs' | 'wallMs'
+> {
+  readonly sometimes: Sometimes;
+  /** What programs printed before they ended by themselves, or failed to serve. */
+  readonly outputs: readonly Explanation[];
+  /** Why disks could not misbehave, if that is so. */
+  readonly noDisks: string | undefined;
+}
+
+export function judgePlan(
+  plan: Plan,
+  options: PlanOptions,
+  facts: PlanFacts,
+  violations: Violations,
+): RunRecord {
+  const { sometimes, noDisks, outputs, ...happened } = facts;
+  const { seed, clients, faultsMs, everyMs, faults, file, replay } = options;
+  const checker = checkerFor(plan);
+  const { results, broken } = judge({ checkers: [checker] }, facts.history);
+  // What clients saw says more than how the run ended.
+  const found = broken === undefined ? violations.first : violationOf(broken, facts);
+  const violation = found && withExplanations(found, outputs);
+  const ids = facts.nodes.map(({ node }) => node);
+  const met = Object.entries(withFaultCounts(sometimes.counts(), facts.faults)).filter(
+    ([, count]) => count > 0,
+  );
+  return {
+    version: RUN_RECORD_VERSION,
+    harness: 'real',
+    seed,
+    workload: { name: basename(file), promise: checker.promise },
+    configuration: { nodes: ids.length, clients, faultsMs, everyMs, faults },
+    replay,
+    ...happened,
+    messages: { sent: 0, kept: [], choice: 'none: the contents of sockets are not recorded' },
+    sometimes: Object.fromEntries(met),
+    results: results.map((result) => toldAlike(result, violation)),
+    ...(violation !== undefined && { violation }),
+    possibleFaults: kindsOf(ids, PLAN_GROUPS),
+    notTested: noDisks === undefined ? NOT_TESTED : [...NOT_TESTED, `bad disks: ${noDisks}`],
+    traceHash: null,
+  };
+}
+
+const NOT_TESTED: readonly string[] = [
+  'power loss: a killed process loses nothing that the system caches',
+  'clocks that run wrong',
+];
+
+/** Adds explanations to those that the violation has. */
+export function withExplanations(violation: Violation, more: readonly Explanation[]): Violation {
+  if (more.length === 0) return violation;
+  return { ...violation, explanations: [...(violation.explanations ?? []), ...more] };
+}
+
+function violationOf(
+  { checker, message, operations }: BrokenPromise,
+  { history, nodes, durationMs }: PlanFacts,
+): Violation {
+  const told = { check: checker, message, operations, atMs: durationMs, nodes: [] };
+  const read = checker === 'register' ? wrongReadOf(history, nodes.length === 1) : undefined;
+  if (read === undefined) return told;
+  const places = read.operations.map((operation) => history.indexOf(operation));
+  return { ...told, ...read, operations: places };
+}
+
+/** The verdict of a checker names the contradiction that the violation does. */
+function toldAlike(result: CheckResult, violation: Violation | undefined): CheckResult {
+  const { checker, verdict } = result;
+  if (verdict.type !== 'illegal' || violation?.check !== checker) return result;
+  return { ...result, verdict: { ...verdict, message: violation.message } };
+}
+
+function checkerFor({ check, model = DEFAULT_MODEL, level }: Plan): Checker {
+  if (check !== undefined) return checkerOf(check);
+  const checker = checkers[model]!;
+  if (level === undefined) return checker;
+  return {
+    ...checker,
+    check: (history, options) => checker.check(history, { ...options, level }),
+  };
+}

@@ -1,0 +1,80 @@
+/** The run's side of the calls into the nodes' processes. */
+import { HoldfastError, type Outcome } from '../../../src/base/index.ts';
+import type { ProcessCluster } from '../process-cluster.ts';
+import type { DoorAnswer, DoorOpened, NodeDoor } from './node-rpc.ts';
+
+/** A call to a node that is down fails after this time, so that a client's loop lets time pass. */
+const AWAY_MS = 5;
+
+type Result<K extends keyof NodeDoor> = Awaited<ReturnType<NodeDoor[K]>>;
+
+interface OpenCall {
+  readonly id: string;
+  readonly settle: (answer: Pick<DoorAnswer, 'result' | 'error'>) => void;
+  /** Ends the call without an answer. */
+  readonly lose: () => void;
+}
+
+export interface Patience {
+  readonly timeoutMs: number;
+  /** The outcome of a call without an answer. */
+  readonly outcome: Outcome;
+}
+
+export class NodeDoors {
+  readonly #cluster: Pick<ProcessCluster, 'tell'>;
+  /** The nodes whose present processes can be called. */
+  readonly #opened = new Set<string>();
+  readonly #calls = new Map<number, OpenCall>();
+  #lastNumber = 0;
+  #isOver = false;
+
+  constructor(cluster: Pick<ProcessCluster, 'tell'>) {
+    this.#cluster = cluster;
+  }
+
+  /** Rejects with a `HoldfastError`, also if the process ends or does not answer in time. */
+  ask<K extends keyof NodeDoor>(
+    id: string,
+    { timeoutMs, outcome }: Patience,
+    name: K,
+    ...given: Parameters<NodeDoor[K]>
+  ): Promise<Result<K>> {
+    if (this.#isOver) return new Promise(() => {});
+    const number = ++this.#lastNumber;
+    const isThere = this.#opened.has(id);
+    return new Promise((resolve, reject) => {
+      const settle: OpenCall['settle'] = ({ error, result }) => {
+        clearTimeout(timer);
+        if (!this.#calls.delete(number)) return;
+        if (error === undefined) resolve(result as Result<K>);
+        else reject(new HoldfastError(error.code, error.message, { outcome: error.outcome }));
+      };
+      const lose = (): void => {
+        const error = { code: 'connection-lost', message: `no answer of ${id}` } as const;
+        settle({ error: { ...error, outcome: isThere ? outcome : 'not-applied' } });
+      };
+      const timer = setTimeout(lose, isThere ? timeoutMs : AWAY_MS);
+      this.#calls.set(number, { id, settle, lose });
+      if (isThere) this.#cluster.tell(id, { type: 'call', number, name, given });
+    });
+  }
+
+  /** Must be called with each message of the node's process. */
+  received(id: string, message: DoorOpened | DoorAnswer): void {
+    if (message.type === 'opened') this.#opened.add(id);
+    else this.#calls.get(message.number)?.settle(message);
+  }
+
+  /** The process has ended. The calls in progress may have had an effect. */
+  ended(id: string): void {
+    this.#opened.delete(id);
+    for (const call of this.#calls.values()) if (call.id === id) call.lose();
+  }
+
+  /** Answers nothing from now on. */
+  end(): void {
+    this.#isOver = true;
+    for (const call of this.#calls.values()) call.lose();
+  }
+}

@@ -1,0 +1,212 @@
+/** Starts, kills and holds the processes of a cluster, and handles those that end by themselves. */
+import { rm } from 'node:fs/promises';
+import type { DamageFault } from '../faults/fault.ts';
+import type { Violations } from '../simulation/violations.ts';
+import type { DiskTroubles } from './disk-faults.ts';
+import type { Observer } from './observer.ts';
+import type { ProcessCluster } from './process-cluster.ts';
+import { tearTail } from './file-damage.ts';
+
+/** A node that stopped by itself is restarted after this time. */
+const RESTART_MS = 800;
+const CORRUPT = 'corrupt-data';
+/** Ports are chosen before they are used, so another program may have taken one. */
+const PORT_TAKEN = 'address-in-use';
+
+/** A node's place in the cluster, whichever process runs there. */
+export interface Place {
+  readonly id: string;
+  readonly isFounder: boolean;
+  /** The harness ended the process, so its exit is no finding. */
+  isEnded: boolean;
+  isPaused: boolean;
+  /** Its files are being worked on, so it must not start. */
+  isHeld: boolean;
+  /** How a fault has changed its files since they were last created. */
+  damage: DamageFault['how'] | undefined;
+  /** An older copy replaced its disk, so other nodes may refuse it. */
+  isReverted: boolean;
+  /** All its data was removed since it last ran. */
+  isEmptied: boolean;
+  /** Set when its disk is not the one that the cluster knows. */
+  lost: LostDisk | undefined;
+  /** It was removed, or never was a member, so it can only join. */
+  isJoining: boolean;
+}
+
+export interface LostDisk {
+  /** The time since when it seems to be an ordinary member again. */
+  steadySinceMs: number | undefined;
+  /** The log index it had reached, and has to reach again. */
+  readonly through: number;
+}
+
+/** All data is gone. */
+export function wholeDiskLost(): LostDisk {
+  return { steadySinceMs: undefined, through: 0 };
+}
+
+export interface LivesParts {
+  readonly cluster: ProcessCluster;
+  readonly founders: number;
+  readonly observer: Observer;
+  readonly troubles: DiskTroubles;
+  readonly violations: Violations;
+  readonly now: () => number;
+  readonly random: () => number;
+}
+
+/** Whether a process that ended by itself names its damaged files as the reason. */
+export function reportsDamage(said: string): boolean {
+  return said.includes(CORRUPT);
+}
+
+export class Lives {
+  readonly #parts: LivesParts;
+  readonly #places: ReadonlyMap<string, Place>;
+  /** Nodes that are not restarted, because their failures are permanent for now. */
+  #left: ReadonlySet<string> = new Set();
+  #isOver = false;
+
+  constructor(parts: LivesParts) {
+    this.#parts = parts;
+    this.#places = new Map(
+      parts.cluster.ids.map((id, i) => {
+        const isFounder = i < parts.founders;
+        const sound = { damage: undefined, isReverted: false, isEmptied: false, lost: undefined };
+        const fresh = { isEnded: false, isPaused: false, isHeld: false };
+        return [id, { ...fresh, ...sound, id, isFounder, isJoining: !isFounder }];
+      }),
+    );
+  }
+
+  get places(): readonly Place[] {
+    return [...this.#places.values()];
+  }
+
+  get founders(): string[] {
+    return this.places.flatMap(({ id, isFounder }) => (isFounder ? [id] : []));
+  }
+
+  place(id: string): Place {
+    const place = this.#places.get(id);
+    if (place === undefined) throw new Error(`there is no node ${id}`);
+    return place;
+  }
+
+  start(id: string): void {
+    const place = this.place(id);
+    if (this.#isOver || place.isHeld || this.#parts.cluster.isRunning(id)) return;
+    place.isEnded = false;
+    place.isPaused = false;
+    // A node that joins has no data to lose.
+    if (place.isEmptied && !place.isJoining) this.#parts.observer.sometimes.met('nodeWiped');
+    if (!place.isEmptied) this.#parts.observer.restarted(id);
+    place.isEmptied = false;
+    this.#parts.cluster.startNode(id, place.isJoining);
+    this.#parts.observer.timeline(id).life(this.#parts.now(), 'up');
+  }
+
+  /** Kills the process; with `tears` it also leaves a torn write at the end of the journal. */
+  async kill(id: string, tears = false): Promise<void> {
+    const place = this.place(id);
+    const { cluster, observer, now, random } = this.#parts;
+    if (!cluster.isRunning(id)) return;
+    place.isEnded = true;
+    place.isPaused = false;
+    observer.timeline(id).life(now(), 'down');
+    await cluster.signal(id, 'SIGKILL');
+    if (tears && tearTail(cluster.directory(id), random)) observer.sometimes.met('tornTail');
+  }
+
+  /** Kills the process and keeps it down while `work` changes its files. */
+  async whileDown(id: string, work: () => void | Promise<void>): Promise<void> {
+    const place = this.place(id);
+    if (place.isHeld) return;
+    place.isHeld = true;
+    try {
+      await this.kill(id);
+      await work();
+    } finally {
+      place.isHeld = false;
+    }
+  }
+
+  async pause(id: string): Promise<void> {
+    this.place(id).isPaused = true;
+    this.#parts.observer.timeline(id).life(this.#parts.now(), 'paused');
+    await this.#parts.cluster.signal(id, 'SIGSTOP');
+  }
+
+  async endPause(id: string): Promise<void> {
+    const place = this.place(id);
+    if (!place.isPaused) return;
+    place.isPaused = false;
+    this.#parts.observer.timeline(id).life(this.#parts.now(), 'up');
+    await this.#parts.cluster.signal(id, 'SIGCONT');
+  }
+
+  /** Must be called when a process has ended. */
+  exited(id: string, code: number | null): void {
+    const place = this.place(id);
+    if (place.isEnded || this.#isOver) return;
+    const { cluster, observer, violations, troubles, now } = this.#parts;
+    observer.timeline(id).life(now(), 'down');
+    const said = cluster.log(id).slice(-5).join(' | ');
+    const isExpected = place.isJoining || said.includes(PORT_TAKEN) || troubles.excuses(id, said);
+    if (reportsDamage(said)) this.#foundDamage(place, said);
+    else if (!isExpected) {
+      violations.report('node-died', `${id} stopped by itself (code ${code}): ${said}`, [id]);
+    }
+    setTimeout(() => {
+      if (!this.#left.has(id) && (place.isFounder || this.#isMember(id))) this.start(id);
+    }, RESTART_MS).unref();
+  }
+
+  #foundDamage(place: Place, said: string): void {
+    const { observer, violations, now } = this.#parts;
+    const { id, damage } = place;
+    if (damage === undefined && !place.isReverted) {
+      violations.report('durability', `${id} found damage where none was done: ${said}`, [id]);
+    }
+    const found = damage === 'journal' ? 'journalLossFound' : 'damageFound';
+    observer.sometimes.met(damage === undefined ? 'olderCopyRefused' : found);
+    observer.timeline(id).disk(now(), 'damaged');
+    void this.whileDown(id, () => this.empty(id));
+  }
+
+  /** Removes all data of a node that is down. */
+  async empty(id: string): Promise<void> {
+    const place = this.place(id);
+    await rm(this.#parts.cluster.directory(id), { recursive: true, force: true });
+    place.damage = undefined;
+    place.isReverted = false;
+    place.isEmptied = true;
+    place.lost = wholeDiskLost();
+    this.#parts.observer.timeline(id).disk(this.#parts.now(), 'wiped');
+  }
+
+  #isMember(id: string): boolean {
+    return this.#parts.observer.leader()?.members.some((member) => member.id === id) === true;
+  }
+
+  /** Stops helping these nodes, whatever happens to them. */
+  leave(ids: readonly string[]): void {
+    this.#left = new Set(ids);
+  }
+
+  /** Ends everything that affects the node, and starts it. */
+  async heal(id: string): Promise<void> {
+    const { troubles, observer, cluster, now } = this.#parts;
+    const place = this.place(id);
+    await this.endPause(id);
+    if (troubles.heal(id)) observer.timeline(id).disk(now(), 'ok');
+    cluster.tell(id, { type: 'clockRate', rate: 1 });
+    if (place.isFounder) this.start(id);
+  }
+
+  stop(): void {
+    this.#isOver = true;
+    for (const { id } of this.places) this.#parts.troubles.heal(id);
+  }
+}

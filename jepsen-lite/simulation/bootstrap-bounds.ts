@@ -1,0 +1,48 @@
+/**
+ * Decides which disks may be lost while a cluster is being founded. Some founding nodes may have
+ * agreed on it already, relying on all disks, while others have not learned of it. Therefore a
+ * majority has to keep its first disks until the cluster is founded.
+ */
+import type { Fault } from '../faults/fault.ts';
+import type { SimulatedCluster } from './cluster.ts';
+import type { Place } from './host.ts';
+
+export class FoundingBounds {
+  readonly #cluster: SimulatedCluster;
+  #isOver = false;
+
+  constructor(cluster: SimulatedCluster) {
+    this.#cluster = cluster;
+  }
+
+  get #founders(): Place[] {
+    return [...this.#cluster.places.values()].slice(0, this.#cluster.configuration.nodes);
+  }
+
+  /** Whether some founding node has never been seen in a cluster. */
+  get isUnderWay(): boolean {
+    if (this.#isOver) return false;
+    this.#isOver = this.#founders.every(
+      ({ membership, node }) => (membership ?? node?.raft.status().membership) !== undefined,
+    );
+    return !this.#isOver;
+  }
+
+  /** Counts the faults that occur while the cluster is being founded. */
+  note({ type }: Fault): void {
+    if (!this.isUnderWay) return;
+    const { sometimes } = this.#cluster;
+    if (type === 'partition') sometimes.met('foundingCut');
+    if (type === 'crash' || type === 'powerLoss') sometimes.met('foundingRestart');
+    if (type === 'wipe') sometimes.met('foundingDiskLost');
+  }
+
+  /** The reason why this node's disk must not be lost now. */
+  whyNotLose({ id }: Place): string | undefined {
+    const founders = this.#founders;
+    const others = founders.filter((one) => one.id !== id);
+    const lost = others.filter(({ disk, disksLost }) => disksLost > 0 || disk.mayBeDamaged);
+    if (2 * (lost.length + 1) < founders.length) return undefined;
+    return 'no majority of the disks that were there at first would be left';
+  }
+}

@@ -1,0 +1,93 @@
+/** etcd's API at one simulated node: the methods as they are, without HTTP. */
+import { codec, etcdError, statusOf } from '../../src/gateways/etcd/api/index.ts';
+import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
+import { KV } from '../../src/gateways/etcd/kv/kv.ts';
+import { LEASE } from '../../src/gateways/etcd/leases/leases.ts';
+import {
+  Authors,
+  Headers,
+  inScope,
+  LeaseNames,
+  NEEDED_LEVEL,
+  NodeCalls,
+  type Client,
+  type ClientConnection,
+} from '../../src/gateways/etcd/node/index.ts';
+import type { UnaryMethod } from '../../src/gateways/etcd/services/index.ts';
+import type { OpenChannel } from '../../src/protocol/index.ts';
+import { errorOf, METHODS, type EtcdMethod } from '../etcd/calls.ts';
+import { watchOnce, type SetTimer } from './etcd-watch.ts';
+
+const SERVICES = { ...KV, ...LEASE };
+
+/** A connection that has all the time and memory that it asks for. */
+const UNLIMITED: ClientConnection = {
+  maxResponseHeapBytes: Infinity,
+  work: { run: (_bytes, work) => work() },
+  count: () => undefined,
+  awaitTurn: (response) => {
+    response.begin();
+    return () => undefined;
+  },
+};
+
+/** What one client finds at one node. */
+export class EtcdAtNode {
+  readonly #client: Client;
+  readonly #wake: () => void;
+  readonly #setTimer: SetTimer;
+
+  /** @param wake is called whenever promises have to continue before the next event */
+  constructor(node: EtcdNode, wake: () => void, setTimer: SetTimer) {
+    this.#setTimer = (delayMs, callback) =>
+      setTimer(delayMs, () => {
+        wake();
+        callback();
+      });
+    const open: OpenChannel = (events) =>
+      node.openChannel({
+        response: (response) => {
+          wake();
+          events.response(response);
+        },
+        closed: (reason) => {
+          wake();
+          events.closed(reason);
+        },
+      });
+    const calls = new NodeCalls(open, node.status().id);
+    this.#wake = wake;
+    const client: Client = {
+      node,
+      calls,
+      own: calls,
+      headers: new Headers(node),
+      leases: new LeaseNames(node),
+      authors: new Authors(() => Promise.resolve()),
+      connection: UNLIMITED,
+      software: 'jepsen-lite',
+      address: 'simulated',
+      tidyUp: (work) => work(client),
+    };
+    this.#client = client;
+  }
+
+  /** Rejects with the error that a client of etcd sees. */
+  async answer(name: EtcdMethod, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+    this.#wake();
+    const method = SERVICES[name] as UnaryMethod;
+    try {
+      if (this.#client.node.level() < NEEDED_LEVEL) throw etcdError('notCapable');
+      const asked = codec.decode(METHODS[name][1], request);
+      if (name === 'Watch') {
+        const response = await watchOnce(this.#client, asked, timeoutMs, this.#setTimer);
+        return codec.encode('WatchResponse', response);
+      }
+      return await inScope(UNLIMITED, async (scope) =>
+        codec.encode(METHODS[name][2], await method.answer(this.#client, asked, timeoutMs, scope)),
+      );
+    } catch (error) {
+      throw errorOf(statusOf(error));
+    }
+  }
+}

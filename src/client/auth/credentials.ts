@@ -1,0 +1,138 @@
+import { messageOf } from '../../base/index.ts';
+import type { SecretType } from '../../protocol/index.ts';
+import { NODE } from '../../registry/schema/index.ts';
+import {
+  keysOf,
+  keysOfPassword,
+  readLoginToken,
+  type LoginKeys,
+  type PasswordHash,
+} from '../../wire/index.ts';
+import type { LoginOptions } from '../api/connect.ts';
+
+type Password = NonNullable<LoginOptions['password']>;
+
+/** Keys of a login, made once for each salt. */
+interface Kept {
+  readonly hash: string;
+  readonly keys: Promise<LoginKeys>;
+}
+
+/** How a client proves who it is. All its connections share one, so the password is hashed once. */
+export interface Credentials {
+  readonly way: SecretType;
+  /** The name of the user, or the id of the token. */
+  readonly name: string;
+  /** @param hash undefined for a token */
+  keysFor(hash: PasswordHash | undefined): Promise<LoginKeys>;
+  accepted(): void;
+  /** The proof was wrong. Returns whether another attempt may use another password. */
+  refused(): boolean;
+}
+
+/** A node asks another one for somebody with this login, and gets what that user may see. */
+export interface ActsFor {
+  readonly way: 'actFor';
+  readonly login: number;
+}
+
+/**
+ * Undefined to log in with a certificate or not at all.
+ *
+ * @throws HoldfastError `invalid-argument` for a damaged token
+ */
+export function credentialsOf(login: LoginOptions): Credentials | undefined {
+  const { user, password, token } = login;
+  if (token !== undefined) return new TokenCredentials(token);
+  if (user === undefined || password === undefined) return undefined;
+  return new PasswordCredentials(user, password);
+}
+
+/** Those of a node towards the others: see `nodeKeys` of the server's `Logins`. */
+export function nodeCredentials(keys: LoginKeys): Credentials {
+  return {
+    way: 'token',
+    name: String(NODE),
+    keysFor: () => Promise.resolve(keys),
+    accepted: () => undefined,
+    refused: () => false,
+  };
+}
+
+class PasswordCredentials implements Credentials {
+  readonly way = 'password';
+  readonly name: string;
+  readonly #password: Password;
+  #kept: Kept | undefined = undefined;
+  #wasAccepted = false;
+
+  constructor(name: string, password: Password) {
+    this.name = name;
+    this.#password = password;
+  }
+
+  keysFor(hash: PasswordHash | undefined): Promise<LoginKeys> {
+    if (hash === undefined) return Promise.reject(new Error('the node gives no salt'));
+    const shown = JSON.stringify([...hash.salt, hash.log2N, hash.blockSize, hash.parallelism]);
+    if (this.#kept?.hash === shown) return this.#kept.keys;
+    const keys = this.#hash(hash);
+    const kept = { hash: shown, keys };
+    this.#kept = kept;
+    keys.catch(() => {
+      if (this.#kept === kept) this.#kept = undefined;
+    });
+    return keys;
+  }
+
+  async #hash(hash: PasswordHash): Promise<LoginKeys> {
+    return await keysOfPassword(await this.#ask(), hash);
+  }
+
+  async #ask(): Promise<string> {
+    if (typeof this.#password === 'string') return this.#password;
+    let password: unknown;
+    try {
+      password = await this.#password();
+    } catch (error) {
+      const message = `the function for the password failed: ${messageOf(error)}`;
+      throw new Error(message, { cause: error });
+    }
+    if (typeof password === 'string') return password;
+    throw new Error(`the function for the password returned no text but ${typeof password}`);
+  }
+
+  accepted(): void {
+    this.#wasAccepted = true;
+  }
+
+  refused(): boolean {
+    if (typeof this.#password === 'string') return false;
+    const mayHaveChanged = this.#wasAccepted;
+    this.#wasAccepted = false;
+    this.#kept = undefined;
+    return mayHaveChanged;
+  }
+}
+
+class TokenCredentials implements Credentials {
+  readonly way = 'token';
+  readonly name: string;
+  readonly #keys: Promise<LoginKeys>;
+
+  /** @throws HoldfastError `invalid-argument` */
+  constructor(token: string) {
+    const { id, secret } = readLoginToken(token);
+    this.name = id;
+    this.#keys = Promise.resolve(keysOf(secret));
+  }
+
+  keysFor(): Promise<LoginKeys> {
+    return this.#keys;
+  }
+
+  accepted(): void {}
+
+  refused(): boolean {
+    return false;
+  }
+}

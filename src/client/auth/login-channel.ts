@@ -1,0 +1,243 @@
+import { randomBytes } from 'node:crypto';
+import { IdTable, MalformedBytesError, messageOf } from '../../base/index.ts';
+import {
+  decodeLoginAnswer,
+  finishes,
+  hasResponse,
+  type Channel,
+  type LoginAnswer,
+  type LoginStep,
+  type Request,
+  type Response,
+} from '../../protocol/index.ts';
+import { RIGHTS_LEVEL } from '../../registry/schema/index.ts';
+import {
+  isNodesProof,
+  prove,
+  refuseHash,
+  type LoginKeys,
+  type ProofTerms,
+} from '../../wire/index.ts';
+import type { EndpointEvents, OpenEndpoint, RefusalCode } from '../link/link.ts';
+import type { ActsFor, Credentials } from './credentials.ts';
+
+const NONCE_BYTES = 16;
+/** Requests of logins have the ids from here on. Those of calls begin at 1. */
+const FIRST_ID = 2 ** 52;
+/** Rights may change while the client logs in. */
+const MAX_ROUNDS = 5;
+
+/** Logs in on each connection before anything else is sent there. */
+export function withLogin(open: OpenEndpoint, credentials: Credentials | ActsFor): OpenEndpoint {
+  return (address, events) => new LoginChannel(address, events, open, credentials);
+}
+
+/** A request without a final response. */
+interface Sent {
+  readonly request: Request;
+  /** It was refused with `not-logged-in`, and sent again after a new login. */
+  readonly isAgain: boolean;
+}
+
+/**
+ * Logs in on one connection: once it is open, and again when the node says `not-logged-in`.
+ * Requests wait meanwhile, and the one that was refused is sent again.
+ *
+ *     opening ──> loggingIn ──> ready ──not-logged-in──> loggingIn
+ *                     └──> guest: the node knows no users yet
+ */
+class LoginChannel implements Channel, EndpointEvents {
+  readonly #events: EndpointEvents;
+  readonly #credentials: Credentials | ActsFor;
+  #channel: Channel | undefined = undefined;
+  #state: 'opening' | 'loggingIn' | 'ready' | 'guest' | 'closed' = 'opening';
+  #clusterId = '';
+  #id = FIRST_ID;
+  #rounds = 0;
+  #nonce: Uint8Array = new Uint8Array(0);
+  /** What the last proof was made with. */
+  #proven: { readonly keys: LoginKeys; readonly terms: ProofTerms } | undefined = undefined;
+  /** Tells the client that the connection is open; undefined once it has. */
+  #announce: (() => void) | undefined = undefined;
+  readonly #sent = new IdTable<Sent>();
+  /** What has to wait for the login, in both directions. */
+  #held: (() => void)[] = [];
+  /** Requests that the node refused because the login had ended. */
+  #refused: Request[] = [];
+
+  constructor(
+    address: string,
+    events: EndpointEvents,
+    open: OpenEndpoint,
+    credentials: Credentials | ActsFor,
+  ) {
+    this.#events = events;
+    this.#credentials = credentials;
+    this.#channel = open(address, this);
+    if (this.#state === 'loggingIn') this.#begin();
+  }
+
+  reached(): void {
+    this.#events.reached?.();
+  }
+
+  arriving(): void {
+    this.#events.arriving?.();
+  }
+
+  opened(nodeId: string, localAddress?: string, clusterId = ''): void {
+    this.#clusterId = clusterId;
+    this.#announce = () => this.#events.opened(nodeId, localAddress, clusterId);
+    this.#state = 'loggingIn';
+    // The constructor begins if the channel is open at once.
+    if (this.#channel !== undefined) this.#begin();
+  }
+
+  send(request: Request): void {
+    if (this.#state === 'loggingIn') this.#held.push(() => this.#send(request, false));
+    else this.#send(request, false);
+  }
+
+  #send(request: Request, isAgain: boolean): void {
+    if (hasResponse(request)) this.#sent.set(request.id, { request, isAgain });
+    this.#channel?.send(request);
+  }
+
+  response(response: Response): void {
+    if (response.id >= FIRST_ID) this.#take(response);
+    else if (this.#announce === undefined) this.#pass(response);
+    else this.#held.push(() => this.#pass(response));
+  }
+
+  closed(reason: string, code?: RefusalCode): void {
+    if (this.#state === 'closed') return;
+    this.#state = 'closed';
+    this.#events.closed(reason, code);
+  }
+
+  close(): void {
+    this.#state = 'closed';
+    this.#channel?.close();
+  }
+
+  #pass(response: Response): void {
+    const sent = this.#sent.get(response.id);
+    if (finishes(response)) this.#sent.delete(response.id);
+    const hasEnded = response.type === 'error' && response.code === 'not-logged-in';
+    if (hasEnded && sent?.isAgain === false && this.#state !== 'guest') {
+      this.#refused.push(sent.request);
+      if (this.#state === 'ready') this.#begin();
+      return;
+    }
+    const hasUsers = response.type === 'leader' && (response.level ?? 0) >= RIGHTS_LEVEL;
+    if (hasUsers && this.#state === 'guest') this.#begin();
+    this.#events.response(response);
+  }
+
+  #begin(): void {
+    this.#state = 'loggingIn';
+    this.#rounds = 0;
+    this.#ask();
+  }
+
+  #ask(): void {
+    this.#proven = undefined;
+    if (this.#credentials.way === 'actFor') {
+      this.#step({ type: 'actFor', login: this.#credentials.login });
+      return;
+    }
+    const { way, name } = this.#credentials;
+    this.#nonce = randomBytes(NONCE_BYTES);
+    this.#step({ type: 'begin', way, name, nonce: this.#nonce });
+  }
+
+  #step(step: LoginStep): void {
+    this.#id += 1;
+    this.#channel?.send({ type: 'login', id: this.#id, step });
+  }
+
+  #take(response: Response): void {
+    if (response.id !== this.#id || this.#state !== 'loggingIn') return;
+    if (response.type === 'error') {
+      const { code, message, leader } = response;
+      // A replica that holds no data cannot check a login, and names the leader.
+      if (leader !== '') this.#events.response({ type: 'leader', id: 0, address: leader });
+      if (code === 'wrong-version') this.#ready('guest');
+      else if (code !== 'not-logged-in') this.#fail(message);
+      else if (this.#credentials.way !== 'actFor' && this.#credentials.refused()) this.#ask();
+      else this.#fail(message, code);
+      return;
+    }
+    const answer = answerIn(response);
+    if (answer === undefined) this.#fail('its answer to the login cannot be read');
+    else if (answer.type === 'accepted') this.#accepted(answer.proof);
+    else if (this.#credentials.way !== 'actFor') void this.#prove(answer, this.#credentials);
+  }
+
+  #accepted(proof: Uint8Array): void {
+    if (this.#credentials.way === 'actFor') return this.#ready('ready');
+    const proven = this.#proven;
+    if (proven === undefined || !isNodesProof(proof, proven.keys, proven.terms)) {
+      this.#fail('it does not know this user, so it is no node of the cluster', 'wrong-cluster');
+      return;
+    }
+    this.#credentials.accepted();
+    this.#ready('ready');
+  }
+
+  async #prove(
+    { nonce, hash }: Extract<LoginAnswer, { type: 'challenge' }>,
+    credentials: Credentials,
+  ): Promise<void> {
+    const refusal = hash === undefined ? undefined : refuseHash(hash);
+    this.#rounds += 1;
+    if (refusal !== undefined) return this.#fail(refusal);
+    if (this.#rounds > MAX_ROUNDS) return this.#fail('rights change all the time');
+    const terms = {
+      clusterId: this.#clusterId,
+      name: credentials.name,
+      clientNonce: this.#nonce,
+      nodeNonce: nonce,
+    };
+    try {
+      const keys = await credentials.keysFor(hash);
+      if (this.#state !== 'loggingIn') return;
+      this.#proven = { keys, terms };
+      this.#step({ type: 'prove', proof: prove(keys, terms) });
+    } catch (error) {
+      this.#fail(messageOf(error));
+    }
+  }
+
+  #ready(state: 'ready' | 'guest'): void {
+    this.#state = state;
+    const announce = this.#announce;
+    this.#announce = undefined;
+    announce?.();
+    const [refused, held] = [this.#refused, this.#held];
+    [this.#refused, this.#held] = [[], []];
+    for (const request of refused) this.#send(request, true);
+    for (const go of held) go();
+  }
+
+  #fail(reason: string, code?: RefusalCode): void {
+    if (this.#state === 'closed') return;
+    this.#channel?.close();
+    const outcome = 'not-applied';
+    for (const { id } of this.#refused.splice(0)) {
+      const error = { type: 'error', id, code: code ?? 'not-logged-in', message: reason } as const;
+      this.#events.response({ ...error, outcome, leader: '' });
+    }
+    this.closed(reason, code);
+  }
+}
+
+function answerIn(response: Response): LoginAnswer | undefined {
+  if (response.type !== 'ok') return undefined;
+  try {
+    return decodeLoginAnswer(response.payload);
+  } catch (error) {
+    if (error instanceof MalformedBytesError) return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,38 @@
+/** Makes what the cluster keeps of a password or token. The secret itself stays with the client. */
+import { decodingFault } from '../../base/index.ts';
+import type { LoginWay } from '../../registry/schema/index.ts';
+import { warnOnce } from '../../system/index.ts';
+import {
+  keysOf,
+  loginTokenText,
+  newTokenSecret,
+  newVerifier,
+  verifierOf,
+} from '../../wire/index.ts';
+
+/** Hashes the password, which takes about 0.1 s. */
+export async function passwordLogin(password: string): Promise<LoginWay> {
+  const verifier = await newVerifier(password);
+  const fault = decodingFault(password) ?? (/[\r\n]$/.test(password) && 'ends with a line break');
+  // No error, since a program that always reads the password in the same way can log in.
+  if (fault !== false) {
+    const remedy = 'If it comes from a file, save that as UTF-8 and `trim()` its text';
+    warnOnce(
+      'HOLDFAST_UNTYPABLE_PASSWORD',
+      `a new password ${fault}: nobody can type it. ${remedy}`,
+    );
+  }
+  return { type: 'password', ...verifier };
+}
+
+export interface TokenLogin {
+  readonly way: LoginWay;
+  /** The token itself, once its login has an id. It cannot be shown again. */
+  readonly textFor: (login: number) => string;
+}
+
+export function tokenLogin(): TokenLogin {
+  const secret = newTokenSecret();
+  const way = { type: 'token', ...verifierOf(keysOf(secret)) } as const;
+  return { way, textFor: (login) => loginTokenText(login, secret) };
+}

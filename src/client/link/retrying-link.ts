@@ -1,0 +1,392 @@
+import { PlacedWatch, type PlacedWatchHost } from './resumable-watch.ts';
+import {
+  HoldfastError,
+  jitteredBackoffMs,
+  limitFields,
+  type Backoff,
+  type ErrorCode,
+} from '../../base/index.ts';
+import { observed } from './call-events.ts';
+import type { ClusterPin } from './cluster-pin.ts';
+import type { Connection } from './connection.ts';
+import { Connector } from './connector.ts';
+import { Endpoints } from './endpoints.ts';
+import { JoinedCalls, mayBeJoined } from './write-batcher.ts';
+import { NodeLink } from './node-link.ts';
+import { type CallHost, PendingCall } from './pending-call.ts';
+import { Deadlines } from '../time/deadlines.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
+import { NO_LEADER_CODES, PASSING } from './errors.ts';
+import { withRemedy } from './limit-remedy.ts';
+import {
+  type CallOutcome,
+  type Link,
+  type LinkAnswer,
+  type LinkCall,
+  type OpenEndpoint,
+  type WatchAttachment,
+  type WatchSubscriber,
+} from './link.ts';
+
+export interface ClusterLinkOptions {
+  readonly endpoints: readonly string[] | Endpoints;
+  readonly open: OpenEndpoint;
+  /** See `ConnectorOptions`. */
+  readonly pin?: ClusterPin;
+  readonly environment: ClientEnvironment;
+  /**
+   * Whether to connect to the leader. False when the only endpoint forwards to it, as an embedded
+   * node does.
+   */
+  readonly followLeader: boolean;
+  /** Maximum number of calls in progress. Further calls are refused with `overloaded`. */
+  readonly maxInFlight: number;
+  readonly connectTimeoutMs: number;
+  /** See `SilenceTimer`; 0 for no checks. */
+  readonly silenceMs: number;
+}
+
+const RETRY_BACKOFF: Backoff = { firstMs: 10, maxMs: 500 };
+/**
+ * Part of the remaining time that the node may use, so that its error, which says more than a
+ * timeout, arrives in time.
+ */
+const ATTEMPT_SHARE = 0.9;
+/** Minimum time for one attempt when there are other endpoints to try. */
+const MIN_ATTEMPT_MS = 1_000;
+const LONG_COMMAND_BYTES = 64 * 1024;
+const REFUSALS_BEFORE_MOVING = 2;
+/** A call that ended sooner without an answer does not count against the node. */
+const MIN_UNANSWERED_MS = 500;
+
+/**
+ * Sends calls and watches to a cluster over one main connection, which moves to another node when
+ * necessary.
+ */
+export class ClusterLink implements Link {
+  readonly #options: ClusterLinkOptions;
+  readonly #endpoints: Endpoints;
+  readonly #connector: Connector;
+  /**
+   * A second connection to a node, for renewals of sessions that would wait behind a large value on
+   * the first one.
+   */
+  #aside: NodeLink | undefined = undefined;
+  readonly #deadlines: Deadlines<PendingCall>;
+  /** Calls that wait for a connection, in the order in which they will be sent. */
+  #waiting = new Set<PendingCall>();
+  readonly #joined: JoinedCalls;
+  readonly #watches = new Set<PlacedWatch>();
+  #check: () => void = () => {};
+  readonly #restoreListeners: (() => void)[] = [];
+  #closed = false;
+  #closedReason = 'finish all calls before close() of the client, or stop() of the node';
+
+  constructor(options: ClusterLinkOptions) {
+    this.#options = options;
+    this.#deadlines = new Deadlines(options.environment);
+    const now = (): number => options.environment.now();
+    this.#joined = new JoinedCalls(now, (call, outcome) => this.#send(call, outcome));
+    const { endpoints, environment } = options;
+    this.#endpoints =
+      endpoints instanceof Endpoints ? endpoints : new Endpoints(endpoints, environment);
+    this.#connector = new Connector({
+      ...options,
+      endpoints: this.#endpoints,
+      events: {
+        ready: (connection) => this.#ready(connection),
+        unreachable: () => this.#unreachable(),
+        arrival: () => this.#check(),
+        slow: (connection) => this.#letRenewalsPass(connection),
+        superseded: (connection) => this.#moveCallsFrom(connection),
+        restored: (clusterId) => this.#restored(clusterId),
+      },
+    });
+  }
+
+  get nodeId(): string {
+    return this.#connector.current?.nodeId ?? '';
+  }
+
+  get localAddress(): string | undefined {
+    return this.#connector.current?.localAddress;
+  }
+
+  onArrival(check: () => void): void {
+    this.#check = check;
+  }
+
+  onRestore(listener: () => void): void {
+    this.#restoreListeners.push(listener);
+  }
+
+  call(call: LinkCall): Promise<LinkAnswer> {
+    return new Promise((resolve, reject) => {
+      this.begin(call, { answered: resolve, failed: reject });
+    });
+  }
+
+  begin(call: LinkCall, reportTo: CallOutcome): void {
+    const outcome = observed(call.request, reportTo);
+    const refusal = this.#refuse(call);
+    if (refusal !== undefined) {
+      outcome.failed(refusal);
+      return;
+    }
+    if (mayBeJoined(call, this.#connector.current?.level ?? 0)) {
+      this.#joined.add(call, outcome);
+      return;
+    }
+    if (call.request.type === 'propose') this.#joined.flush();
+    this.#send(call, outcome);
+  }
+
+  #send(call: LinkCall, outcome: CallOutcome): PendingCall | undefined {
+    const ended = this.#endedError(call);
+    if (ended !== undefined) {
+      outcome.failed(ended);
+      return undefined;
+    }
+    const deadlineMs = this.#options.environment.now() + call.timeoutMs;
+    const pending = new PendingCall(call, deadlineMs, this.#host, outcome);
+    this.#deadlines.add(pending);
+    this.#place(pending);
+    return pending;
+  }
+
+  watch(subscriber: WatchSubscriber): WatchAttachment {
+    const watch = new PlacedWatch(subscriber, this.#options.environment, this.#watchHost);
+    if (this.#closed) {
+      subscriber.ended(this.#closedError());
+    } else {
+      this.#watches.add(watch);
+      this.#placeWatch(watch);
+    }
+    return watch;
+  }
+
+  /**
+   * Closes the link because the cluster can no longer be reached. The errors of all calls contain
+   * the reason.
+   */
+  giveUp(why: string): void {
+    this.#closedReason = why;
+    this.close();
+  }
+
+  close(): void {
+    if (this.#closed) return;
+    this.#closed = true;
+    const error = this.#closedError();
+    for (const call of this.#deadlines.all()) call.fail(error);
+    this.#deadlines.disarm();
+    for (const watch of this.#watches) watch.end(error);
+    this.#connector.close();
+    this.#aside?.close();
+  }
+
+  /** Returns an error if the link is closed, or the call's signal is aborted. */
+  #endedError({ signal }: LinkCall): HoldfastError | undefined {
+    if (this.#closed) return this.#closedError();
+    if (signal?.aborted !== true) return undefined;
+    const cause: unknown = signal.reason;
+    return new HoldfastError('aborted', 'the signal was aborted before the call', { cause });
+  }
+
+  #refuse(call: LinkCall): HoldfastError | undefined {
+    const ended = this.#endedError(call);
+    if (ended !== undefined) return ended;
+    const inFlight = this.#deadlines.size + this.#joined.size;
+    if (inFlight < this.#options.maxInFlight) return undefined;
+    // Renewals of sessions are always sent, so that a busy client does not lose its sessions.
+    if (call.request.type === 'leaderQuery') return undefined;
+    const limit = `maxInFlight of ${this.#options.maxInFlight} calls`;
+    const fields = limitFields('maxInFlight', this.#options.maxInFlight);
+    return new HoldfastError('overloaded', `${limit} reached: wait for some to be answered`, {
+      fields,
+    });
+  }
+
+  #place(call: PendingCall): void {
+    const main = this.#connector.main();
+    if (main === undefined) this.#waiting.add(call);
+    else main.send(call);
+  }
+
+  /** Calls that must not be applied twice stay, since their node may still respond. */
+  #moveCallsFrom(connection: Connection): void {
+    for (const exchange of connection.exchanges()) {
+      const mayMove = exchange instanceof PendingCall && exchange.call.repeatable;
+      if (mayMove && exchange.leave(connection)) this.#place(exchange);
+    }
+  }
+
+  /** Sessions would end if their renewals waited behind a large value. */
+  #letRenewalsPass(connection: Connection): void {
+    const { address } = connection;
+    // The renewals of a link to another node return to the main connection, and pass there.
+    if (this.#aside?.address !== address) this.#aside?.close();
+    for (const call of this.#deadlines.all()) {
+      if (call.call.request.type !== 'leaderQuery' || !call.leave(connection)) continue;
+      this.#aside ??= this.#linkAside(address);
+      this.#aside.send(call);
+    }
+  }
+
+  #linkAside(address: string): NodeLink {
+    return new NodeLink({
+      ...this.#options,
+      address,
+      isTemporary: true,
+      arrival: () => this.#check(),
+      closed: () => {
+        this.#aside = undefined;
+      },
+    });
+  }
+
+  #placeWatch(watch: PlacedWatch): void {
+    if (this.#closed || watch.isPlaced || !watch.isWanted) return;
+    this.#connector.main()?.send(watch);
+  }
+
+  #ready(connection: Connection): void {
+    const waiting = this.#waiting;
+    this.#waiting = new Set();
+    for (const call of waiting) {
+      if (connection.isOpen) connection.send(call);
+      else this.#waiting.add(call);
+    }
+    for (const watch of this.#watches) {
+      // Watches on other connections move too: their node may be cut off, and would never say so.
+      if (watch.isWanted && connection.isOpen) watch.leave(connection);
+      this.#placeWatch(watch);
+    }
+  }
+
+  /**
+   * Fails the writes that the former cluster may have applied. The backup may contain them, but the
+   * restored cluster has no session by which to recognize a retry. Watches need nothing here: their
+   * revisions are below its history, so it ends them with `compacted`.
+   */
+  #restored(clusterId: string): void {
+    const news = `the cluster was restored from a backup, as ${clusterId}`;
+    const error = new HoldfastError(
+      'connection-lost',
+      `${news}: it may or may not have this write`,
+    );
+    for (const call of this.#deadlines.all()) if (call.inDoubt) call.fail(error);
+    this.#aside?.close();
+    for (const listener of this.#restoreListeners) listener();
+    const losses = 'its sessions and locks are lost, and so are writes that the backup lacks';
+    this.#options.environment.warn?.(`${news}. This client uses it from now on: ${losses}`);
+  }
+
+  #unreachable(): void {
+    const code = this.#connector.commonRefusal();
+    if (code === undefined) return;
+    const reasons = this.#connector.describe();
+    const fields = this.#connector.rejections().find(({ reason }) => reason !== undefined);
+    const error = new HoldfastError(code, `no endpoint accepts this client: ${reasons}`, {
+      fields,
+    });
+    for (const call of this.#waiting) call.fail(error);
+    for (const watch of this.#watches) watch.end(error);
+  }
+
+  readonly #host: CallHost = {
+    now: () => this.#options.environment.now(),
+    attemptTimeoutMs: (call) => this.#attemptTimeoutMs(call),
+    again: (call, pause, pauseMs) => this.#again(call, pause, pauseMs),
+    refused: (connection, error) => {
+      if (error.leader !== undefined) this.#connector.leaderAt(error.leader);
+      if (PASSING.has(error.code)) this.#countFailure(connection);
+    },
+    unanswered: (connection, forMs) => {
+      if (forMs >= MIN_UNANSWERED_MS) this.#countFailure(connection);
+    },
+    expired: (call) => call.fail(this.#timeoutError(call)),
+    settled: (call) => {
+      this.#deadlines.delete(call);
+      this.#waiting.delete(call);
+      this.#aside?.drop(call);
+    },
+  };
+
+  readonly #watchHost: PlacedWatchHost = {
+    place: (watch) => this.#placeWatch(watch),
+    refused: (connection, error) => this.#host.refused(connection, error),
+    closed: (watch) => void this.#watches.delete(watch),
+  };
+
+  /**
+   * Counts a refusal or a missing answer, and tries another node after several in a row. The node
+   * may be cut off, or its clock so slow that its answers come late.
+   */
+  #countFailure(connection: Connection): void {
+    if (connection.countRefusal() < REFUSALS_BEFORE_MOVING) return;
+    this.#connector.passOver(connection);
+  }
+
+  #attemptTimeoutMs(call: PendingCall): number {
+    const leftMs = call.deadlineMs - this.#options.environment.now();
+    const elsewhere =
+      this.#endpoints.hasSeveral && call.call.repeatable && !isLong(call.call.request);
+    const share = leftMs * ATTEMPT_SHARE;
+    const ms = elsewhere ? Math.min(share, Math.max(MIN_ATTEMPT_MS, leftMs / 3)) : share;
+    return Math.max(1, Math.floor(ms));
+  }
+
+  #again(call: PendingCall, pause: boolean, pauseMs?: number): void {
+    if (this.#closed) {
+      call.fail(this.#closedError());
+      return;
+    }
+    if (!pause) {
+      this.#place(call);
+      return;
+    }
+    const { environment } = this.#options;
+    const delayMs =
+      pauseMs ?? jitteredBackoffMs(RETRY_BACKOFF, call.failures, environment.random());
+    call.pausing(
+      environment.setTimer(delayMs, () => {
+        call.pauseEnded();
+        this.#place(call);
+      }),
+    );
+  }
+
+  #closedError(): HoldfastError {
+    return new HoldfastError('closed', `this registry is closed: ${this.#closedReason}`);
+  }
+
+  #timeoutError(call: PendingCall): HoldfastError {
+    const within = `within ${Math.ceil(call.call.timeoutMs)} ms`;
+    if (this.#waiting.has(call)) {
+      const tried = withRemedy(this.#connector.describe(), ...this.#connector.rejections());
+      const remedy = 'check the endpoints, and that the nodes run';
+      const text = `no endpoint reached ${within}: ${tried}; ${remedy}`;
+      return new HoldfastError('connection-lost', text);
+    }
+    const refusal = call.lastRefusal;
+    if (refusal === undefined) {
+      return new HoldfastError('timeout', `no answer ${within}`);
+    }
+    const code = finalCode(refusal);
+    const options = { cause: refusal, fields: refusal.fields };
+    return new HoldfastError(code, `not served ${within}: ${refusal.message}`, options);
+  }
+}
+
+/** Whether a repetition would cost much on a slow link, where the first attempt takes long. */
+function isLong(request: LinkCall['request']): boolean {
+  return request.type === 'propose' && request.command.length > LONG_COMMAND_BYTES;
+}
+
+/** Returns the code with which a call fails whose attempts were all refused. */
+function finalCode({ code }: HoldfastError): ErrorCode {
+  const isOfNode = code === 'quarantined' || code === 'removed-node' || code === 'wiped-node';
+  if (isOfNode) return code;
+  return NO_LEADER_CODES.has(code) ? 'no-quorum' : 'timeout';
+}

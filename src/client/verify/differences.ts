@@ -1,0 +1,107 @@
+/** Lists the keys in which one replica differs from another, with names to show to users. */
+import { byteStringToBytes, unreachable } from '../../base/index.ts';
+import {
+  type ByteString,
+  KIND_LENGTH,
+  NUMBER_DIGITS,
+  placeInKey,
+  placeOfEdge,
+  reservedKind,
+  TREE_SESSIONS,
+} from '../../registry/schema/index.ts';
+import { textOf } from '../values/records.ts';
+import { type ComparedTree, treeDifferences } from './tree-compare.ts';
+import type { ReplicaDifference, VerifiedMember } from '../api/verify.ts';
+
+type Kind = ReplicaDifference['kind'];
+
+/** Maximum number of differences to count, since counting takes time. */
+const MAX_COUNTED = 10_000;
+
+const KINDS = { missing: 'extra', remoteMissing: 'missing', different: 'different' } as const;
+
+export async function replicaDifferences(
+  reference: ComparedTree,
+  replica: ComparedTree,
+  { maxDifferences }: { readonly maxDifferences: number },
+): Promise<Pick<VerifiedMember, 'differences' | 'differing' | 'more'>> {
+  const differences: ReplicaDifference[] = [];
+  let differing = 0;
+  // If one side lacks a whole prefix, its keys follow, so the prefix itself can be skipped.
+  for await (const found of treeDifferences(reference, replica)) {
+    if (found.type !== 'keyDiffs') continue;
+    for (const { key, how } of found.keys) {
+      differing++;
+      if (differences.length < maxDifferences) differences.push(named(key, KINDS[how]));
+    }
+    if (differing >= MAX_COUNTED) break;
+  }
+  return { differences, differing, more: differing > differences.length };
+}
+
+function named(key: ByteString, kind: Kind): ReplicaDifference {
+  return { key: textOf(key), keyBytes: byteStringToBytes(key), name: describeKey(key), kind };
+}
+
+/**
+ * Returns a client's key as text. For a reserved key, names the table, map, machine or session
+ * that it belongs to.
+ */
+function describeKey(key: ByteString): string {
+  if (key.startsWith(TREE_SESSIONS)) return sessionName(key.slice(TREE_SESSIONS.length));
+  const kind = reservedKind(key);
+  if (kind === undefined) return textOf(key);
+  const end = key.indexOf('\0', KIND_LENGTH);
+  const name = textOf(key.slice(KIND_LENGTH, end < 0 ? undefined : end));
+  const rest = end < 0 ? '' : key.slice(end + 1);
+  switch (kind) {
+    case 'table':
+      return `table ${name}`;
+    case 'tableEntry':
+      return `table ${name}: ${textOf(rest)}`;
+    case 'edge':
+      return `table ${name}: an edge of ${textOf(placeOfEdge(key).key)}`;
+    case 'notice':
+      return `a notice for ${sessionName(key.slice(KIND_LENGTH, KIND_LENGTH + NUMBER_DIGITS))}`;
+    case 'map':
+    case 'mapMark':
+      return `map ${name}`;
+    case 'mapEntry':
+      return `map ${name}: ${textOf(rest)}`;
+    case 'opener':
+      return `map ${name}: opened by ${sessionName(rest)}`;
+    case 'events':
+      return `machine ${name}: events${rest === '' ? '' : ` under ${textOf(rest)}`}`;
+    case 'timer':
+      return `machine ${name}: timer ${rest}`;
+    case 'eventOrder':
+      return `machine ${name}: the order of events`;
+    case 'deadLetter':
+      return `machine ${name}: dead letter ${textOf(rest)}`;
+    case 'place':
+      return placeName(key);
+    case 'level':
+      return "the cluster's level";
+    case 'dropped':
+      return `machine ${name}: dropped`;
+    case 'skipped':
+      return `skipped entry ${name}`;
+    case 'machines':
+      return 'the state machines in force';
+    case 'rights':
+      return 'users, roles and logins';
+    case 'treeLock':
+      return 'the lock of the hash trees';
+    default:
+      return unreachable(kind);
+  }
+}
+
+function sessionName(digits: ByteString): string {
+  return `session ${Number.parseInt(digits, 16)}`;
+}
+
+function placeName(key: ByteString): string {
+  const { name, session } = placeInKey(key)!;
+  return `the queue of lock ${textOf(name)}: session ${session}`;
+}

@@ -1,0 +1,41 @@
+/** Reads what two replicas have under the keys in which they differ. */
+import { bytesToByteString, HoldfastError } from '../../base/index.ts';
+import { type ByteString, reservedKind, TREE_SESSIONS } from '../../registry/schema/index.ts';
+import type { ReplicaDifference, ReplicaRecord } from '../api/verify.ts';
+
+/** Returns the key as one replica has it; undefined if it lacks the key. */
+export type ReadRecord = (key: ByteString) => Promise<ReplicaRecord | undefined>;
+
+/** Further differences are listed without their records. */
+const MOST_READ = 100;
+
+export async function withRecords(
+  differences: readonly ReplicaDifference[],
+  reference: ReadRecord,
+  replica: ReadRecord,
+): Promise<readonly ReplicaDifference[]> {
+  const read = differences.slice(0, MOST_READ).map(async (difference) => {
+    const key = bytesToByteString(difference.keyBytes);
+    // What the registry keeps for itself is no record.
+    if (key.startsWith(TREE_SESSIONS) || reservedKind(key) !== undefined) return difference;
+    const [expected, found] = await Promise.all([readable(reference(key)), readable(replica(key))]);
+    return {
+      ...difference,
+      ...(expected !== undefined && { expected }),
+      ...(found !== undefined && { found }),
+    };
+  });
+  return [...(await Promise.all(read)), ...differences.slice(MOST_READ)];
+}
+
+/** A member in quarantine answers no reads, and the revision may be compacted. */
+async function readable(
+  record: Promise<ReplicaRecord | undefined>,
+): Promise<ReplicaRecord | undefined> {
+  try {
+    return await record;
+  } catch (error) {
+    if (error instanceof HoldfastError && error.code !== 'aborted') return undefined;
+    throw error;
+  }
+}

@@ -1,0 +1,73 @@
+/** Compares the state machines of users, beside the keys of the registry. */
+import { HoldfastError, type StateVerification } from '../../base/index.ts';
+import type { MachineDifferences } from '../api/verify.ts';
+import type { MemberCalls } from '../link/member-calls.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
+import type { Reading } from './majority-state.ts';
+
+/** Has this member compare the machines of all members. */
+export type CompareMachines = (id: string) => Promise<StateVerification | undefined>;
+
+/** Returns undefined from a release that has no such machines. */
+export async function compareMachines(
+  members: Pick<MemberCalls, 'call' | 'environment'>,
+  id: string,
+  values: boolean,
+  deadline: CallDeadline,
+): Promise<StateVerification | undefined> {
+  const timeoutMs = Math.max(1, deadline.deadlineMs - members.environment.now());
+  const examination = { type: 'machines', timeoutMs, values } as const;
+  try {
+    const { response } = await members.call(id, { type: 'examine', examination }, deadline);
+    if (response.type !== 'ok') return undefined;
+    return JSON.parse(new TextDecoder().decode(response.payload)) as StateVerification;
+  } catch (error) {
+    if (error instanceof HoldfastError && error.code === 'wrong-version') return undefined;
+    throw error;
+  }
+}
+
+/** The readings with the machines of each member, and how these differ. */
+export interface WithMachines {
+  readonly readings: readonly Reading[];
+  readonly machines?: MachineDifferences;
+}
+
+/** Asks the first member that answers. A member whose machines are not known was not compared. */
+export async function withMachines(
+  readings: readonly Reading[],
+  compare: CompareMachines,
+): Promise<WithMachines> {
+  let problem = '';
+  for (const { type, member } of readings) {
+    if (type !== 'read') continue;
+    try {
+      const compared = await compare(member.id);
+      return compared === undefined ? { readings } : joined(readings, compared);
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || error.code === 'aborted') throw error;
+      problem = error.message;
+    }
+  }
+  return { readings: readings.map((reading) => notCompared(reading, problem)) };
+}
+
+function joined(
+  readings: readonly Reading[],
+  { members, diverged, differences = [], hasMore = false, note = '' }: StateVerification,
+): WithMachines {
+  if (members.length === 0) return { readings };
+  const all = readings.map((reading): Reading => {
+    const { hash, problem = 'it is no member' } =
+      members.find(({ id }) => id === reading.member.id) ?? {};
+    if (hash === undefined) return notCompared(reading, problem);
+    return reading.type === 'read' ? { ...reading, machines: hash } : reading;
+  });
+  return { readings: all, ...(diverged && { machines: { differences, hasMore, note } }) };
+}
+
+function notCompared(reading: Reading, problem: string): Reading {
+  if (reading.type !== 'read') return reading;
+  const note = `its state machines were not compared: ${problem}`;
+  return { member: reading.member, type: 'behind', note };
+}

@@ -1,0 +1,90 @@
+/** Compares the trees of two members, reading only the parts whose hashes differ. */
+import { byteStringToBytes, HoldfastError, unreachable } from '../../base/index.ts';
+import {
+  compareTrees,
+  TreeNotComparable,
+  type KeyDifference,
+  type TreeAnswer,
+  type TreeDifference,
+  type TreeQuery,
+} from '../../registry/schema/index.ts';
+import { textOf } from '../values/records.ts';
+import type * as api from '../api/hash-trees.ts';
+
+/** A member's tree in a comparison. */
+export interface ComparedTree {
+  /** The member's id, for error messages. */
+  readonly node: string;
+  readonly ask: (query: TreeQuery) => Promise<TreeAnswer>;
+  /**
+   * Waits before the next query to a tree that is being hashed. Rejects when there is no time left.
+   */
+  readonly pause: (round: number) => Promise<void>;
+}
+
+/**
+ * Yields the differences in the order of the tree, comparing only as far as they are requested.
+ * Throws `not-built` when a tree does not exist or describes another log index, and `not-held` when
+ * a tree is not locked.
+ */
+export async function* treeDifferences(
+  local: ComparedTree,
+  remote: ComparedTree,
+): AsyncGenerator<TreeDifference, void> {
+  let found: TreeDifference[] = [];
+  const comparing = compareTrees<void>((difference) => void found.push(difference), undefined);
+  try {
+    for (let step = comparing.next(); step.done !== true;) {
+      const query = step.value;
+      const answers = await Promise.all([answerOf(local, query), answerOf(remote, query)]);
+      step = comparing.next({ local: answers[0], remote: answers[1] });
+      yield* found;
+      found = [];
+    }
+  } catch (error) {
+    throw error instanceof TreeNotComparable ? explained(error, local, remote) : error;
+  }
+}
+
+async function answerOf(tree: ComparedTree, query: TreeQuery): Promise<TreeAnswer> {
+  for (let round = 0; ; round++) {
+    const answer = await tree.ask(query);
+    // The root must be ready when the comparison begins. The keys of a part are hashed on demand.
+    if (answer.state.type !== 'ongoing_update' || query.type === 'treeHash') return answer;
+    await tree.pause(round);
+  }
+}
+
+function explained(
+  error: TreeNotComparable,
+  local: ComparedTree,
+  remote: ComparedTree,
+): HoldfastError {
+  const { reason, side, message } = error;
+  const nodes = `${local.node} (local) and ${remote.node} (remote)`;
+  const text = `${side === undefined ? nodes : sideNode(side, local, remote)}: ${message}`;
+  const code = reason === 'not_locked' ? 'not-held' : 'not-built';
+  return new HoldfastError(code, text, { cause: error });
+}
+
+function sideNode(side: 'local' | 'remote', local: ComparedTree, remote: ComparedTree): string {
+  return side === 'local' ? local.node : remote.node;
+}
+
+/** Converts a difference to the form that users see. */
+export function toUserDifference(found: TreeDifference): api.TreeDifference {
+  const path = found.path.map(textOf);
+  const pathBytes = found.path.map(byteStringToBytes);
+  switch (found.type) {
+    case 'missingPrefix':
+      return { type: 'missingPrefix', side: found.side, path, pathBytes };
+    case 'keyDiffs':
+      return { type: 'keyDiffs', path, pathBytes, diffs: found.keys.map(toUserKeyDifference) };
+    default:
+      return unreachable(found);
+  }
+}
+
+function toUserKeyDifference({ key, how }: KeyDifference): api.KeyDifference {
+  return { type: how, key: textOf(key), keyBytes: byteStringToBytes(key) };
+}

@@ -1,0 +1,300 @@
+/**
+ * Compares all replicas at one log index: locks the hash trees, reads the root of each, and lists
+ * the differences.
+ */
+import { backoffMs, HoldfastError, type Backoff } from '../../base/index.ts';
+import type { MemberStatus } from '../../protocol/index.ts';
+import type { ClientHashTree } from './hash-tree.ts';
+import type { MemberCalls } from '../link/member-calls.ts';
+import { withMachines, type CompareMachines, type WithMachines } from './machines.ts';
+import type { ComparedTree } from './tree-compare.ts';
+import { judge, type Compared, type Reading } from './majority-state.ts';
+import { replicaDifferences } from './differences.ts';
+import { withRecords, type ReadRecord } from './differing-records.ts';
+import { abortError, pause } from '../time/waiting.ts';
+import type { Session } from '../api/sessions.ts';
+import type { Verification, VerifiedMember, VerifyProgress } from '../api/verify.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
+
+export interface VerifyHost {
+  readonly hashTree: Pick<
+    ClientHashTree,
+    'lock' | 'release' | 'reset' | 'ask' | 'compared' | 'record'
+  >;
+  readonly members: Pick<MemberCalls, 'members' | 'status' | 'environment'>;
+  readonly machines: CompareMachines;
+  readonly openSession: (deadline: VerifySettings['deadline']) => Promise<Session>;
+}
+
+export interface VerifySettings {
+  readonly quick: boolean;
+  readonly maxDifferences: number;
+  readonly values: boolean;
+  /** The caller's deadline and signal. */
+  readonly deadline: CallDeadline & { readonly signal: AbortSignal | undefined };
+  readonly progress: (progress: VerifyProgress) => void;
+}
+
+/** Maximum time for one query to a member. It is repeated while there is time. */
+export const MEMBER_QUERY_MS = 2_000;
+/** Maximum time to list the differences of one member. */
+const COMPARE_MS = 60_000;
+const POLL_BACKOFF: Backoff = { firstMs: 5, maxMs: 250 };
+/** Number of failures in a row after which a member counts as unreachable. */
+const MAX_FAILURES = 3;
+/**
+ * Number of queries after which a member that has applied the lock, but has no tree for it, will
+ * not get one.
+ */
+const MAX_UNBUILT = 8;
+
+/** The point in the log at which the replicas are compared. */
+interface Point {
+  readonly index: number;
+  readonly revision: number;
+}
+
+/** One verification. */
+export class Verify {
+  readonly #host: VerifyHost;
+  readonly #settings: VerifySettings;
+  #members: readonly MemberStatus[] = [];
+  #ready = 0;
+  readonly #timeoutMs: number;
+
+  constructor(host: VerifyHost, settings: VerifySettings) {
+    this.#host = host;
+    this.#settings = settings;
+    this.#timeoutMs = Math.ceil(this.#leftMs());
+  }
+
+  async run(): Promise<Verification> {
+    try {
+      return await this.#verified();
+    } catch (error) {
+      const isOver = error instanceof HoldfastError && error.code === 'timeout';
+      if (!isOver || this.#leftMs() >= 1) throw error;
+      // The error names what was left for the last call, and not the time that the caller gave.
+      const late = `the replicas were not compared within ${this.#timeoutMs} ms`;
+      throw new HoldfastError('timeout', `${late}: allow more time`, { cause: error });
+    }
+  }
+
+  async #verified(): Promise<Verification> {
+    const { deadline } = this.#settings;
+    this.#members = await this.#host.members.members(deadline);
+    this.#report('locking');
+    await using session = await this.#host.openSession(deadline);
+    const point = await this.#lock(session);
+    try {
+      this.#report('hashing');
+      const readings = await Promise.all(this.#members.map((one) => this.#read(one, point)));
+      const confirmed = await this.#confirm(session, point, readings);
+      return await this.#compare(point, await withMachines(confirmed, this.#host.machines));
+    } finally {
+      // If this fails, the end of the session releases the lock.
+      const given = { session, timeout: MEMBER_QUERY_MS };
+      await this.#host.hashTree.release(given).catch(() => undefined);
+    }
+  }
+
+  /**
+   * Locks the trees, and waits while another session has them locked. Unless `quick`, first makes
+   * all members build their trees again.
+   */
+  async #lock(session: Session): Promise<Point> {
+    const { hashTree } = this.#host;
+    const { quick, deadline } = this.#settings;
+    for (let round = 0; ; round++) {
+      if (!quick) await this.#reset();
+      try {
+        const locked = await hashTree.lock({ session, ...this.#callOptions() });
+        if (locked.type === 'ok') return locked;
+      } catch (error) {
+        if (round === 0 || !(error instanceof HoldfastError) || error.code !== 'timeout')
+          throw error;
+      }
+      this.#throwIfOver('the trees are locked by another session all the time', 'locked');
+      await this.#pause(round, deadline.signal);
+    }
+  }
+
+  /**
+   * Makes every reachable member build its tree again from its stored data. A member whose tree is
+   * still locked does so before its tree describes a later lock.
+   */
+  async #reset(): Promise<void> {
+    const resets = this.#members.map(async ({ id }) => {
+      try {
+        await this.#host.hashTree.reset({ node: id, ...this.#callOptions() });
+      } catch (error) {
+        // An unreachable member is reported later, when its tree is read.
+        if (!(error instanceof HoldfastError) || error.code === 'aborted') throw error;
+      }
+    });
+    await Promise.all(resets);
+  }
+
+  /**
+   * A member without the lock differs from the others only if the lock was held the whole time.
+   * Otherwise it is `behind`.
+   */
+  async #confirm(
+    session: Session,
+    point: Point,
+    readings: readonly Reading[],
+  ): Promise<readonly Reading[]> {
+    if (readings.every(({ type }) => type !== 'unlocked')) return readings;
+    if (await this.#holds(session, point)) return readings;
+    const note = 'the lock of the trees was lost before it could be compared';
+    return readings.map((one) => {
+      return one.type === 'unlocked' ? { member: one.member, type: 'behind', note } : one;
+    });
+  }
+
+  /** Whether the lock was held the whole time: locking again then returns the same log index. */
+  async #holds(session: Session, point: Point): Promise<boolean> {
+    try {
+      const given = {
+        ...this.#callOptions(),
+        session,
+        timeout: Math.max(this.#leftMs(), MEMBER_QUERY_MS),
+      };
+      const now = await this.#host.hashTree.lock(given);
+      return now.type === 'ok' && now.index === point.index;
+    } catch (error) {
+      this.#throwIfAborted();
+      if (!(error instanceof HoldfastError)) throw error;
+      return false;
+    }
+  }
+
+  async #read(member: MemberStatus, point: Point): Promise<Reading> {
+    const attempts = new Attempts();
+    for (let round = 0; ; round++) {
+      const reading = await this.#tryRead(member, point, attempts);
+      if (reading !== undefined) {
+        if (reading.type === 'read') this.#ready++;
+        this.#report('hashing');
+        return { member, ...reading };
+      }
+      if (this.#leftMs() <= 0) return { member, type: 'behind', note: attempts.note };
+      await this.#pause(round, this.#settings.deadline.signal);
+      this.#throwIfAborted();
+    }
+  }
+
+  /** Tries to read a member's tree. Returns undefined when it must be tried again. */
+  async #tryRead(
+    { id }: MemberStatus,
+    point: Point,
+    attempts: Attempts,
+  ): Promise<Compared | undefined> {
+    try {
+      // Read before the tree, so that a member that has applied the lock is known to have done so
+      // when its tree is read.
+      const { appliedIndex: applied } = await this.#host.members.status(id, this.#askDeadline());
+      const query = { type: 'treeHash', path: [] } as const;
+      const reply = await this.#host.hashTree.ask(id, query, this.#askDeadline());
+      attempts.failures = 0;
+      if (reply.type === 'ok') {
+        const { index, revision, keys, locked } = reply.state;
+        if (index === point.index && locked) {
+          return { type: 'read', root: reply.answer.hashes[0]?.hash ?? '', revision, keys };
+        }
+      }
+      attempts.note = `it has applied index ${applied}, its tree is to stand for ${point.index}`;
+      if (applied < point.index || reply.type === 'ongoing_update') return undefined;
+      if (++attempts.unbuilt < MAX_UNBUILT) return undefined;
+      // A correct replica begins to hash when it applies the lock. This one refused the lock, so
+      // its state differs.
+      if (reply.type === 'ok') return { type: 'unlocked', note: 'its tree did not take the lock' };
+      return { type: 'behind', note: 'it has no tree for this index: history was not kept' };
+    } catch (error) {
+      if (!(error instanceof HoldfastError)) throw error;
+      this.#throwIfAborted();
+      attempts.note = error.message;
+      if (++attempts.failures < MAX_FAILURES) return undefined;
+      return { type: 'unreachable', note: error.message };
+    }
+  }
+
+  async #compare(point: Point, { readings, machines }: WithMachines): Promise<Verification> {
+    const verdict = judge(readings);
+    if (verdict.diverged) this.#report('comparing');
+    const members: VerifiedMember[] = [];
+    for (const one of verdict.members)
+      members.push(await this.#withDifferences(one, verdict.reference, point));
+    const { index, revision } = point;
+    return { index, revision, ...verdict, members, ...(machines && { machines }) };
+  }
+
+  /** Lists the keys in which a member differs from the reference. */
+  async #withDifferences(
+    member: VerifiedMember,
+    reference: string,
+    { revision }: Point,
+  ): Promise<VerifiedMember> {
+    const { state, id, root, note } = member;
+    // The note says that the keys are the same, and something else differs.
+    if (state !== 'diverged' || root === undefined || note !== '' || id === reference)
+      return member;
+    const { hashTree } = this.#host;
+    const all = this.#askDeadline(COMPARE_MS);
+    const tree = (node: string): ComparedTree =>
+      hashTree.compared(node, () => this.#askDeadline(), all);
+    const { values } = this.#settings;
+    const record = (node: string): ReadRecord => {
+      return (key) => hashTree.record(node, { key, revision, values }, this.#askDeadline());
+    };
+    try {
+      const found = await replicaDifferences(tree(reference), tree(id), this.#settings);
+      const differences = await withRecords(found.differences, record(reference), record(id));
+      return { ...member, ...found, differences };
+    } catch (error) {
+      this.#throwIfAborted();
+      if (!(error instanceof HoldfastError)) throw error;
+      return { ...member, note: `its differences could not be named: ${error.message}` };
+    }
+  }
+
+  #report(step: VerifyProgress['step']): void {
+    this.#settings.progress({ step, ready: this.#ready, members: this.#members.length });
+  }
+
+  #leftMs(): number {
+    return this.#settings.deadline.deadlineMs - this.#host.members.environment.now();
+  }
+
+  #askDeadline(timeoutMs = MEMBER_QUERY_MS): CallDeadline {
+    const now = this.#host.members.environment.now();
+    return { deadlineMs: now + timeoutMs, signal: this.#settings.deadline.signal };
+  }
+
+  #callOptions(): { readonly timeout: number; readonly signal?: AbortSignal } {
+    const { signal } = this.#settings.deadline;
+    const timeout = Math.max(1, Math.ceil(this.#leftMs()));
+    return signal === undefined ? { timeout } : { timeout, signal };
+  }
+
+  #pause(round: number, signal: AbortSignal | undefined): Promise<void> {
+    return pause(backoffMs(POLL_BACKOFF, round), this.#host.members.environment, signal);
+  }
+
+  #throwIfAborted(): void {
+    const { signal } = this.#settings.deadline;
+    if (signal?.aborted === true) throw abortError(signal, 'the verification');
+  }
+
+  #throwIfOver(why: string, code: 'locked'): void {
+    this.#throwIfAborted();
+    if (this.#leftMs() <= 0) throw new HoldfastError(code, why);
+  }
+}
+
+/** The attempts to read one member's tree. */
+class Attempts {
+  failures = 0;
+  unbuilt = 0;
+  note = '';
+}

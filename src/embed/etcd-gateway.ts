@@ -1,0 +1,95 @@
+/** Lets etcd's clients in at the node's own port. */
+import { HoldfastError } from '../base/index.ts';
+import { connectionOf } from '../connections/index.ts';
+import type { EtcdDoor, EtcdNode } from '../gateways/etcd/index.ts';
+import type { Metric } from '../metrics/index.ts';
+import type { NodeStatus } from '../node/index.ts';
+import { reportedEtcdVersion } from '../protocol/index.ts';
+import { clientOn, VisitorBacklog, type RunningServer } from '../server/index.ts';
+import { gateways } from './gateways.ts';
+
+/**
+ * Undefined unless the option is on.
+ *
+ * @throws HoldfastError `invalid-argument`
+ */
+export async function etcdDoor(option: boolean | undefined): Promise<EtcdDoor | undefined> {
+  if (option !== undefined && typeof option !== 'boolean') {
+    throw new HoldfastError('invalid-argument', 'etcd: true or false is expected');
+  }
+  if (option !== true) return undefined;
+  const etcd = await gateways.etcd();
+  return new etcd.EtcdDoor();
+}
+
+/**
+ * The metrics of the route `/metrics`. `node.metrics()` lacks etcd's, since a program that embeds
+ * the node may have its own with such names as `process_cpu_seconds_total`.
+ */
+export function withEtcdNames(
+  own: readonly Metric[],
+  door: EtcdDoor | undefined,
+): readonly Metric[] {
+  return door === undefined ? own : [...own, ...door.metrics(own)];
+}
+
+function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {
+  const { role, removed, leader, catchingUp } = status;
+  if (role === 'joining' || role === 'stopped' || removed === true) return 'outside';
+  if (leader !== undefined) return catchingUp === undefined ? 'current' : 'behind';
+  // After a restart `catchingUp` lasts until a leader is found, which may never happen.
+  return status.appliedIndex < status.commitIndex ? 'behind' : 'leaderless';
+}
+
+/** The node as its door for etcd sees it. Uses the present service; see `startRegistryNode`. */
+export function etcdView(server: RunningServer, usesTls: boolean, version?: string): EtcdNode {
+  // A proxy may send gRPC and JSON over one connection.
+  const backlogs = new WeakMap<object, VisitorBacklog>();
+  return {
+    usesTls,
+    version: reportedEtcdVersion(version),
+    condition: () => conditionOf(server.node.status()),
+    get isQuarantined() {
+      return server.service.quarantined !== undefined;
+    },
+    limits: () => ({
+      maxTxnOps: server.registry.limits.maxTxnOps,
+      maxCommandBytes: server.service.limits.maxCommandBytes,
+    }),
+    stateBytes: () => {
+      const { heapBytes, valueBytes } = server.registry.memory;
+      return Math.ceil(heapBytes + valueBytes);
+    },
+    openReader: (revisions) => server.registry.openReader(revisions),
+    watchWindowBytes: server.service.limits.watchWindowBytes,
+    level: () => server.registry.level,
+    revision: () => server.registry.revision,
+    compactRevision: () => server.registry.compactRevision,
+    takeoverRevision: () => server.registry.takeoverRevision,
+    status: () => server.service.statusReport(),
+    shownLease: (session) => server.registry.shownLease(session),
+    get logins() {
+      return server.service.webLogins;
+    },
+    openChannel: (events) => server.service.openChannel(events),
+    admit: (socket) => {
+      const connection = connectionOf(socket);
+      const refusal = connection.admit();
+      if (refusal !== undefined) return refusal;
+      // The socket forgets its address when it is closed.
+      const client = clientOn(socket);
+      const backlog = backlogs.get(socket) ?? new VisitorBacklog(connection, server.service.limits);
+      backlogs.set(socket, backlog);
+      return {
+        connection,
+        get isGuest() {
+          return server.service.webLogins.isGuest(socket);
+        },
+        channelsFor: (login, software) => {
+          const named = { ...client, software };
+          return (events) => server.service.openVisitorChannel(events, named, backlog, login);
+        },
+      };
+    },
+  };
+}

@@ -1,4 +1,0 @@
-/** gRPC: calls with messages, metadata and a status. Knows nothing of what they are about. */
-export type { Call, CallHandler, Peer, Welcome } from './call.ts';
-export { Http2Door, type Availability } from './http2-door.ts';
-export { OK, StatusCode, StatusError, type Status } from './status.ts';

@@ -1,3 +1,0 @@
-/** Speaks etcd's v3 API, so that its clients can use a node as they are. */
-export { EtcdDoor } from './door.ts';
-export type { EtcdNode, Visit } from './node/index.ts';

@@ -1,0 +1,36 @@
+/** The permissions of etcd's roles, which are rights on keys here. */
+import { bytesToByteString, byteStringToBytes } from '../../../base/index.ts';
+import type { Grant, KeyRange, Verb } from '../../../registry/schema/index.ts';
+import type { Draft } from '../api/index.ts';
+
+/** By the numbers of etcd's types: read, write, both. */
+const VERBS: readonly (readonly Verb[])[] = [['read'], ['write'], ['read', 'write']];
+/** As a key it stands for the first one, as an end for none. */
+const ZERO = '\0';
+
+/** Undefined for a type that etcd does not have. */
+export function verbsOf(type: number): readonly Verb[] | undefined {
+  return VERBS[type];
+}
+
+export function rangeOf(key: Uint8Array, end: Uint8Array): KeyRange {
+  const start = bytesToByteString(key);
+  if (end.length === 0) return { start, end: `${start}\0` };
+  const last = bytesToByteString(end);
+  return { start: start === ZERO ? '' : start, end: last === ZERO ? undefined : last };
+}
+
+export function isSameRange(one: KeyRange, other: KeyRange): boolean {
+  return one.start === other.start && one.end === other.end;
+}
+
+/** etcd knows only keys that are read and written; undefined for other rights. */
+export function permissionOf({ kind, verbs, start, end }: Grant): Draft<'Permission'> | undefined {
+  const both = verbs.filter((verb) => verb !== 'lock');
+  const permType = VERBS.findIndex((known) => known.join() === both.join());
+  if (kind !== 'keys' || permType < 0) return undefined;
+  const isOne = end === `${start}\0`;
+  const last = isOne ? '' : (end ?? ZERO);
+  const first = start === '' && !isOne ? ZERO : start;
+  return { permType, key: byteStringToBytes(first), range_end: byteStringToBytes(last) };
+}

@@ -1,0 +1,58 @@
+/** The standard health service of gRPC, which load balancers and orchestrators ask. */
+import { alarms } from '../../../system/index.ts';
+import type { Draft, Message } from '../api/index.ts';
+import { StatusCode, StatusError } from '../grpc/index.ts';
+import type { Client } from '../node/index.ts';
+import { answering, unary, type Send, type Service } from '../services/index.ts';
+
+const STATUS = { serving: 1, notServing: 2, unknownService: 3 } as const;
+const CHECK_MS = 1_000;
+
+export const HEALTH: Service = {
+  Check: unary('HealthCheckRequest', 'HealthCheckResponse', check),
+  Watch: answering('HealthCheckRequest', 'HealthCheckResponse', watch),
+};
+
+/** The whole node is asked for by no name. Its services have no health of their own. */
+function statusOf({ node }: Client, { service }: Message<'HealthCheckRequest'>): number {
+  if (service !== '') return STATUS.unknownService;
+  const { leader, unhealthy } = node.status();
+  return leader === '' || unhealthy !== '' ? STATUS.notServing : STATUS.serving;
+}
+
+function check(
+  client: Client,
+  request: Message<'HealthCheckRequest'>,
+): Promise<Draft<'HealthCheckResponse'>> {
+  const status = statusOf(client, request);
+  if (status !== STATUS.unknownService) return Promise.resolve({ status });
+  return Promise.reject(new StatusError(StatusCode.notFound, 'unknown service'));
+}
+
+/** Sends the status at once, and whenever it has changed. */
+async function watch(
+  client: Client,
+  request: Message<'HealthCheckRequest'>,
+  send: Send<Draft<'HealthCheckResponse'>>,
+  gone: AbortSignal,
+): Promise<void> {
+  let told: number | undefined;
+  while (!gone.aborted) {
+    const status = statusOf(client, request);
+    if (status !== told) await send({ status });
+    told = status;
+    await pause(gone);
+  }
+}
+
+function pause(gone: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      stop();
+      gone.removeEventListener('abort', end);
+      resolve();
+    };
+    const stop = alarms.set(CHECK_MS, end);
+    gone.addEventListener('abort', end);
+  });
+}

@@ -1,0 +1,85 @@
+/** etcd's service Election. A leader is whoever has the oldest key of its queue. */
+import type { Draft, Message } from '../api/index.ts';
+import { StatusCode, StatusError } from '../grpc/index.ts';
+import { changed } from '../locks/changes.ts';
+import { readRange } from '../locks/kv-client.ts';
+import { changePlace, leavePlace, oldest, queueRange, type Place } from '../locks/wait-queue.ts';
+import { awaitTurn } from '../locks/acquire.ts';
+import type { Client } from '../node/index.ts';
+import { answering, unary, waiting, type Send, type Service } from '../services/index.ts';
+
+export const ELECTION: Service = {
+  Campaign: waiting('CampaignRequest', 'CampaignResponse', campaign),
+  Proclaim: unary('ProclaimRequest', 'HeaderResponse', proclaim),
+  Leader: unary('LeaderRequest', 'LeaderResponse', leader),
+  Observe: answering('LeaderRequest', 'LeaderResponse', observe),
+  Resign: unary('ResignRequest', 'HeaderResponse', resign),
+};
+
+const notLeader = (): Error => failure('election: not leader');
+
+/** etcd gives its own errors of elections no code. */
+function failure(message: string): StatusError {
+  return new StatusError(StatusCode.unknown, message);
+}
+
+async function campaign(
+  client: Client,
+  wanted: Message<'CampaignRequest'>,
+  gone: AbortSignal,
+): Promise<Draft<'CampaignResponse'>> {
+  const turn = await awaitTurn(client, wanted, notLeader(), gone);
+  const { key, created: rev, lease, header } = turn;
+  return { header, leader: { name: wanted.name, key, rev, lease } };
+}
+
+async function proclaim(
+  client: Client,
+  { leader: given, value }: Message<'ProclaimRequest'>,
+): Promise<Draft<'HeaderResponse'>> {
+  const header = await changePlace(client, placeOf(given), given?.lease ?? 0n, value);
+  if (header === undefined) throw notLeader();
+  return { header };
+}
+
+async function resign(
+  client: Client,
+  { leader: given }: Message<'ResignRequest'>,
+): Promise<Draft<'HeaderResponse'>> {
+  return { header: await leavePlace(client, placeOf(given)) };
+}
+
+function placeOf(leaderKey: Message<'LeaderKey'> | undefined): Place {
+  if (leaderKey === undefined) throw failure('"leader" field must be provided');
+  return { key: leaderKey.key, created: leaderKey.rev };
+}
+
+async function leader(
+  client: Client,
+  { name }: Message<'LeaderRequest'>,
+): Promise<Draft<'LeaderResponse'>> {
+  const { kvs, header } = await readRange(client, oldest(name));
+  if (kvs[0] === undefined) throw failure('election: no leader');
+  return { header, kv: kvs[0] };
+}
+
+/** Sends the leader's key as it is now, and then whenever it has changed. */
+async function observe(
+  client: Client,
+  { name }: Message<'LeaderRequest'>,
+  send: Send<Draft<'LeaderResponse'>>,
+  gone: AbortSignal,
+): Promise<void> {
+  let told = 0;
+  // After a change, this node has what the watch has told.
+  for (let serializable = false; !gone.aborted; serializable = true) {
+    const { kvs, header } = await readRange(client, { ...oldest(name), serializable });
+    const [kv] = kvs;
+    if (kv !== undefined && kv.mod_revision !== told) {
+      told = kv.mod_revision;
+      await send({ header, kv });
+    }
+    const keys = kv === undefined ? queueRange(name) : { key: kv.key };
+    await changed(client.calls, [keys], 'all', header?.revision ?? 0, gone);
+  }
+}

@@ -1,0 +1,192 @@
+import type { Socket } from 'node:net';
+import type { TrackedConnection } from '../../../connections/index.ts';
+import {
+  Connections,
+  IGNORED,
+  type Connection,
+  type ConnectionHandler,
+  type Request,
+  type RequestsOf,
+  type Stream,
+  type StreamHandler,
+} from '../../http2/index.ts';
+import { alarms, machineClock } from '../../../system/index.ts';
+import type { Peer, Welcome } from './call.ts';
+import { LargeMessages } from './large-messages.ts';
+import { StreamCall, type CallOwner } from './stream-call.ts';
+
+const LIMITS = {
+  /** Clients wait, without a word, while they have more. Each watch of jetcd is one. */
+  maxStreams: 16_384,
+  maxHeaderBytes: 16 * 1024,
+} as const;
+/** Cancelled calls of one connection that still make work. Beyond, it is not read. */
+const MAX_ORPHANS = 1000;
+const REVIEW_MS = 100;
+/** A client that tries its endpoints one by one goes on to the next when the connection ends. */
+const MAX_GREETING_WAIT_MS = 5_000;
+
+/**
+ * A client of gRPC spreads its calls over all servers that have greeted it with their settings, and
+ * repeats no write that has failed. So the greeting is the promise to serve.
+ *
+ * - `open`: new clients are greeted.
+ * - `pending`: they wait for the greeting. Calls that arrive all the same are served.
+ * - `closed`: in addition, clients are sent away, and their calls are rejected as not processed.
+ */
+export type Availability = 'open' | 'pending' | 'closed';
+
+/** The server behind the connections. */
+export interface CallServer {
+  readonly welcome: Welcome;
+  maxMessageBytes(): number;
+  /** Is polled while there are connections. */
+  availability(): Availability;
+  /**
+   * Is asked for each call, so it has to be cheap, and may lag behind `availability`.
+   *
+   * @param isNew the client has not been admitted yet
+   */
+  isClosed(isNew: boolean): boolean;
+  /** The clients were sent away. Their endless streams would keep the connections open. */
+  endStreams(): void;
+}
+
+/** `silent`: no request has come yet. `other`: the connection carries no gRPC, or has ended. */
+type Kind = 'silent' | 'client' | 'other';
+type File = (calls: Calls, kind: Kind) => void;
+
+/** All connections of one node. */
+export class Http2Door {
+  readonly #server: CallServer;
+  readonly #connections = new Connections(LIMITS);
+  readonly #silent = new Set<Calls>();
+  readonly #clients = new Set<Calls>();
+  #cancelReview: (() => void) | undefined = undefined;
+
+  constructor(server: CallServer) {
+    this.#server = server;
+  }
+
+  /** Takes over an open connection that begins with HTTP/2. `others` gets what is no gRPC. */
+  serve(socket: Socket, others: RequestsOf): void {
+    this.#connections.serve(socket, (connection) => {
+      const calls = new Calls(connection, this.#server, others(connection), (one, kind) =>
+        this.#file(one, kind),
+      );
+      this.#file(calls, 'silent');
+      if (this.#server.availability() === 'open') connection.greet();
+      return calls;
+    });
+  }
+
+  /** Ends all connections, each once its calls have ended. Resolves when that is so. */
+  close(): Promise<void> {
+    const closed = this.#connections.close();
+    this.#server.endStreams();
+    this.#cancelReview?.();
+    this.#cancelReview = undefined;
+    return closed;
+  }
+
+  #file(calls: Calls, kind: Kind): void {
+    this.#silent.delete(calls);
+    this.#clients.delete(calls);
+    if (kind !== 'other') (kind === 'silent' ? this.#silent : this.#clients).add(calls);
+    this.#scheduleReview();
+  }
+
+  #scheduleReview(): void {
+    if (this.#silent.size + this.#clients.size === 0) return;
+    this.#cancelReview ??= alarms.set(REVIEW_MS, () => this.#review());
+  }
+
+  #review(): void {
+    this.#cancelReview = undefined;
+    const availability = this.#server.availability();
+    const now = machineClock.now();
+    for (const calls of this.#silent) {
+      if (availability === 'open') calls.admit();
+      else if (now - calls.openedAtMs >= MAX_GREETING_WAIT_MS) calls.connection.close();
+    }
+    if (availability === 'closed') {
+      for (const { connection } of this.#clients) connection.close();
+      this.#server.endStreams();
+    }
+    this.#scheduleReview();
+  }
+}
+
+/** The calls of one connection. */
+class Calls implements ConnectionHandler, CallOwner {
+  readonly connection: Connection;
+  readonly tracked: TrackedConnection;
+  readonly largeMessages: LargeMessages = new LargeMessages();
+  readonly openedAtMs = machineClock.now();
+  readonly #server: CallServer;
+  readonly #others: ConnectionHandler['stream'];
+  readonly #file: File;
+  #peer: Peer | undefined = undefined;
+  #orphans = 0;
+
+  constructor(
+    connection: Connection,
+    server: CallServer,
+    others: ConnectionHandler['stream'],
+    file: File,
+  ) {
+    this.connection = connection;
+    this.tracked = connection.tracked;
+    this.#server = server;
+    this.#others = others;
+    this.#file = file;
+  }
+
+  get maxMessageBytes(): number {
+    return this.#server.maxMessageBytes();
+  }
+
+  /** Greets the client, and counts it. A connection that only sends probes is no client. */
+  admit(): Peer {
+    if (this.#peer !== undefined) return this.#peer;
+    this.#file(this, 'client');
+    this.connection.protocol = 'grpc';
+    this.connection.greet();
+    this.#peer = this.#server.welcome(this.tracked.socket);
+    if (this.#peer.isRefused === true) this.tracked.reject();
+    return this.#peer;
+  }
+
+  stream(stream: Stream): StreamHandler {
+    if (this.#peer === undefined) this.#file(this, 'other');
+    if (!isGrpc(stream.request)) {
+      if (this.#peer === undefined) this.connection.protocol = 'http';
+      return this.#others(stream);
+    }
+    if (this.#server.isClosed(this.#peer === undefined)) {
+      // Clients send such a call again by themselves, and choose another server after `close`.
+      this.connection.close();
+      stream.reset('refusedStream');
+      return IGNORED;
+    }
+    const peer = this.admit();
+    const call = new StreamCall(stream, this, peer);
+    if (peer.isRefused === true) this.connection.close();
+    return call;
+  }
+
+  orphans(change: 1 | -1): void {
+    this.#orphans += change;
+    if (this.#orphans > MAX_ORPHANS) this.connection.hold();
+    else this.connection.release();
+  }
+
+  closed(): void {
+    this.#file(this, 'other');
+    this.#peer?.closed();
+  }
+}
+
+function isGrpc({ method, headers }: Request): boolean {
+  return method === 'POST' && headers['content-type']?.startsWith('application/grpc') === true;
+}

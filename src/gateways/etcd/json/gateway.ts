@@ -1,0 +1,94 @@
+/** etcd's gateway for clients that speak JSON. */
+import type { Socket } from 'node:net';
+import { messageOf } from '../../../base/index.ts';
+import type { BodyPart, HttpBody, HttpExchange } from '../../../connections/index.ts';
+import { StatusCode, type CallHandler, type Welcome } from '../grpc/index.ts';
+import { errorBody } from './http-status.ts';
+import { JsonCall, respond } from './json-call.ts';
+import { JsonConnection } from './json-connection.ts';
+import { jsonMethodAt, type JsonMethod } from './paths.ts';
+import { ObjectSplitter } from './values.ts';
+
+const NO_WEBSOCKETS = 'there are no WebSockets: send POST, whose body may be a stream of JSON';
+
+/** Makes calls of gRPC from requests, whose connections belong to another server. */
+export class JsonGateway {
+  readonly #welcome: Welcome;
+  /** The clients that were let in, by their connections. */
+  readonly #connections = new Map<Socket, JsonConnection>();
+
+  /** @param welcome the calls of its peers have messages in JSON */
+  constructor(welcome: Welcome) {
+    this.#welcome = welcome;
+  }
+
+  /** Rejects, before any response, if the beginning of the body is too long or breaks off. */
+  async answer(path: string, exchange: HttpExchange): Promise<void> {
+    const { request, body, response } = exchange;
+    const method = jsonMethodAt(path);
+    if (method === undefined || request.method !== 'POST') return refuse(method, exchange);
+    const first = method.isStream
+      ? await body.next(0)
+      : { bytes: await body.bytes(), isLast: true };
+    if (request.socket.destroyed || response.hasEnded) return;
+    const connection = this.#connectionOf(request.socket);
+    if (connection.peer.isRefused === true) response.closeConnection();
+    const call = new JsonCall(method, exchange);
+    const handler = connection.peer.begin(call);
+    if (response.hasEnded) return handler.closed();
+    response.onClose(connection.add(handler));
+    // An empty body is one empty message, also in a stream.
+    if (method.isStream && first.bytes.length > 0) await deliver(first, body, call, handler);
+    else await handler.message(first.bytes);
+    if (!response.hasEnded) handler.halfClosed();
+  }
+
+  #connectionOf(socket: Socket): JsonConnection {
+    const known = this.#connections.get(socket);
+    // A connection outlives the node that admitted it, if that was the node of a replica.
+    if (known !== undefined && known.peer.isRefused !== true) return known;
+    const connection = new JsonConnection(this.#welcome(socket));
+    if (connection.peer.isRefused === true) return connection;
+    this.#connections.set(socket, connection);
+    socket.once('close', () => {
+      this.#connections.delete(socket);
+      connection.closed();
+    });
+    return connection;
+  }
+}
+
+/** Passes on each message of a stream as it arrives. */
+async function deliver(
+  first: BodyPart,
+  body: HttpBody,
+  call: JsonCall,
+  handler: CallHandler,
+): Promise<void> {
+  const splitter = new ObjectSplitter();
+  try {
+    for (let part = first; ; part = await body.next(splitter.usedBytes)) {
+      for (const message of splitter.objectsIn(part.bytes, part.isLast)) {
+        if (call.hasEnded) return;
+        await handler.message(message);
+      }
+      if (part.isLast) return;
+    }
+  } catch (error) {
+    call.end({ code: StatusCode.resourceExhausted, message: messageOf(error) });
+  }
+}
+
+function refuse(method: JsonMethod | undefined, { request, response }: HttpExchange): void {
+  const code = StatusCode.unimplemented;
+  if (method === undefined) {
+    const message = 'the API of etcd has no such path';
+    respond(response, 404, errorBody({ code: StatusCode.notFound, message }));
+  } else if (request.headers.upgrade?.toLowerCase() === 'websocket') {
+    respond(response, 501, errorBody({ code, message: NO_WEBSOCKETS }));
+  } else {
+    const message = 'this path takes POST, with a body of JSON';
+    response.begin(405, { allow: 'POST' });
+    response.end(errorBody({ code, message }));
+  }
+}

@@ -1,0 +1,105 @@
+import {
+  connectionOf,
+  type HttpExchange,
+  type HttpRequest,
+  type HttpResponse,
+  type TrackedConnection,
+} from '../../../connections/index.ts';
+import type { Call, Status } from '../grpc/index.ts';
+import { errorBody, httpStatusOf, streamError } from './http-status.ts';
+import type { JsonMethod } from './paths.ts';
+
+const HEADERS = { 'content-type': 'application/json' } as const;
+const BEFORE_MESSAGE = Buffer.from('{"result":');
+const AFTER_MESSAGE = Buffer.from('}\n');
+
+/** A request of HTTP as a call of gRPC. Messages are JSON. */
+export class JsonCall implements Call {
+  readonly path: string;
+  readonly metadata: Readonly<Record<string, string>>;
+  /** Clients close the connection when they have waited enough. */
+  readonly timeoutMs: undefined;
+  readonly #response: HttpResponse;
+  readonly #connection: TrackedConnection;
+  readonly #isStream: boolean;
+
+  constructor(method: JsonMethod, { request, response }: HttpExchange) {
+    this.path = method.path;
+    this.metadata = metadataIn(request.headers);
+    this.#response = response;
+    this.#connection = connectionOf(request.socket);
+    this.#isStream = method.isStream;
+  }
+
+  get hasEnded(): boolean {
+    return this.#response.hasEnded;
+  }
+
+  pace<T>(bytes: number, work: () => T | Promise<T>): T | Promise<T> {
+    return this.#connection.work.run(bytes, work);
+  }
+
+  /** The body itself knows when the client is between two messages. */
+  allowSilence(): void {}
+
+  /** The connection counts the body until the response has ended. */
+  retain(): void {}
+
+  send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void {
+    if (this.hasEnded) return;
+    const pieces = message instanceof Uint8Array ? [message] : message;
+    if (!this.#isStream) {
+      return respond(
+        this.#response,
+        200,
+        pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces),
+        sent,
+      );
+    }
+    if (!this.#response.hasBegun) this.#response.begin(200, HEADERS, true);
+    // In one piece, since some clients take each piece for a message.
+    this.sendPiece(Buffer.concat([BEFORE_MESSAGE, ...pieces, AFTER_MESSAGE]), sent);
+  }
+
+  beginMessage(): void {
+    this.#response.begin(200, HEADERS);
+  }
+
+  sendPiece(piece: Uint8Array, sent?: () => void): void {
+    this.#response.write(piece, sent);
+  }
+
+  end(status: Status): void {
+    const response = this.#response;
+    if (response.hasEnded) return;
+    const code = httpStatusOf(status);
+    if (!response.hasBegun) {
+      if (!this.#isStream) return respond(response, code, errorBody(status));
+      response.begin(code, HEADERS);
+    }
+    if (status.code === 0) response.end();
+    else if (this.#isStream) response.end(streamError(status));
+    // Part of the only message was sent, so nothing that follows could show the failure.
+    else response.abort(status.message);
+  }
+}
+
+/** Sends a whole response. */
+export function respond(
+  response: HttpResponse,
+  status: number,
+  body: Uint8Array,
+  sent?: () => void,
+): void {
+  response.begin(status, { ...HEADERS, 'content-length': String(body.length) });
+  response.end(body, sent);
+}
+
+/** Headers such as `Grpc-Metadata-hasleader` are metadata of gRPC. */
+function metadataIn(headers: HttpRequest['headers']): Readonly<Record<string, string>> {
+  const texts: Record<string, string> = {};
+  for (const [name, value] of Object.entries(headers)) {
+    if (typeof value === 'string') texts[name.replace(/^grpc-metadata-/, '')] = value;
+  }
+  return texts;
+}

@@ -1,0 +1,39 @@
+import type { CompareOperator, KeyRange, TxnCompare } from '../../../registry/schema/index.ts';
+import { leaseIdOf, type Message } from '../api/index.ts';
+import { demandKey, keyRange } from './key-ranges.ts';
+
+const OPERATORS: readonly CompareOperator[] = ['equal', 'greater', 'less', 'notEqual'];
+const TARGETS = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
+
+/** Holds for no key, present or not. */
+const NEVER = { target: 'version', operator: 'less', operand: 0 } as const;
+const ALWAYS = { target: 'version', operator: 'less', operand: Number.MAX_SAFE_INTEGER } as const;
+
+/** @throws StatusError without a key */
+export function compareOf(compare: Message<'Compare'>): TxnCompare {
+  demandKey(compare.key);
+  const range = comparedRange(compare);
+  // Clients of the future may know more operators and targets. As in etcd, such a compare holds.
+  const operator = OPERATORS[compare.result];
+  const target = TARGETS[compare.target];
+  if (operator === undefined || target === undefined) return { ...range, ...ALWAYS };
+  if (target === 'value') return { ...range, target, operator, operand: compare.value };
+  if (target === 'lease') {
+    return { ...range, target, operator, operand: leaseIdOf(compare.lease) };
+  }
+  const operand = {
+    version: compare.version,
+    createRevision: compare.create_revision,
+    modRevision: compare.mod_revision,
+  }[target];
+  if (operand >= 0) return { ...range, target, operator, operand };
+  // Clients ask so whether a lock that they have released is still theirs.
+  const holds = operator === 'greater' || operator === 'notEqual';
+  return { ...range, ...(holds ? ALWAYS : NEVER) };
+}
+
+/** A single key is compared even if it is one that the registry reserves: it counts as absent. */
+function comparedRange({ key, range_end: end }: Message<'Compare'>): KeyRange {
+  const range = keyRange(key, end);
+  return range.end === range.start && end.length === 0 ? { start: '\0', end: '\0\0' } : range;
+}

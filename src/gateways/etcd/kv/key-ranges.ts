@@ -1,0 +1,22 @@
+import { bytesToByteString } from '../../../base/index.ts';
+import { FIRST_CLIENT_KEY, type KeyRange } from '../../../registry/schema/index.ts';
+import { etcdError } from '../api/index.ts';
+
+/** The end of a range that has none. */
+const TO_THE_LAST = '\0';
+
+/**
+ * The keys that a request means: one without an `end`, else all from `key` to before `end`. The
+ * registry's own keys are left out, so a range may become empty.
+ */
+export function keyRange(key: Uint8Array, end: Uint8Array): KeyRange {
+  const first = bytesToByteString(key);
+  const start = first < FIRST_CLIENT_KEY ? FIRST_CLIENT_KEY : first;
+  const last = end.length === 0 ? `${first}\0` : bytesToByteString(end);
+  if (last === TO_THE_LAST) return { start, end: undefined };
+  return { start, end: last < start ? start : last };
+}
+
+export function demandKey(key: Uint8Array): void {
+  if (key.length === 0) throw etcdError('emptyKey');
+}

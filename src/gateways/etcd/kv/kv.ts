@@ -1,0 +1,137 @@
+/** etcd's service KV: reads and writes of keys. */
+import { bytesToByteString, finish, HoldfastError } from '../../../base/index.ts';
+import { indexTxnResult, TAKEOVER_LEVEL, type Revision } from '../../../registry/schema/index.ts';
+import { etcdError, type Draft, type Message } from '../api/index.ts';
+import type { CallScope, Client } from '../node/index.ts';
+import { answering, unary, type Service } from '../services/index.ts';
+import { hasChanged, mayHaveUnknownLease, translateTxn, type Reading } from './operations.ts';
+import { rangeStream } from './range-stream.ts';
+import { range } from './read-range.ts';
+import { onlyRanges, readTogether } from './read-txn.ts';
+import { oldestKept, ofRevision } from './revisions.ts';
+
+/** A longer result of a transaction is read in steps, and counted until it is sent. */
+const SHORT_RESULT_BYTES = 4096;
+const ONLY = { compare: [], failure: [] } as const;
+const NO_OP = {
+  request_range: undefined,
+  request_put: undefined,
+  request_delete_range: undefined,
+  request_txn: undefined,
+} as const;
+
+export const KV: Service = {
+  Range: unary('RangeRequest', 'RangeResponse', range),
+  RangeStream: answering('RangeRequest', 'RangeStreamResponse', rangeStream),
+  Put: unary('PutRequest', 'PutResponse', put),
+  DeleteRange: unary('DeleteRangeRequest', 'DeleteRangeResponse', deleteRange),
+  Txn: unary('TxnRequest', 'TxnResponse', transact),
+  Compact: unary('CompactionRequest', 'HeaderResponse', compact),
+};
+
+async function put(
+  client: Client,
+  request: Message<'PutRequest'>,
+  timeoutMs: number,
+  scope: CallScope,
+): Promise<Draft<'PutResponse'>> {
+  const { key, value, lease } = request;
+  const isPlain =
+    lease === 0n && !request.prev_kv && !request.ignore_value && !request.ignore_lease;
+  if (!isPlain || key.length === 0) {
+    const success = [{ ...NO_OP, request_put: request }];
+    const { responses = [], header } = await transact(
+      client,
+      { ...ONLY, success },
+      timeoutMs,
+      scope,
+    );
+    return { ...responses.at(0)?.response_put, header };
+  }
+  const { revision } = await client.calls.propose(
+    'key',
+    { type: 'put', key: bytesToByteString(key), value, ttlMs: 0, ephemeral: false, lock: false },
+    timeoutMs,
+  );
+  return { header: client.headers.at(revision) };
+}
+
+export async function deleteRange(
+  client: Client,
+  request: Message<'DeleteRangeRequest'>,
+  timeoutMs: number,
+  scope: CallScope,
+): Promise<Draft<'DeleteRangeResponse'>> {
+  const success = [{ ...NO_OP, request_delete_range: request }];
+  const { responses = [], header } = await transact(client, { ...ONLY, success }, timeoutMs, scope);
+  return { ...responses.at(0)?.response_delete_range, header };
+}
+
+export async function transact(
+  client: Client,
+  request: Message<'TxnRequest'>,
+  timeoutMs: number,
+  scope: CallScope,
+): Promise<Draft<'TxnResponse'>> {
+  const { command, answer } = translateTxn(request);
+  const ranges = onlyRanges(request);
+  if (ranges !== undefined) {
+    if (ranges.length > client.node.limits().maxTxnOps) throw etcdError('tooManyOps');
+    return readTogether(client, ranges, timeoutMs, scope);
+  }
+  const encoded = await client.calls.transact(command, timeoutMs).catch((error: unknown) => {
+    throw ofTxn(error);
+  });
+  const isShort = encoded.length < SHORT_RESULT_BYTES;
+  if (!isShort) scope.count('backlogBytes', encoded.length);
+  const steps = indexTxnResult(encoded);
+  const result = isShort ? finish(steps) : await scope.run(steps);
+  // The result comes from the leader. This node knows the id of a lease once it has applied it.
+  // A node that lags would reject the client's read at once, so the node reads in its own name.
+  if (client.node.revision() < result.revision && mayHaveUnknownLease(client.leases, result)) {
+    await client.own.query('limits', { type: 'limits' }, 'linearizable', timeoutMs).catch(() => {
+      // The write is applied. Other errors would tell the client that it is not.
+      throw etcdError('timeout');
+    });
+  }
+  let revision = result.revision - (hasChanged(result) ? 1 : 0);
+  const reading: Reading = {
+    leases: client.leases,
+    header: () => ({ revision }),
+    changed: () => {
+      revision = result.revision;
+    },
+  };
+  return { ...answer(result, reading), header: client.headers.at(result.revision) };
+}
+
+/** An invalid transaction is too long, changes a key twice, or reads a future revision. */
+function ofTxn(error: unknown): unknown {
+  const fields = error instanceof HoldfastError ? error.fields : undefined;
+  if (fields?.limit === 'maxTxnOps' || fields?.limit === 'maxTxnDepth')
+    return etcdError('tooManyOps');
+  return fields?.reason === 'duplicate-key' ? etcdError('duplicateKey') : ofRevision(error);
+}
+
+async function compact(
+  client: Client,
+  { revision }: Message<'CompactionRequest'>,
+  timeoutMs: number,
+): Promise<Draft<'HeaderResponse'>> {
+  const { calls } = client;
+  const { stats } = await calls.query('stats', { type: 'stats' }, 'linearizable', timeoutMs);
+  if (revision > stats.revision) throw etcdError('futureRevision');
+  if (revision > 0 && client.node.level() >= TAKEOVER_LEVEL) {
+    const command = { type: 'compact', revision: revision as Revision, takesOver: true } as const;
+    return {
+      header: client.headers.at((await calls.propose('done', command, timeoutMs)).revision),
+    };
+  }
+  if (stats.compactRevision > 0 && revision <= oldestKept(stats)) throw etcdError('compacted');
+  // The registry can still read the revision that it is compacted to.
+  const before = (revision - 1) as Revision;
+  if (before > stats.compactRevision) {
+    await calls.propose('done', { type: 'compact', revision: before }, timeoutMs);
+  }
+  return { header: client.headers.at(stats.revision) };
+}

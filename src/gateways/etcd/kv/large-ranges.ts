@@ -1,0 +1,86 @@
+/**
+ * Ranges of any size. Their responses refer to the records in the store, at one revision, and are
+ * encoded from there a piece at a time. So their memory does not depend on the size of the values.
+ */
+import type { RangeQuery } from '../../../registry/schema/index.ts';
+import { etcdError, type Draft, type Message } from '../api/index.ts';
+import type { CallScope, Client, RangeReader } from '../node/index.ts';
+import { countAt } from './pages.ts';
+import { countQuery, leavesOut, rangeQuery } from './range-queries.ts';
+import { keyValuesOnDemand } from './records.ts';
+import { checkKept, ofRevision } from './revisions.ts';
+
+/** The heap for each record: a reference in the result, and in the two lists of a merge sort. */
+const RECORD_HEAP_BYTES = 24;
+
+export interface LargeRanges {
+  /** The latest revision when they were read. */
+  readonly revision: number;
+  /** Without headers. They are valid while the scope is open. */
+  readonly responses: readonly Draft<'RangeResponse'>[];
+}
+
+/** Reads the state of this node. For a linearizable read, a query has to come first. */
+export async function readLargeRanges(
+  client: Client,
+  requests: readonly Message<'RangeRequest'>[],
+  timeoutMs: number,
+  scope: CallScope,
+): Promise<LargeRanges> {
+  const queries = requests.map(rangeQuery);
+  let heapBytes = 0;
+  for (const [i, query] of queries.entries()) {
+    const { count } = await countAt(client, countQuery(query, query.revision), {
+      consistency: 'local',
+      timeoutMs,
+    }).catch(rejectFor(query));
+    const kept = requests[i]!.count_only ? 0 : Math.min(count, query.limit || count);
+    heapBytes += RECORD_HEAP_BYTES * kept;
+  }
+  if (heapBytes > client.connection.maxResponseHeapBytes) throw etcdError('tooManyRequests');
+  await scope.awaitTurn(heapBytes);
+  const reader = await openReader(client, queries, timeoutMs, scope);
+  const responses: Draft<'RangeResponse'>[] = [];
+  for (const [i, query] of queries.entries()) {
+    const counted = (): Promise<number> =>
+      scope.run(reader.count(countQuery(query, query.revision)));
+    if (requests[i]!.count_only) {
+      responses.push({ count: await counted() });
+      continue;
+    }
+    const { records, more } = await scope.run(reader.read(query));
+    const count = leavesOut(query) ? await counted() : records.length;
+    responses.push({ kvs: keyValuesOnDemand(records, client.leases, query.keysOnly), more, count });
+  }
+  return { revision: reader.revision, responses };
+}
+
+/**
+ * The reader checks no permissions. So the client's own queries follow it: a client whose
+ * permission ended while it waited for its turn must not see what was written since.
+ */
+async function openReader(
+  client: Client,
+  queries: readonly RangeQuery[],
+  timeoutMs: number,
+  scope: CallScope,
+): Promise<RangeReader> {
+  for (;;) {
+    const reader = client.node.openReader(queries.map(({ revision }) => revision));
+    if (reader !== undefined) scope.use(reader);
+    // These also wait for the end of a long command, during which no reader opens.
+    for (const query of queries) await authorize(client, query, timeoutMs).catch(rejectFor(query));
+    if (reader !== undefined) return reader;
+  }
+}
+
+async function authorize(client: Client, query: RangeQuery, timeoutMs: number): Promise<void> {
+  await client.calls.query('count', countQuery(query, query.revision), 'local', timeoutMs);
+  await checkKept(client, query.revision, timeoutMs);
+}
+
+function rejectFor({ revision }: RangeQuery): (error: unknown) => never {
+  return (error) => {
+    throw revision > 0 ? ofRevision(error) : error;
+  };
+}

@@ -1,0 +1,64 @@
+/** Ranges as the registry returns them: a part at a time. */
+import type {
+  KeyRecord,
+  RangeQuery,
+  RegistryAnswer,
+  Revision,
+} from '../../../registry/schema/index.ts';
+import type { Client } from '../node/index.ts';
+import { recordsIn } from './records.ts';
+
+/** Which state is read. */
+export interface Moment {
+  readonly consistency: 'linearizable' | 'local';
+  readonly timeoutMs: number;
+}
+
+export interface Page {
+  readonly records: readonly KeyRecord[];
+  /** The range has more keys, whether or not the limit allows them. */
+  readonly more: boolean;
+  /** At which the range was read. */
+  readonly revision: Revision;
+  /** The latest one then. */
+  readonly latest: Revision;
+  /** Asks for the next page, with the same limit. Undefined after the last one. */
+  readonly rest: RangeQuery | undefined;
+}
+
+/** Reads the beginning of a range. Only a range in the order of its keys can be continued. */
+export function readPage(
+  { calls }: Client,
+  query: RangeQuery,
+  { consistency, timeoutMs }: Moment,
+): Promise<Page> {
+  return calls
+    .query('range', query, consistency, timeoutMs)
+    .then((answer) => pageOf(query, answer));
+}
+
+function pageOf(query: RangeQuery, answer: RegistryAnswer & { type: 'range' }): Page {
+  const { views, more, revision: latest } = answer;
+  const records = recordsIn(views);
+  const revision = query.revision === 0 ? latest : query.revision;
+  if (!more) return { records, more, revision, latest, rest: undefined };
+  const start = answer.next ?? `${records.at(-1)!.key}\0`;
+  return { records, more, revision, latest, rest: { ...query, start, revision } };
+}
+
+export async function countAt(
+  { calls }: Client,
+  query: RangeQuery,
+  { consistency, timeoutMs }: Moment,
+): Promise<{ readonly count: number; readonly latest: Revision }> {
+  const first = await calls.query('count', query, consistency, timeoutMs);
+  let { count, next } = first;
+  const revision = query.revision === 0 ? first.revision : query.revision;
+  while (next !== undefined) {
+    const rest = { ...query, start: next, revision };
+    const answer = await calls.query('count', rest, 'local', timeoutMs);
+    count += answer.count;
+    next = answer.next;
+  }
+  return { count, latest: first.revision };
+}

@@ -1,0 +1,60 @@
+import { byteStringToBytes } from '../../../base/index.ts';
+import type { KeyRecord, KeyView, SessionId } from '../../../registry/schema/index.ts';
+import type { Draft } from '../api/index.ts';
+import type { LeaseNames } from '../node/index.ts';
+import type { List } from '../protobuf/index.ts';
+
+/** A response with at most so many records is encoded at once. */
+export const FEW_RECORDS = 64;
+
+/** A record as etcd's clients see it. */
+export function keyValue(
+  record: KeyRecord,
+  leases: Pick<LeaseNames, 'of'>,
+  keysOnly = false,
+): Draft<'KeyValue'> {
+  return {
+    key: byteStringToBytes(record.key),
+    create_revision: record.createRevision,
+    mod_revision: record.modRevision,
+    version: record.version,
+    value: keysOnly ? undefined : record.value,
+    lease: leases.of(record.session),
+  };
+}
+
+export function keyValues(records: List<KeyRecord>, leases: LeaseNames): List<Draft<'KeyValue'>> {
+  const { length } = records;
+  if (length > FEW_RECORDS) return keyValuesOnDemand(records, leases, false);
+  return Array.from({ length }, (_, index) => keyValue(records.at(index)!, leases));
+}
+
+/** Converts a record whenever it is read, each time with the same result. */
+export function keyValuesOnDemand(
+  records: List<KeyRecord>,
+  leases: LeaseNames,
+  keysOnly: boolean,
+): List<Draft<'KeyValue'>> {
+  // The node forgets the id that a client chose some time after the end of the lease.
+  const chosen = new Map<SessionId, bigint>();
+  const stable = {
+    of: (session: SessionId): bigint => {
+      if (session === 0) return 0n;
+      const id = chosen.get(session) ?? leases.of(session);
+      chosen.set(session, id);
+      return id;
+    },
+  };
+  return { length: records.length, at: (index) => keyValue(records.at(index)!, stable, keysOnly) };
+}
+
+/** The records in an answer. */
+export function recordsIn(views: readonly KeyView[]): readonly KeyRecord[] {
+  const records: KeyRecord[] = [];
+  for (const { record } of views) if (record !== undefined) records.push(record);
+  return records;
+}
+
+export function bytesOf(one: Draft<'KeyValue'> | undefined): number {
+  return (one?.key?.length ?? 0) + (one?.value?.length ?? 0);
+}

@@ -1,0 +1,112 @@
+import type { Draft } from '../api/index.ts';
+import { grant, revoke } from '../leases/leases.ts';
+import { keepAlive } from '../leases/renewals.ts';
+import type { Client } from '../node/index.ts';
+import { changed, deletionOf } from './changes.ts';
+import { STEP_MS } from './kv-client.ts';
+import {
+  giveUp,
+  lookAhead,
+  placeKey,
+  takePlace,
+  type Ahead,
+  type Place,
+  type Taken,
+} from './wait-queue.ts';
+import { sharePlace } from './shared-places.ts';
+
+/** The life of leases that clients leave to the node, from the end of the wait on. */
+const TTL_S = 60;
+
+/** What a client waits for. */
+export interface Wanted {
+  readonly name: Uint8Array;
+  /** 0n: the node grants one. */
+  readonly lease: bigint;
+  readonly value: Uint8Array;
+}
+
+/** The client's place is the first of the queue. */
+export interface Turn extends Place {
+  readonly lease: bigint;
+  readonly header: Draft<'ResponseHeader'> | undefined;
+}
+
+/**
+ * Waits until a lease is the first in a queue.
+ *
+ * @param lost what is thrown if the place vanishes meanwhile, as it does with its lease
+ */
+export async function awaitTurn(
+  client: Client,
+  wanted: Wanted,
+  lost: Error,
+  gone: AbortSignal,
+): Promise<Turn> {
+  if (wanted.lease !== 0n) return awaitWith(client, wanted, lost, gone);
+  const { ID: lease = 0n } = await grant(client, { ID: 0n, TTL: TTL_S }, STEP_MS);
+  const stop = keepAlive(client, lease);
+  try {
+    return await awaitWith(client, { ...wanted, lease }, lost, gone);
+  } catch (error) {
+    // Nobody else knows this lease. Without an answer it ends by itself.
+    await client.tidyUp((own) => revoke(own, { ID: lease }, STEP_MS)).catch(() => undefined);
+    throw error;
+  } finally {
+    stop();
+  }
+}
+
+/**
+ * Calls with the same lease share one place. The last of them at a node removes it when it gives
+ * up. If that was a call at another node, this one takes a new place.
+ */
+async function awaitWith(
+  client: Client,
+  { name, lease, value }: Wanted,
+  lost: Error,
+  gone: AbortSignal,
+): Promise<Turn> {
+  const sharing = sharePlace(client.node, placeKey(name, lease));
+  try {
+    while (!gone.aborted) {
+      // The result is needed even if the connection ends. Otherwise the place ends with its lease.
+      const taken = await client.calls.holding(() => takePlace(client, name, lease, value));
+      sharing.took(taken);
+      const { key, created, isFirst } = taken;
+      const first = isFirst ? taken : await awaitFirst(client, name, taken, lost, gone);
+      // The answer would not reach a client that is gone.
+      if (first === undefined || gone.aborted) continue;
+      sharing.leave();
+      return { key, created, lease, header: first.header };
+    }
+    throw lost;
+  } catch (error) {
+    const last = sharing.leave();
+    if (last === undefined) throw error;
+    await client.tidyUp((own) => giveUp(own, name, last)).catch(() => undefined);
+    throw error;
+  }
+}
+
+/** Resolves to undefined if another call with the same lease has removed the place. */
+async function awaitFirst(
+  client: Client,
+  name: Uint8Array,
+  place: Taken,
+  lost: Error,
+  gone: AbortSignal,
+): Promise<Ahead | undefined> {
+  for (let seenAt = place.written; !gone.aborted;) {
+    const ahead = await lookAhead(client, name, place);
+    if (ahead.isLost) {
+      const { cause, previous } = (await deletionOf(client.calls, place.key, seenAt, gone)) ?? {};
+      if (cause === 'request' && (previous?.modRevision ?? 0) > place.written) return undefined;
+      break;
+    }
+    if (ahead.next === undefined) return ahead;
+    seenAt = ahead.header?.revision ?? seenAt;
+    await changed(client.calls, [{ key: ahead.next }, { key: place.key }], 'delete', seenAt, gone);
+  }
+  throw lost;
+}

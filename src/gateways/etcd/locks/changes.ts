@@ -1,0 +1,70 @@
+import { UNFILTERED, type WatchFilter } from '../../../protocol/index.ts';
+import { decodeEvents, type KeyEvent } from '../../../registry/schema/index.ts';
+import { keyRange } from '../kv/key-ranges.ts';
+import type { NodeCalls, NodeWatch, WatchNews } from '../node/index.ts';
+
+/** One key, or all from `key` to before `range_end`. */
+interface Keys {
+  readonly key: Uint8Array;
+  readonly range_end?: Uint8Array;
+}
+
+const NO_END = new Uint8Array(0);
+
+/**
+ * Resolves when one of these keys has changed after `revision`, or may have; or when `gone` is
+ * aborted. Rejects if the node cannot tell.
+ */
+export async function changed(
+  calls: NodeCalls,
+  keys: readonly Keys[],
+  types: WatchFilter['types'],
+  revision: number,
+  gone: AbortSignal,
+): Promise<void> {
+  await firstNews(calls, keys, { ...UNFILTERED, types, previous: false }, revision, gone);
+}
+
+/** The event of a key that was deleted after `revision`, if the node sends it at once. */
+export async function deletionOf(
+  calls: NodeCalls,
+  key: Uint8Array,
+  revision: number,
+  gone: AbortSignal,
+): Promise<KeyEvent | undefined> {
+  const filter = { ...UNFILTERED, types: 'delete', previous: true } as const;
+  const news = await firstNews(calls, [{ key }], filter, revision, gone);
+  return news?.type === 'watchEvents' ? decodeEvents(news.payload)[0]?.events[0] : undefined;
+}
+
+function firstNews(
+  calls: NodeCalls,
+  keys: readonly Keys[],
+  filter: WatchFilter,
+  revision: number,
+  gone: AbortSignal,
+): Promise<WatchNews | undefined> {
+  return new Promise((resolve, reject) => {
+    const watches: NodeWatch[] = [];
+    const stop = (): void => {
+      gone.removeEventListener('abort', stop);
+      for (const watch of watches) watch.cancel();
+      resolve(undefined);
+    };
+    const failed = (error: Error): void => {
+      reject(error);
+      stop();
+    };
+    for (const { key, range_end: end = NO_END } of keys) {
+      const range = { ...keyRange(key, end), from: revision + 1, filter };
+      const news = (first: WatchNews): void => {
+        if (first.type === 'watchStarted') return;
+        resolve(first);
+        stop();
+      };
+      watches.push(calls.watch(range, { news, failed }));
+    }
+    if (gone.aborted) stop();
+    else gone.addEventListener('abort', stop);
+  });
+}

@@ -1,0 +1,124 @@
+/**
+ * Sessions in whose name clients write: by them the history of a key tells who has changed it. They
+ * own nothing, so it does no harm when one ends.
+ */
+import { utf8ToByteString } from '../../../base/index.ts';
+import {
+  encodeSessionMetadata,
+  type ClientInfo,
+  type RegistryCommand,
+  type SessionId,
+} from '../../../registry/schema/index.ts';
+import { alarms } from '../../../system/index.ts';
+
+const TTL_MS = 60_000;
+const ROUND_MS = 20_000;
+const TIMEOUT_MS = 2_000;
+const LABEL = utf8ToByteString('etcd client');
+const NO_METADATA = new Uint8Array(0);
+export const NO_SESSION = 0 as SessionId;
+
+type OpenSession = Extract<RegistryCommand, { type: 'openSession' }>;
+/** Opens a session with the rights of the client that writes. */
+type Open = (command: OpenSession, timeoutMs: number) => Promise<SessionId>;
+/** Keeps sessions alive, whoever opened them. */
+type Renew = (sessions: readonly SessionId[], timeoutMs: number) => Promise<unknown>;
+
+/** Writes in the name of one client. */
+export class Author {
+  readonly #client: ClientInfo;
+  readonly #writing: (author: Author) => void;
+  #session: SessionId | Promise<SessionId> | undefined = undefined;
+  #wasUsed = false;
+
+  /** @param writing is called once a session was opened, which then has to be renewed */
+  constructor(client: ClientInfo, writing: (author: Author) => void) {
+    this.#client = client;
+    this.#writing = writing;
+  }
+
+  /** A promise only for the first write. `NO_SESSION` if none could be opened. */
+  sessionFor(open: Open): SessionId | Promise<SessionId> {
+    this.#wasUsed = true;
+    this.#session ??= this.#begin(open);
+    return this.#session;
+  }
+
+  async #begin(open: Open): Promise<SessionId> {
+    const metadata = encodeSessionMetadata({ client: this.#client, metadata: NO_METADATA });
+    const command = { ttlMs: TTL_MS, label: LABEL, metadata, trapExits: true } as const;
+    // After a failure the write itself tells what is wrong, or does without.
+    const opened = open({ type: 'openSession', ...command }, TIMEOUT_MS).catch(() => NO_SESSION);
+    this.#session = await opened;
+    this.#writing(this);
+    return this.#session;
+  }
+
+  /** The session was not open any more. */
+  lost(session: SessionId): void {
+    if (this.#session === session) this.#session = undefined;
+  }
+
+  /** Returns the session if the client has written since the last call. Otherwise it may end. */
+  sessionInUse(): SessionId | undefined {
+    const session = this.#session;
+    const wasUsed = this.#wasUsed;
+    this.#wasUsed = false;
+    if (typeof session !== 'number') return undefined;
+    if (wasUsed && session !== NO_SESSION) return session;
+    this.#session = undefined;
+    return undefined;
+  }
+}
+
+/** All authors at a node. */
+export class Authors {
+  readonly #renew: Renew;
+  /** Connections with the same key share an author. */
+  readonly #shared = new Map<unknown, Author>();
+  readonly #writing = new Set<Author>();
+  #cancelTimer: (() => void) | undefined = undefined;
+  #isClosed = false;
+
+  constructor(renew: Renew) {
+    this.#renew = renew;
+  }
+
+  find(key: unknown, client: ClientInfo): Author {
+    let author = this.#shared.get(key);
+    if (author === undefined) {
+      author = new Author(client, (one) => {
+        this.#writing.add(one);
+        this.#renewLater();
+      });
+      this.#shared.set(key, author);
+      this.#renewLater();
+    }
+    return author;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#cancelTimer?.();
+  }
+
+  #renewLater(): void {
+    if (!this.#isClosed) this.#cancelTimer ??= alarms.set(ROUND_MS, () => this.#renewAll());
+  }
+
+  #renewAll(): void {
+    this.#cancelTimer = undefined;
+    const sessions: SessionId[] = [];
+    for (const author of this.#writing) {
+      const session = author.sessionInUse();
+      if (session === undefined) this.#writing.delete(author);
+      else sessions.push(session);
+    }
+    for (const [key, author] of this.#shared) {
+      if (!this.#writing.has(author)) this.#shared.delete(key);
+    }
+    // Without an answer, clients open new sessions.
+    if (sessions.length > 0) this.#renew(sessions, TIMEOUT_MS).catch(() => undefined);
+    if (this.#writing.size > 0) this.#renewLater();
+  }
+}

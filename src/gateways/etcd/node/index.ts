@@ -1,0 +1,25 @@
+/** The node behind the API: the calls that every client has, and what answers say of it. */
+export { Authors } from './authors.ts';
+export { CallScope, inScope } from './call-scope.ts';
+export { Callers } from './callers.ts';
+export type { Client, SharedByClients } from './client.ts';
+export {
+  NEEDED_LEVEL,
+  type ClientConnection,
+  type EtcdLogins,
+  type EtcdNode,
+  type RangeReader,
+  type Visit,
+} from './etcd-node.ts';
+export { Founding } from './bootstrap-wait.ts';
+export { LeaderWatch } from './leader-watch.ts';
+export { LeaseNames } from './lease-names.ts';
+export {
+  NodeCalls,
+  type BackupNews,
+  type NodeWatch,
+  type WatchNews,
+  type WatchReceiver,
+} from './node-calls.ts';
+export { Readiness } from './readiness.ts';
+export { Headers, idOf } from './node-identity.ts';

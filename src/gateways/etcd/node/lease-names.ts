@@ -1,0 +1,25 @@
+import { derivedLease, type SessionId } from '../../../registry/schema/index.ts';
+import { leaseNumber } from '../api/lease-numbers.ts';
+import type { EtcdNode } from './etcd-node.ts';
+
+/**
+ * Knows the lease ids of sessions. The registry notes with each key only the session that owns it.
+ * A client that may read a key may know its lease.
+ */
+export class LeaseNames {
+  readonly #node: Pick<EtcdNode, 'shownLease' | 'level'>;
+
+  constructor(node: Pick<EtcdNode, 'shownLease' | 'level'>) {
+    this.#node = node;
+  }
+
+  /** False for a session that is no lease, and for a lease that this node has yet to apply. */
+  isKnown(session: SessionId): boolean {
+    return this.#node.shownLease(session) !== derivedLease(session, this.#node.level());
+  }
+
+  /** 0 for no session. */
+  of(session: SessionId): bigint {
+    return session === 0 ? 0n : leaseNumber(this.#node.shownLease(session));
+  }
+}

@@ -1,0 +1,356 @@
+/** Sends requests to the node over a channel, and finds the call that each response belongs to. */
+import {
+  byteStringToUtf8,
+  fieldsOf,
+  HoldfastError,
+  IdTable,
+  knownErrorCode,
+  utf8ToByteString,
+  type Consistency,
+} from '../../../base/index.ts';
+import {
+  decodeAnswer,
+  decodeLeaseAnswer,
+  decodeResult,
+  encodeCommand,
+  encodeLeaseQuery,
+  encodeQuery,
+  isRefusal as isEncodedRefusal,
+  type LeaseAnswer,
+  type LeaseQuery,
+  type RegistryAnswer,
+  type RegistryCommand,
+  type RegistryQuery,
+  type RegistryRefusal,
+  type RegistryResult,
+  type SessionId,
+  type TxnCommand,
+} from '../../../registry/schema/index.ts';
+import {
+  finishes,
+  type Channel,
+  type OpenChannel,
+  type Request,
+  type Response,
+} from '../../../protocol/index.ts';
+import { alarms, machineClock } from '../../../system/index.ts';
+import { etcdError } from '../api/index.ts';
+import { NO_SESSION, type Author } from './authors.ts';
+
+const GONE = 'the client is gone';
+
+type WithoutId<One> = One extends unknown ? Omit<One, 'id'> : never;
+/** A request before it has its id. */
+type Asked = WithoutId<Request>;
+/** What operators ask for. */
+type Operation = Extract<Request, { type: 'member' | 'transfer' | 'examine' }>;
+type ResultOf<Type extends RegistryResult['type']> = Extract<RegistryResult, { type: Type }>;
+type Read<Result> = (payload: Uint8Array) => Result;
+type AnswerOf<Type extends RegistryAnswer['type']> = Extract<RegistryAnswer, { type: Type }>;
+
+/** What the node sends on a watch. */
+export type WatchNews = Extract<Response, { type: 'watchStarted' | 'watchEvents' | 'watchEnded' }>;
+
+export interface WatchReceiver {
+  news(news: WatchNews): void;
+  /** The watch was refused, or the node has gone. Nothing follows. */
+  failed(error: Error): void;
+}
+
+/** What the node sends on a backup, of which `ok` is the last. */
+export type BackupNews = Extract<Response, { type: 'backupStarted' | 'backupChunk' | 'ok' }>;
+
+export interface BackupReceiver {
+  news(news: BackupNews): void;
+  failed(error: Error): void;
+}
+
+/** A request with several responses. */
+export interface OpenRequest {
+  /** The client has got this many bytes of payload. */
+  credit(bytes: number): void;
+  /** Nothing follows, not even its end. */
+  cancel(): void;
+}
+
+/** An open watch. */
+export interface NodeWatch extends OpenRequest {
+  /** Asks for a mark once everything up to `revision` was sent. */
+  markAt(revision: number): void;
+}
+
+/** A request with one response. */
+interface Waiting {
+  response(response: Response): void;
+  failed(error: Error): void;
+}
+
+type Receiver = Waiting | WatchReceiver | BackupReceiver;
+
+/** Whose calls they are. */
+export interface Caller {
+  /** Nothing tells who the client is. */
+  readonly isGuest: boolean;
+  readonly author: Author | undefined;
+}
+
+const NODE_ITSELF: Caller = { isGuest: false, author: undefined };
+
+/** The calls of one client. Its writes are not sent again, as etcd's clients expect. */
+export class NodeCalls {
+  readonly #openChannel: OpenChannel;
+  readonly #node: string;
+  readonly #caller: Caller;
+  readonly #waiting = new IdTable<Receiver>();
+  #channel: Channel | undefined = undefined;
+  #lastId = 0;
+  #isClosed = false;
+  /** Work for which `close` waits, and whether it does. */
+  #holds = 0;
+  #isLeaving = false;
+
+  /** @param node the id of the node, which the registry notes with each write */
+  constructor(open: OpenChannel, node: string, caller: Caller = NODE_ITSELF) {
+    this.#openChannel = open;
+    this.#node = utf8ToByteString(node);
+    this.#caller = caller;
+  }
+
+  /** Nothing is under way. */
+  get isIdle(): boolean {
+    return this.#waiting.size === 0 && this.#holds === 0;
+  }
+
+  /** Rejects with the registry's refusal, if there is one. */
+  propose<Type extends RegistryResult['type']>(
+    type: Type,
+    command: RegistryCommand,
+    timeoutMs: number,
+  ): Promise<ResultOf<Type>> {
+    return this.#write((payload) => this.#decoded(type, command, payload), command, timeoutMs);
+  }
+
+  /** Like `propose`, but the result stays encoded, since it may have very many records. */
+  transact(command: TxnCommand, timeoutMs: number): Promise<Uint8Array> {
+    const read = (payload: Uint8Array): Uint8Array => {
+      if (isEncodedRefusal(payload)) this.#decoded('txn', command, payload);
+      return payload;
+    };
+    return this.#write(read, command, timeoutMs);
+  }
+
+  /** Throws the refusal if there is one. */
+  #decoded<Type extends RegistryResult['type']>(
+    type: Type,
+    command: RegistryCommand,
+    payload: Uint8Array,
+  ): ResultOf<Type> {
+    return expected(type, decodeResult(payload, { command, node: this.#node }));
+  }
+
+  #write<Result>(read: Read<Result>, command: RegistryCommand, timeoutMs: number): Promise<Result> {
+    const { author } = this.#caller;
+    if (author === undefined || (command.type !== 'put' && command.type !== 'txn')) {
+      return this.#propose(read, command, timeoutMs, NO_SESSION);
+    }
+    const session = author.sessionFor(this.#openSession);
+    return typeof session === 'number'
+      ? this.#propose(read, command, timeoutMs, session)
+      : session.then((opened) => this.#propose(read, command, timeoutMs, opened));
+  }
+
+  /** A user whose sessions are limited needs them for leases. History names the user anyway. */
+  readonly #openSession = async (
+    command: RegistryCommand,
+    timeoutMs: number,
+  ): Promise<SessionId> => {
+    const own = { type: 'rights', all: false } as const;
+    const { user, rights } = await this.query('rights', own, 'local', timeoutMs);
+    if ((rights.users.get(user)?.maxSessions ?? 0) > 0) return NO_SESSION;
+    return (await this.propose('session', command, timeoutMs)).session;
+  };
+
+  /** Writes of a user that come too soon wait, as long as the call has time. */
+  #propose<Result>(
+    read: Read<Result>,
+    command: RegistryCommand,
+    timeoutMs: number,
+    session: SessionId,
+  ): Promise<Result> {
+    const node = this.#node;
+    const bytes = encodeCommand({ session, sequence: 0, acknowledged: 0, node }, command);
+    const endsAtMs = machineClock.now() + timeoutMs;
+    const write = (): Promise<Result> =>
+      this.#call({ type: 'propose', command: bytes, timeoutMs }, read, (error) => {
+        if (!(error instanceof HoldfastError)) return undefined;
+        if (error.code === 'session-expired' && session !== NO_SESSION) {
+          // That was either the author's session or a lease in the command.
+          return this.#propose(read, command, timeoutMs, NO_SESSION).then((result) => {
+            this.#caller.author?.lost(session);
+            return result;
+          });
+        }
+        const waitMs = error.fields?.retryAfterMs;
+        if (waitMs === undefined || machineClock.now() + waitMs >= endsAtMs) return undefined;
+        return new Promise<void>((resolve) => alarms.set(waitMs, resolve)).then(write);
+      });
+    return write();
+  }
+
+  query<Type extends RegistryAnswer['type']>(
+    type: Type,
+    query: RegistryQuery,
+    consistency: Consistency,
+    timeoutMs: number,
+  ): Promise<AnswerOf<Type>> {
+    const request = { type: 'query', query: encodeQuery(query), consistency, timeoutMs } as const;
+    return this.#call(request, (payload) => expected(type, decodeAnswer(payload)));
+  }
+
+  /** Asks the leader, which alone knows how long leases have left. */
+  async leaderQuery<Type extends LeaseAnswer['type']>(
+    query: LeaseQuery & { readonly type: Type },
+    timeoutMs: number,
+  ): Promise<Extract<LeaseAnswer, { type: Type }>> {
+    const bytes = encodeLeaseQuery(query);
+    return await this.#call({ type: 'leaderQuery', query: bytes, timeoutMs }, (payload) =>
+      expected(query.type, decodeLeaseAnswer(payload)),
+    );
+  }
+
+  watch(request: Omit<Request & { type: 'watch' }, 'id' | 'type'>, to: WatchReceiver): NodeWatch {
+    return this.#open({ type: 'watch', ...request }, to);
+  }
+
+  /** Asks for a backup of the registry. */
+  backup(timeoutMs: number, to: BackupReceiver): OpenRequest {
+    return this.#open({ type: 'backup', timeoutMs, consistency: 'linearizable' }, to);
+  }
+
+  /** Has the node or the cluster do something that changes no key. */
+  async operate(request: WithoutId<Operation>): Promise<void> {
+    await this.#call(request, () => undefined);
+  }
+
+  #open(request: Asked, to: WatchReceiver | BackupReceiver): NodeWatch {
+    const id = this.#send(request, to);
+    const about = (sent: Request): void => {
+      if (this.#waiting.has(id)) this.#channel?.send(sent);
+    };
+    return {
+      credit: (bytes) => about({ type: 'watchCredit', id, bytes }),
+      markAt: (revision) => about({ type: 'watchProgress', id, revision }),
+      cancel: () => {
+        about({ type: 'cancel', id });
+        this.#waiting.delete(id);
+      },
+    };
+  }
+
+  /** Does work whose answers are needed even if the client goes meanwhile. */
+  async holding<T>(work: () => Promise<T>): Promise<T> {
+    this.#holds++;
+    try {
+      return await work();
+    } finally {
+      this.#holds--;
+      if (this.#isLeaving) this.close();
+    }
+  }
+
+  /** Further calls are refused. */
+  close(): void {
+    this.#isLeaving = true;
+    if (this.#holds > 0) return;
+    this.#isClosed = true;
+    this.#channel?.close();
+    this.#closed(GONE);
+  }
+
+  /**
+   * Sends a request with one answer. Every call passes here, so there is one promise for it.
+   *
+   * @param again may take up a call that has failed
+   */
+  #call<Result>(
+    request: Asked,
+    read: Read<Result>,
+    again?: (error: Error) => Promise<Result> | undefined,
+  ): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      const failed = (error: Error): void => {
+        const result = again?.(error);
+        if (result === undefined) reject(error);
+        else resolve(result);
+      };
+      const response = (found: Response): void => {
+        try {
+          if (found.type === 'ok') resolve(read(found.payload));
+          else reject(new HoldfastError('internal', `unexpected response ${found.type}`));
+        } catch (error) {
+          failed(error as Error);
+        }
+      };
+      this.#send(request, { response, failed });
+    });
+  }
+
+  #send(request: Asked, waiting: Receiver): number {
+    const id = ++this.#lastId;
+    if (this.#isClosed) {
+      waiting.failed(new HoldfastError('connection-lost', GONE));
+      return id;
+    }
+    this.#channel ??= this.#openChannel({
+      response: (response) => this.#received(response),
+      // The next call opens another channel: a node that is installed anew has another service.
+      closed: (reason) => this.#closed(reason),
+    });
+    this.#waiting.set(id, waiting);
+    this.#channel.send({ ...request, id });
+    return id;
+  }
+
+  /** The node answers each request only with what its receiver takes. */
+  #received(response: Response): void {
+    // Notices of a new leader belong to no request.
+    const to = response.id === 0 ? undefined : this.#waiting.get(response.id);
+    if (to === undefined) return;
+    if (finishes(response)) this.#waiting.delete(response.id);
+    if (response.type === 'error') to.failed(this.#errorIn(response));
+    else if ('news' in to) to.news(response as never);
+    else to.response(response);
+  }
+
+  #closed(reason: string): void {
+    this.#channel = undefined;
+    const open = this.#waiting.entries();
+    this.#waiting.clear();
+    const error = new HoldfastError('connection-lost', reason, { outcome: 'unknown' });
+    for (const [, one] of open) one.failed(error);
+  }
+
+  /** Clients log in, or log in again, when they read that their name or token is missing. */
+  #errorIn(response: Response & { type: 'error' }): Error {
+    const { code, message, outcome } = response;
+    const { isGuest } = this.#caller;
+    if (isGuest && (code === 'denied' || code === 'not-logged-in')) return etcdError('userEmpty');
+    if (code === 'not-logged-in') return etcdError('invalidToken');
+    const options = { outcome, fields: fieldsOf(response) };
+    return new HoldfastError(knownErrorCode(code) ?? 'internal', message, options);
+  }
+}
+
+/** Throws the refusal if there is one. */
+function expected<Found extends { readonly type: string }, Type extends string>(
+  type: Type,
+  found: Found | RegistryRefusal,
+): Extract<Found, { readonly type: Type }> {
+  if (found.type === type) return found as Extract<Found, { readonly type: Type }>;
+  if (!isRefusal(found)) throw new HoldfastError('internal', `unexpected ${found.type}`);
+  throw new HoldfastError(found.code, byteStringToUtf8(found.message), { fields: fieldsOf(found) });
+}
+
+function isRefusal(found: { readonly type: string }): found is RegistryRefusal {
+  return found.type === 'error';
+}

@@ -1,0 +1,43 @@
+import { machineClock } from '../../../system/index.ts';
+import type { Availability } from '../grpc/index.ts';
+import { NEEDED_LEVEL, type EtcdNode } from './etcd-node.ts';
+
+/** Shorter than the 5 s for which `etcdctl` waits. */
+const PATIENCE_MS = 4_000;
+
+/** Decides whether clients of gRPC should send their calls to this node. */
+export class Readiness {
+  readonly #node: EtcdNode;
+  #lateAtMs = machineClock.now() + PATIENCE_MS;
+  #last: Availability = 'pending';
+
+  constructor(node: EtcdNode) {
+    this.#node = node;
+  }
+
+  get isClosed(): boolean {
+    return this.#last === 'closed' ? this.check() === 'closed' : this.#node.isQuarantined;
+  }
+
+  check(): Availability {
+    this.#last = this.#next();
+    return this.#last;
+  }
+
+  /**
+   * A lack of a leader counts only at first. Later the node is open without one, so that its status
+   * and its serializable reads are available.
+   */
+  #next(): Availability {
+    const node = this.#node;
+    const condition = node.condition();
+    const now = machineClock.now();
+    if (condition === 'outside' || node.isQuarantined) return 'closed';
+    if (condition === 'behind') {
+      this.#lateAtMs = now + PATIENCE_MS;
+      return 'pending';
+    }
+    const isReady = condition === 'current' && node.level() >= NEEDED_LEVEL;
+    return isReady || now >= this.#lateAtMs ? 'open' : 'pending';
+  }
+}

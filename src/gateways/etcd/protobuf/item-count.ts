@@ -1,0 +1,16 @@
+import { MalformedBytesError } from '../../../base/index.ts';
+
+/** Counts the values in one message, at all depths. Two bytes of it can become a whole object. */
+export class ItemCount {
+  readonly #max: number;
+  #count = 0;
+
+  constructor(max: number) {
+    this.#max = max;
+  }
+
+  /** @throws MalformedBytesError beyond the limit */
+  add(): void {
+    if (++this.#count > this.#max) throw new MalformedBytesError(`over ${this.#max} values`);
+  }
+}

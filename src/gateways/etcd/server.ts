@@ -1,0 +1,262 @@
+/** Answers etcd's clients: gRPC on connections that speak HTTP/2, and JSON in other requests. */
+import type { Socket } from 'node:net';
+import { MIB } from '../../base/index.ts';
+import type { HttpExchange } from '../../connections/index.ts';
+import type { RequestsOf } from '../http2/index.ts';
+import type { Metric } from '../../metrics/index.ts';
+import { alarms, MAX_TIMER_MS } from '../../system/index.ts';
+import { etcdError, protobufFormat, statusOf, type MessageFormat } from './api/index.ts';
+import { AUTH } from './auth/auth.ts';
+import { CLUSTER } from './cluster/cluster.ts';
+import { HEALTH } from './cluster/health.ts';
+import { MAINTENANCE } from './cluster/maintenance.ts';
+import { ELECTION } from './elections/election.ts';
+import {
+  Http2Door,
+  StatusCode,
+  type Availability,
+  type Call,
+  type CallHandler,
+  type Peer,
+  type Status,
+} from './grpc/index.ts';
+import { isJsonPath, jsonCodec, JsonGateway } from './json/index.ts';
+import { KV } from './kv/kv.ts';
+import { LEASE } from './leases/leases.ts';
+import { LOCK } from './locks/lock.ts';
+import { CallMetrics } from './metrics/call-metrics.ts';
+import { aliasesOf, statusMetrics } from './metrics/node-metrics.ts';
+import {
+  Authors,
+  Callers,
+  Founding,
+  Headers,
+  LeaderWatch,
+  LeaseNames,
+  NEEDED_LEVEL,
+  NodeCalls,
+  Readiness,
+  type EtcdNode,
+  type SharedByClients,
+} from './node/index.ts';
+import {
+  handlerFor,
+  later,
+  refuse,
+  type AnyCall,
+  type Service,
+  type StreamMethod,
+  type UnaryMethod,
+} from './services/index.ts';
+import { WATCH } from './watches/watch.ts';
+
+const SERVICES: ReadonlyMap<string, Service> = new Map([
+  ['etcdserverpb.KV', KV],
+  ['etcdserverpb.Lease', LEASE],
+  ['etcdserverpb.Watch', WATCH],
+  ['etcdserverpb.Cluster', CLUSTER],
+  ['etcdserverpb.Maintenance', MAINTENANCE],
+  ['etcdserverpb.Auth', AUTH],
+  ['v3lockpb.Lock', LOCK],
+  ['v3electionpb.Election', ELECTION],
+  ['grpc.health.v1.Health', HEALTH],
+]);
+
+/** All methods, by the paths of their calls. */
+const METHODS: ReadonlyMap<string, UnaryMethod | StreamMethod> = new Map(
+  [...SERVICES].flatMap(([service, methods]) =>
+    Object.entries(methods).map(([name, method]) => [`/${service}/${name}`, method] as const),
+  ),
+);
+
+/** A message may be so much longer than a command, so that the node says which limit it exceeds. */
+const MESSAGE_MARGIN_BYTES = MIB / 2;
+/** Base64 adds a third, and the names of fields take the rest. */
+const JSON_BYTES_PER_BYTE = 1.5;
+/** How long a node that stops waits for the answers to calls under way. */
+const LAST_ANSWERS_MS = 1_000;
+/** After this code clients open the stream again, with a new token. */
+const TOKEN_ENDED: Status = {
+  code: StatusCode.unavailable,
+  message: 'etcdserver: the auth token of this stream has expired',
+};
+
+/** Where etcd's clients come in. It outlives its node, which may be absent at any time. */
+export class EtcdDoor {
+  readonly #http2 = new Http2Door({
+    welcome: (socket) => this.#welcome(socket, protobufFormat),
+    maxMessageBytes: () => this.#maxMessageBytes,
+    availability: () => this.#availability(),
+    isClosed: (isNew) => (isNew && this.#isStopping) || (this.#served?.readiness.isClosed ?? true),
+    endStreams: () => {
+      for (const call of this.#served?.streams ?? []) call.end(etcdError('stopped'));
+    },
+  });
+  readonly #json = new JsonGateway((socket) => this.#welcome(socket, jsonCodec));
+  readonly #calls = new CallMetrics(METHODS);
+  #served: Served | undefined = undefined;
+  #isStopping = false;
+  #maxMessageBytes = 2 * MIB;
+
+  /** The node takes part in its cluster now. After `close`, another node may follow. */
+  started(node: EtcdNode): void {
+    this.#isStopping = false;
+    this.#maxMessageBytes = node.limits().maxCommandBytes + MESSAGE_MARGIN_BYTES;
+    const own = new NodeCalls(node.openChannel, node.status().id);
+    const leases = new LeaseNames(node);
+    this.#served = {
+      node,
+      own,
+      headers: new Headers(node),
+      leases,
+      authors: new Authors((sessions, timeoutMs) =>
+        own.leaderQuery({ type: 'keepAlive', sessions }, timeoutMs),
+      ),
+      leaders: new LeaderWatch(node),
+      founding: new Founding(node),
+      readiness: new Readiness(node),
+      streams: new Set(),
+    };
+  }
+
+  /** Metrics under etcd's names. Most of them repeat one of the node's `own`. */
+  metrics(own: readonly Metric[]): readonly Metric[] {
+    const ofStatus = this.#served === undefined ? [] : statusMetrics(this.#served.node);
+    return [...aliasesOf(own), ...ofStatus, ...this.#calls.metrics()];
+  }
+
+  /** Takes over an open connection, whose next bytes are those of HTTP/2. */
+  serveHttp2(socket: Socket, others: RequestsOf): void {
+    this.#http2.serve(socket, others);
+  }
+
+  /** Whether a path is one of the API in JSON. */
+  owns(path: string): boolean {
+    return isJsonPath(path);
+  }
+
+  get maxBodyBytes(): number {
+    return Math.ceil(JSON_BYTES_PER_BYTE * this.#maxMessageBytes);
+  }
+
+  /** Serves a request in JSON. */
+  answer(path: string, exchange: HttpExchange): Promise<void> {
+    return this.#json.answer(path, exchange);
+  }
+
+  /**
+   * The node will stop. Its clients should go elsewhere, and new ones get no greeting. Resolves
+   * when all calls have their answers, or have waited for long.
+   */
+  async stopping(): Promise<void> {
+    this.#isStopping = true;
+    let cancelTimer: (() => void) | undefined;
+    const late = new Promise<void>((resolve) => {
+      cancelTimer = alarms.set(LAST_ANSWERS_MS, resolve);
+    });
+    await Promise.race([this.#http2.close(), late]);
+    cancelTimer?.();
+  }
+
+  /** The node is gone. Clients are sent away, and wait for their greeting until `started`. */
+  close(): void {
+    void this.#http2.close();
+    this.#served?.own.close();
+    this.#served?.leaders.close();
+    this.#served?.founding.close();
+    this.#served?.authors.close();
+    this.#served = undefined;
+  }
+
+  #availability(): Availability {
+    if (this.#served === undefined) return 'closed';
+    return this.#isStopping ? 'pending' : this.#served.readiness.check();
+  }
+
+  #welcome(socket: Socket, format: MessageFormat): Peer {
+    const served = this.#served;
+    if (served === undefined || this.#isStopping) return refusing(etcdError('stopped'));
+    const visit = served.node.admit(socket);
+    if (typeof visit === 'string') {
+      return refusing({ code: StatusCode.resourceExhausted, message: `etcdserver: ${visit}` });
+    }
+    const callers = new Callers(visit, socket, served);
+    const isGone = (): boolean => this.#served !== served;
+    const beginCall = (call: Call): CallHandler => {
+      if (isGone()) return refuse(call, etcdError('stopped'));
+      const start = (): CallHandler => begin(served, callers, { call, format });
+      const founded = served.founding.wait();
+      return founded === undefined ? start() : later(call, founded, start);
+    };
+    return {
+      get isRefused() {
+        return isGone();
+      },
+      begin: (call) => this.#calls.observe(call, beginCall),
+      closed: () => callers.close(),
+    };
+  }
+}
+
+interface Served extends SharedByClients {
+  readonly leaders: LeaderWatch;
+  readonly founding: Founding;
+  readonly readiness: Readiness;
+  /** Calls that go on until somebody ends them. */
+  readonly streams: Set<Call>;
+}
+
+/** Refuses all calls of a connection. */
+function refusing(status: Status): Peer {
+  return { isRefused: true, begin: (call) => refuse(call, status), closed: () => undefined };
+}
+
+function begin({ node, leaders, streams }: Served, callers: Callers, any: AnyCall): CallHandler {
+  const { call } = any;
+  const method = METHODS.get(call.path);
+  if (method === undefined) return refuse(call, unknown(call.path));
+  if (node.level() < NEEDED_LEVEL) return refuse(call, tooEarly(node));
+  const needsLeader = call.metadata['hasleader'] === 'true';
+  if (needsLeader && !leaders.hasLeader) return refuse(call, etcdError('noLeader'));
+  const handler = ofCaller(callers, method, any);
+  if (method.type === 'unary') return handler;
+  streams.add(call);
+  const forget = needsLeader ? leaders.add(() => call.end(etcdError('noLeader'))) : undefined;
+  const msLeft = callers.msLeft(call.metadata);
+  // A call whose token has ended already is rejected by its method.
+  const hasEnd = msLeft > 0 && msLeft <= MAX_TIMER_MS;
+  const cancelTimer = hasEnd ? alarms.set(msLeft, () => call.end(TOKEN_ENDED)) : undefined;
+  return {
+    ...handler,
+    closed: () => {
+      streams.delete(call);
+      forget?.();
+      cancelTimer?.();
+      handler.closed();
+    },
+  };
+}
+
+function ofCaller(callers: Callers, method: UnaryMethod | StreamMethod, any: AnyCall): CallHandler {
+  const { call } = any;
+  try {
+    const found = callers.find(call.metadata);
+    if (!(found instanceof Promise)) return handlerFor(found, method, any);
+    return later(call, found, (client) => handlerFor(client, method, any));
+  } catch (error) {
+    return refuse(call, statusOf(error));
+  }
+}
+
+function unknown(path: string): Status {
+  const [, service = '', method = ''] = path.split('/');
+  const what = SERVICES.has(service) ? `method ${method} for ` : '';
+  return { code: StatusCode.unimplemented, message: `unknown ${what}service ${service}` };
+}
+
+/** A node that has yet to apply the new level sends its clients to another one. */
+function tooEarly(node: EtcdNode): Status {
+  const { leader, level } = node.status();
+  const hasRisen = level !== undefined && level.level >= NEEDED_LEVEL;
+  return etcdError(hasRisen || leader === '' ? 'noLeader' : 'notCapable');
+}

@@ -1,0 +1,163 @@
+/** Carries out a call by its method: reads its messages, and writes the answers. */
+import { SMALL_MESSAGE_BYTES } from '../../../connections/index.ts';
+import { alarms, machineClock } from '../../../system/index.ts';
+import { codec, maxRequestItems, statusOf, type MessageFormat } from '../api/index.ts';
+import { OK, StatusCode, type Call, type CallHandler, type Status } from '../grpc/index.ts';
+import { CallScope, type Client } from '../node/index.ts';
+import { isLong } from '../protobuf/index.ts';
+import { sendInPieces } from './long-response.ts';
+import type { StreamMethod, UnaryMethod } from './method.ts';
+
+/** A unary method takes at most so long, whatever its client allows. */
+const TIMEOUT_MS = 7_000;
+
+/** The client has said how long it waits, and has stopped by now. */
+const TOO_LATE: Status = {
+  code: StatusCode.deadlineExceeded,
+  message: 'context deadline exceeded',
+};
+
+const DEAF: CallHandler = {
+  message: () => undefined,
+  halfClosed: () => undefined,
+  closed: () => undefined,
+};
+
+export function refuse(call: Call, status: Status): CallHandler {
+  call.end(status);
+  return DEAF;
+}
+
+/** A call, and how its messages are written. */
+export interface AnyCall {
+  readonly call: Call;
+  readonly format: MessageFormat;
+}
+
+/** What arrives before `ready` is fulfilled has to wait. */
+export function later<T>(
+  call: Call,
+  ready: Promise<T>,
+  begin: (value: T) => CallHandler,
+): CallHandler {
+  let isGivenUp = false;
+  const begun = ready
+    .then((value) => (isGivenUp ? DEAF : begin(value)))
+    .catch((error: unknown) => refuse(call, statusOf(error)));
+  return {
+    message: async (message) => (await begun).message(message),
+    halfClosed: () => void begun.then((handler) => handler.halfClosed()),
+    closed: () => {
+      isGivenUp = true;
+      void begun.then((handler) => handler.closed());
+    },
+  };
+}
+
+export function handlerFor(
+  client: Client,
+  method: UnaryMethod | StreamMethod,
+  any: AnyCall,
+): CallHandler {
+  return method.type === 'unary'
+    ? new SingleAnswer(client, method, any)
+    : streaming(client, method, any);
+}
+
+/** Answers a call of one message with one. */
+class SingleAnswer implements CallHandler {
+  readonly #client: Client;
+  readonly #method: UnaryMethod;
+  readonly #any: AnyCall;
+  readonly #scope: CallScope;
+  /** When the client stops waiting. */
+  readonly #lateAtMs: number;
+
+  constructor(client: Client, method: UnaryMethod, any: AnyCall) {
+    this.#client = client;
+    this.#method = method;
+    this.#any = any;
+    this.#scope = new CallScope(client.connection);
+    const { timeoutMs } = any.call;
+    this.#lateAtMs = timeoutMs === undefined ? Infinity : machineClock.now() + timeoutMs;
+  }
+
+  async message(bytes: Uint8Array): Promise<void> {
+    const { call, format } = this.#any;
+    const { response } = this.#method;
+    try {
+      // The connection paces its requests by their number, which is enough for small ones.
+      const answer = await (bytes.length < SMALL_MESSAGE_BYTES
+        ? this.#answer(bytes)
+        : Promise.resolve(call.pace(bytes.length, () => this.#answer(bytes))));
+      if (isLong(codec.plans.get(response)!, answer)) {
+        await sendInPieces(this.#any, response, answer, this.#scope);
+      } else {
+        call.send(format.encode(response, answer));
+      }
+      call.end(OK);
+    } catch (error) {
+      call.end(machineClock.now() < this.#lateAtMs ? statusOf(error) : TOO_LATE);
+    } finally {
+      this.#scope.close();
+    }
+  }
+
+  #answer(bytes: Uint8Array): Promise<object> {
+    const { call, format } = this.#any;
+    const timeoutMs = Math.min(call.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS);
+    const maxItems = maxRequestItems(this.#client.node.limits().maxTxnOps);
+    const request = format.decode(this.#method.request, bytes, maxItems);
+    return this.#method.answer(this.#client, request, timeoutMs, this.#scope);
+  }
+
+  halfClosed(): void {
+    // After an answer this changes nothing.
+    this.#any.call.end({ code: StatusCode.internal, message: 'grpc: no whole message' });
+  }
+
+  closed(): void {
+    this.#scope.close();
+  }
+}
+
+function streaming(client: Client, method: StreamMethod, { call, format }: AnyCall): CallHandler {
+  const inlet = method.open(client, {
+    format,
+    send: (response, sent) => call.send(format.encode(method.response, response), sent),
+    // A copy, since a view would keep its whole buffer in memory.
+    part: (fields) => Uint8Array.from(format.encode(method.response, fields)),
+    share: (response, own, sent) => {
+      const first = format.join(own, response[0]!);
+      call.send(response.length === 1 ? first : response.with(0, first), sent);
+    },
+    end: (status) => call.end(status),
+  });
+  const { timeoutMs } = call;
+  const stopTimer =
+    timeoutMs === undefined ? undefined : alarms.set(timeoutMs, () => call.end(TOO_LATE));
+  if (method.takesOneRequest !== true) call.allowSilence();
+  let isClosed = false;
+  const take = (bytes: Uint8Array): Promise<void> | void => {
+    if (method.takesOneRequest === true) call.retain(bytes.length);
+    if (isClosed) return;
+    // A request that is kept must not be a view of a larger buffer.
+    const own = method.takesOneRequest === true ? new Uint8Array(bytes) : bytes;
+    return inlet.message(format.decode(method.request, own));
+  };
+  return {
+    message: async (bytes) => {
+      try {
+        await call.pace(bytes.length, () => take(bytes));
+      } catch (error) {
+        call.end(statusOf(error));
+      }
+    },
+    halfClosed: () => inlet.halfClosed(),
+    closed: () => {
+      isClosed = true;
+      stopTimer?.();
+      inlet.closed();
+    },
+  };
+}

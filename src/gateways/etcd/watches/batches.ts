@@ -1,0 +1,180 @@
+/**
+ * The messages that a watch makes of what the node sends. Watches of the same keys get the same
+ * bytes from the node, however many they are, so these messages are encoded once.
+ */
+import { SMALL_MESSAGE_BYTES } from '../../../connections/index.ts';
+import {
+  decodeEventsInParts,
+  type KeyEvent,
+  type RevisionEvents,
+} from '../../../registry/schema/index.ts';
+import type { Draft, Message, MessageFormat } from '../api/index.ts';
+import type { Client } from '../node/index.ts';
+import { bytesOfEvent, eventOf } from './events.ts';
+import { completed, lacksPrevious } from './previous-records.ts';
+
+const FRAGMENT_BYTES = 1024 * 1024;
+/** The events that are encoded in one step end with the one that reaches either limit. */
+const EVENTS_PER_STEP = 256;
+const BYTES_PER_STEP = 1024 * 1024;
+/** A longer payload is encoded and sent when a turn of the event loop has time for it. */
+const UNPACED_BYTES = 4096;
+/** By the numbers of etcd's filters. */
+const [NO_PUT, NO_DELETE] = [0, 1];
+
+/** Which events the client of a watch wants, and how. */
+export interface Wish extends Readonly<Record<KeyEvent['type'], boolean>> {
+  readonly previous: boolean;
+  readonly fragments: boolean;
+  readonly format: MessageFormat;
+}
+
+const wishes = new Map<MessageFormat, Map<string, Wish>>();
+const made = new WeakMap<Uint8Array, Map<Wish, Batch>>();
+
+/** Returns the same object for equal wishes. */
+export function wishOf(request: Message<'WatchCreateRequest'>, format: MessageFormat): Wish {
+  const wish = {
+    put: !request.filters.includes(NO_PUT),
+    delete: !request.filters.includes(NO_DELETE),
+    previous: request.prev_kv,
+    fragments: request.fragment,
+  };
+  const key = Object.values(wish).join();
+  const known = wishes.get(format) ?? new Map<string, Wish>();
+  wishes.set(format, known);
+  if (!known.has(key)) known.set(key, { ...wish, format });
+  return known.get(key)!;
+}
+
+/**
+ * Passes the finished batch to a watch. Returns a promise only for a long payload, and where
+ * something has to be looked up before.
+ */
+export function withBatch(
+  client: Client,
+  payload: Uint8Array,
+  wish: Wish,
+  to: { sendBatch(batch: Batch, payloadBytes: number): void },
+): Promise<void> | undefined {
+  let batches = made.get(payload);
+  if (batches === undefined) made.set(payload, (batches = new Map()));
+  let batch = batches.get(wish);
+  if (batch === undefined) batches.set(wish, (batch = new Batch(payload, wish)));
+  if (payload.length <= UNPACED_BYTES) {
+    while (!batch.isFinished && batch.step(client));
+    if (batch.isFinished) {
+      to.sendBatch(batch, payload.length);
+      return undefined;
+    }
+  }
+  return finishAndSend(client, batch, (finished) => to.sendBatch(finished, payload.length));
+}
+
+async function finishAndSend(
+  client: Client,
+  batch: Batch,
+  send: (batch: Batch) => void,
+): Promise<void> {
+  const { work } = client.connection;
+  while (!batch.isFinished) {
+    if (!(await work.run(SMALL_MESSAGE_BYTES, () => batch.step(client))))
+      await batch.lookUp(client);
+  }
+  await work.run(SMALL_MESSAGE_BYTES, () => send(batch));
+}
+
+/** Each watch that waits for a batch takes its next steps, so none depends on another's client. */
+export class Batch {
+  /**
+   * Each in pieces, without the id of the watch. None for a progress mark, and if all events are
+   * left out.
+   */
+  messages: readonly (readonly Uint8Array[])[] = [];
+  /** Everything up to here is in this batch, or was before. */
+  revision = 0;
+  isFinished = false;
+  readonly #wish: Wish;
+  readonly #parts: Iterator<RevisionEvents, void>;
+  /** The decoded events that come next. */
+  #events: readonly KeyEvent[] = [];
+  #isLookedUp = false;
+  #isDecoded = false;
+  /** For each message the encoded lists of its events. */
+  readonly #lists: Uint8Array[][] = [];
+  #fragmentBytes = 0;
+
+  constructor(payload: Uint8Array, wish: Wish) {
+    this.#wish = wish;
+    this.#parts = decodeEventsInParts(payload, EVENTS_PER_STEP);
+  }
+
+  /** Encodes some events. Returns false if `lookUp` has to come first. */
+  step(client: Client): boolean {
+    if (this.isFinished) return true;
+    if (this.#events.length === 0) this.#decode();
+    if (this.#wish.previous && !this.#isLookedUp && this.#events.some(lacksPrevious)) return false;
+    this.#encode(client);
+    if (this.#isDecoded && this.#events.length === 0) this.#finish(client);
+    return true;
+  }
+
+  /** Adds the previous records that the next events lack. */
+  async lookUp(client: Client): Promise<void> {
+    const events = this.#events;
+    const whole = await completed(client, events);
+    if (this.#events !== events) return;
+    this.#events = whole;
+    this.#isLookedUp = true;
+  }
+
+  #decode(): void {
+    const events: KeyEvent[] = [];
+    for (let seen = 0; seen < EVENTS_PER_STEP && !this.#isDecoded;) {
+      const part = this.#parts.next();
+      this.#isDecoded = part.done === true;
+      if (part.done === true) break;
+      this.revision = part.value.revision;
+      seen += Math.max(1, part.value.events.length);
+      for (const event of part.value.events) if (this.#wish[event.type]) events.push(event);
+    }
+    this.#events = events;
+    this.#isLookedUp = false;
+  }
+
+  /** Encodes the first of the decoded events, which all belong to one message. */
+  #encode({ leases, node }: Client): void {
+    const { previous, fragments, format } = this.#wish;
+    const events: Draft<'Event'>[] = [];
+    // As with etcd, a compaction takes the previous values of its own revision.
+    const compacted = node.takeoverRevision();
+    let bytes = 0;
+    for (const decoded of this.#events) {
+      const event = eventOf(decoded, previous && decoded.record.modRevision > compacted, leases);
+      const size = bytesOfEvent(event);
+      const isFull =
+        fragments && this.#fragmentBytes > 0 && this.#fragmentBytes + size > FRAGMENT_BYTES;
+      if (events.length > 0 && (isFull || bytes >= BYTES_PER_STEP)) break;
+      if (isFull || this.#lists.length === 0) {
+        this.#lists.push([]);
+        this.#fragmentBytes = 0;
+      }
+      events.push(event);
+      bytes += size;
+      this.#fragmentBytes += size;
+    }
+    this.#events = this.#events.slice(events.length);
+    if (events.length > 0) this.#lists.at(-1)!.push(format.encode('WatchResponse', { events }));
+  }
+
+  #finish({ headers }: Client): void {
+    const { format } = this.#wish;
+    const header = headers.at(this.revision);
+    this.messages = this.#lists.splice(0).map((lists, i, all) => {
+      const [first, ...rest] = format.joinLists(lists);
+      const about = format.encode('WatchResponse', { header, fragment: i < all.length - 1 });
+      return [format.join(about, first!), ...rest];
+    });
+    this.isFinished = true;
+  }
+}

@@ -1,0 +1,130 @@
+/** etcd's service Watch: one stream carries many watches. */
+import { alarms } from '../../../system/index.ts';
+import type { Draft, Message } from '../api/index.ts';
+import type { Client } from '../node/index.ts';
+import { stream, type Service, type StreamInlet, type StreamOutlet } from '../services/index.ts';
+import { KeyWatch, type WatchOwner } from './key-watch.ts';
+
+/** How often watches without events that want it are told the latest revision. */
+const PROGRESS_MS = 5_000;
+/** The id in messages that are about no single watch. */
+const ALL = -1n;
+
+export const WATCH: Service = {
+  Watch: stream('WatchRequest', 'WatchResponse', (client, outlet) => new Watches(client, outlet)),
+};
+
+class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
+  readonly client: Client;
+  readonly outlet: StreamOutlet<Draft<'WatchResponse'>>;
+  readonly #watches = new Map<bigint, KeyWatch>();
+  #nextId = 0n;
+  /** Progress requests that wait for an answer, which tells this revision or a later one. */
+  #requests = 0;
+  #wanted = 0;
+  #cancelTimer: (() => void) | undefined = undefined;
+
+  constructor(client: Client, outlet: StreamOutlet<Draft<'WatchResponse'>>) {
+    this.client = client;
+    this.outlet = outlet;
+  }
+
+  message(request: Message<'WatchRequest'>): Promise<void> | void {
+    const { create_request: create, cancel_request: cancel, progress_request: progress } = request;
+    if (create !== undefined) return this.#create(create);
+    if (cancel !== undefined) return this.#cancel(cancel.watch_id);
+    if (progress !== undefined) this.#askProgress();
+  }
+
+  /** The client still wants events. */
+  halfClosed(): void {}
+
+  closed(): void {
+    this.#cancelTimer?.();
+    for (const watch of this.#watches.values()) watch.cancel();
+    this.#watches.clear();
+  }
+
+  advanced(): void {
+    this.#tellProgress();
+  }
+
+  ended(id: bigint): void {
+    this.#watches.delete(id);
+    this.#tellProgress();
+  }
+
+  /** Resolves once the watch has begun or was refused, so that answers keep their order. */
+  async #create(request: Message<'WatchCreateRequest'>): Promise<void> {
+    const isChosen = request.watch_id !== 0n;
+    const id = isChosen ? request.watch_id : this.#freeId();
+    if (this.#watches.has(id)) {
+      return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
+    }
+    const watch = KeyWatch.of(this, id, request);
+    if (watch === undefined) return this.#refuse('mvcc: watcher range is empty');
+    this.#watches.set(id, watch);
+    if (!isChosen) this.#nextId++;
+    if (request.progress_notify) this.#cancelTimer ??= this.#tellRegularly();
+    await watch.begin();
+  }
+
+  /** Stays free until a watch has it. */
+  #freeId(): bigint {
+    while (this.#watches.has(this.#nextId)) this.#nextId++;
+    return this.#nextId;
+  }
+
+  #refuse(reason: string): void {
+    this.outlet.send({
+      header: this.client.headers.at(),
+      watch_id: ALL,
+      created: true,
+      canceled: true,
+      cancel_reason: reason,
+    });
+  }
+
+  #cancel(id: bigint): void {
+    const watch = this.#watches.get(id);
+    if (watch === undefined) return;
+    watch.cancel();
+    this.outlet.send({ header: this.client.headers.at(), watch_id: id, canceled: true });
+    this.ended(id);
+  }
+
+  #askProgress(): void {
+    this.#requests += 1;
+    this.#wanted = Math.max(this.#wanted, this.client.node.revision());
+    this.#tellProgress();
+  }
+
+  /**
+   * Answers once all watches are as far as the one that is ahead. Clients take the revision for
+   * their place in all of them, so none may have been sent later events, or begin later.
+   */
+  #tellProgress(): void {
+    if (this.#requests === 0) return;
+    const watches = [...this.#watches.values()];
+    const ahead = watches.reduce((most, { toldUpTo }) => Math.max(most, toldUpTo), this.#wanted);
+    if (ahead > this.client.node.revision()) {
+      // A watch has resumed beyond this node. Its next mark shows that the node has caught up.
+      watches.find(({ toldUpTo }) => toldUpTo === ahead)?.askProgress(ahead + 1);
+      return;
+    }
+    const behind = watches.filter(({ sentUpTo }) => sentUpTo < ahead);
+    for (const watch of behind) watch.askProgress(ahead);
+    if (behind.length > 0) return;
+    for (; this.#requests > 0; this.#requests--) {
+      this.outlet.send({ header: this.client.headers.at(ahead), watch_id: ALL });
+    }
+  }
+
+  #tellRegularly(): () => void {
+    return alarms.set(PROGRESS_MS, () => {
+      const revision = this.client.node.revision();
+      for (const watch of this.#watches.values()) watch.tellIfQuiet(revision);
+      this.#cancelTimer = this.#tellRegularly();
+    });
+  }
+}

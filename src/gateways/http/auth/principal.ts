@@ -1,0 +1,190 @@
+/** Finds out as whom requests act, and logs browsers in and out. */
+import type { HttpRequest } from '../../../connections/index.ts';
+import { HoldfastError } from '../../../base/index.ts';
+import type { Registry } from '../../../client/index.ts';
+import { namesShownBy, readLoginToken } from '../../../wire/index.ts';
+import type { HttpLogins, HttpNode, LoginAccess, PageUser } from '../http-node.ts';
+import { HttpError, json, type Reply } from '../reply.ts';
+import { spareError, strangerError, type Trust } from '../rights.ts';
+import { isLocalCookie, LOCAL_SECONDS, LocalLogins } from './local-logins.ts';
+import { PageTokens } from './page-tokens.ts';
+import { cookieFor, cookieIn, cookieName, loginBy, secretIn } from './secrets.ts';
+
+/** As whom a request acts, and what to show. */
+export interface Visitor extends PageUser, LoginAccess {
+  /** Two answers may differ only if this does. */
+  readonly key: string;
+  /** Whether it has proven who it is, or nobody has to. */
+  readonly isKnown: boolean;
+  /** A cookie holds its login, so it can log out. */
+  readonly hasCookie: boolean;
+}
+
+const GUEST = 0;
+/** With these a cookie is refused that has ended, or is damaged. */
+const ENDED: ReadonlySet<string> = new Set(['not-logged-in', 'invalid-argument']);
+const COOKIE_SECONDS = 12 * 3600;
+/** How long a login waits for the cluster. */
+const CLUSTER_TIMEOUT_MS = 2_000;
+const ALL = [{ start: '', end: undefined }];
+const NO_USERS: LoginAccess = { user: undefined, seesSessions: true, reads: ALL, seesLocks: ALL };
+
+export class Visitors {
+  readonly #node: HttpNode;
+  readonly #tokens = new PageTokens();
+  readonly #local = new LocalLogins();
+
+  constructor(node: HttpNode) {
+    this.#node = node;
+  }
+
+  get #cookie(): string {
+    return cookieName(this.#node.status().clusterId);
+  }
+
+  /** @throws HttpError, HoldfastError `not-logged-in`, `overloaded` */
+  async of(request: HttpRequest, trust: Trust): Promise<Visitor> {
+    const { logins, spare } = this.#node;
+    if (spare?.mayBeClosed === true) throw spareError();
+    const { socket, headers } = request;
+    if (logins === undefined) {
+      if (trust === 'stranger') throw strangerError();
+      return visitorAt(request, GUEST, NO_USERS, { key: '', isKnown: true, hasCookie: false });
+    }
+    await logins.whenReady();
+    const proven = await this.#proven(request, trust, logins);
+    if (proven === undefined && trust === 'stranger') throw refusalFor(logins);
+    const { login, token } = proven ?? { login: logins.byCertificate(socket) };
+    const access = logins.accessOf(login);
+    if (access === undefined) throw refusalFor(logins);
+    const hasCookie = proven !== undefined && headers.authorization === undefined;
+    const visitor = visitorAt(request, login, access, {
+      key: `${login} ${logins.changedAt} ${hasCookie}`,
+      isKnown: login !== GUEST || logins.isOpen,
+      hasCookie,
+    });
+    return { ...visitor, token };
+  }
+
+  /** Undefined for a request that proves nothing, and need not. */
+  async #proven(
+    request: HttpRequest,
+    trust: Trust,
+    logins: HttpLogins,
+  ): Promise<Pick<PageUser, 'login' | 'token'> | undefined> {
+    const isNeeded = !logins.isOpen || trust === 'stranger';
+    try {
+      const cookie = cookieIn(request, this.#cookie);
+      if (isLocalCookie(cookie)) return { login: this.#localLogin(cookie, logins) };
+      const secret = secretIn(request, await logins.tokenInCookie(cookie, hostOf(request)));
+      if (secret === undefined) return undefined;
+      // A password may be meant for a proxy in front of the node.
+      if (!isNeeded && secret.way === 'password') return undefined;
+      const login = await loginBy(secret, logins, hostOf(request));
+      return secret.way === 'token' ? { login, token: secret.text } : { login };
+    } catch (error) {
+      if (!isNeeded) return undefined;
+      const isDamaged = error instanceof HoldfastError && error.code === 'invalid-argument';
+      if (isDamaged) logins.rejected('token', hostOf(request));
+      if (request.headers.authorization !== undefined) throw error;
+      if (!(error instanceof HoldfastError) || !ENDED.has(error.code)) throw error;
+      // The browser forgets it, and a page that stays open does not send it for ever.
+      const headers = { 'set-cookie': cookieFor(this.#cookie, '', 0, request) };
+      throw new HttpError(401, 'your login has ended: log in again', headers);
+    }
+  }
+
+  /** @throws HoldfastError `invalid-argument`, as for any other cookie that cannot be used */
+  #localLogin(cookie: string, logins: HttpLogins): number {
+    const login = this.#local.find(cookie);
+    if (login !== undefined && logins.accessOf(login) !== undefined) return login;
+    throw new HoldfastError('invalid-argument', 'this cookie has ended, or is of another node');
+  }
+
+  /** Answers `POST /login`. `body` is a `LoginBody`, unchecked. */
+  async enter(request: HttpRequest, body: unknown): Promise<Reply> {
+    const { user: name, password } = Object(body) as Record<string, unknown>;
+    if (typeof name !== 'string' || typeof password !== 'string') {
+      throw new HttpError(400, 'the body has user and password, both text');
+    }
+    const { logins, spare } = this.#node;
+    if (spare !== undefined) throw spareError();
+    if (logins === undefined) throw new HttpError(404, 'this node has no users');
+    const host = hostOf(request);
+    const login = await logins.bySecret({ way: 'password', name, password }, host);
+    const token = await this.#tokens
+      .find(
+        `${login} ${host}`,
+        () => this.#tokenFor(name, login, request),
+        // Somebody may have logged out with it.
+        (made) => logins.accessOf(Number(readLoginToken(made).id)) !== undefined,
+      )
+      .catch((error: unknown) => {
+        // The cluster stores no token without a majority, or while its memory or disks are full.
+        if (!(error instanceof HoldfastError) || ENDED.has(error.code)) throw error;
+        return this.#local.add(login);
+      });
+    const cookie = isLocalCookie(token)
+      ? cookieFor(this.#cookie, token, LOCAL_SECONDS, request)
+      : cookieFor(this.#cookie, logins.cookieFor(login, token, host), COOKIE_SECONDS, request);
+    return { ...json({ user: name }), headers: { 'set-cookie': cookie } };
+  }
+
+  async #tokenFor(name: string, login: number, request: HttpRequest): Promise<string> {
+    const { access } = this.#registryOf(login, request);
+    const options = { expires: COOKIE_SECONDS * 1000, timeout: CLUSTER_TIMEOUT_MS };
+    const made = await access.createToken(name, options);
+    return made.token;
+  }
+
+  /** Answers `POST /logout`: ends the login of the cookie at all nodes. */
+  async leave(request: HttpRequest): Promise<Reply> {
+    const cookie = cookieFor(this.#cookie, '', 0, request);
+    const reply = { ...json({}), headers: { 'set-cookie': cookie } };
+    const { logins } = this.#node;
+    if (logins === undefined || request.headers.authorization !== undefined) return reply;
+    const sent = cookieIn(request, this.#cookie);
+    if (isLocalCookie(sent)) {
+      this.#local.remove(sent);
+      return reply;
+    }
+    try {
+      const secret = secretIn(request, await logins.tokenInCookie(sent, hostOf(request)));
+      if (secret === undefined) return reply;
+      const login = await logins.bySecret(secret, hostOf(request));
+      await this.#registryOf(login, request).access.removeLogin(login);
+    } catch (error) {
+      if (!(error instanceof HoldfastError) || !ENDED.has(error.code)) throw error;
+    }
+    return reply;
+  }
+
+  #registryOf(login: number, request: HttpRequest): Registry {
+    return this.#node.registryOf!({ login, ...placeOf(request) });
+  }
+}
+
+function visitorAt(
+  request: HttpRequest,
+  login: number,
+  access: LoginAccess,
+  more: Pick<Visitor, 'key' | 'isKnown' | 'hasCookie'>,
+): Visitor {
+  return { login, ...placeOf(request), ...access, ...more };
+}
+
+function placeOf(request: HttpRequest): Pick<PageUser, 'host' | 'certificateNames'> {
+  return { host: hostOf(request), certificateNames: namesShownBy(request.socket) };
+}
+
+function hostOf({ socket }: HttpRequest): string {
+  return socket.remoteAddress ?? 'unknown';
+}
+
+function refusalFor({ isOpen }: HttpLogins): HttpError {
+  return isOpen ? strangerError() : loginError();
+}
+
+export function loginError(): HttpError {
+  return new HttpError(401, 'this cluster shows itself to its users only: log in');
+}

@@ -1,0 +1,85 @@
+/** What requests say to prove who sends them: passwords, tokens and cookies. */
+import { isUtf8 } from 'node:buffer';
+import { TLSSocket } from 'node:tls';
+import type { HttpRequest } from '../../../connections/index.ts';
+import { HoldfastError } from '../../../base/index.ts';
+import { readLoginToken } from '../../../wire/index.ts';
+import type { HttpLogins, Secret } from '../http-node.ts';
+import { HttpError } from '../reply.ts';
+
+/** `lossy` has U+FFFD for bytes that are not UTF-8, as release 0.3.0 stored such a password. */
+type SentSecret = Secret & { readonly lossy?: Secret };
+
+/** Clusters on one host have different ports, and browsers send cookies to all ports. */
+export function cookieName(clusterId: string): string {
+  return `holdfast-${clusterId.replace(/[^\w-]/g, '').slice(0, 8)}`;
+}
+
+/** The value of `Set-Cookie` that makes the browser keep a token, or forget it: ''. */
+export function cookieFor(
+  name: string,
+  token: string,
+  seconds: number,
+  { socket }: HttpRequest,
+): string {
+  const secure = socket instanceof TLSSocket ? '; Secure' : '';
+  return `${name}=${token}; Path=/; Max-Age=${seconds}; HttpOnly; SameSite=Strict${secure}`;
+}
+
+/**
+ * What the header `Authorization` has, or else the token of the cookie; undefined without both.
+ *
+ * @throws HttpError for a header that is neither Basic nor Bearer, or damaged
+ */
+export function secretIn({ headers }: HttpRequest, token: string): SentSecret | undefined {
+  if (headers.authorization !== undefined) return secretOf(headers.authorization);
+  return token === '' ? undefined : tokenSecret(token);
+}
+
+/** The value of a cookie; '' if there is none, or the header `Authorization` takes its place. */
+export function cookieIn({ headers }: HttpRequest, name: string): string {
+  if (headers.authorization !== undefined) return '';
+  const kept = (headers.cookie ?? '').split(';').map((one) => one.trim());
+  return kept.find((one) => one.startsWith(`${name}=`))?.slice(name.length + 1) ?? '';
+}
+
+function secretOf(authorization: string): SentSecret {
+  const [scheme = '', value = ''] = authorization.trim().split(/ +/);
+  if (scheme.toLowerCase() === 'bearer') return tokenSecret(value);
+  const bytes = Buffer.from(value, 'base64');
+  if (scheme.toLowerCase() !== 'basic' || bytes.indexOf(':') < 1) {
+    throw new HttpError(
+      401,
+      'Authorization is Basic with user and password, or Bearer with a token',
+    );
+  }
+  const secret = passwordSecret(bytes.toString());
+  // Basic names no encoding, and some clients, such as Python's requests, send Latin-1.
+  return isUtf8(bytes) ? secret : { ...passwordSecret(bytes.toString('latin1')), lossy: secret };
+}
+
+function passwordSecret(text: string): Secret {
+  const colon = text.indexOf(':');
+  return { way: 'password', name: text.slice(0, colon), password: text.slice(colon + 1) };
+}
+
+/** Resolves to the login of a request's secret. Rejects as `HttpLogins.bySecret` does. */
+export async function loginBy(
+  secret: SentSecret,
+  logins: HttpLogins,
+  host: string,
+): Promise<number> {
+  try {
+    return await logins.bySecret(secret, host);
+  } catch (error) {
+    const isWrong = error instanceof HoldfastError && error.code === 'not-logged-in';
+    if (!isWrong || secret.lossy === undefined) throw error;
+    return await logins.bySecret(secret.lossy, host);
+  }
+}
+
+/** @throws HoldfastError `invalid-argument` */
+function tokenSecret(text: string): Secret {
+  const { id, secret } = readLoginToken(text);
+  return { way: 'token', name: id, secret, text };
+}

@@ -1,0 +1,43 @@
+import type { Socket } from 'node:net';
+import type { PacedWork } from '../../connections/index.ts';
+
+/** Parsing so much takes a few milliseconds, even if it is all tiny requests or chunks. */
+const SLICE_BYTES = 16 * 1024;
+
+/** The HTTP server sets this flag while its client does not read, and must get no data then. */
+function mayRead(socket: Socket): boolean {
+  return !socket.destroyed && Reflect.get(socket, '_paused') !== true;
+}
+
+/**
+ * Feeds the HTTP server of Node.js in slices, as the turn of the event loop allows. By itself the
+ * server parses up to 2 MB of every socket in one turn. A listener for `readable` makes it take
+ * its input from `data` events, which only `read` then causes.
+ *
+ * Call this after the server has got the socket.
+ */
+export function readPaced(socket: Socket, work: PacedWork): void {
+  let isQueued = false;
+  const readSlice = (): void => {
+    const bytes = Math.min(socket.readableLength, SLICE_BYTES);
+    if (mayRead(socket)) socket.read(bytes);
+  };
+  const readAll = (): void => {
+    while (!isQueued && mayRead(socket)) {
+      if (socket.readableLength === 0) {
+        // This asks for more, or notices the end.
+        socket.read();
+        return;
+      }
+      const later = work.run(Math.min(socket.readableLength, SLICE_BYTES), readSlice);
+      if (later === undefined) continue;
+      isQueued = true;
+      void later.then(readOn);
+    }
+  };
+  const readOn = (): void => {
+    isQueued = false;
+    readAll();
+  };
+  socket.on('readable', readAll).on('resume', readAll);
+}

@@ -1,0 +1,347 @@
+/**
+ * The answers of the `/ui/` routes, which feed the live page. They are no promise to users.
+ *
+ * All times are ms since 1970 by the clock of the answering node, in queries too. `at` selects the
+ * state as of that moment. `next` is the `after` of the following page; without it this page is the
+ * last. A request that fails has a status of 400 or more, and its body is one sentence of plain
+ * text that says why: 400 for a wrong parameter, 401 without a login, 403 for a missing right, 404
+ * for an unknown route, 409 when the key has changed since `modRevision`, 410 when history no
+ * longer has `at`, 413 when the key or value is too long, 503 when there is no leader or no quorum.
+ */
+import type { ReplicaSummary } from '../../../base/index.ts';
+
+/**
+ * A key, value or name: text, or the bytes in hexadecimal when they are not valid UTF-8. A query
+ * has `key` for the first and `keyHex` for the second, also `prefix` and `prefixHex`.
+ */
+export type Text = string | { readonly hex: string };
+
+/** The program that a session belongs to, as it describes itself. */
+export interface ClientView {
+  readonly name: string;
+  readonly host: string;
+  readonly pid: number;
+  readonly address?: string;
+}
+
+/** `GET /ui/cluster` */
+export interface ClusterView {
+  readonly now: number;
+  /** The id of the node that answers. */
+  readonly node: string;
+  readonly clusterName: string;
+  readonly clusterId: string;
+  /** The id of the leader, where the answering node knows one. */
+  readonly leader?: string;
+  readonly nodes: readonly NodeView[];
+  /** Who is logged in; absent for guests. */
+  readonly user?: UserView;
+  /** State machines of users beside the registry; absent without any. */
+  readonly machines?: readonly MachineView[];
+  /** The nodes have a state machine of their own, and no keys, locks or sessions. */
+  readonly hasOwnMachine?: true;
+  /** Present in a cluster of identical replicas. */
+  readonly replicas?: ReplicasView;
+  /** The responding replica holds no data. It has no `nodes`, keys, locks or sessions. */
+  readonly isSpare?: true;
+  /** The answering node was removed from the cluster. */
+  readonly removed?: true;
+  /** Present while nearly all sessions that may be open are open. */
+  readonly sessionUse?: SessionUse;
+  /** Quotas and users that have taken at least 90% of a limit; absent for who may not see them. */
+  readonly nearLimits?: readonly string[];
+}
+
+export interface ReplicasView {
+  /** A spare knows only the members and itself. */
+  readonly all: readonly ReplicaView[];
+  readonly wantedVoters: number;
+  /** Why the responding replica is not ready; '' if it is. */
+  readonly waitsFor: string;
+  /** Names another cluster among the discovered addresses; '' if there is none. */
+  readonly otherCluster: string;
+}
+
+export interface ReplicaView extends ReplicaSummary, Pick<NodeView, 'pageUrl'> {}
+
+export interface UserView {
+  readonly name: string;
+  /** The browser keeps the login, and `POST /logout` ends it. */
+  readonly canLogOut: boolean;
+  /** What the names of keys begin with that the user may read, the first few; absent: all. */
+  readonly sees?: readonly Text[];
+}
+
+/** The JSON body of `POST /login`, whose answer sets a cookie. */
+export interface LoginBody {
+  readonly user: string;
+  readonly password: string;
+}
+
+export interface MachineView {
+  readonly name: string;
+  /** 0 while the cluster does not use the machine. */
+  readonly version: number;
+  /** On the answering node. */
+  readonly bytes: number;
+  readonly timers: number;
+  /** These two are absent where there are none. */
+  readonly effects?: number;
+  readonly deadLetters?: number;
+  /** The log index since which the responding node does not serve the machine. */
+  readonly divergedAt?: number;
+  /** Why a newer version is not in force. */
+  readonly waitsFor?: string;
+}
+
+export interface SessionUse {
+  readonly open: number;
+  readonly limit: number;
+  /** The client that has the most sessions. */
+  readonly most?: { readonly name: string; readonly host: string; readonly sessions: number };
+}
+
+export type NodeRole =
+  'leader' | 'follower' | 'candidate' | 'preCandidate' | 'learner' | 'joining' | 'stopped';
+
+export interface NodeView {
+  readonly id: string;
+  readonly address: string;
+  /** Whether the answering node got this node's status. If not, the numbers are the last known. */
+  readonly reachable: boolean;
+  /** Why the node is unreachable. */
+  readonly problem?: string;
+  readonly role: NodeRole;
+  readonly term: number;
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  readonly lastIndex: number;
+  readonly snapshotIndex: number;
+  readonly revision: number;
+  readonly store: string;
+  readonly release: string;
+  readonly level: number;
+  /** What the node itself reports as wrong, such as a slow disk. */
+  readonly unhealthy?: string;
+  /** The node's certificate or its authority ends soon, or has ended. */
+  readonly certificate?: string;
+  readonly stateBytes?: number;
+  readonly stateLimitBytes?: number;
+  /** Where this node serves the same page, such as `https://10.0.0.2:7600/`, if known. */
+  readonly pageUrl?: string;
+}
+
+/**
+ * `GET /ui/pulse?after=`: the last ten minutes of the answering node, oldest first; with `after`
+ * only what came later than that time.
+ */
+export interface PulseView {
+  readonly now: number;
+  /** The time between two points. */
+  readonly everyMs: number;
+  readonly points: readonly PulsePoint[];
+}
+
+/** One interval. Latencies are null when nothing was measured in it. */
+export interface PulsePoint {
+  readonly at: number;
+  /** Commands that the cluster committed, and reads that this node answered, a second. */
+  readonly writes: number;
+  readonly reads: number;
+  readonly writeMs50: number | null;
+  readonly writeMs99: number | null;
+  readonly readMs50: number | null;
+  readonly readMs99: number | null;
+  readonly syncMs99: number | null;
+  readonly connections: number;
+  readonly watches: number;
+  readonly sessions: number;
+  readonly locksHeld: number;
+  readonly locksWaiting: number;
+  /** The longest delay of the event loop. */
+  readonly lagMs: number;
+}
+
+/** A revision and when it was made. */
+export interface Moment {
+  readonly revision: number;
+  readonly at: number;
+}
+
+/** `GET /ui/timeline`: the part of the past that history still has. */
+export interface TimelineView {
+  readonly now: number;
+  readonly oldest: Moment;
+  readonly newest: Moment;
+}
+
+/**
+ * `GET /ui/locks?at=&search=&waited=&after=&limit=`: locks that are held or waited for, by name.
+ * With `waited=1` only those that sessions wait for. `search` finds its text in names of locks, and
+ * in the listed places: session id, label, name and host of the client. `name` selects one lock by
+ * its whole name, and `session` those that this session holds or waits for.
+ */
+export interface LocksView {
+  readonly revision: number;
+  readonly locks: readonly LockView[];
+  readonly next?: string;
+}
+
+export interface LockView {
+  readonly name: Text;
+  readonly mode: 'exclusive' | 'shared' | 'semaphore';
+  /** The permits of a semaphore, and how many of them are taken. */
+  readonly limit?: number;
+  readonly permits?: number;
+  readonly holders: readonly PlaceView[];
+  /** The first sessions that wait, in order. */
+  readonly waiting: readonly PlaceView[];
+  /** The number of all that wait. */
+  readonly waitingCount: number;
+}
+
+/** A session that holds a lock or waits for it. */
+export interface PlaceView {
+  readonly session: number;
+  readonly client?: ClientView;
+  readonly label?: string;
+  /** The fencing token. */
+  readonly token: number;
+  /** When the session joined the queue; when `delayed`, when it ended. */
+  readonly since: number;
+  /** Whether it asks for the lock alone, where others share it. */
+  readonly mode?: 'exclusive' | 'shared' | 'semaphore';
+  /** The permits of a semaphore that it has or asks for. */
+  readonly permits?: number;
+  /**
+   * Time until the session ends unless it is renewed; when `delayed`, until the lock is free.
+   * Absent for moments of the past, and where the answering node does not know it.
+   */
+  readonly remainingMs?: number;
+  /** The session's time to live, by which `remainingMs` tells when it was last renewed. */
+  readonly ttlMs?: number;
+  /** The holder's session has ended, and the lock stays taken for its delay. */
+  readonly delayed: boolean;
+}
+
+/**
+ * `GET /ui/sessions?at=&search=&after=&limit=`, by id. `search` finds its text in id, label, name
+ * and host of the client. `session` selects one by its whole id.
+ */
+export interface SessionsView {
+  readonly revision: number;
+  readonly sessions: readonly SessionView[];
+  readonly next?: string;
+}
+
+export interface SessionView {
+  readonly id: number;
+  readonly label: string;
+  readonly client?: ClientView;
+  readonly openedAt: number;
+  readonly ttlMs: number;
+  /** The number of keys that the session owns, with its places in queues of locks. */
+  readonly keys: number;
+}
+
+/**
+ * `GET /ui/keys?prefix=&search=&fold=&at=&after=&limit=`, in the order of keys. `search` finds its
+ * text anywhere in the key. With `fold=/` all keys that have a `/` after the prefix are folded to
+ * one entry for each folder, so that `jobs/1` and `jobs/2` are listed as the folder `jobs/`.
+ */
+export interface KeysView {
+  readonly revision: number;
+  /** The number of all keys that match, where it is cheap to know. */
+  readonly count?: number;
+  readonly keys: readonly KeyView[];
+  /** The folders of this page, with `fold` only. `limit` counts them with the keys. */
+  readonly folders?: readonly FolderView[];
+  /** A page may hold fewer keys than `limit` and still have a `next`, when few keys match. */
+  readonly next?: string;
+}
+
+export interface FolderView {
+  /** The common beginning of its keys, with the `/`. */
+  readonly prefix: Text;
+  /** The number of its keys, where it is cheap to know. */
+  readonly count?: number;
+}
+
+export interface KeyView {
+  readonly key: Text;
+  /** The length of the value. */
+  readonly bytes: number;
+  /** The first characters of the value, or its first bytes in hexadecimal if it is no text. */
+  readonly preview: string;
+  readonly isText: boolean;
+  readonly createRevision: number;
+  readonly modRevision: number;
+  readonly version: number;
+  readonly changedAt: number;
+  readonly expiresAt?: number;
+  /** The session whose end deletes the key. */
+  readonly session?: number;
+  /** The client of the last write, where this node knows it. */
+  readonly client?: ClientView;
+  /** The node that received the last write. */
+  readonly node: string;
+}
+
+/**
+ * `GET /ui/key?key=&at=`: without `record` the key does not exist. `revision` in place of `at`
+ * names the moment exactly, since several revisions may have been made in one millisecond.
+ */
+export interface KeyAnswer {
+  readonly revision: number;
+  readonly record?: KeyView & { readonly value: Text };
+}
+
+/**
+ * The JSON body of `PUT /ui/key`, which keeps the TTL and the session of the key. With
+ * `modRevision` the write is refused with 409 when the key has changed since; 0 means that the key
+ * must not exist. `DELETE /ui/key?key=&modRevision=` likewise.
+ */
+export interface KeyWrite {
+  readonly key: Text;
+  readonly value: Text;
+  readonly modRevision?: number;
+}
+
+/** The answer to `PUT` and `DELETE`. */
+export interface WriteAnswer {
+  readonly revision: number;
+}
+
+/**
+ * `GET /ui/changes?before=&after=&limit=`: the newest changes first, with revisions below `before`
+ * and above `after`. With `at` in place of `before` they are those made until then. `limit` counts
+ * revisions.
+ */
+export interface ChangesView {
+  /** The newest revision of the registry when it answered. */
+  readonly revision: number;
+  readonly changes: readonly ChangeView[];
+  /** The `before` of the next, older page; absent when there are no more above `after`. */
+  readonly next?: number;
+}
+
+export interface ChangeView {
+  readonly revision: number;
+  readonly at: number;
+  /** As in `RegistryChange`. */
+  readonly type: 'put' | 'delete' | 'locked' | 'unlocked' | 'waits' | 'left' | 'delayed';
+  /** The key, or the name of the lock. */
+  readonly key: Text;
+  /** What `key` belongs to if it is no plain key, such as `map flags`. */
+  readonly home?: string;
+  readonly preview?: string;
+  readonly cause: 'request' | 'expired' | 'sessionEnded' | 'broken';
+  /** Why an operator broke the lock. */
+  readonly reason?: string;
+  /** The session that got or lost the lock; for a key the one that sent the command. */
+  readonly session?: number;
+  readonly client?: ClientView;
+  readonly node?: string;
+  /** With the last change of a revision: how many more it has, for which there was no room. */
+  readonly omitted?: number;
+}

@@ -1,0 +1,115 @@
+/** The one place that decides which request may do what. */
+import { isIP } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import type { HttpRequest } from '../../connections/index.ts';
+import { certificateFault, isLoopback } from '../../wire/index.ts';
+import { HttpError } from './reply.ts';
+
+/**
+ * What a request does:
+ * - `probe`: asks whether the node lives and can serve, and which version it is;
+ * - `metrics`: reads figures, which name members of the cluster but no keys;
+ * - `enter`: logs in or out;
+ * - `cluster`: reads figures and addresses of all members, which takes any login;
+ * - `view`: reads keys, locks or sessions, with the rights of its login;
+ * - `change`: changes the registry, likewise;
+ * - `guest`: calls the guest API, which knows the rights of its clients. Browsers may do so only
+ *   where they may use the live page without a login.
+ */
+export type Right = 'probe' | 'metrics' | 'enter' | 'cluster' | 'view' | 'change' | 'guest';
+
+/** Headers that proxies add. Their requests come from this machine, and their users may not. */
+const OF_PROXIES = /^(?:forwarded|via|x-(?:forwarded|envoy|original)-.*|x-(?:real|client)-ip)$/;
+
+/** Whether a request may go on without a login, as far as the place counts that it comes from. */
+export type Trust = 'trusted' | 'stranger';
+
+/**
+ * Throws `HttpError` when the request may not do this. Probes and metrics are open to everybody who
+ * reaches the port. All else needs a client certificate of the cluster's authority, or has to come
+ * from this machine, or is a stranger's: with TLS such a one may log in.
+ *
+ * @param names host names of this node, without ports
+ */
+export function demandRight(request: HttpRequest, right: Right, names: readonly string[]): Trust {
+  if (right === 'probe' || right === 'metrics') return 'trusted';
+  if (right === 'guest' && !isOfPage(request)) return 'trusted';
+  refuseForeignPage(request);
+  if (hasCertificate(request)) return 'trusted';
+  if (isFromHere(request)) {
+    refuseForeignHost(request, names);
+    return 'trusted';
+  }
+  if (request.socket instanceof TLSSocket && right !== 'guest') return 'stranger';
+  throw strangerError();
+}
+
+export function strangerError(): HttpError {
+  const rule = 'keys, locks and sessions are shown to this machine, and to clients with a';
+  const remedy = 'open an SSH tunnel to this port, or send a certificate';
+  return new HttpError(403, `${rule} certificate of the cluster's authority: ${remedy}`);
+}
+
+export function spareError(): HttpError {
+  const remedy = 'open the page of a voter, which `holdfast member list` names';
+  return new HttpError(403, `this replica is a spare, with neither data nor users: ${remedy}`);
+}
+
+/** Browsers send at least the first of these with each POST that a page makes. */
+function isOfPage({ headers }: HttpRequest): boolean {
+  return headers.origin !== undefined || headers['sec-fetch-site'] !== undefined;
+}
+
+function hasCertificate({ socket }: HttpRequest): boolean {
+  return socket instanceof TLSSocket && certificateFault(socket) === undefined;
+}
+
+function isFromHere({ socket, headers, httpVersion }: HttpRequest): boolean {
+  if (!isLoopback(socket.remoteAddress ?? '')) return false;
+  // nginx adds no header by itself, but speaks HTTP/1.0. Browsers and curl do not.
+  if (httpVersion === '1.0') return false;
+  return !Object.keys(headers).some((name) => OF_PROXIES.test(name));
+}
+
+/**
+ * A page of another site could have its own name point to this machine, and would then be allowed
+ * to read the answers (DNS rebinding). Its requests carry that name. Proxies on this machine often
+ * pass on the name or address by which they were called. With a certificate this is not needed,
+ * since browsers compare the node's own with the name.
+ */
+function refuseForeignHost({ headers }: HttpRequest, names: readonly string[]): void {
+  const host = hostIn(`http://${headers.host ?? ''}`) ?? '';
+  const isLocal = host === 'localhost' || host.endsWith('.localhost') || UNSPECIFIED.has(host);
+  if (isLocal || (isIP(host) !== 0 && isLoopback(host))) return;
+  if (names.some((name) => plainName(name) === host)) return;
+  const known = ['localhost', ...names].join(', ');
+  throw new HttpError(421, `this node is not called by the Host of this request; use ${known}`);
+}
+
+/** A node that listens on all addresses says so in its log, and users open what it says. */
+const UNSPECIFIED: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
+
+/** A page of another site could send requests with the certificate of the browser's user. */
+function refuseForeignPage({ headers }: HttpRequest): void {
+  const { origin, host = '' } = headers;
+  const site = headers['sec-fetch-site'];
+  const isOwnPage = origin === undefined || placeIn(origin) === host.toLowerCase();
+  if (isOwnPage && (site === undefined || site === 'same-origin' || site === 'none')) return;
+  throw new HttpError(403, 'this request was made by a page of another site');
+}
+
+/** The host and port in a URL; undefined when it has none. */
+function placeIn(url: string): string | undefined {
+  return URL.canParse(url) ? new URL(url).host : undefined;
+}
+
+/** The host in a URL, as `plainName` writes it; undefined when it has none. */
+function hostIn(url: string): string | undefined {
+  if (!URL.canParse(url)) return undefined;
+  return plainName(new URL(url).hostname.replace(/^\[(.*)\]$/, '$1'));
+}
+
+/** Case and a dot at the end make no difference in names. */
+function plainName(name: string): string {
+  return name.toLowerCase().replace(/\.$/, '');
+}

@@ -1,0 +1,91 @@
+/** All routes: what each may do, and what answers it. */
+import { formatMetrics, METRICS_CONTENT_TYPE } from '../../metrics/index.ts';
+import { health, livez, readyz } from './health.ts';
+import { livePage, type PageFile } from './live-page.ts';
+import { HttpError, text, type Reply } from './reply.ts';
+import type { Call, Route } from './route.ts';
+import { liveIn, UI_ROUTES } from './ui/routes.ts';
+import { version } from './version.ts';
+
+type Routes = ReadonlyMap<string, Route>;
+
+const FOR_PROGRAMS: Routes = new Map<string, Route>([
+  ['GET /livez', { right: 'probe', answer: livez }],
+  ['GET /readyz', { right: 'probe', answer: readyz }],
+  ['GET /health', { right: 'probe', answer: health }],
+  ['GET /version', { right: 'probe', answer: version }],
+  ['GET /metrics', { right: 'metrics', answer: metrics }],
+]);
+
+/** Every route, under its method and path. */
+export const ROUTES: Routes = new Map<string, Route>([
+  ...FOR_PROGRAMS,
+  ['GET /', { right: 'probe', answer: page }],
+  [
+    'POST /login',
+    {
+      right: 'enter',
+      answer: async (call) => liveIn(call).visitors.enter(call.request, await call.body.json()),
+    },
+  ],
+  ['POST /logout', { right: 'enter', answer: (call) => liveIn(call).visitors.leave(call.request) }],
+  ...UI_ROUTES,
+]);
+
+/** Which routes there are: all; without the live page; or only what clients of etcd ask for. */
+export type Shown = 'page' | 'programs' | 'etcd';
+
+const SHOWN: Readonly<Record<Shown, Routes>> = {
+  page: ROUTES,
+  programs: FOR_PROGRAMS,
+  etcd: new Map([...FOR_PROGRAMS].filter(([key]) => /\/(?:health|version)$/.test(key))),
+};
+
+function metrics({ node }: Call): Reply {
+  if (node === undefined) return text(503, 'this node has no metrics yet: it is starting');
+  return { status: 200, type: METRICS_CONTENT_TYPE, body: formatMetrics(node.metrics()) };
+}
+
+let file: PageFile | undefined;
+
+/** The page itself holds no data, so everybody may have it. */
+function page(): Reply {
+  file ??= livePage();
+  const headers = { 'content-security-policy': file.policy };
+  return { status: 200, type: 'text/html', body: file.html, headers };
+}
+
+/** Throws `HttpError` when there is no such route, or when it is not shown. */
+export function routeOf(method: string, path: string, shown: Shown): Route {
+  const routes = SHOWN[shown];
+  const asked = method === 'HEAD' ? 'GET' : method;
+  const route = routes.get(`${asked} ${path}`);
+  if (route !== undefined) return route;
+  const allow = methodsOf(path, routes);
+  if (allow === '') throw new HttpError(404, ABSENT[shown] ?? absent(path));
+  if (method !== 'OPTIONS') throw new HttpError(405, `${path} takes ${allow}`, { allow });
+  return { right: 'probe', answer: () => ({ ...text(200, ''), headers: { allow } }) };
+}
+
+const ABSENT: Readonly<Partial<Record<Shown, string>>> = {
+  programs:
+    'this node answers /livez, /readyz, /health, /version and /metrics only: its live page is ' +
+    'turned off by --http-page (in a program by http.page)',
+  etcd:
+    'this port answers clients of etcd only, at /v3/..., /health and /version: for probes and ' +
+    'the live page, turn on HTTP by --http (in a program by http)',
+};
+
+function absent(path: string): string {
+  const nothing = `there is no ${path} here`;
+  if (!/^\/v3(?:beta)?\//.test(path)) return nothing;
+  return `${nothing}: clients of etcd use the node's own port, if its option \`etcd\` is on`;
+}
+
+/** As in the header `Allow`; '' for a path that no route has. `*` stands for the whole server. */
+function methodsOf(path: string, routes: Routes): string {
+  const methods = [...routes.keys()]
+    .filter((key) => path === '*' || key.endsWith(` ${path}`))
+    .flatMap((key) => (key.startsWith('GET ') ? ['GET', 'HEAD'] : key.slice(0, key.indexOf(' '))));
+  return methods.length === 0 ? '' : [...new Set(methods), 'OPTIONS'].join(', ');
+}

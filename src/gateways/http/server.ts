@@ -1,0 +1,209 @@
+import { createServer, type IncomingMessage, type Server } from 'node:http';
+import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import { HoldfastError, messageOf } from '../../base/index.ts';
+import { connectionOf, type HttpRequest } from '../../connections/index.ts';
+import { Connections, type RequestsOf } from '../http2/index.ts';
+import { speaksHttp2 } from '../../wire/index.ts';
+import { http2Requests } from './http2-requests.ts';
+import type { HttpNode } from './http-node.ts';
+import type { GuestApi } from './mounted-api.ts';
+import { HttpError, send, text, type Reply } from './reply.ts';
+import { HttpConnection, KEEP_ALIVE_MS } from './http-connection.ts';
+import { readPaced } from './paced-reading.ts';
+import { MAX_BODY_BYTES } from './request-body.ts';
+import { MAX_OPEN_REQUESTS, type Exchange, type RequestHandler } from './request-handler.ts';
+import { loginError, type Visitor } from './auth/principal.ts';
+import { demandRight, strangerError, type Right } from './rights.ts';
+import { routeOf, type Shown } from './routes.ts';
+import { LiveData } from './ui/live-data.ts';
+
+export interface DoorOptions {
+  /** Host names of this node, without ports. */
+  readonly names: readonly string[];
+  /** Everything by default. */
+  readonly shown?: Shown;
+  /** What `/version` reports. */
+  readonly etcdVersion?: string;
+  readonly guest?: GuestApi | undefined;
+  readonly log: (level: 'info' | 'warn' | 'error', line: string) => void;
+}
+
+const HTTP2_LIMITS = { maxStreams: MAX_OPEN_REQUESTS, maxHeaderBytes: 16 * 1024 } as const;
+
+/**
+ * Answers HTTP requests about one node, from the moment the process listens. Connections come from
+ * the node's own port (`serve`), or from another one (`listen`).
+ */
+export class HttpDoor implements RequestHandler {
+  readonly #options: DoorOptions;
+  readonly #server: Server;
+  readonly #connections = new Map<Socket, HttpConnection>();
+  /** A guest API keeps the connections of HTTP/2 itself. */
+  readonly #http2 = new Connections(HTTP2_LIMITS);
+  #isClosed = false;
+  /** Undefined until the node takes part in its cluster. */
+  #node: HttpNode | undefined = undefined;
+  #live: LiveData | undefined = undefined;
+  #preparing: () => string | undefined = () => undefined;
+
+  constructor(options: DoorOptions) {
+    this.#options = options;
+    // This server never listens itself, and keeps no deadline: the connection tracker does.
+    // `keepAliveTimeout` only sets the header `Keep-Alive`.
+    this.#server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
+      this.#connections.get(request.socket)?.begin(request, response, this);
+    });
+    this.#server.on('timeout', () => undefined);
+    this.#server.on('clientError', (error, socket) => {
+      this.#connections.get(socket as Socket)?.failed(error);
+    });
+    this.#server.on('connect', ({ socket }: IncomingMessage) => {
+      this.#connections.get(socket)?.tracked.cut('protocol', 'this port is no proxy');
+    });
+  }
+
+  /** `preparing` says what the node does before it is `started`. */
+  starting(preparing: () => string | undefined): void {
+    this.#preparing = preparing;
+  }
+
+  /** The node takes part in its cluster now. A replica calls this for each change of its node. */
+  started(node: HttpNode): void {
+    this.#live?.close();
+    this.#node = node;
+    if ((this.#options.shown ?? 'page') === 'page') this.#live = new LiveData(node);
+  }
+
+  /** Takes over a tracked connection, whose next bytes are a request. */
+  serve(socket: Socket): void {
+    if (this.#isClosed) {
+      socket.destroy();
+      return;
+    }
+    if (speaksHttp2(socket) || (socket instanceof TLSSocket && socket.alpnProtocol === 'h2')) {
+      this.#serveHttp2(socket);
+      return;
+    }
+    const connection = new HttpConnection(socket);
+    this.#connections.set(socket, connection);
+    socket.once('close', () => this.#connections.delete(socket));
+    this.#server.emit('connection', socket);
+    readPaced(socket, connection.tracked.work);
+  }
+
+  /** Closes all connections, each once its client has read what was sent. */
+  close(): void {
+    this.#isClosed = true;
+    this.#live?.close();
+    void this.#http2.close();
+    for (const socket of this.#connections.keys()) socket.destroySoon();
+  }
+
+  maxBodyBytes({ url = '' }: HttpRequest): number {
+    const { guest } = this.#options;
+    return guest?.owns(url) === true ? guest.maxBodyBytes : MAX_BODY_BYTES;
+  }
+
+  async handle(exchange: Exchange): Promise<void> {
+    const reply = await this.#reply(exchange);
+    if (reply !== undefined) send(exchange.response, reply);
+  }
+
+  #serveHttp2(socket: Socket): void {
+    const requestsOf: RequestsOf = (connection) => http2Requests(connection, this);
+    const { guest } = this.#options;
+    if (guest !== undefined) return guest.serveHttp2(socket, requestsOf);
+    this.#http2.serve(socket, (connection) => {
+      connection.protocol = 'http';
+      connection.greet();
+      return { stream: requestsOf(connection), closed: () => undefined };
+    });
+  }
+
+  /** Undefined if the guest API answers. */
+  async #reply(exchange: Exchange): Promise<Reply | undefined> {
+    const { request, body } = exchange;
+    let visitor: Visitor | undefined;
+    try {
+      const { path, query } = targetOf(request);
+      const { guest, names, shown = 'page' } = this.#options;
+      if (guest?.owns(path) === true) {
+        demandRight(request, 'guest', names);
+        const connection = this.#connections.get(request.socket);
+        if (connection !== undefined) connection.protocol = 'json';
+        // The guest API sends the rejection, if there is one, in its own form.
+        connectionOf(request.socket).admit();
+        await guest.answer(path, exchange);
+        return undefined;
+      }
+      const route = routeOf(request.method ?? '', path, shown);
+      const trust = demandRight(request, route.right, names);
+      const live = this.#live;
+      if (NEED_LOGIN.has(route.right)) visitor = await live?.visitors.of(request, trust);
+      if (live === undefined && trust === 'stranger') throw strangerError();
+      if (route.right === 'cluster' && visitor?.isKnown === false) throw loginError();
+      const preparing = this.#preparing();
+      return await route.answer({
+        node: this.#node,
+        preparing,
+        etcdVersion: this.#options.etcdVersion,
+        live,
+        visitor,
+        query,
+        request,
+        body,
+      });
+    } catch (error) {
+      const status = statusOf(error, visitor);
+      if (status === 500) this.#options.log('error', `HTTP request failed: ${messageOf(error)}`);
+      const headers = error instanceof HttpError ? error.headers : undefined;
+      // Browsers would ask for a password by themselves if this said `Basic`.
+      const more = status === 401 ? { 'www-authenticate': 'Bearer' } : undefined;
+      return text(status, messageOf(error), headers ?? more);
+    }
+  }
+}
+
+const NEED_LOGIN: ReadonlySet<Right> = new Set(['cluster', 'view', 'change']);
+
+/** A proxy may send the whole address, and `OPTIONS *` asks about the server. */
+function targetOf({ url = '/', method }: HttpRequest): {
+  readonly path: string;
+  readonly query: URLSearchParams;
+} {
+  if (url === '*' && method === 'OPTIONS') return { path: url, query: new URLSearchParams() };
+  const whole = url.startsWith('/') ? `http://node${url}` : url;
+  if (!/^https?:/i.test(whole) || !URL.canParse(whole)) throw new HttpError(400, 'this is no path');
+  const { pathname: path, searchParams: query } = new URL(whole);
+  return { path, query };
+}
+
+const STATUS: Readonly<Partial<Record<HoldfastError['code'], number>>> = {
+  'invalid-argument': 400,
+  'invalid-key': 400,
+  'too-large': 413,
+  'no-such-machine': 404,
+  'wrong-version': 409,
+  locked: 409,
+  compacted: 410,
+  overloaded: 429,
+  'not-logged-in': 401,
+  denied: 403,
+  'state-full': 507,
+  timeout: 504,
+  'no-quorum': 503,
+  'no-leader': 503,
+  stopped: 503,
+  closed: 503,
+  quarantined: 503,
+};
+
+function statusOf(error: unknown, visitor: Visitor | undefined): number {
+  if (error instanceof HttpError) return error.status;
+  // A guest may be somebody who has the right.
+  if (error instanceof HoldfastError && error.code === 'denied' && visitor?.isKnown === false) {
+    return 401;
+  }
+  return error instanceof HoldfastError ? (STATUS[error.code] ?? 500) : 500;
+}

@@ -1,0 +1,71 @@
+/** Reads, writes and deletes one key. */
+import { compare, op, type Key, type Operation, type Registry } from '../../../client/index.ts';
+import type { KeyAnswer, WriteAnswer } from '../page/data.ts';
+import type { LoginAccess } from '../http-node.ts';
+import { HttpError } from '../reply.ts';
+import { keyViewOf } from './keys.ts';
+import { LOCAL, readAt, type Moment } from './moment.ts';
+import { bytesOf, keyIn, numberIn, textOf } from './parameters.ts';
+
+/** How long a change may wait for the cluster before the page is told. */
+const TIMEOUT = '5s';
+
+export async function keyAnswer(
+  registry: Registry,
+  moment: Moment,
+  query: URLSearchParams,
+  { seesSessions }: Pick<LoginAccess, 'seesSessions'>,
+): Promise<KeyAnswer> {
+  const key = demandKey(query);
+  const revision = moment.revision ?? moment.timeline.newest.revision;
+  // Before the first revision there were no keys. The registry takes 0 for the latest.
+  if (revision === 0) return { revision };
+  const record = await registry.get(key, readAt(moment));
+  if (record === undefined) return { revision };
+  const [author] = seesSessions ? await registry.authors([record.modRevision], LOCAL) : [];
+  const client = author?.client;
+  const view = { ...keyViewOf(record, moment), value: textOf(record.value) };
+  return { revision, record: client === undefined ? view : { ...view, client } };
+}
+
+/** Keeps the time to live and the session of the key. `body` is a `KeyWrite`, unchecked. */
+export async function putKey(registry: Registry, body: unknown): Promise<WriteAnswer> {
+  const { key: name, value, modRevision } = Object(body) as Record<string, unknown>;
+  const [key, bytes] = [bytesOf(name, 'key'), bytesOf(value, 'value')];
+  if (modRevision !== undefined && typeof modRevision !== 'number') {
+    throw new HttpError(400, 'modRevision is a number');
+  }
+  const { ttlMs, session } = (await registry.get(key, { timeout: TIMEOUT })) ?? {};
+  const lasting = ttlMs === undefined ? { persist: true } : { ttl: `${Math.max(1, ttlMs)}ms` };
+  const put = op.put(key, bytes, { ...lasting, ephemeral: session !== undefined });
+  return change(registry, key, put, modRevision, session);
+}
+
+export function deleteKey(registry: Registry, query: URLSearchParams): Promise<WriteAnswer> {
+  const key = demandKey(query);
+  return change(registry, key, op.delete(key), numberIn(query, 'modRevision'));
+}
+
+/** Changes the key unless it has changed since `modRevision`. */
+async function change(
+  registry: Registry,
+  key: Key,
+  operation: Operation<unknown>,
+  modRevision: number | undefined,
+  session?: number,
+): Promise<WriteAnswer> {
+  const unchanged = modRevision === undefined ? [] : [compare.modRevision(key).equals(modRevision)];
+  const { succeeded, revision } = await registry
+    .txn()
+    .if(...unchanged)
+    .then(operation)
+    .commit({ timeout: TIMEOUT, ...(session === undefined ? {} : { session }) });
+  if (succeeded) return { revision };
+  throw new HttpError(409, 'the key has changed since you read it: look at it again');
+}
+
+function demandKey(query: URLSearchParams): Uint8Array {
+  const key = keyIn(query, 'key');
+  if (key === undefined) throw new HttpError(400, 'key is missing');
+  return key;
+}

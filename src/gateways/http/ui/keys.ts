@@ -1,0 +1,197 @@
+/** Lists keys: all under a prefix, those that match a search, or one folder level at a time. */
+import type { ListPage, Registry, RegistryRecord } from '../../../client/index.ts';
+import type { FolderView, KeysView, KeyView } from '../page/data.ts';
+import type { KeyRange } from '../http-node.ts';
+import { endOf, partsOf, readParts, type Part } from './readable-ranges.ts';
+import { dateIn, readAt, type Moment } from './moment.ts';
+import { keyAt, keyIn, limitIn, markOf, plainText, textOf } from './parameters.ts';
+
+const PREVIEW_CHARS = 200;
+const PREVIEW_BYTES = 64;
+/** A search reads this many keys at once, and looks at so many for one page at most. */
+const PIECE = 1_000;
+const MAX_SEARCHED = 20_000;
+
+export async function keysView(
+  registry: Registry,
+  moment: Moment,
+  query: URLSearchParams,
+  reads: readonly KeyRange[],
+): Promise<KeysView> {
+  const after = keyAt(query.get('after'));
+  const search = query.get('search') ?? '';
+  const fold = query.get('fold') ?? '';
+  const folder = keyIn(query, 'prefix');
+  const { views, next } = await readParts(
+    partsOf(reads, folder),
+    { after, limit: limitIn(query) },
+    (part, limit) => {
+      const reader = new KeyReader({ registry, moment, folder, part, limit });
+      if (part.isKey) return reader.one(search, fold);
+      if (search !== '') return reader.search(search, after);
+      return fold === '' ? reader.page(after) : reader.folders(fold, after);
+    },
+    ({ keys, folders = [] }) => keys.length + folders.length,
+  );
+  const [first, ...others] = views;
+  if (first !== undefined && others.length === 0) return { ...first, ...(next && { next }) };
+  return {
+    revision: first?.revision ?? 0,
+    keys: views.flatMap(({ keys }) => keys),
+    ...(fold === '' ? {} : { folders: joined(views.flatMap(({ folders = [] }) => folders)) }),
+    ...(next && { next }),
+  };
+}
+
+/** Several parts may be in one folder. */
+function joined(folders: readonly FolderView[]): FolderView[] {
+  const counts = new Map<string, FolderView>();
+  for (const { prefix, count = 0 } of folders) {
+    const name = JSON.stringify(prefix);
+    counts.set(name, { prefix, count: count + (counts.get(name)?.count ?? 0) });
+  }
+  return [...counts.values()];
+}
+
+export function keyViewOf(record: RegistryRecord, moment: Moment): KeyView {
+  const { value, createRevision, modRevision, version, time, expiresAt, session, node } = record;
+  const text = plainText(value);
+  return {
+    key: textOf(record.keyBytes),
+    bytes: value.length,
+    preview: text?.slice(0, PREVIEW_CHARS) ?? hexOf(value.subarray(0, PREVIEW_BYTES)),
+    isText: text !== undefined,
+    createRevision,
+    modRevision,
+    version,
+    changedAt: dateIn(moment, time),
+    ...(expiresAt === undefined ? {} : { expiresAt: dateIn(moment, expiresAt) }),
+    ...(session === undefined ? {} : { session }),
+    node,
+  };
+}
+
+function hexOf(bytes: Uint8Array): string {
+  return Buffer.from(bytes).toString('hex');
+}
+
+interface ReaderOptions {
+  readonly registry: Registry;
+  readonly moment: Moment;
+  /** The folder that is listed; undefined for all keys. */
+  readonly folder: Uint8Array | undefined;
+  /** What is read of it. */
+  readonly part: Part;
+  readonly limit: number;
+}
+
+class KeyReader {
+  readonly #registry: Registry;
+  readonly #moment: Moment;
+  readonly #folder: Uint8Array;
+  readonly #prefix: Uint8Array;
+  readonly #limit: number;
+
+  constructor({ registry, moment, folder, part, limit }: ReaderOptions) {
+    this.#registry = registry;
+    this.#moment = moment;
+    this.#folder = folder ?? new Uint8Array(0);
+    this.#prefix = part.name;
+    this.#limit = limit;
+  }
+
+  /** The part is one key. */
+  async one(search: string, separator: string): Promise<KeysView> {
+    const record = await this.#registry.get(this.#prefix, readAt(this.#moment));
+    const revision = this.#moment.revision ?? this.#moment.timeline.newest.revision;
+    if (record === undefined || !record.key.includes(search)) return { revision, keys: [] };
+    const isFolded = search === '' && separator !== '';
+    const folder = isFolded ? this.#folderOf(this.#prefix, separator) : undefined;
+    if (folder === undefined) return { revision, keys: [keyViewOf(record, this.#moment)] };
+    return { revision, keys: [], folders: [{ prefix: textOf(folder), count: 1 }] };
+  }
+
+  async page(after: Uint8Array | undefined): Promise<KeysView> {
+    const { records, revision, more } = await this.#list(after, this.#limit, false);
+    const keys = records.map((record) => keyViewOf(record, this.#moment));
+    const count = await this.#count(this.#prefix);
+    return { revision, count, keys, ...nextAfter(more ? records.at(-1)?.keyBytes : undefined) };
+  }
+
+  async search(text: string, after: Uint8Array | undefined): Promise<KeysView> {
+    const keys: KeyView[] = [];
+    let last = after;
+    for (let searched = 0; ;) {
+      const { records, revision, more } = await this.#list(last, PIECE, true);
+      for (const record of records) {
+        last = record.keyBytes;
+        searched++;
+        if (record.key.includes(text)) keys.push(...(await this.#read(record)));
+        if (keys.length >= this.#limit) return { revision, keys, ...nextAfter(last) };
+      }
+      if (!more) return { revision, keys };
+      if (searched >= MAX_SEARCHED) return { revision, keys, ...nextAfter(last) };
+    }
+  }
+
+  /** Lists keys up to the next `separator`, each folder once. */
+  async folders(separator: string, after: Uint8Array | undefined): Promise<KeysView> {
+    const keys: KeyView[] = [];
+    const folders: FolderView[] = [];
+    let last = after;
+    for (;;) {
+      const { records, revision, more } = await this.#list(last, this.#limit, true);
+      let folder: Uint8Array | undefined;
+      for (const record of records) {
+        if (keys.length + folders.length >= this.#limit) {
+          return { revision, keys, folders, ...nextAfter(last) };
+        }
+        folder = this.#folderOf(record.keyBytes, separator);
+        if (folder !== undefined) break;
+        keys.push(...(await this.#read(record)));
+        last = record.keyBytes;
+      }
+      if (folder !== undefined) {
+        folders.push({ prefix: textOf(folder), count: await this.#count(folder) });
+        last = endOf({ name: folder, isKey: false });
+      } else if (!more) {
+        return { revision, keys, folders };
+      }
+    }
+  }
+
+  /** The beginning of a key up to and with the first separator behind the prefix. */
+  #folderOf(key: Uint8Array, separator: string): Uint8Array | undefined {
+    const at = Buffer.from(key).indexOf(separator, this.#folder.length);
+    return at < 0 ? undefined : key.slice(0, at + Buffer.byteLength(separator));
+  }
+
+  #list(after: Uint8Array | undefined, limit: number, keysOnly: boolean): Promise<ListPage> {
+    return this.#registry.list({
+      ...readAt(this.#moment),
+      ...(this.#prefix.length === 0 ? {} : { prefix: this.#prefix }),
+      ...(after === undefined ? {} : { after }),
+      limit,
+      keysOnly,
+    });
+  }
+
+  /** The key with its value; nothing if it was deleted meanwhile. */
+  async #read({ keyBytes }: RegistryRecord): Promise<KeyView[]> {
+    const record = await this.#registry.get(keyBytes, readAt(this.#moment));
+    return record === undefined ? [] : [keyViewOf(record, this.#moment)];
+  }
+
+  /** Counts what the folder has of this part. */
+  #count(folder: Uint8Array): Promise<number> {
+    const prefix = folder.length > this.#prefix.length ? folder : this.#prefix;
+    return this.#registry.count({
+      ...readAt(this.#moment),
+      ...(prefix.length === 0 ? {} : { prefix }),
+    });
+  }
+}
+
+function nextAfter(key: Uint8Array | undefined): { readonly next?: string } {
+  return key === undefined ? {} : { next: markOf(key) };
+}

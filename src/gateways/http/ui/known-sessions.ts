@@ -1,0 +1,47 @@
+import type { Registry, SessionDetails } from '../../../client/index.ts';
+import type { ClientView } from '../page/data.ts';
+import { readAt, type Moment } from './moment.ts';
+
+/** Looks up the sessions that one answer names, each of them once. */
+export class KnownSessions {
+  readonly #registry: Registry;
+  readonly #moment: Moment;
+  readonly #isAllowed: boolean;
+  readonly #asked = new Map<number, Promise<SessionDetails | undefined>>();
+
+  /** @param isAllowed otherwise nothing is known of any session but its id */
+  constructor(registry: Registry, moment: Moment, isAllowed = true) {
+    this.#registry = registry;
+    this.#moment = moment;
+    this.#isAllowed = isAllowed;
+  }
+
+  async find(id: number): Promise<SessionDetails | undefined> {
+    if (!this.#isAllowed) return undefined;
+    let asked = this.#asked.get(id);
+    asked ??= this.#registry
+      .sessions({ ...readAt(this.#moment), after: id - 1, limit: 1 })
+      .then(([session]) => (session?.id === id ? session : undefined));
+    this.#asked.set(id, asked);
+    return await asked;
+  }
+}
+
+/** The fields by which the page names a session. */
+export function namesOf(session: Pick<SessionDetails, 'label' | 'client'> | undefined): {
+  readonly label?: string;
+  readonly client?: ClientView;
+} {
+  if (session === undefined) return {};
+  const { label, client } = session;
+  return { ...(label === '' ? {} : { label }), ...(client === undefined ? {} : { client }) };
+}
+
+/** Whether a text occurs in what the page shows of a session. */
+export function mentions(
+  text: string,
+  { id, label = '', client }: { id: number; label?: string; client?: ClientView },
+): boolean {
+  const shown = [String(id), label, client?.name, client?.host, client?.address];
+  return shown.some((one) => one?.toLowerCase().includes(text) === true);
+}

@@ -1,0 +1,132 @@
+import type { LockDetails, LockPlace, Registry } from '../../../client/index.ts';
+import type { LocksView, LockView, PlaceView } from '../page/data.ts';
+import { KnownSessions, mentions, namesOf } from './known-sessions.ts';
+import type { LoginAccess } from '../http-node.ts';
+import { foldersOf, readParts, type Part } from './readable-ranges.ts';
+import { dateIn, readAt, type Moment } from './moment.ts';
+import { keyAt, keyIn, limitIn, markOf, numberIn, textOf } from './parameters.ts';
+
+/** As many waiting sessions are listed for each lock. */
+const MAX_WAITING = 50;
+/** A search looks at this many locks for one page at most. */
+const MAX_SEARCHED = 2_000;
+
+export async function locksView(
+  registry: Registry,
+  moment: Moment,
+  query: URLSearchParams,
+  { seesLocks, seesSessions }: LoginAccess,
+): Promise<LocksView> {
+  const sessions = new KnownSessions(registry, moment, seesSessions);
+  const source = { registry, moment, sessions };
+  const name = keyIn(query, 'name');
+  if (name !== undefined) return oneLock(name, source);
+  const { views, next } = await readParts(
+    foldersOf(seesLocks),
+    { after: keyAt(query.get('after')), limit: limitIn(query) },
+    (part, limit) => locksIn(part, source, query, limit),
+    ({ locks }) => locks.length,
+  );
+  const revision = views[0]?.revision ?? moment.timeline.newest.revision;
+  return { revision, locks: views.flatMap(({ locks }) => locks), ...(next && { next }) };
+}
+
+async function locksIn(
+  part: Part,
+  source: Source,
+  query: URLSearchParams,
+  limit: number,
+): Promise<LocksView> {
+  const { registry, moment } = source;
+  const isWanted = wantedIn(query);
+  const onlyWaited = query.has('waited');
+  const locks: LockView[] = [];
+  const within = part.name.length === 0 ? {} : { prefix: part.name };
+  let after = keyAt(query.get('after'));
+  for (let searched = 0; ;) {
+    const place = { ...within, limit, ...(after && { after }) };
+    const page = await registry.locks({ ...readAt(moment), ...place });
+    const revision = moment.revision ?? page.revision;
+    const next = (): LocksView => ({ revision, locks, ...(after && { next: markOf(after) }) });
+    for (const lock of page.locks) {
+      if (locks.length >= limit) return next();
+      after = lock.nameBytes;
+      searched++;
+      if (onlyWaited && lock.waiting === 0) continue;
+      const view = await viewOf(lock, source);
+      if (isWanted(lock, view)) locks.push(view);
+    }
+    if (!page.more) return { revision, locks };
+    if (locks.length >= limit || searched >= MAX_SEARCHED) return next();
+  }
+}
+
+/** A list with this lock alone; an empty one if nobody holds it. */
+async function oneLock(name: Uint8Array, source: Source): Promise<LocksView> {
+  const { registry, moment } = source;
+  // A name sorts before all longer ones that begin with it.
+  const page = await registry.locks({ ...readAt(moment), prefix: name, limit: 1 });
+  const found = page.locks.filter(({ nameBytes }) => Buffer.compare(nameBytes, name) === 0);
+  const locks = await Promise.all(found.map((lock) => viewOf(lock, source)));
+  return { revision: moment.revision ?? page.revision, locks };
+}
+
+/** Whether the query asks for a lock: by a session in its queue, or a text. */
+function wantedIn(query: URLSearchParams): (lock: LockDetails, view: LockView) => boolean {
+  const search = (query.get('search') ?? '').toLowerCase();
+  const session = numberIn(query, 'session');
+  return (lock, view) => {
+    const places = [...view.holders, ...view.waiting];
+    if (session !== undefined) return places.some((place) => place.session === session);
+    return (
+      lock.name.toLowerCase().includes(search) ||
+      places.some((place) => mentions(search, { ...place, id: place.session }))
+    );
+  };
+}
+
+interface Source {
+  readonly registry: Registry;
+  readonly moment: Moment;
+  readonly sessions: KnownSessions;
+}
+
+async function viewOf(lock: LockDetails, source: Source): Promise<LockView> {
+  const { mode, limit, permits } = lock;
+  const places = await placesOf(lock, source);
+  const views = await Promise.all(places.map((place) => placeOf(place, source)));
+  return {
+    name: textOf(lock.nameBytes),
+    mode,
+    ...(mode === 'semaphore' ? { limit, permits } : {}),
+    holders: views.filter((_, i) => places[i]!.held),
+    waiting: views.filter((_, i) => !places[i]!.held),
+    waitingCount: lock.waiting,
+  };
+}
+
+/** The holders, and the first sessions that wait. */
+async function placesOf(
+  { nameBytes, holders, waiting }: LockDetails,
+  { registry, moment }: Source,
+): Promise<readonly LockPlace[]> {
+  if (waiting === 0) return holders;
+  const queue = await registry.lockQueue(nameBytes, readAt(moment));
+  return [...holders, ...queue.filter(({ held }) => !held).slice(0, MAX_WAITING)];
+}
+
+async function placeOf(place: LockPlace, { moment, sessions }: Source): Promise<PlaceView> {
+  const { session, token, mode, permits, delayed, remainingMs, since } = place;
+  const known = await sessions.find(session);
+  return {
+    session,
+    token,
+    mode,
+    ...(mode === 'semaphore' ? { permits } : {}),
+    since: dateIn(moment, since),
+    ...(remainingMs === undefined ? {} : { remainingMs }),
+    ...(known === undefined ? {} : { ttlMs: known.ttlMs }),
+    delayed,
+    ...namesOf(known),
+  };
+}

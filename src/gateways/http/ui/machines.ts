@@ -1,0 +1,88 @@
+/** Shows what one state machine holds, and retries or discards its dead letters. */
+import type { Page, PageRequest } from '../../../client/machines/inspection.ts';
+import { inspectorOf, type MachineInspector } from '../../../client/machines/inspector.ts';
+import type { PageRegistry } from '../http-node.ts';
+import type { MachineItem, MachineItemsView, SettledView } from '../page/machine-data.ts';
+import { HttpError } from '../reply.ts';
+import { LOCAL } from './moment.ts';
+import { limitIn } from './parameters.ts';
+
+/** The page shows the beginning of a longer value. */
+const MAX_CHARS = 2_000;
+/** How long a change may wait for the cluster. */
+const TIMEOUT = '5s';
+
+export async function machineView(
+  registry: PageRegistry,
+  query: URLSearchParams,
+): Promise<MachineItemsView> {
+  const inspector = inspectorFor(registry, query.get('machine'));
+  const page = { after: query.get('after') ?? undefined, limit: limitIn(query) };
+  switch (query.get('part') ?? '') {
+    case 'state':
+      return await stateView(inspector, query.get('property'), page);
+    case 'timers':
+      return viewOf(
+        await inspector.timers(page),
+        ({ id, command, next, cron, timeZone, attempts, error }) => {
+          const note = cron === undefined ? undefined : `${cron} ${timeZone}`;
+          return { id, text: textOf(command), at: next, note, attempts, error };
+        },
+      );
+    case 'effects':
+      return viewOf(await inspector.effects(page), ({ id, effect, date, attempts, error }) => {
+        return { id, text: textOf(effect), at: date, attempts, error };
+      });
+    case 'dead-letters':
+      return viewOf(await inspector.deadLetters(page), (letter) => {
+        const { id, type, failedAt, attempts, error } = letter;
+        const text = textOf(letter.type === 'effect' ? letter.effect : letter.command);
+        return { id, text, at: failedAt, note: type, attempts, error };
+      });
+    default:
+      throw new HttpError(400, 'part is state, timers, effects or dead-letters');
+  }
+}
+
+async function stateView(
+  inspector: MachineInspector,
+  property: string | null,
+  page: PageRequest,
+): Promise<MachineItemsView> {
+  if (property !== null) {
+    return viewOf(await inspector.entries(property, page), ({ key, value }) => {
+      return { id: key === undefined ? property : textOf(key), text: textOf(value) };
+    });
+  }
+  return viewOf(
+    { items: await inspector.properties() },
+    ({ name, type, bytes, entries, value }) => {
+      const content = value === undefined ? { bytes, entries, note: type } : {};
+      return { id: name, text: textOf(value), ...content };
+    },
+  );
+}
+
+/** `body` is a `Settlement`, unchecked. */
+export async function settle(registry: PageRegistry, body: unknown): Promise<SettledView> {
+  const { machine, id, action } = Object(body) as Record<string, unknown>;
+  if (typeof id !== 'string' || (action !== 'retry' && action !== 'discard')) {
+    throw new HttpError(400, 'id is that of a dead letter, and action is retry or discard');
+  }
+  const { backlog } = inspectorFor(registry, machine);
+  return { found: await backlog[action](id, { timeout: TIMEOUT }) };
+}
+
+function inspectorFor(registry: PageRegistry, name: unknown): MachineInspector {
+  if (typeof name !== 'string' || name === '') throw new HttpError(400, 'machine is missing');
+  return registry.machine(inspectorOf(name, LOCAL));
+}
+
+function viewOf<Item>(page: Page<Item>, itemOf: (item: Item) => MachineItem): MachineItemsView {
+  return { ...page, items: page.items.map(itemOf) };
+}
+
+function textOf(value: unknown): string {
+  const json = JSON.stringify(value) ?? '';
+  return json.length > MAX_CHARS ? `${json.slice(0, MAX_CHARS)}…` : json;
+}

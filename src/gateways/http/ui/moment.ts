@@ -1,0 +1,31 @@
+/** The moment that a request asks about: the present, or a revision that history still has. */
+import type { Registry, Timeline } from '../../../client/index.ts';
+import { numberIn } from './parameters.ts';
+
+/** The node that serves the page answers from its own state, also while there is no quorum. */
+export const LOCAL = { consistency: 'local' } as const;
+
+export interface Moment {
+  /** Undefined for the present. */
+  readonly revision: number | undefined;
+  readonly timeline: Timeline;
+}
+
+/** Reads `revision`, or else `at`. */
+export async function momentIn(query: URLSearchParams, registry: Registry): Promise<Moment> {
+  const at = numberIn(query, 'at');
+  const timeline = await registry.timeline(LOCAL);
+  const revision =
+    numberIn(query, 'revision') ?? (at === undefined ? undefined : await timeline.revisionAt(at));
+  return { revision, timeline };
+}
+
+/** Options of a read at this moment. */
+export function readAt({ revision }: Moment): { readonly consistency: 'local'; revision?: number } {
+  return revision === undefined ? LOCAL : { ...LOCAL, revision };
+}
+
+/** Converts cluster time to ms since 1970. */
+export function dateIn({ timeline }: Moment, clusterTime: number): number {
+  return timeline.dateOf(clusterTime).getTime();
+}

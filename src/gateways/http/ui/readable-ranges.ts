@@ -1,0 +1,87 @@
+/**
+ * Where a user may see only some keys, a list of all of them would be refused. So it is made of the
+ * parts that the user may see.
+ */
+import { byteStringToBytes, bytesToByteString, prefixEnd } from '../../../base/index.ts';
+import type { KeyRange } from '../http-node.ts';
+import { markOf } from './parameters.ts';
+
+/** All keys that begin with a name, or this one key. */
+export interface Part {
+  readonly name: Uint8Array;
+  readonly isKey: boolean;
+}
+
+/** Ranges that begin and end anywhere could have very many parts. */
+const MAX_PARTS = 1_000;
+/** Behind a name this sorts after all that begin with it, unless one has as many such bytes. */
+const LAST = new Uint8Array(64).fill(0xff);
+
+/**
+ * The parts of a folder, in order. It is one part if all of it is allowed, or nothing: then the
+ * registry says why not.
+ */
+export function partsOf(
+  allowed: readonly KeyRange[],
+  folder: Uint8Array = new Uint8Array(0),
+): readonly Part[] {
+  const start = bytesToByteString(folder);
+  const end = prefixEnd(start);
+  const parts = allowed.flatMap((range) => {
+    const from = range.start > start ? range.start : start;
+    const isShorter = range.end !== undefined && (end === undefined || range.end < end);
+    return partsBetween(from, isShorter ? range.end : end);
+  });
+  return parts.length === 0 ? [{ name: folder, isKey: false }] : parts.slice(0, MAX_PARTS);
+}
+
+/** Locks and changes can be asked for by the beginning of their names only, not by a whole one. */
+export function foldersOf(allowed: readonly KeyRange[]): readonly Part[] {
+  const folders = partsOf(allowed).filter(({ isKey }) => !isKey);
+  return folders.length === 0 ? partsOf([]) : folders;
+}
+
+function partsBetween(start: string, end: string | undefined): Part[] {
+  const parts: Part[] = [];
+  let at: string | undefined = start;
+  while (at !== undefined && parts.length < MAX_PARTS) {
+    if (end !== undefined && at >= end) break;
+    const next = prefixEnd(at);
+    const isKey = end !== undefined && (next === undefined || next > end);
+    parts.push({ name: byteStringToBytes(at), isKey });
+    at = isKey ? `${at}\0` : next;
+  }
+  return parts;
+}
+
+/** The mark behind all names of a part. */
+export function endOf({ name, isKey }: Part): Uint8Array {
+  return isKey ? name : Buffer.concat([name, LAST]);
+}
+
+/** A page of a list, with the number of its entries. */
+interface Page {
+  readonly next?: string;
+}
+
+/** Reads one part after the other until the page is full. */
+export async function readParts<View extends Page>(
+  parts: readonly Part[],
+  { after, limit }: { readonly after: Uint8Array | undefined; readonly limit: number },
+  read: (part: Part, limit: number) => Promise<View>,
+  sizeOf: (view: View) => number,
+): Promise<{ readonly views: readonly View[] } & Page> {
+  const views: View[] = [];
+  let left = limit;
+  let end: Uint8Array | undefined;
+  for (const part of parts) {
+    if (after !== undefined && Buffer.compare(after, endOf(part)) >= 0) continue;
+    if (left <= 0 && end !== undefined) return { views, next: markOf(end) };
+    const view = await read(part, left);
+    views.push(view);
+    if (view.next !== undefined) return { views, next: view.next };
+    left -= sizeOf(view);
+    end = endOf(part);
+  }
+  return { views };
+}

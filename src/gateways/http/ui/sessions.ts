@@ -1,0 +1,48 @@
+import type { Registry, SessionDetails } from '../../../client/index.ts';
+import type { SessionsView, SessionView } from '../page/data.ts';
+import { KnownSessions, mentions, namesOf } from './known-sessions.ts';
+import { dateIn, readAt, type Moment } from './moment.ts';
+import { limitIn, numberIn } from './parameters.ts';
+
+/** Sessions are read and searched in pieces of this many. */
+const PIECE = 1_000;
+/** A search looks at this many sessions for one page at most. */
+const MAX_SEARCHED = 20_000;
+
+export async function sessionsView(
+  registry: Registry,
+  moment: Moment,
+  query: URLSearchParams,
+): Promise<SessionsView> {
+  const search = (query.get('search') ?? '').toLowerCase();
+  const wanted = numberIn(query, 'session');
+  const limit = limitIn(query);
+  const revision = moment.revision ?? moment.timeline.newest.revision;
+  if (wanted !== undefined) {
+    const found = await new KnownSessions(registry, moment).find(wanted);
+    return { revision, sessions: found === undefined ? [] : [viewOf(found, moment)] };
+  }
+  const sessions: SessionView[] = [];
+  let after = numberIn(query, 'after') ?? 0;
+  for (let searched = 0; searched < MAX_SEARCHED;) {
+    const piece = await registry.sessions({ ...readAt(moment), after, limit: PIECE });
+    for (const session of piece) {
+      if (sessions.length >= limit) return { revision, sessions, next: String(after) };
+      after = session.id;
+      searched++;
+      if (search === '' || mentions(search, session)) sessions.push(viewOf(session, moment));
+    }
+    if (piece.length < PIECE) return { revision, sessions };
+  }
+  return { revision, sessions, next: String(after) };
+}
+
+function viewOf(session: SessionDetails, moment: Moment): SessionView {
+  const { id, label, openedAt, ttlMs, keys } = session;
+  return { id, label, openedAt: dateIn(moment, openedAt), ttlMs, keys, ...clientOf(session) };
+}
+
+function clientOf(session: SessionDetails): Pick<SessionView, 'client'> {
+  const { client } = namesOf(session);
+  return client === undefined ? {} : { client };
+}

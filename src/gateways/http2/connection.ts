@@ -1,0 +1,415 @@
+import type { Socket } from 'node:net';
+import { messageOf } from '../../base/index.ts';
+import {
+  connectionOf,
+  GROUP_SIZE,
+  type Activity,
+  type CutCause,
+  type ProtocolHandler,
+  type TrackedConnection,
+} from '../../connections/index.ts';
+import { Incoming, type FrameReceiver } from './frame-handler.ts';
+import { uint32 } from './numbers.ts';
+import { Outflow } from './flow-control.ts';
+import { Outlet } from './frame-writer.ts';
+import {
+  ConnectionError,
+  ErrorCode,
+  Flag,
+  FrameType,
+  INITIAL_WINDOW,
+  MAX_WINDOW,
+  Setting,
+} from './protocol.ts';
+import type { Refusal, Request } from './request.ts';
+import { encodeSettings } from './settings.ts';
+import { Stream, type StreamHandler, type StreamOwner } from './stream.ts';
+
+/** Answers the requests of one connection. */
+export interface ConnectionHandler {
+  stream(stream: Stream): StreamHandler;
+  /** Called once, after all streams were closed. */
+  closed(): void;
+}
+
+/** Returns what takes the requests of a connection. */
+export type RequestsOf = (connection: Connection) => ConnectionHandler['stream'];
+
+export interface ConnectionLimits {
+  /** Open at once. */
+  readonly maxStreams: number;
+  /** The size of one request's headers, counted as in RFC 9113, 6.5.2. */
+  readonly maxHeaderBytes: number;
+}
+
+const NOTHING = new Uint8Array(0);
+/** The connection's window is opened again after so many bytes: only those of streams limit. */
+const WINDOW_STEP_BYTES = 2 ** 30;
+/** While more waits in the socket, nothing is read: each frame of the client may cause another. */
+const PAUSE_BYTES = 1024 * 1024;
+/** A client that sends nothing for this long, not even the reply to a ping, is gone. */
+const IDLE_MS = 50_000;
+/** The heap that a stream with its call, a piece of waiting data and a stream's number take. */
+const STREAM_HEAP_BYTES = 2048;
+const PIECE_HEAP_BYTES = 256;
+const NUMBER_HEAP_BYTES = 32;
+/** Why a stream is not served, and how the client is told. */
+const REFUSALS = {
+  malformed: 'protocol',
+  'too-large': 'enhanceYourCalm',
+  crowded: 'refusedStream',
+} as const;
+/** Its answer shows that the client has read that the connection ends. */
+const LAST_PING = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 1);
+const ALIVE_PING = new Uint8Array(8);
+
+/** The server's side of one connection. */
+export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
+  protocol: 'grpc' | 'http' = 'grpc';
+  readonly idleMs: number = IDLE_MS;
+  readonly tracked: TrackedConnection;
+  readonly outlet: Outlet;
+  readonly outflow: Outflow;
+  readonly #socket: Socket;
+  readonly #limits: ConnectionLimits;
+  readonly #handler: ConnectionHandler;
+  readonly #incoming: Incoming;
+  readonly #streams = new Map<number, Stream>();
+  /** Streams that ended before the client had sent everything. The rest is ignored. */
+  readonly #cutShort = new Set<number>();
+  #lastStream = 0;
+  #received = 0;
+  /** Parts of messages that the handlers of streams keep. */
+  #keptBytes = 0;
+  /** The size of the headers of all open streams. */
+  #headerBytes = 0;
+  /** All data that has arrived for open streams. */
+  #dataBytes = 0;
+  /** The cost of the frames that arrived together and were not counted yet. */
+  #uncounted = 0;
+  /** Further frames wait for a later turn. */
+  #waitsForTurn = false;
+  /** `leaving`: no new streams are wanted. `last`: none are taken. */
+  #state: 'open' | 'leaving' | 'last' | 'over' = 'open';
+  #isHeld = false;
+
+  constructor(
+    socket: Socket,
+    limits: ConnectionLimits,
+    welcome: (connection: Connection) => ConnectionHandler,
+  ) {
+    this.#socket = socket;
+    this.tracked = connectionOf(socket);
+    this.#limits = limits;
+    this.#incoming = new Incoming(this, limits.maxHeaderBytes);
+    this.outlet = new Outlet(socket, () => this.#drained());
+    this.outflow = new Outflow(this.outlet);
+    socket.setNoDelay(true);
+    socket.on('close', () => this.#closed());
+    socket.on('data', (chunk: Uint8Array) => this.#receive(chunk));
+    this.tracked.serve(this);
+    this.#handler = welcome(this);
+    const settings = encodeSettings([
+      [Setting.maxStreams, limits.maxStreams],
+      [Setting.maxHeaderBytes, limits.maxHeaderBytes],
+    ]);
+    this.outlet.write(FrameType.settings, 0, 0, settings);
+    this.#openWindow(MAX_WINDOW - INITIAL_WINDOW);
+    socket.resume();
+  }
+
+  get inputBytes(): number {
+    return this.#incoming.heldBytes + this.#headerBytes + this.#keptBytes;
+  }
+
+  get outputBytes(): number {
+    return this.outflow.waitingBytes + this.outlet.waitingBytes - this.#socket.writableLength;
+  }
+
+  get heapBytes(): number {
+    return (
+      this.#streams.size * STREAM_HEAP_BYTES +
+      this.outflow.waitingPieces * PIECE_HEAP_BYTES +
+      this.#cutShort.size * NUMBER_HEAP_BYTES +
+      this.#headerBytes +
+      this.#incoming.knownBytes
+    );
+  }
+
+  /**
+   * The oldest stream that waits for its client sets the deadline. Data of a stream that has not
+   * ended may wait for ever: that is how the consumer of a watch slows it down.
+   */
+  activity(): Activity {
+    const incoming = this.#incoming;
+    if (this.#isHeld || this.#waitsForTurn) return { phase: 'busy', step: 0 };
+    if (incoming.lacksHeaders) return { phase: 'headers', step: this.#lastStream };
+    for (const stream of this.#streams.values()) {
+      const step = stream.id;
+      if (stream.awaitsData) return { phase: 'body', step, progressBytes: this.#dataBytes };
+      if (stream.awaitsReading) {
+        return { phase: 'response', step, progressBytes: this.outflow.releasedBytes };
+      }
+    }
+    // The steps of partial frames are negative, to differ from those of header blocks.
+    if (incoming.heldBytes > 0) return { phase: 'headers', step: -incoming.frameCount };
+    return { phase: 'idle', step: incoming.frameCount };
+  }
+
+  /** The number of waiting bytes has changed. */
+  count(keptBytes = 0): void {
+    this.#keptBytes += keptBytes;
+    if (keptBytes < 0) this.tracked.measure();
+    else this.tracked.account();
+  }
+
+  onCut(cause: CutCause, reason: string): void {
+    if (this.#state === 'over') return;
+    const code = cause === 'idle' ? ErrorCode.none : ErrorCode.enhanceYourCalm;
+    this.#goAway(this.#lastStream, code, reason);
+    this.#end();
+  }
+
+  worked(cost: number): boolean {
+    this.#uncounted += cost;
+    if (this.#uncounted < GROUP_SIZE) return true;
+    const { pace } = this.tracked;
+    const hasCapacity = pace.hasCapacityAfterGroup(this.#uncounted);
+    this.#uncounted = 0;
+    if (hasCapacity) return true;
+    this.#waitsForTurn = true;
+    this.#socket.pause();
+    pace.wait(() => {
+      this.#waitsForTurn = false;
+      this.#receive(undefined);
+      this.#readOn();
+    });
+    return false;
+  }
+
+  /** Asks for a sign of life. */
+  probe(): void {
+    this.outlet.write(FrameType.ping, 0, 0, ALIVE_PING);
+  }
+
+  /** Sends the server's settings. Until then, or until the first request, nothing is sent. */
+  greet(): void {
+    this.outlet.open();
+  }
+
+  /** Reads nothing until `release`. */
+  hold(): void {
+    this.#isHeld = true;
+    this.#socket.pause();
+  }
+
+  release(): void {
+    if (!this.#isHeld) return;
+    this.#isHeld = false;
+    this.#drained();
+  }
+
+  /** Ends the connection once all streams have ended, and tells the client to use another one. */
+  close(): void {
+    if (this.#state !== 'open') return;
+    if (!this.outlet.isOpen) return this.#end();
+    this.#state = 'leaving';
+    // New streams may be on their way, so the last one is named when the client knows.
+    this.#goAway(MAX_WINDOW, ErrorCode.none);
+    this.outlet.write(FrameType.ping, 0, 0, LAST_PING);
+    // The server may close the socket in this turn.
+    this.outlet.flush();
+  }
+
+  /** Ends the connection because of what the client has done. */
+  #fail({ code, message }: ConnectionError): void {
+    if (this.#state === 'over') return;
+    const { host } = this.tracked;
+    this.tracked.reject(`closed a connection from ${host} (${this.protocol}): ${message}`);
+    this.greet();
+    this.#goAway(this.#lastStream, code, message);
+    this.#end();
+  }
+
+  closed(stream: Stream): void {
+    this.#streams.delete(stream.id);
+    this.#headerBytes -= stream.request.headerBytes;
+    if (!stream.isHalfClosed) this.#noteCut(stream.id);
+    this.#endIfLast();
+  }
+
+  headers(id: number, request: Request | Refusal, isLast: boolean): void {
+    if (id <= this.#lastStream) return this.#trailers(id, isLast);
+    if (id % 2 === 0) throw new ConnectionError('protocol', `a client cannot open stream ${id}`);
+    if (this.#state === 'last') return;
+    this.#lastStream = id;
+    this.greet();
+    const refusal = typeof request === 'string' ? request : this.#crowded();
+    if (typeof request === 'string' || refusal !== undefined) {
+      if (!isLast) this.#noteCut(id);
+      this.#reset(id, REFUSALS[refusal ?? 'malformed']);
+      return;
+    }
+    const stream = new Stream(id, request, this);
+    stream.isHalfClosed = isLast;
+    this.#streams.set(id, stream);
+    this.#headerBytes += request.headerBytes;
+    stream.begin(this.#handler.stream(stream));
+  }
+
+  data(id: number, bytes: Uint8Array, size: number, isLast: boolean): void {
+    this.#received += size;
+    if (this.#received >= WINDOW_STEP_BYTES) this.#openWindow(this.#received);
+    const stream = this.#streams.get(id);
+    if (stream === undefined) return this.#late(id, isLast);
+    if (stream.isHalfClosed) return stream.reset('streamClosed');
+    stream.window -= size;
+    if (stream.window < 0) return stream.reset('flowControl');
+    // Padding is read at once.
+    if (size > bytes.length && !isLast) stream.allow(size - bytes.length);
+    this.#dataBytes += bytes.length;
+    stream.take(bytes, isLast);
+  }
+
+  reset(id: number): void {
+    if (!this.#hasBegun(id)) return;
+    this.#cutShort.delete(id);
+    const stream = this.#streams.get(id);
+    if (stream === undefined) return;
+    // Nothing follows.
+    stream.isHalfClosed = true;
+    stream.close();
+  }
+
+  settings(initialWindow: number | undefined): void {
+    if (initialWindow !== undefined) this.outflow.setInitialWindow(initialWindow);
+    this.outlet.write(FrameType.settings, Flag.ack, 0, NOTHING);
+  }
+
+  ping(payload: Uint8Array): void {
+    this.outlet.write(FrameType.ping, Flag.ack, 0, payload);
+  }
+
+  pong(payload: Uint8Array): void {
+    if (this.#state !== 'leaving' || payload[7] !== LAST_PING[7]) return;
+    this.#state = 'last';
+    this.#goAway(this.#lastStream, ErrorCode.none);
+    this.#endIfLast();
+  }
+
+  /** The client opens no more streams. */
+  goAway(): void {
+    if (this.#state !== 'over') this.#state = 'last';
+    this.#endIfLast();
+  }
+
+  allow(id: number, bytes: number): void {
+    if (id === 0) {
+      if (bytes === 0) throw new ConnectionError('protocol', 'a window opened by nothing');
+      return this.outflow.allow(bytes);
+    }
+    if (!this.#hasBegun(id)) return;
+    const stream = this.#streams.get(id);
+    if (stream === undefined) return;
+    if (bytes === 0) stream.reset('protocol');
+    else if (!this.outflow.allowOn(stream, bytes)) stream.reset('flowControl');
+  }
+
+  /** @param chunk undefined to go on with the frames that had to wait */
+  #receive(chunk: Uint8Array | undefined): void {
+    try {
+      if (chunk === undefined) this.#incoming.resume();
+      else this.#incoming.push(chunk);
+      this.outflow.resume();
+    } catch (error) {
+      const isFault = error instanceof ConnectionError;
+      this.#fail(isFault ? error : new ConnectionError('internal', messageOf(error)));
+    }
+    this.#uncounted = 0;
+    this.tracked.account();
+    if (this.outlet.waitingBytes > PAUSE_BYTES) this.#socket.pause();
+  }
+
+  #readOn(): void {
+    if (this.#isHeld || this.#waitsForTurn || this.outlet.waitingBytes > PAUSE_BYTES) return;
+    this.#socket.resume();
+  }
+
+  /** The socket has taken what was written. */
+  #drained(): void {
+    this.#readOn();
+    this.outflow.resume();
+    this.count();
+  }
+
+  #crowded(): 'crowded' | undefined {
+    return this.#streams.size >= this.#limits.maxStreams ? 'crowded' : undefined;
+  }
+
+  /** More headers on a stream: the client has nothing more to say there. */
+  #trailers(id: number, isLast: boolean): void {
+    const stream = this.#streams.get(id);
+    if (stream === undefined) return this.#late(id, isLast);
+    if (stream.isHalfClosed) return stream.reset('streamClosed');
+    if (!isLast) return stream.reset('protocol');
+    stream.take(NOTHING, true);
+  }
+
+  /** False for a stream that was ignored, since the connection ends. */
+  #hasBegun(id: number): boolean {
+    if (id <= this.#lastStream) return true;
+    if (this.#state === 'last') return false;
+    throw new ConnectionError('protocol', `stream ${id} is not open`);
+  }
+
+  /** Something arrived on a stream that has ended. */
+  #late(id: number, isLast: boolean): void {
+    if (!this.#hasBegun(id)) return;
+    if (!this.#cutShort.has(id)) throw new ConnectionError('streamClosed', `stream ${id} is over`);
+    if (isLast) this.#cutShort.delete(id);
+  }
+
+  #noteCut(id: number): void {
+    const [oldest] = this.#cutShort;
+    if (this.#cutShort.size >= this.#limits.maxStreams) this.#cutShort.delete(oldest!);
+    this.#cutShort.add(id);
+  }
+
+  #reset(id: number, code: keyof typeof ErrorCode): void {
+    this.outlet.write(FrameType.reset, 0, id, uint32(ErrorCode[code]));
+  }
+
+  #openWindow(bytes: number): void {
+    this.#received = 0;
+    this.outlet.write(FrameType.windowUpdate, 0, 0, uint32(bytes));
+  }
+
+  #goAway(lastStream: number, code: number, message = ''): void {
+    const payload = Buffer.concat([uint32(lastStream), uint32(code), Buffer.from(message)]);
+    this.outlet.write(FrameType.goAway, 0, 0, payload);
+  }
+
+  #endIfLast(): void {
+    if (this.#state === 'last' && this.#streams.size === 0) this.#end();
+  }
+
+  /** Closes the socket. What still arrives is read, or the client might not get the last frames. */
+  #end(): void {
+    this.#state = 'over';
+    this.#incoming.end();
+    this.#closeStreams();
+    this.outlet.end();
+    this.#socket.resume();
+  }
+
+  #closeStreams(): void {
+    for (const stream of this.#streams.values()) stream.close();
+  }
+
+  #closed(): void {
+    this.#state = 'over';
+    this.#incoming.end();
+    this.#closeStreams();
+    this.#handler.closed();
+  }
+}

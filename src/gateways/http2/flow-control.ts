@@ -1,0 +1,160 @@
+import type { Outlet } from './frame-writer.ts';
+import {
+  ConnectionError,
+  Flag,
+  FrameType,
+  INITIAL_WINDOW,
+  MAX_PAYLOAD_BYTES,
+  MAX_WINDOW,
+} from './protocol.ts';
+
+/** Data that has to wait. */
+interface Waiting {
+  readonly bytes: Uint8Array;
+  /** Up to here it has left. */
+  at: number;
+  readonly sent: (() => void) | undefined;
+}
+
+/** What `Outflow` needs to know of a stream. */
+export interface Sender {
+  readonly id: number;
+  /** What the client has allowed beyond the initial window, less what was sent. */
+  credit: number;
+  /** Empty unless something could not leave at once. */
+  readonly waiting: Waiting[];
+  /** The headers that end the stream, once they are known. They may be empty. */
+  last: Uint8Array | undefined;
+  /** Called once the last frame was written. */
+  hasSentAll(): void;
+}
+
+/** Lets the data of all streams pass as the windows of the client and the socket allow. */
+export class Outflow {
+  readonly #outlet: Outlet;
+  /** The connection's window. */
+  #window = INITIAL_WINDOW;
+  #initialWindow = INITIAL_WINDOW;
+  /** Streams with waiting data, in the order of their next turn. */
+  readonly #ready = new Set<Sender>();
+  /** Those whose own window is closed. */
+  readonly #stalled = new Set<Sender>();
+  /** The windows of all streams have changed. */
+  #hasNewWindow = false;
+  /** The data of all streams that waits. */
+  waitingBytes = 0;
+  /** The number of pieces that wait. */
+  waitingPieces = 0;
+  /** Bytes that have left after they had to wait. */
+  releasedBytes = 0;
+
+  constructor(outlet: Outlet) {
+    this.#outlet = outlet;
+  }
+
+  /** `sent` is called once all bytes have left. */
+  send(stream: Sender, bytes: Uint8Array, sent: (() => void) | undefined): void {
+    const { length } = bytes;
+    const hasRoom =
+      length <= MAX_PAYLOAD_BYTES &&
+      length <= this.#window &&
+      length <= this.#initialWindow + stream.credit &&
+      stream.waiting.length === 0 &&
+      !this.#outlet.isFull;
+    if (hasRoom) {
+      this.#window -= length;
+      stream.credit -= length;
+      this.#outlet.write(FrameType.data, 0, stream.id, bytes);
+      if (sent !== undefined) this.#outlet.whenSent(sent);
+      return;
+    }
+    stream.waiting.push({ bytes, at: 0, sent });
+    this.waitingBytes += length;
+    this.waitingPieces += 1;
+    if (stream.waiting.length > 1) return;
+    this.#ready.add(stream);
+    this.resume();
+  }
+
+  /** Sends the last headers behind all data. */
+  end(stream: Sender, headers: Uint8Array): void {
+    stream.last = headers;
+    if (stream.waiting.length === 0) this.#end(stream, headers);
+  }
+
+  /** Forgets what waits. */
+  drop(stream: Sender): void {
+    if (stream.waiting.length === 0) return;
+    for (const { bytes, at } of stream.waiting) {
+      this.waitingBytes -= bytes.length - at;
+    }
+    this.waitingPieces -= stream.waiting.length;
+    stream.waiting.length = 0;
+    this.#ready.delete(stream);
+    this.#stalled.delete(stream);
+  }
+
+  /** The client takes more data on the connection. Call `resume` afterwards, here and below. */
+  allow(bytes: number): void {
+    this.#window += bytes;
+    if (this.#window > MAX_WINDOW) throw new ConnectionError('flowControl', 'a window too large');
+  }
+
+  /** The client takes more data on a stream. Returns false if its window is too large then. */
+  allowOn(stream: Sender, bytes: number): boolean {
+    stream.credit += bytes;
+    if (this.#stalled.delete(stream)) this.#ready.add(stream);
+    return this.#initialWindow + stream.credit <= MAX_WINDOW;
+  }
+
+  /** Changes the windows of all streams, open ones included. */
+  setInitialWindow(bytes: number): void {
+    this.#initialWindow = bytes;
+    this.#hasNewWindow = true;
+  }
+
+  /** Sends what can leave now, a frame of each stream in turn. */
+  resume(): void {
+    if (this.#hasNewWindow) this.#wakeAll();
+    for (const stream of this.#ready) {
+      if (this.#outlet.isFull || this.#window <= 0) return;
+      this.#ready.delete(stream);
+      const room = Math.min(this.#window, this.#initialWindow + stream.credit);
+      if (room <= 0) {
+        this.#stalled.add(stream);
+        continue;
+      }
+      this.#sendPart(stream, Math.min(room, MAX_PAYLOAD_BYTES));
+      if (stream.waiting.length > 0) this.#ready.add(stream);
+      else if (stream.last !== undefined) this.#end(stream, stream.last);
+    }
+  }
+
+  #wakeAll(): void {
+    this.#hasNewWindow = false;
+    for (const stream of this.#stalled) this.#ready.add(stream);
+    this.#stalled.clear();
+  }
+
+  #sendPart(stream: Sender, room: number): void {
+    const first = stream.waiting[0]!;
+    const { bytes, at, sent } = first;
+    const end = Math.min(bytes.length, at + room);
+    this.#outlet.writePart(FrameType.data, 0, stream.id, bytes, at, end);
+    this.#window -= end - at;
+    stream.credit -= end - at;
+    this.waitingBytes -= end - at;
+    this.releasedBytes += end - at;
+    first.at = end;
+    if (end < bytes.length) return;
+    stream.waiting.shift();
+    this.waitingPieces -= 1;
+    if (sent !== undefined) this.#outlet.whenSent(sent);
+  }
+
+  #end(stream: Sender, headers: Uint8Array): void {
+    if (headers.length > 0) this.#outlet.writeHeaders(Flag.endStream, stream.id, headers);
+    else this.#outlet.write(FrameType.data, Flag.endStream, stream.id, headers);
+    stream.hasSentAll();
+  }
+}

@@ -1,0 +1,116 @@
+import { bytesToByteString } from '../../../base/index.ts';
+import { ConnectionError } from '../protocol.ts';
+import { headerField, type HeaderField } from './header-field.ts';
+import { HeaderTable } from './header-table.ts';
+import { decodeHuffman } from './huffman.ts';
+
+/** The size of the table that every encoder may use unless it was told another one. */
+const TABLE_BYTES = 4096;
+/** Continued numbers of more bytes are above 2^28, and so beyond every limit. */
+const MAX_NUMBER_BYTES = 4;
+
+const NOTHING = new Uint8Array(0);
+
+/** Decodes the blocks of headers of one connection, in the order in which they arrived. */
+export class HeaderDecoder {
+  readonly #maxListBytes: number;
+  readonly #table = new HeaderTable(TABLE_BYTES);
+  #bytes: Uint8Array = NOTHING;
+  #at = 0;
+  #end = 0;
+
+  /** @param maxListBytes the sum of the `size` of all fields of one block */
+  constructor(maxListBytes: number) {
+    this.#maxListBytes = maxListBytes;
+  }
+
+  /** While this stays the same, equal blocks mean equal fields. */
+  get version(): number {
+    return this.#table.version;
+  }
+
+  /**
+   * Returns undefined if the fields are larger than the limit. The next block can be read all the
+   * same.
+   *
+   * @throws ConnectionError if this block makes all later ones unreadable
+   */
+  decode(bytes: Uint8Array, from = 0, to: number = bytes.length): HeaderField[] | undefined {
+    this.#bytes = bytes;
+    this.#at = from;
+    this.#end = to;
+    const fields: HeaderField[] = [];
+    let size = 0;
+    while (this.#at < to) {
+      const field = this.#next(fields.length === 0 && size === 0);
+      if (field === undefined) continue;
+      size += field.size;
+      if (size <= this.#maxListBytes) fields.push(field);
+    }
+    // The chunk that it came in would stay in memory.
+    this.#bytes = NOTHING;
+    return size <= this.#maxListBytes ? fields : undefined;
+  }
+
+  /** Undefined for a change of the table's size, which must come before all fields. */
+  #next(isFirst: boolean): HeaderField | undefined {
+    const byte = this.#bytes[this.#at]!;
+    if (byte >= 0x80) return this.#known(this.#number(7));
+    if (byte >= 0x40) {
+      const field = this.#literal(6);
+      this.#table.add(field);
+      return field;
+    }
+    if (byte < 0x20) return this.#literal(4);
+    const size = this.#number(5);
+    if (!isFirst || size > TABLE_BYTES) throw fault(`a wrong change of the table to ${size} bytes`);
+    this.#table.resize(size);
+    return undefined;
+  }
+
+  #literal(bits: number): HeaderField {
+    const number = this.#number(bits);
+    const name = number === 0 ? this.#string() : this.#known(number).name;
+    return headerField(name, this.#string());
+  }
+
+  #known(number: number): HeaderField {
+    const field = this.#table.at(number);
+    if (field === undefined) throw fault(`no header has number ${number}`);
+    return field;
+  }
+
+  /** A number whose beginning is in the last `bits` of the first byte (RFC 7541, 5.1). */
+  #number(bits: number): number {
+    const most = (1 << bits) - 1;
+    let value = this.#byte() & most;
+    if (value < most) return value;
+    for (let i = 0; i < MAX_NUMBER_BYTES; i++) {
+      const byte = this.#byte();
+      value += (byte & 0x7f) * 2 ** (7 * i);
+      if (byte < 0x80) return value;
+    }
+    throw fault('a number is too large');
+  }
+
+  #string(): string {
+    const isHuffman = this.#at < this.#end && this.#bytes[this.#at]! >= 0x80;
+    const length = this.#number(7);
+    const from = this.#at;
+    const to = from + length;
+    if (to > this.#end) throw fault('a string goes beyond the end of its block');
+    this.#at = to;
+    return isHuffman
+      ? decodeHuffman(this.#bytes, from, to)
+      : bytesToByteString(this.#bytes, from, to);
+  }
+
+  #byte(): number {
+    if (this.#at >= this.#end) throw fault('a block of headers ends too early');
+    return this.#bytes[this.#at++]!;
+  }
+}
+
+function fault(message: string): ConnectionError {
+  return new ConnectionError('compression', message);
+}

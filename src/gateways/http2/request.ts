@@ -1,0 +1,91 @@
+import { bytesToByteString } from '../../base/index.ts';
+import { HeaderDecoder, type HeaderField } from './hpack/index.ts';
+
+/** What the headers of a stream ask for. */
+export interface Request {
+  readonly method: string;
+  readonly path: string;
+  /**
+   * All headers by lowercase names, with `:authority`, which may be any text. Repeated ones are
+   * joined by commas, cookies by semicolons. Values are byte strings.
+   */
+  readonly headers: Readonly<Record<string, string>>;
+  /** The length of the body; undefined if the headers do not tell it. */
+  readonly length: number | undefined;
+  /** The size of the headers, counted as in RFC 9113, 6.5.2. */
+  readonly headerBytes: number;
+}
+
+/** Why a stream is not served. */
+export type Refusal = 'malformed' | 'too-large';
+
+const PSEUDO: ReadonlySet<string> = new Set([':method', ':scheme', ':path', ':authority']);
+const COLON = 0x3a;
+const MAX_KNOWN = 32;
+const MAX_KNOWN_BYTES = 512;
+
+/** Reads the requests of one connection. Clients send few different ones, but many times. */
+export class RequestReader {
+  readonly #decoder: HeaderDecoder;
+  /** By their blocks, which mean the same until the decoder's table changes. */
+  readonly #known = new Map<string, Request>();
+  #version = 0;
+  /** The size of the headers in `#known`: a short block can stand for long ones. */
+  knownBytes = 0;
+
+  constructor(maxListBytes: number) {
+    this.#decoder = new HeaderDecoder(maxListBytes);
+  }
+
+  /** @throws ConnectionError */
+  read(bytes: Uint8Array, start: number, end: number): Request | Refusal {
+    const key = end - start > MAX_KNOWN_BYTES ? '' : bytesToByteString(bytes, start, end);
+    const known = this.#known.get(key);
+    if (known !== undefined) return known;
+    const fields = this.#decoder.decode(bytes, start, end);
+    const request = fields === undefined ? 'too-large' : requestOf(fields);
+    const { version } = this.#decoder;
+    if (version !== this.#version) {
+      this.#version = version;
+      this.#forget();
+    } else if (typeof request === 'object' && key !== '') {
+      if (this.#known.size >= MAX_KNOWN) this.#forget();
+      this.knownBytes += request.headerBytes;
+      this.#known.set(key, request);
+    }
+    return request;
+  }
+
+  #forget(): void {
+    this.#known.clear();
+    this.knownBytes = 0;
+  }
+}
+
+/** A malformed length is -1, which no body has. */
+function lengthIn({ 'content-length': length }: Request['headers']): number | undefined {
+  if (length === undefined) return undefined;
+  return /^\d{1,15}$/.test(length) ? Number(length) : -1;
+}
+
+/** See RFC 9113, 8.1.1. */
+function requestOf(fields: readonly HeaderField[]): Request | 'malformed' {
+  const headers: Record<string, string> = {};
+  let hasCommon = false;
+  let headerBytes = 0;
+  for (const { name, value, isLegal, size } of fields) {
+    headerBytes += size;
+    const isPseudo = name.charCodeAt(0) === COLON;
+    const before = Object.hasOwn(headers, name) ? headers[name] : undefined;
+    if (!isLegal || (isPseudo && (hasCommon || before !== undefined || !PSEUDO.has(name)))) {
+      return 'malformed';
+    }
+    hasCommon ||= !isPseudo;
+    const separator = name === 'cookie' ? '; ' : ',';
+    headers[name] = before === undefined ? value : `${before}${separator}${value}`;
+  }
+  const { ':method': method, ':path': path, ':scheme': scheme } = headers;
+  return method === undefined || scheme === undefined || path === undefined || path === ''
+    ? 'malformed'
+    : { method, path, headers, length: lengthIn(headers), headerBytes };
+}

@@ -1,0 +1,86 @@
+/**
+ * Lets one store at a time use a file or directory. Three things exclude others:
+ * - The kernel's lock on a file beside the store: see `kernel-lock.ts`. A frozen owner keeps it.
+ * - A name that the system gives to one process and takes back when it ends. It works where there
+ *   is no such lock, and earlier releases look at it. Processes in different networks, such as two
+ *   containers with one volume, do not see each other's names. See `name-lock.ts`.
+ * - An owner file beside the store, for all who see neither: see `owner-file.ts`.
+ *
+ * The locks of POSIX are not enough: a process loses them when it closes any descriptor of the
+ * file, for instance after copying the file.
+ */
+import { statSync } from 'node:fs';
+import { HoldfastError } from '../../base/index.ts';
+import { unusablePlace } from '../directory.ts';
+import { lockFile, type KernelLock } from './kernel-lock.ts';
+import { becomesSilent, OwnerFile } from './owner-file.ts';
+import { claimName } from './name-lock.ts';
+
+const TAKEN: ReadonlySet<unknown> = new Set(['EADDRINUSE', 'EAGAIN', 'EWOULDBLOCK']);
+
+export interface PlaceLock {
+  /**
+   * A former owner may still run: nothing but its silence says that it has ended. It may finish one
+   * step that it was at.
+   */
+  readonly mayHaveFormerOwner: boolean;
+  /** Why the place no longer belongs to this owner; undefined while it does. */
+  lost(): HoldfastError | undefined;
+  /** Allows other stores to use the place. May be repeated. */
+  release(): Promise<void>;
+}
+
+/**
+ * Locks the existing file or directory `place`. From then on `ownerFile` names this process, so
+ * read the store only afterwards.
+ *
+ * @throws HoldfastError `data-in-use` when another store has it, in this process or another.
+ */
+export async function lockPlace(place: string, ownerFile: string): Promise<PlaceLock> {
+  const placeId = identify(place);
+  const name = await orInUse(place, claimName(place, placeId));
+  let lock: KernelLock | undefined;
+  try {
+    lock = await orInUse(place, lockFile(`${ownerFile}.held`));
+    const claimant = { placeId, hasLock: lock !== undefined };
+    const isOnlySilent = await becomesSilent(ownerFile, claimant);
+    if (isOnlySilent === undefined) throw inUse(place);
+    const file = new OwnerFile(ownerFile, claimant, () => inUse(place));
+    return {
+      mayHaveFormerOwner: isOnlySilent,
+      lost: () => file.lost(),
+      release: async () => {
+        file.release();
+        lock?.release();
+        await name.release();
+      },
+    };
+  } catch (error) {
+    lock?.release();
+    await name.release();
+    throw error;
+  }
+}
+
+function identify(place: string): string {
+  try {
+    const { dev, ino } = statSync(place, { bigint: true });
+    return `${dev}-${ino}`;
+  } catch (error) {
+    throw unusablePlace(place, error);
+  }
+}
+
+async function orInUse<T>(place: string, claim: Promise<T>): Promise<T> {
+  try {
+    return await claim;
+  } catch (error) {
+    const isTaken = error instanceof Error && 'code' in error && TAKEN.has(error.code);
+    throw isTaken ? inUse(place, error) : unusablePlace(place, error);
+  }
+}
+
+function inUse(place: string, cause?: unknown): HoldfastError {
+  const message = `another process, or this one, has ${place} open; stop it first`;
+  return new HoldfastError('data-in-use', message, { cause });
+}

@@ -1,0 +1,48 @@
+/** Checks whether a node's peer list fits the cluster that its store belongs to. */
+import { HoldfastError } from '../../base/index.ts';
+import type { Membership, NodeId } from '../../raft/index.ts';
+import type { NodeOptions } from '../runtime/contract.ts';
+import { wasFoundedBy } from './bootstrap-terms.ts';
+
+/**
+ * Compares the peer list with the members in the store. After membership changes it accepts the
+ * founding list, today's members, and any list in between that names another member. It refuses a
+ * list that was never true. Returns lines for the log.
+ */
+export function checkConfiguration(
+  options: NodeOptions,
+  storeId: string,
+  membership: Membership,
+): string[] {
+  const { id, peers } = options;
+  const ids = Object.keys(membership.members) as NodeId[];
+  const owner = ids.find((other) => membership.members[other]!.storeId === storeId);
+  if (owner !== undefined && owner !== id) {
+    const text = `this store belongs to ${owner}, not to ${id}: start it with --id ${owner}`;
+    throw new HoldfastError('configuration-mismatch', text);
+  }
+  if (peers.size === 0 || membership.clusterId === '') return [];
+  const same = peers.size === ids.length && ids.every((other) => peers.has(other));
+  if (!same && !wasFoundedBy(membership.clusterId, peers.keys())) {
+    const changed = !wasFoundedBy(membership.clusterId, ids);
+    const others = [...peers.keys()].filter((other) => other !== id);
+    const overlaps = others.length === 0 || others.some((other) => ids.includes(other));
+    const text =
+      `the peer list names ${[...peers.keys()].join(', ')}, but the members of the stored ` +
+      `cluster ${membership.clusterId} are ${ids.join(', ')}`;
+    if (!changed || !overlaps) {
+      const advice = 'correct the list, or use another data directory';
+      throw new HoldfastError('configuration-mismatch', `${text}; ${advice}`);
+    }
+    // A list of only this node is the same as none.
+    return others.length === 0 ? [] : [`${text}; this node uses the stored ones`];
+  }
+  return ids.flatMap((other) => {
+    const listed = peers.get(other);
+    const { address } = membership.members[other]!;
+    // A node does not look for itself.
+    if (other === id || listed === undefined || listed === address) return [];
+    const text = `the peer list has ${other} at ${listed}, the members know it at ${address}`;
+    return [`${text}: this node looks for it at both`];
+  });
+}

@@ -1,0 +1,177 @@
+/**
+ * Asks all members about the entries of their states at one log index.
+ *
+ * The question is the text of a mark in the log: an entry without a command. So each member answers
+ * from the state at the same moment, while commands go on, and keeps nothing between questions.
+ * Only the member that asked gets the answers, so its release knows them.
+ */
+import { messageOf, type StateEntry } from '../../base/index.ts';
+import type { Entry, NodeId } from '../../raft/index.ts';
+import type { StateDetail } from '../../transport/index.ts';
+import type { Runtime } from '../runtime/runtime.ts';
+import type { StateMachine } from '../runtime/state-machine.ts';
+import { Pace } from '../snapshots/snapshot-stream.ts';
+import { BucketSums, EntryList } from './entry-hashes.ts';
+
+/** `values` says whether lists show the values of entries. */
+export type EntryQuestion =
+  | { readonly type: 'sums'; readonly values: boolean }
+  | { readonly type: 'list'; readonly values: boolean; readonly buckets: readonly number[] };
+
+type Asked = EntryQuestion & { readonly id: string; readonly from: NodeId };
+
+interface Asking {
+  readonly members: readonly NodeId[];
+  readonly timeoutMs: number;
+  /** Appends a mark to the log. */
+  readonly mark: (text: string) => Promise<void>;
+}
+
+interface Open {
+  readonly missing: Set<NodeId>;
+  readonly answers: Map<NodeId, StateDetail>;
+  readonly end: () => void;
+}
+
+/**
+ * The most questions that are answered at a time, since each keeps a copy of the state. A node that
+ * was away may meet many at once.
+ */
+const MOST_AT_ONCE = 4;
+/** Other work may go on after about this much text: one or two milliseconds. */
+const PIECE_CHARS = 64 * 1024;
+
+export class EntryQuestions {
+  readonly #runtime: Runtime;
+  readonly #stateMachine: StateMachine;
+  readonly #send: (answer: StateDetail) => void;
+  readonly #open = new Map<string, Open>();
+  #answering = 0;
+  #isStopped = false;
+
+  constructor(runtime: Runtime, machine: StateMachine, send: (answer: StateDetail) => void) {
+    this.#runtime = runtime;
+    this.#stateMachine = machine;
+    this.#send = send;
+  }
+
+  /** Resolves to the answers that arrived in time. Rejects if the question could not be asked. */
+  ask(
+    question: EntryQuestion,
+    { members, timeoutMs, mark }: Asking,
+  ): Promise<ReadonlyMap<NodeId, StateDetail>> {
+    const { environment, id: from } = this.#runtime;
+    const id = environment.newId();
+    return new Promise((resolve, reject) => {
+      const answers = new Map<NodeId, StateDetail>();
+      const end = (): void => {
+        cancelTimer();
+        this.#open.delete(id);
+        resolve(answers);
+      };
+      const cancelTimer = environment.setTimer(timeoutMs, end);
+      this.#open.set(id, { missing: new Set(members), answers, end });
+      const asked: Asked = { id, from, ...question };
+      mark(JSON.stringify(asked)).catch((error) => {
+        reject(error as Error);
+        end();
+      });
+    });
+  }
+
+  received(answer: StateDetail): void {
+    const open = this.#open.get(answer.mark);
+    if (open === undefined) return;
+    open.answers.set(answer.from, answer);
+    open.missing.delete(answer.from);
+    if (open.missing.size === 0) open.end();
+  }
+
+  /**
+   * To be called with each mark, right after it was applied. Returns whether it is a question; then
+   * it is answered.
+   */
+  applied({ index }: Entry, mark: string): boolean {
+    const asked = questionIn(mark);
+    if (asked === undefined) return false;
+    const { id, from, ...question } = asked;
+    const told = {
+      type: 'stateDetail',
+      from: this.#runtime.id,
+      to: from,
+      mark: id,
+      index,
+    } as const;
+    void this.#read(question).then(
+      (payload) => this.#answer({ ...told, problem: '', payload }),
+      (error: unknown) => {
+        this.#answer({ ...told, problem: messageOf(error), payload: new Uint8Array(0) });
+      },
+    );
+    return true;
+  }
+
+  #answer(answer: StateDetail): void {
+    if (this.#isStopped) return;
+    this.#runtime.post(() => {
+      if (answer.to === answer.from) this.received(answer);
+      else this.#send(answer);
+    });
+  }
+
+  /** Cuts the state at once, and reads it while commands go on. */
+  async #read(question: EntryQuestion): Promise<Uint8Array> {
+    if (this.#answering === MOST_AT_ONCE) throw new Error(`${MOST_AT_ONCE} others are under way`);
+    const entries = this.#stateMachine.entriesToCompare?.();
+    if (entries === undefined) throw new Error('its state machine has no `entriesToCompare`');
+    this.#answering += 1;
+    try {
+      const collected = collectorFor(question);
+      await this.#readAll(entries, (entry) => collected.add(entry));
+      return collected.encode();
+    } finally {
+      this.#answering -= 1;
+    }
+  }
+
+  async #readAll(entries: Iterable<StateEntry>, each: (entry: StateEntry) => void): Promise<void> {
+    const pace = new Pace(this.#runtime.environment);
+    let chars = 0;
+    for (const entry of entries) {
+      each(entry);
+      chars += entry.property.length + entry.value.length;
+      if (chars < PIECE_CHARS) continue;
+      pace.worked(chars);
+      await pace.rest();
+      if (this.#isStopped) throw new Error('the node stopped');
+      chars = 0;
+    }
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const { end } of this.#open.values()) end();
+  }
+}
+
+/** The question in a mark. Other marks are random ids. */
+function questionIn(mark: string): Asked | undefined {
+  if (!mark.startsWith('{')) return undefined;
+  try {
+    const asked = JSON.parse(mark) as Partial<Asked>;
+    return asked.id === undefined || asked.from === undefined ? undefined : (asked as Asked);
+  } catch {
+    return undefined;
+  }
+}
+
+function collectorFor(question: EntryQuestion): BucketSums | EntryList {
+  switch (question.type) {
+    case 'sums':
+      return new BucketSums(question.values);
+    case 'list':
+      return new EntryList(question.buckets, question.values);
+    default:
+      throw new Error(`its release does not know the question ${JSON.stringify(question)}`);
+  }
+}

@@ -1,0 +1,336 @@
+/**
+ * One turn of the event loop. The order of effects is decided here. Nothing is awaited in a turn,
+ * so nothing can change between checking the role and appending.
+ */
+import { unreachable } from '../base/index.ts';
+import { encodeRecords } from '../log-store/index.ts';
+import type { Membership, Message, NodeId, Output, RaftEvent, Term } from '../raft/index.ts';
+import type { PeerIdentity, PeerMessage } from '../transport/index.ts';
+import type { Engine } from './engine.ts';
+import { entriesCommitted } from './runtime/command-events.ts';
+import type { Loop } from './runtime/loop-scheduler.ts';
+import { MessageLog } from './runtime/message-logger.ts';
+
+export interface TurnHooks {
+  readonly leaderChanged: () => void;
+}
+
+const LEADER_REST_MS = 80;
+/**
+ * With the default settings a follower rests longer than the time between two heartbeats, each of
+ * which postpones its timer. So an idle follower runs half as many turns.
+ */
+const FOLLOWER_REST_MS = 120;
+/** A rest must leave most of a short election timeout to notice a stall. */
+const FOLLOWER_REST_SHARE = 0.3;
+
+interface Arrival {
+  readonly message: PeerMessage;
+  readonly peer: PeerIdentity;
+}
+
+export class Turn {
+  readonly #engine: Engine;
+  readonly #loop: Loop;
+  readonly #hooks: TurnHooks;
+  #tickedAt: number;
+  readonly #messages: MessageLog;
+  #inbox: Arrival[] = [];
+  #lostPeers: NodeId[] = [];
+  #afterTurn: (() => void)[] = [];
+  /** The last term whose leader this node knew. A term has only one. */
+  #ledTerm: Term | undefined;
+
+  constructor(engine: Engine, loop: Loop, hooks: TurnHooks) {
+    this.#engine = engine;
+    this.#loop = loop;
+    this.#hooks = hooks;
+    const { environment } = engine.context.runtime;
+    this.#tickedAt = environment.now();
+    this.#messages = new MessageLog(environment);
+  }
+
+  received(message: PeerMessage, peer: PeerIdentity): void {
+    this.#inbox.push({ message, peer });
+    this.#engine.peers.alive(peer);
+    this.#engine.peers.positions.received(message, peer);
+    this.#loop.schedule();
+  }
+
+  /** Takes effect at once, without a turn: it only puts off what a later tick would do. */
+  arriving(peer: PeerIdentity): void {
+    this.#engine.peers.alive(peer);
+    this.#engine.raft.peerSending(peer.id);
+  }
+
+  peerLost(id: NodeId): void {
+    this.#lostPeers.push(id);
+    this.#loop.schedule();
+  }
+
+  /** Runs `check` at the end of every turn until it returns true. */
+  until(check: () => boolean): void {
+    const again = (): void => {
+      if (!check()) this.#afterTurn.push(again);
+    };
+    again();
+  }
+
+  /**
+   * When the next turn must run if nothing arrives before. While calls wait, each tick counts: they
+   * are tried again, and have deadlines. Otherwise a turn is needed for each heartbeat, and one
+   * after the longest rest or when the state machine wants one: it asks the state machine for
+   * commands that are due. If its timer is late, the process stood still.
+   */
+  get nextTurnAt(): number {
+    const { raft, context, leaderSide } = this.#engine;
+    const { tickMs } = context.runtime.settings;
+    if (this.#hasWaiting()) return this.#tickedAt + tickMs;
+    const restMs = Math.min(this.#longestRestMs(), leaderSide.restMs);
+    const mostTicks = Math.max(1, Math.floor(restMs / tickMs));
+    return this.#tickedAt + Math.min(raft.ticksUntilDue, mostTicks) * tickMs;
+  }
+
+  #longestRestMs(): number {
+    const { raft, context } = this.#engine;
+    if (raft.role !== 'follower') return LEADER_REST_MS;
+    const shareMs = FOLLOWER_REST_SHARE * context.runtime.settings.electionTimeoutMs;
+    return Math.max(LEADER_REST_MS, Math.min(FOLLOWER_REST_MS, shareMs));
+  }
+
+  #hasWaiting(): boolean {
+    const { calls, reads, writer } = this.#engine;
+    return calls.isWaiting || reads.length + this.#afterTurn.length > 0 || !writer.idle;
+  }
+
+  run(): void {
+    const now = this.#engine.context.runtime.environment.now();
+    // Ticks come first: a lease may only be trusted once all the time that has passed is counted.
+    this.#passTime(now);
+    this.#loop.runCompletions();
+    this.#hearPeers();
+    this.#submitCalls(now);
+    this.#carryOutAndApply();
+    this.#failCallsIfRemoved();
+    this.#engine.calls.forwardReceiver.flush();
+    this.#engine.context.options.transport.flush();
+    this.#runChecks();
+  }
+
+  #carryOutAndApply(): void {
+    const { raft, applier, reads, leaderSide, calls } = this.#engine;
+    const before = applier.index;
+    let unfinished: boolean;
+    do {
+      this.#carryOut();
+      // Applying may take long, so finished messages leave first.
+      if (applier.hasWork) this.#engine.context.options.transport.flush();
+      unfinished = applier.run();
+      if (applier.isReadable) reads.applied(applier.index);
+      else if (leaderSide.isActive) reads.confirmed();
+      // Applying may have made a command due, which is proposed and written in this same turn.
+    } while (!unfinished && raft.hasOutput());
+    if (unfinished) this.#carryOut();
+    // Committed entries make room for commands that had to wait.
+    const hasRoom = calls.queues.propose.length > 0 && applier.index > before;
+    if (unfinished || hasRoom) this.#loop.schedule();
+  }
+
+  #passTime(now: number): void {
+    const { raft, context } = this.#engine;
+    const { tickMs, electionTimeoutMs } = context.runtime.settings;
+    const due = Math.floor((now - this.#tickedAt) / tickMs);
+    if (due <= 0) return;
+    this.#tickedAt += due * tickMs;
+    const hasStalled = due > this.#longestRestMs() / tickMs + 1;
+    // After a stall that is enough: every lease has ended by then, and every timeout has passed.
+    const mostTicks = 2 * Math.ceil(electionTimeoutMs / tickMs);
+    for (let i = Math.min(due, mostTicks); i > 0; i--) {
+      if (hasStalled) this.#excuseSilence();
+      raft.tick();
+    }
+    for (const part of this.#engine.parts) part.tick?.(now);
+    for (const part of this.#engine.parts) part.expire?.(now);
+  }
+
+  /** A removed node gets no further entries, so its calls fail at once and move to a member. */
+  #failCallsIfRemoved(): void {
+    const { raft, applier, ownMembership, parts } = this.#engine;
+    if (raft.leader !== undefined || applier.index < raft.commitIndex) return;
+    if (ownMembership.fault?.code !== 'removed-node') return;
+    for (const part of parts) part.expire?.(Infinity);
+  }
+
+  /**
+   * While this process stood still, it could hear nobody: messages may wait in its sockets. So that
+   * time does not count as silence of connected peers, while leases count it like any other.
+   */
+  #excuseSilence(): void {
+    const { peers, raft } = this.#engine;
+    for (const { id } of peers.all()) raft.peerSending(id);
+  }
+
+  #hearPeers(): void {
+    const arrivals = this.#inbox;
+    this.#inbox = [];
+    for (const { message, peer } of arrivals) this.#hear(message, peer);
+    const lost = this.#lostPeers;
+    this.#lostPeers = [];
+    for (const id of lost) {
+      this.#engine.raft.peerUnreachable(id);
+      this.#engine.calls.forwardSender.lost(id);
+    }
+    // A node that was removed is no longer dialed: another may get its address.
+    if (lost.length > 0) this.#engine.peers.announce();
+  }
+
+  #hear(message: PeerMessage, peer: PeerIdentity): void {
+    const { raft, clock, peers, calls, comparisons } = this.#engine;
+    const { received } = this.#engine.context.runtime.instruments;
+    received.add(message.type);
+    if (message.type === 'heartbeatResponse') this.#engine.sender.roundTrips.received(message);
+    if (message.type === 'forwardRequest') {
+      calls.forwardReceiver.received(message);
+    } else if (message.type === 'forwardResponse') {
+      calls.forwardSender.received(message);
+    } else if (message.type === 'stateHash' || message.type === 'stateDetail') {
+      comparisons.received(message);
+    } else if (message.type === 'relief') {
+      this.#engine.relief.received(message);
+    } else if (!peers.counts(message, peer)) {
+      this.#ignored(message, 'comes from another store than the one on record');
+    } else {
+      if (message.type === 'appendRequest') raft.setObserved(this.#isObserved());
+      const reason = raft.step(message);
+      if (reason === undefined) this.#messages.received(message);
+      else this.#ignored(message, reason);
+      const leads = message.type === 'heartbeatRequest' || message.type === 'appendRequest';
+      if (leads && message.term === raft.term) {
+        peers.heard(peer.id);
+        clock.heardLeader();
+      }
+      if (message.type === 'heartbeatRequest') this.#loop.postpone();
+      if (message.type === 'preVoteRequest') this.#answerRemoved(message);
+    }
+  }
+
+  #isObserved(): boolean {
+    const { calls, reads, context } = this.#engine;
+    return calls.isWaiting || reads.length > 0 || context.options.isObserved?.() !== false;
+  }
+
+  #ignored(message: Message, reason: string): void {
+    this.#engine.context.runtime.instruments.ignored.add(reason);
+    this.#messages.ignored(message, reason);
+  }
+
+  #answerRemoved(message: Message): void {
+    const notice = this.#engine.ownMembership.noticeFor(message);
+    if (notice !== undefined) this.#engine.sender.send(notice);
+  }
+
+  /** Everything that arrived in one turn is one batch: one append, one read index, one message. */
+  #submitCalls(now: number): void {
+    const { calls, reads, applier, leaderSide, health } = this.#engine;
+    if (reads.length > 0) health.beforeReads();
+    leaderSide.open();
+    calls.submit(now);
+    reads.submit(now, applier.isReadable ? applier.index : undefined);
+  }
+
+  #carryOut(): void {
+    const { raft, applier } = this.#engine;
+    while (raft.hasOutput()) {
+      this.#perform(raft.takeOutput());
+      // A write that blocked this thread has finished already.
+      this.#loop.runCompletions();
+    }
+    if (!applier.hasBacklog) this.#engine.entryReader.resume();
+  }
+
+  /** The order of effects, as drawn in ARCHITECTURE.md. */
+  #perform(output: Output): void {
+    const { writer, applier, reads, entryReader } = this.#engine;
+    const { snapshotSender, snapshotReceiver } = this.#engine;
+    // Encoded once: the same bytes are sent and stored.
+    if (output.persist !== undefined) {
+      encodeRecords(output.persist.entries);
+      this.#engine.proposals.encoded(output.persist.entries);
+    }
+    // 1. Entries are sent to followers while the leader's own disk still works: a store may block
+    // this thread until it has synced.
+    for (const message of output.sendNow) this.#send(message);
+    if (output.persist !== undefined) this.#engine.context.options.transport.flush();
+    // 2., 3. Votes and acknowledgements are sent once the state they report is durable.
+    writer.write(output.persist, output.sendAfterPersist);
+    // 4. Committed entries wait for the applier, which runs after this.
+    const { forwardSender } = this.#engine.calls;
+    if (output.restore !== undefined) {
+      forwardSender.skipped(output.restore);
+      applier.restore(output.restore);
+    }
+    forwardSender.committed(output.committed);
+    applier.add(output.committed);
+    entriesCommitted(this.#engine.context.runtime, output.committed);
+    // 5. The remaining outputs have no order among themselves.
+    for (const result of output.reads) reads.answered(result);
+    for (const request of output.fetch) entryReader.wanted(request);
+    for (const request of output.snapshotReads) snapshotSender.wanted(request);
+    for (const chunk of output.snapshotChunks) snapshotReceiver.received(chunk);
+    for (const event of output.events) this.#observe(event);
+  }
+
+  #send(message: Message): void {
+    this.#engine.sender.send(message);
+  }
+
+  #observe(event: RaftEvent): void {
+    const { leaderSide, peers, transfers, context } = this.#engine;
+    const { environment, instruments } = context.runtime;
+    switch (event.type) {
+      case 'roleChanged':
+        if (environment.logsDebug === true) {
+          environment.log('debug', `${event.role} in term ${event.term}`);
+        }
+        if (event.role === 'candidate') instruments.elections.add(1);
+        leaderSide.roleChanged(event.role);
+        return;
+      case 'leaderChanged':
+        this.#engine.ownMembership.leaderChanged(event.leader);
+        this.#leaderChanged(event.leader, event.term);
+        return;
+      case 'membershipChanged':
+        this.#engine.ownMembership.changed();
+        peers.announce();
+        environment.log('info', describeMembers(event.membership));
+        return;
+      case 'transferEnded':
+        transfers.ended(event);
+        return;
+      default:
+        unreachable(event);
+    }
+  }
+
+  #leaderChanged(leader: NodeId | undefined, term: Term): void {
+    const { environment, instruments } = this.#engine.context.runtime;
+    environment.log('info', `${leader ?? 'nobody'} leads in term ${term}`);
+    if (leader !== undefined && term !== this.#ledTerm) {
+      this.#ledTerm = term;
+      instruments.leaderChanges.add(1);
+    }
+    this.#hooks.leaderChanged();
+  }
+
+  #runChecks(): void {
+    const checks = this.#afterTurn;
+    this.#afterTurn = [];
+    for (const check of checks) check();
+  }
+}
+
+function describeMembers({ voters, outgoing, learners }: Membership): string {
+  const others = learners.length === 0 ? '' : `, learners: ${learners.join(', ')}`;
+  const before = outgoing.length === 0 ? '' : ` (until now: ${outgoing.join(', ')})`;
+  return `voters: ${voters.join(', ')}${before}${others}`;
+}

@@ -1,0 +1,20 @@
+/** The value of the record that says which state machines of users are in force. */
+import type { ByteString } from './schema/basics.ts';
+import type { MachinesInForce } from './schema/machine-types.ts';
+
+export const NONE_IN_FORCE: MachinesInForce = { versions: new Map(), mayGrow: true };
+
+/** Parts end with a zero byte, which no name contains. The same machines give the same text. */
+export function inForceText({ versions, mayGrow }: MachinesInForce): ByteString {
+  const parts = Array.from(versions, ([name, version]) => `${version} ${name}\0`);
+  return `${mayGrow ? 'growing' : 'full'}\0${parts.toSorted().join('')}`;
+}
+
+export function readInForce(stored: ByteString): MachinesInForce {
+  const [growth, ...parts] = stored.split('\0').slice(0, -1);
+  const versions = parts.map((part): [ByteString, number] => {
+    const end = part.indexOf(' ');
+    return [part.slice(end + 1), Number(part.slice(0, end))];
+  });
+  return { versions: new Map(versions), mayGrow: growth !== 'full' };
+}

@@ -1,0 +1,47 @@
+import { mapKey } from '../schema/reserved-keys.ts';
+import type { ByteString, LeaseId, SessionId } from '../schema/basics.ts';
+import type { LockPlaceRef } from '../schema/types.ts';
+import type { RegistryState } from '../state.ts';
+
+export interface OpenSessions {
+  isOpen(session: SessionId): boolean;
+}
+
+/** The parts of the state on which the needs of a few requests depend. */
+export interface Circumstances extends OpenSessions {
+  hasMap(name: ByteString): boolean;
+  /** Whether the session is in the lock's queue with this token. */
+  hasPlace(place: LockPlaceRef): boolean;
+  /** The open session with this lease id. */
+  sessionWith(lease: LeaseId): SessionId | undefined;
+  /** The user of a login; undefined if there is no such login. */
+  userOf(login: number): number | undefined;
+}
+
+export class PresentCircumstances implements Circumstances {
+  readonly #state: RegistryState;
+
+  constructor(state: RegistryState) {
+    this.#state = state;
+  }
+
+  isOpen(session: SessionId): boolean {
+    return this.#state.store.sessions.get(session) !== undefined;
+  }
+
+  hasMap(name: ByteString): boolean {
+    return this.#state.store.find(mapKey(name))?.live !== undefined;
+  }
+
+  hasPlace({ name, session, token }: LockPlaceRef): boolean {
+    return this.#state.store.locks.queue(name)?.find(session)?.token === token;
+  }
+
+  sessionWith(lease: LeaseId): SessionId | undefined {
+    return this.#state.store.sessions.withLease(lease)?.id;
+  }
+
+  userOf(login: number): number | undefined {
+    return this.#state.rights.records.logins.get(login)?.user;
+  }
+}

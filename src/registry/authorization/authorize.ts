@@ -1,0 +1,118 @@
+/** Refuses what a login may not do. */
+import { prefixEnd, unreachable } from '../../base/index.ts';
+import type { ByteString } from '../schema/basics.ts';
+import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
+import type { NameKind, Need } from '../schema/rights-types.ts';
+import type { RegistryRefusal } from '../schema/types.ts';
+import { LOG_IN, refuse, show } from '../limit-checks.ts';
+import { GUEST, NODE, type Rights } from '../store/rights.ts';
+import type { Requirement, Requirements } from './permissions.ts';
+
+/** Refuses a login that has ended, and guests while they have no role. */
+export function refuseGuest(rights: Rights, login: number): RegistryRefusal | undefined {
+  if (rights.isOpen || login === NODE) return undefined;
+  if (rights.userOf(login) === undefined) {
+    return refuse('not-logged-in', 'this login has ended, or was taken away: log in again');
+  }
+  if (login !== GUEST || rights.records.guest.length > 0) return undefined;
+  return refuse('not-logged-in', `only users may use this registry: ${LOG_IN}`);
+}
+
+/**
+ * Returns a refusal for the first right that is missing. It depends on the request and the rights
+ * alone, so it tells nothing about what the registry holds.
+ */
+export function judge(
+  rights: Rights,
+  login: number,
+  requirements: Requirements,
+): RegistryRefusal | undefined {
+  for (const requirement of requirements) {
+    const missing = missingOf(rights, login, requirement);
+    if (missing === undefined) continue;
+    const refusal = refuseGuest(rights, login);
+    if (refusal !== undefined) return refusal;
+    const user = rights.userOf(login) ?? GUEST;
+    const { may, remedy } = describe(rights, user, missing);
+    if (user === GUEST) {
+      return refuse('denied', `a client that has not logged in ${may}: ${LOG_IN}`, {
+        reason: 'anonymous',
+      });
+    }
+    const name = show(rights.records.users.get(user)?.name ?? '');
+    return refuse('denied', `user ${name} ${may}: ${remedy}`);
+  }
+  return undefined;
+}
+
+function missingOf(rights: Rights, login: number, requirement: Requirement): Need | undefined {
+  if (requirement.type !== 'either') {
+    return rights.may(login, requirement) ? undefined : requirement;
+  }
+  const { anyOf } = requirement;
+  return anyOf.some((need) => rights.may(login, need)) ? undefined : anyOf[0];
+}
+
+/** What the user may not do, and how that can change. */
+interface Missing {
+  readonly may: string;
+  readonly remedy: string;
+}
+
+function describe(rights: Rights, user: number, need: Need): Missing {
+  switch (need.type) {
+    case 'names':
+      return describeNames(rights, user, need);
+    case 'power':
+      return { may: `lacks the right "${need.power}"`, remedy: givenBy(need.power) };
+    case 'session': {
+      const may = `may not use session ${need.session}, which belongs to another user`;
+      return { may, remedy: `that takes the right "operate", and ${givenBy('operate')}` };
+    }
+    case 'user':
+      return { may: 'may not change another user', remedy: givenBy('admin') };
+    default:
+      return unreachable(need);
+  }
+}
+
+const ONE: Record<NameKind, string> = {
+  keys: 'key',
+  maps: 'map',
+  tables: 'table',
+  machines: 'machine',
+};
+
+function describeNames(
+  rights: Rights,
+  user: number,
+  need: Extract<Need, { type: 'names' }>,
+): Missing {
+  const { kind, verb, start, end } = need;
+  if (end === `${start}\0`) {
+    const remedy = givenBy(`${verb} ${prefixOf(start)}`, kind);
+    return { may: `may not ${verb} ${ONE[kind]} ${show(start)}`, remedy };
+  }
+  const gap = rights.accessOf(user).gap(need) ?? start;
+  const first = gap === start ? '' : `, but only those before ${show(gap)}`;
+  const may = `may not ${verb} all ${kind}${between(start, end)}${first}`;
+  const prefix = start <= FIRST_CLIENT_KEY && end === undefined ? "''" : prefixOf(start);
+  return { may, remedy: givenBy(`${verb} ${prefix}`, kind) };
+}
+
+function givenBy(right: string, kind: NameKind = 'keys'): string {
+  const of = kind === 'keys' ? '' : ` --kind ${kind}`;
+  return `an admin gives this right with \`holdfast role grant ROLE ${right}${of}\``;
+}
+
+/** The first part of a path, to which a team usually gets its rights. */
+function prefixOf(name: ByteString): string {
+  return /^[\w.:-]+\//.exec(name)?.[0] ?? 'PREFIX';
+}
+
+function between(start: ByteString, end: ByteString | undefined): string {
+  if (end === undefined) return start <= FIRST_CLIENT_KEY ? '' : ` from ${show(start)} on`;
+  return end === prefixEnd(start)
+    ? ` that begin with ${show(start)}`
+    : ` from ${show(start)} to ${show(end)}`;
+}

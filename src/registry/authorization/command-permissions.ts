@@ -1,0 +1,226 @@
+/** What a command of a client needs. */
+import { unreachable } from '../../base/index.ts';
+import type { CommandOf } from '../execution-context.ts';
+import { sessionIn } from '../schema/lease-id.ts';
+import { isReserved } from '../schema/reserved-keys.ts';
+import { placeInKey } from '../schema/lock-queue-keys.ts';
+import type { ByteString } from '../schema/basics.ts';
+import type { MapCommand } from '../schema/map-types.ts';
+import type { TableCommand } from '../schema/table-types.ts';
+import type { LeasePut, RegistryCommand, TxnCommand, TxnCompare, TxnOp } from '../schema/types.ts';
+import type { Circumstances } from './authorization-state.ts';
+import {
+  ADMIN,
+  keysIn,
+  named,
+  NOTHING,
+  OPERATE,
+  own,
+  seeLock,
+  type Requirement,
+  type Requirements,
+} from './permissions.ts';
+import { readKey, readRange } from './raw-key-permissions.ts';
+
+/**
+ * The acting session has to be the user's own, too. That is checked earlier, before the kept
+ * answers.
+ */
+// oxlint-disable-next-line max-lines-per-function -- one case for each command
+export function needsOf(command: RegistryCommand, now: Circumstances): Requirements {
+  switch (command.type) {
+    case 'put':
+      // The right to write includes the lock. `apply.ts` has a shortcut for this case.
+      return [named('keys', 'write', command.key)];
+    case 'delete':
+    case 'persist':
+      return writeAndRead(command.key);
+    case 'lock':
+      return [named('keys', 'lock', command.name)];
+    case 'unlock':
+      return needsOfUnlock(command, now);
+    case 'breakLock':
+      return [named('keys', 'lock', command.name), ...OPERATE];
+    case 'txn':
+      return needsOfTxn(command, now);
+    case 'machine':
+      // The machine's own code decides which keys it changes.
+      return [named('machines', 'write', command.machine)];
+    case 'closeSession':
+      return [own(command.session)];
+    case 'compact':
+    case 'lockTree':
+    case 'updateTree':
+    case 'releaseTree':
+      return OPERATE;
+    case 'changeLimits':
+    case 'dropMachine':
+    case 'acceptMachine':
+    case 'resetMachineDate':
+    case 'putRole':
+    case 'dropRole':
+    case 'putUser':
+    case 'dropUser':
+    case 'setGuest':
+    case 'putQuota':
+      return ADMIN;
+    case 'putLogin':
+      return needsOfLogin(command);
+    case 'dropLogin':
+      return needsOfLoginsEnd(command, now);
+    case 'openMap':
+    case 'detachMap':
+    case 'dropMap':
+    case 'mapPut':
+    case 'mapRemove':
+      return needsOfMap(command, now);
+    case 'openTable':
+    case 'dropTable':
+    case 'tableStore':
+    case 'tableErase':
+    case 'tableConnect':
+    case 'tableDisconnect':
+    case 'tableDisconnectAll':
+    case 'acknowledgeNotices':
+      return needsOfTable(command);
+    case 'openSession':
+    case 'openLease':
+      return NOTHING;
+    // The parts of a joined command are judged one by one.
+    case 'joined':
+    // Nodes refuse these from clients.
+    case 'expireSessions':
+    case 'claimSessions':
+    case 'tick':
+    case 'setLimits':
+    case 'setMemoryLimit':
+    case 'setMachines':
+    case 'planSchedules':
+    case 'checkMachines':
+    case 'migrateMachine':
+      return ADMIN;
+    default:
+      return unreachable(command);
+  }
+}
+
+/** Users change their own passwords and tokens. Whose a certificate is, an admin knows. */
+function needsOfLogin({ login }: CommandOf<'putLogin'>): Requirements {
+  return login.way.type === 'certificate' ? ADMIN : [{ type: 'user', user: login.user }];
+}
+
+function needsOfLoginsEnd({ id }: CommandOf<'dropLogin'>, now: Circumstances): Requirements {
+  const user = now.userOf(id);
+  return user === undefined ? ADMIN : [{ type: 'user', user }];
+}
+
+/** The answer has the value that was there. */
+function writeAndRead(key: ByteString): Requirements {
+  return [named('keys', 'write', key), named('keys', 'read', key)];
+}
+
+/**
+ * A refusal names the present holder. So unless the session has this place, it takes the right to
+ * see the lock. During the lock-delay a place has outlived its session, and is nobody's.
+ */
+function needsOfUnlock(command: CommandOf<'unlock'>, now: Circumstances): Requirements {
+  const { name, session } = command;
+  const hasPlace = now.hasPlace(command);
+  if (now.isOpen(session)) return hasPlace ? [own(session)] : [own(session), seeLock(name)];
+  return hasPlace ? [seeLock(name), ...OPERATE] : [seeLock(name)];
+}
+
+function needsOfMap(command: MapCommand, now: Circumstances): Requirements {
+  const { map } = command;
+  const read = named('maps', 'read', map);
+  const write = named('maps', 'write', map);
+  switch (command.type) {
+    case 'openMap':
+      return command.created > 0 || now.hasMap(map) ? [read] : [read, write];
+    case 'detachMap':
+      return [read];
+    case 'dropMap':
+    case 'mapPut':
+      return [write];
+    case 'mapRemove':
+      return [write, read];
+    default:
+      return unreachable(command);
+  }
+}
+
+function needsOfTable(command: TableCommand): Requirements {
+  if (command.type === 'acknowledgeNotices') return [own(command.session)];
+  const write = named('tables', 'write', command.table);
+  switch (command.type) {
+    case 'openTable':
+    case 'dropTable':
+    case 'tableErase':
+      return [write];
+    case 'tableStore': {
+      const { connect, table } = command;
+      const needs = [write, named('tables', 'read', table)];
+      return connect === undefined ? needs : [...needs, own(connect.peer)];
+    }
+    case 'tableConnect':
+    case 'tableDisconnect':
+    case 'tableDisconnectAll':
+      return [write, own(command.peer)];
+    default:
+      return unreachable(command);
+  }
+}
+
+/** Both branches count at all depths, so that the refusal does not tell which one would run. */
+function needsOfTxn(txn: TxnCommand, now: Circumstances, all: Requirement[] = []): Requirements {
+  for (const compare of txn.compares) all.push(...needsOfCompare(compare, now));
+  for (const op of [...txn.success, ...txn.failure]) {
+    if (op.type === 'txn') needsOfTxn(op, now, all);
+    else all.push(...needsOfOp(op, now));
+  }
+  return all;
+}
+
+/**
+ * Clients check that they still hold a lock by comparing the revision of their place with its
+ * token. Who may take the lock may do so.
+ */
+function needsOfCompare(compare: TxnCompare, now: Circumstances): Requirements {
+  const { start, target, operator, operand } = compare;
+  const isOfToken = target === 'createRevision' && operator === 'equal' && operand !== 0;
+  const place = isOfToken && !isReserved(start) ? placeInKey(start) : undefined;
+  if (place === undefined || compare.end !== `${start}\0`) return readRange(compare, now);
+  const lock = named('keys', 'lock', place.name);
+  return [{ type: 'either', anyOf: [named('keys', 'read', start), lock] }];
+}
+
+/** The answer has the value, also where the key keeps it. The session will own the key. */
+function needsOfLeasePut(put: LeasePut, now: Circumstances): Requirements {
+  const { key, value, lease, isSession } = put;
+  const needs = value === undefined ? writeAndRead(key) : [named('keys', 'write', key)];
+  if (lease === undefined) return needs;
+  const session = isSession ? sessionIn(lease) : now.sessionWith(lease);
+  return session === undefined || !now.isOpen(session) ? needs : [...needs, own(session)];
+}
+
+function needsOfOp(op: Exclude<TxnOp, TxnCommand>, now: Circumstances): Requirements {
+  switch (op.type) {
+    case 'put':
+      return [named('keys', 'write', op.key)];
+    case 'leasePut':
+      return needsOfLeasePut(op, now);
+    case 'increment':
+    case 'delete':
+      return writeAndRead(op.key);
+    case 'deleteRange':
+      return keysIn('write', op);
+    case 'get':
+      return readKey(op.key, now);
+    case 'range':
+      return readRange(op, now);
+    case 'machine':
+      return [named('machines', 'write', op.machine)];
+    default:
+      return unreachable(op);
+  }
+}

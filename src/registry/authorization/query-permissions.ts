@@ -1,0 +1,83 @@
+/** What a query of a client needs. */
+import { unreachable } from '../../base/index.ts';
+import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
+import type { SessionId } from '../schema/basics.ts';
+import { QueryKind } from '../schema/machine-kinds.ts';
+import type { MachineQuery } from '../schema/machine-types.ts';
+import type { RegistryQuery } from '../schema/query-types.ts';
+import {
+  ADMIN,
+  keysIn,
+  named,
+  NOTHING,
+  OPERATE,
+  own,
+  SEE_SESSIONS,
+  seeLock,
+  seeLocks,
+  type Requirements,
+} from './permissions.ts';
+import { READ_ALL, readKey, readRange } from './raw-key-permissions.ts';
+import type { Circumstances } from './authorization-state.ts';
+
+/** Present rights also decide about earlier revisions. */
+export function needsOfQuery(query: RegistryQuery, now: Circumstances): Requirements {
+  switch (query.type) {
+    case 'get':
+      // `query.ts` has a shortcut for the keys of clients.
+      return readKey(query.key, now);
+    case 'range':
+      return readRange(query, now);
+    case 'locks':
+    case 'pastLocks':
+      return seeLocks(query);
+    case 'lockQueue':
+    case 'pastQueue':
+      return [seeLock(query.name)];
+    case 'lockPlace':
+      return [own(query.session)];
+    case 'changes':
+      // The changes of all keys include those of maps, tables and machines.
+      return query.start <= FIRST_CLIENT_KEY && query.end === undefined
+        ? READ_ALL
+        : keysIn('read', query);
+    case 'sessions': {
+      // The next session may be one of the user's own, which clients look up in this way.
+      const next = (query.after + 1) as SessionId;
+      if (query.limit !== 1 || !now.isOpen(next)) return SEE_SESSIONS;
+      return [{ type: 'either', anyOf: [...SEE_SESSIONS, own(next)] }];
+    }
+    case 'session': {
+      const session = query.session === 0 ? now.sessionWith(query.lease) : query.session;
+      // The answer has names of keys. Operators see these in hash trees, too.
+      return session === undefined ? NOTHING : [own(session)];
+    }
+    case 'pastSessions':
+    case 'authors':
+    case 'owners':
+      return SEE_SESSIONS;
+    case 'machine':
+      return needsOfMachineQuery(query);
+    case 'treeHash':
+    case 'treeBucket':
+    case 'treeKeys':
+    case 'resetTree':
+      return OPERATE;
+    case 'rights':
+      return query.all ? ADMIN : NOTHING;
+    case 'stats':
+    case 'limits':
+    case 'timeline':
+      return NOTHING;
+    default:
+      return unreachable(query);
+  }
+}
+
+function needsOfMachineQuery({ machine, body: [kind] }: MachineQuery): Requirements {
+  // Encoding a command is the first step of proposing it.
+  if (kind === QueryKind.encode) return [named('machines', 'write', machine)];
+  const read = named('machines', 'read', machine);
+  // The machine's `query` may be written to hide parts of the state from its readers.
+  return kind === QueryKind.state ? [read, ...OPERATE] : [read];
+}

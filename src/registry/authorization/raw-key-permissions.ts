@@ -1,0 +1,95 @@
+/**
+ * What it takes to read keys as they are stored. Clients read maps, tables and notices in this way,
+ * so the names in reserved keys decide.
+ */
+import {
+  FIRST_CLIENT_KEY,
+  KIND_LENGTH,
+  NUMBER_DIGITS,
+  reservedKind,
+  type ReservedKind,
+} from '../schema/reserved-keys.ts';
+import { lockOfPlace } from '../schema/lock-queue-keys.ts';
+import type { ByteString, SessionId } from '../schema/basics.ts';
+import type { NameKind, Need } from '../schema/rights-types.ts';
+import type { KeyRange } from '../schema/types.ts';
+import type { OpenSessions } from './authorization-state.ts';
+import { NOTHING, own, seeLock, type Requirements } from './permissions.ts';
+
+/** Whose names stand in reserved keys. All other kinds are judged one by one. */
+const NAMES_IN: Partial<Record<ReservedKind, NameKind>> = {
+  table: 'tables',
+  tableEntry: 'tables',
+  edge: 'tables',
+  map: 'maps',
+  mapMark: 'maps',
+  mapEntry: 'maps',
+  opener: 'maps',
+  events: 'machines',
+  eventOrder: 'machines',
+  timer: 'machines',
+  deadLetter: 'machines',
+  machines: 'machines',
+  dropped: 'machines',
+};
+
+/** Reading everything, the registry's own records included. */
+export const READ_ALL: Requirements = (['keys', 'maps', 'tables', 'machines'] as const).map(
+  (kind): Need => ({ type: 'names', kind, verb: 'read', start: '', end: undefined }),
+);
+
+export function readKey(key: ByteString, now: OpenSessions): Requirements {
+  return readRange({ start: key, end: `${key}\0` }, now);
+}
+
+/** A range that is within no kind of reserved keys, but has some, takes the right to read all. */
+export function readRange(range: KeyRange, now: OpenSessions): Requirements {
+  const { start, end } = range;
+  if (end !== undefined && end <= start) return NOTHING;
+  if (start >= FIRST_CLIENT_KEY) {
+    return [{ type: 'names', kind: 'keys', verb: 'read', start, end }];
+  }
+  return reservedRange(range, now) ?? READ_ALL;
+}
+
+function reservedRange({ start, end }: KeyRange, now: OpenSessions): Requirements | undefined {
+  const kind = reservedKind(start);
+  if (kind === undefined || end === undefined) return undefined;
+  const behindKind = behind(start.slice(0, KIND_LENGTH));
+  if (end > behindKind) return undefined;
+  if (kind === 'notice') return noticesIn(start, end, now);
+  if (kind === 'place') return end === `${start}\0` ? [seeLock(lockOfPlace(start))] : undefined;
+  const names = NAMES_IN[kind];
+  if (names === undefined) return undefined;
+  const first = start.slice(KIND_LENGTH).split('\0', 1)[0]!;
+  const last = end === behindKind ? undefined : lastName(end.slice(KIND_LENGTH));
+  return [{ type: 'names', kind: names, verb: 'read', start: first, end: last }];
+}
+
+/**
+ * The end of the names whose keys sort before `bound`. Names contain no zero byte, so none is
+ * between `name\0` and `name\x01`, where the keys under a name end.
+ */
+function lastName(bound: ByteString): ByteString {
+  const zero = bound.indexOf('\0');
+  if (zero >= 0) return bound.slice(0, zero + 1);
+  return bound.endsWith('\x01') ? `${bound.slice(0, -1)}\0` : bound;
+}
+
+/** Notices of a session that has ended are in history only, and are nobody's. */
+function noticesIn(
+  start: ByteString,
+  end: ByteString,
+  now: OpenSessions,
+): Requirements | undefined {
+  const prefix = start.slice(0, KIND_LENGTH + NUMBER_DIGITS);
+  if (prefix.length < KIND_LENGTH + NUMBER_DIGITS || end > behind(prefix)) return undefined;
+  const session = Number.parseInt(prefix.slice(KIND_LENGTH), 16) as SessionId;
+  return now.isOpen(session) ? [own(session)] : undefined;
+}
+
+/** The first key after those that begin with `prefix`, whose last byte is a letter or digit. */
+function behind(prefix: ByteString): ByteString {
+  const last = prefix.length - 1;
+  return prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1);
+}

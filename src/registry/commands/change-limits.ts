@@ -1,0 +1,43 @@
+import type { Act, CommandOf } from '../execution-context.ts';
+import { limitsFault } from '../schema/limits.ts';
+import type { RegistryLimits } from '../schema/cluster-limits.ts';
+import { refuse } from '../limit-checks.ts';
+import type { RegistryResult } from '../schema/types.ts';
+
+/**
+ * Puts the limits in force that have changed in the nodes' options. What is stored beyond them
+ * stays. So do the other limits, which operators may have changed: a leader proposes its options
+ * again before it has applied its whole log, and new ones once the cluster's level has risen.
+ */
+function setLimits({ state }: Act, { limits }: CommandOf<'setLimits'>): RegistryResult {
+  const fault = limitsFault(limits);
+  if (fault !== undefined) return refuse('invalid-argument', fault);
+  const kept = { ...state.limits, ...changesBetween(state.configuredLimits, limits) };
+  state.limits = limitsFault(kept) === undefined ? kept : limits;
+  state.configuredLimits = limits;
+  return { type: 'done', revision: state.store.revision };
+}
+
+function changesBetween(before: RegistryLimits, after: RegistryLimits): Partial<RegistryLimits> {
+  const names = Object.keys(after) as (keyof RegistryLimits)[];
+  const changed = names.filter((name) => after[name] !== before[name]);
+  return Object.fromEntries(changed.map((name) => [name, after[name]]));
+}
+
+/** What is stored beyond a lowered limit stays. */
+export function changeLimits(
+  act: Act,
+  command: CommandOf<'setLimits' | 'setMemoryLimit' | 'changeLimits'>,
+): RegistryResult {
+  const { state } = act;
+  if (command.type === 'setLimits') return setLimits(act, command);
+  if (command.type === 'setMemoryLimit') {
+    state.budget.limit = command.limit;
+  } else {
+    const limits = { ...state.limits, ...command.limits };
+    const fault = limitsFault(limits);
+    if (fault !== undefined) return refuse('invalid-argument', fault);
+    state.limits = limits;
+  }
+  return { type: 'done', revision: state.store.revision };
+}

@@ -1,0 +1,66 @@
+import type { Act } from '../execution-context.ts';
+import type { KeyEntry } from '../store/key-version.ts';
+import type { Session } from '../store/session-table.ts';
+import type { RegistryState } from '../state.ts';
+import type { SessionEnd } from '../schema/table-types.ts';
+import type { ByteString, SessionId } from '../schema/basics.ts';
+
+export interface Ending {
+  readonly session: Session;
+  readonly why: SessionEnd;
+}
+
+/**
+ * The sessions that end in the revision under way. This is a queue, because the end of one session
+ * may end others, in chains of any length. A session in it counts as ended: it gets no more
+ * notices.
+ */
+export class Endings {
+  readonly state: RegistryState;
+  readonly node: ByteString;
+  /** Places in lock queues that stay for their lock-delay. */
+  readonly delayed: Set<KeyEntry> = new Set();
+  readonly #queue: Ending[] = [];
+  #taken = 0;
+  readonly #ids: Set<SessionId> = new Set();
+
+  constructor(act: Act) {
+    this.state = act.state;
+    this.node = act.node;
+  }
+
+  /** Adds a session, unless it was added before. */
+  add(session: Session, why: SessionEnd): void {
+    if (this.#ids.has(session.id)) return;
+    this.#ids.add(session.id);
+    this.#queue.push({ session, why });
+    // A client that closes a session knows that its locks are free. After any other end the
+    // client may still believe that it holds them.
+    if (why !== 'closed') this.#delayPlaces(session);
+  }
+
+  has(session: SessionId): boolean {
+    return this.#ids.has(session);
+  }
+
+  /** All sessions that were added. */
+  get all(): readonly Ending[] {
+    return this.#queue;
+  }
+
+  /** Takes the next session to end. Sessions may be added between two calls. */
+  next(): Ending | undefined {
+    return this.#queue[this.#taken++];
+  }
+
+  /**
+   * Must run before any session ends: a lock that a session gets only through another's end was
+   * never reported to its client, so it needs no delay.
+   */
+  #delayPlaces(session: Session): void {
+    for (const entry of session.keys) {
+      const place = this.state.store.locks.heldPlace(entry);
+      if (place !== undefined && place.terms.delayMs > 0) this.delayed.add(entry);
+    }
+  }
+}

@@ -1,0 +1,131 @@
+/** Estimates by how much a command may let the state grow, before it is carried out. */
+import { unreachable } from '../../base/index.ts';
+import { contentBytes } from '../schema/codec/command.ts';
+import type { RegistryCommand, RegistryRefusal, TxnCommand, TxnOp } from '../schema/types.ts';
+import { SESSIONS_SHARE } from '../memory-budget.ts';
+import type { RegistryState } from '../state.ts';
+
+/** What one new record takes, with the answer that is kept for a retry, beside its contents. */
+export const RECORD_BYTES = 800;
+const LOCK_BYTES = 2400;
+const SESSION_BYTES = 1200;
+/** The share of the limit that sessions get however full the state is, and the size of each. */
+const SESSION_RESERVE = 0.02;
+const RESERVED_SESSION_BYTES = 2 * SESSION_BYTES;
+
+/** Returns a rejection if the command may take the state beyond its limit. */
+export function checkGrowth(
+  state: RegistryState,
+  command: RegistryCommand,
+): RegistryRefusal | undefined {
+  const growth = growthOf(state, command);
+  if (growth === 0 || growth <= state.budget.freeBytes(shareFor(command))) return undefined;
+  const { heapBytes, totalBytes } = state.budget.limit!;
+  if (fitsSessionReserve(state, command, Math.min(heapBytes, totalBytes))) return undefined;
+  return state.budget.rejection('more');
+}
+
+/**
+ * Whether the command opens one of the few sessions that even a state far beyond its limit admits,
+ * such as one that grew below level 4. Without a session no client could shrink that state.
+ */
+export function fitsSessionReserve(
+  state: RegistryState,
+  command: RegistryCommand,
+  limitBytes: number,
+): boolean {
+  if (command.type !== 'openSession') return false;
+  if (growthOf(state, command) > RESERVED_SESSION_BYTES) return false;
+  return (state.store.sessions.size + 1) * RESERVED_SESSION_BYTES <= SESSION_RESERVE * limitBytes;
+}
+
+/** The share of the memory limit up to which the command may let the state grow. */
+export function shareFor({ type }: RegistryCommand): number {
+  return type === 'openSession' || type === 'openLease' ? SESSIONS_SHARE : 1;
+}
+
+/** 0 for a command that goes on in a full state. */
+export function growthOf(state: RegistryState, command: RegistryCommand): number {
+  switch (command.type) {
+    case 'put':
+    case 'openTable':
+    case 'tableStore':
+    case 'tableConnect':
+    case 'openMap':
+    case 'mapPut':
+      return RECORD_BYTES + 2 * contentBytes(command);
+    case 'lock':
+      return LOCK_BYTES + 2 * contentBytes(command);
+    case 'openSession':
+    case 'openLease':
+      return SESSION_BYTES + contentBytes(command);
+    case 'txn':
+      return growthOfTxn(state, command);
+    case 'delete':
+    case 'persist':
+    case 'unlock':
+    case 'breakLock':
+    case 'closeSession':
+    case 'expireSessions':
+    case 'claimSessions':
+    case 'tick':
+    case 'compact':
+    case 'setLimits':
+    case 'setMemoryLimit':
+    case 'changeLimits':
+    case 'setMachines':
+    case 'dropMachine':
+    case 'planSchedules':
+    case 'checkMachines':
+    case 'migrateMachine':
+    case 'acceptMachine':
+    case 'resetMachineDate':
+    // Each of its commands is checked by itself.
+    case 'joined':
+    // Rights have limits of their own.
+    case 'putRole':
+    case 'dropRole':
+    case 'putUser':
+    case 'dropUser':
+    case 'putLogin':
+    case 'dropLogin':
+    case 'setGuest':
+    case 'putQuota':
+    // `apply` takes it back if it lets the machine grow while memory is short.
+    case 'machine':
+    case 'dropTable':
+    case 'tableErase':
+    case 'tableDisconnect':
+    case 'tableDisconnectAll':
+    case 'acknowledgeNotices':
+    case 'detachMap':
+    case 'dropMap':
+    case 'mapRemove':
+    case 'lockTree':
+    case 'updateTree':
+    case 'releaseTree':
+      return 0;
+    default:
+      return unreachable(command);
+  }
+}
+
+function growthOfTxn(state: RegistryState, { success, failure }: TxnCommand): number {
+  return Math.max(growthOfBranch(state, success), growthOfBranch(state, failure));
+}
+
+function growthOfBranch(state: RegistryState, ops: readonly TxnOp[]): number {
+  let bytes = 0;
+  for (const op of ops) {
+    if (op.type === 'txn') {
+      bytes += growthOfTxn(state, op);
+    } else if (op.type === 'increment') {
+      bytes += RECORD_BYTES + 2 * op.key.length;
+    } else if (op.type === 'put' || op.type === 'leasePut') {
+      // A value that is kept is stored once more, since history has the earlier version.
+      const length = op.value?.length ?? state.store.find(op.key)?.live?.valueLength ?? 0;
+      bytes += RECORD_BYTES + 2 * (op.key.length + length);
+    }
+  }
+  return bytes;
+}

@@ -1,0 +1,54 @@
+/** What ends a login from level 4 on: a date, and the end of the token that created it. */
+import type { Act } from '../execution-context.ts';
+import { LOGIN_TERMS_LEVEL } from '../schema/codec/rights.ts';
+import { RIGHTS_KEY } from '../schema/reserved-keys.ts';
+import type { Login } from '../schema/rights-types.ts';
+import type { RegistryState } from '../state.ts';
+import { endDateOf } from '../store/login-ends.ts';
+import { GUEST } from '../store/rights.ts';
+
+type Logins = ReadonlyMap<number, Login>;
+
+/** Adds the end date and the parent to a new login. A child never outlasts its parent. */
+export function withTerms({ state, login: creator = GUEST }: Act, login: Login): Login {
+  if (state.level < LOGIN_TERMS_LEVEL) return login;
+  const by = state.rights.records.logins.get(creator);
+  const parent = login.way.type === 'token' && by?.way.type === 'token' ? by : undefined;
+  const endDate = earlier(endDateOf(login, state.store.time, state.dates), parent?.endDate);
+  return {
+    ...login,
+    endsAt: earlier(login.endsAt, parent?.endsAt),
+    ...(endDate === 0 ? {} : { endDate }),
+    ...(parent === undefined ? {} : { parent: parent.id }),
+  };
+}
+
+/** Returns the earlier of two ends, where 0 stands for no end. */
+function earlier(a = 0, b = 0): number {
+  return a === 0 || b === 0 ? a + b : Math.min(a, b);
+}
+
+/** Removes the descendants of logins that are gone. Parents come before their children. */
+export function withoutOrphans(logins: Logins): Logins {
+  const left = new Map(logins);
+  for (const { id, parent } of logins.values()) {
+    if (parent !== undefined && !left.has(parent)) left.delete(id);
+  }
+  return left;
+}
+
+/** The cluster time of the last change of rights. No login was created later. */
+export function rightsChangedAt({ store }: RegistryState): number {
+  return store.find(RIGHTS_KEY)?.live?.time ?? 0;
+}
+
+/** Gives the logins of level 3 the latest end date that they can have, on all replicas alike. */
+export function storeEndDates(state: RegistryState): void {
+  const changedAt = rightsChangedAt(state);
+  const logins = new Map(state.rights.records.logins);
+  for (const login of logins.values()) {
+    const endDate = endDateOf(login, changedAt, state.dates);
+    if (endDate !== undefined) logins.set(login.id, { ...login, endDate });
+  }
+  state.rights = state.rights.with({ logins });
+}

@@ -1,0 +1,99 @@
+/** The events that machines emit in one command. */
+import { byteStringToBytes, limitFields } from '../../base/index.ts';
+import type { Act } from '../execution-context.ts';
+import { RefusedCall } from '../hosted-machines.ts';
+import { checkEntryKey, refuse } from '../limit-checks.ts';
+import { RECORD_OVERHEAD_BYTES } from '../store/mvcc-store.ts';
+import { bytesOfRecord, mayGrow, refuseGrowth } from './machine-growth.ts';
+import { eventOrderKey, eventsKey } from '../schema/reserved-keys.ts';
+import { CALENDAR_LEVEL } from '../schema/timer-record.ts';
+import { NO_SESSION, type ByteString } from '../schema/basics.ts';
+import type { RegistryRefusal } from '../schema/types.ts';
+
+/**
+ * Gathers events until the command is kept. Those of one machine and topic become one record, which
+ * replaces the one of an earlier command. So watches deliver them as they deliver changes of keys.
+ */
+export class GuestEvents {
+  readonly #act: Act;
+  /** Events in JSON, separated by commas, by the keys of their records. */
+  readonly #lists = new Map<ByteString, ByteString>();
+  /** The keys of those records for each event, by machine. */
+  readonly #orders = new Map<ByteString, ByteString[]>();
+  /** The size of all records. */
+  #bytes = 0;
+
+  constructor(act: Act) {
+    this.#act = act;
+  }
+
+  /** Throws `RefusedCall` for a topic or events that are too long. */
+  emit(machine: ByteString, topic: ByteString, event: ByteString): void {
+    const { limits } = this.#act.state;
+    const key = eventsKey(machine, topic);
+    const before = this.#lists.get(key);
+    const refusal =
+      (topic === '' ? undefined : checkEntryKey(topic, limits)) ?? this.#refuseNewTopic(key);
+    if (refusal !== undefined) throw new RefusedCall(refusal);
+    const ofRecord = before === undefined ? RECORD_OVERHEAD_BYTES + key.length : 0;
+    const bytes = this.#bytes + ofRecord + event.length + 1;
+    if (bytes > limits.maxValueBytes) {
+      const limit = `the limit is ${limits.maxValueBytes} (maxValueBytes)`;
+      throw new RefusedCall(
+        refuse(
+          'too-large',
+          `events of ${bytes} bytes: ${limit}`,
+          limitFields('maxValueBytes', limits.maxValueBytes),
+        ),
+      );
+    }
+    this.#bytes = bytes;
+    this.#lists.set(key, before === undefined ? event : `${before},${event}`);
+    const order = this.#orders.get(machine);
+    if (order === undefined) this.#orders.set(machine, [key]);
+    else order.push(key);
+  }
+
+  /** By how much the records of the topics grow in memory. */
+  get addedBytes(): number {
+    let bytes = 0;
+    for (const [key, list] of this.#records()) {
+      const before = this.#act.state.store.find(key)?.live?.valueLength;
+      bytes += bytesOfRecord(key, list.length + 2) - bytesOfRecord(key, before);
+    }
+    return bytes;
+  }
+
+  /**
+   * The lists of the topics, in the order of their first events. If a machine came back to a topic,
+   * one more list has the number of the topic for each of its events.
+   */
+  #records(): Iterable<readonly [key: ByteString, list: ByteString]> {
+    if (this.#lists.size < 2 || this.#act.state.level < CALENDAR_LEVEL) return this.#lists;
+    const records = [...this.#lists];
+    for (const [machine, keys] of this.#orders) {
+      const numbers = new Map(Array.from(new Set(keys), (key, number) => [key, number]));
+      const order = keys.map((key) => numbers.get(key)!);
+      if (order.some((number, i) => i > 0 && number < order[i - 1]!)) {
+        records.push([eventOrderKey(machine), order.join()]);
+      }
+    }
+    return records;
+  }
+
+  /** The record of a topic that is known is replaced, and history makes room by itself. */
+  #refuseNewTopic(key: ByteString): RegistryRefusal | undefined {
+    const isKnown = this.#act.state.store.find(key)?.live !== undefined;
+    return isKnown || mayGrow(this.#act) ? undefined : refuseGrowth('the number of its topics');
+  }
+
+  /** Makes the records as part of the revision under way. */
+  keep(): void {
+    const { state, node } = this.#act;
+    const { store } = state;
+    for (const [key, list] of this.#records()) {
+      const stored = store.values.store(byteStringToBytes(`[${list}]`));
+      store.put({ key, stored, session: NO_SESSION, expiresAt: undefined, node });
+    }
+  }
+}

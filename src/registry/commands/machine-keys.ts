@@ -1,0 +1,176 @@
+/** The keys that machines read and change in one command. */
+import { limitFields } from '../../base/index.ts';
+import { type Act, refuseIfLocked } from '../execution-context.ts';
+import { type KeyChange, RefusedCall, refuseFor } from '../hosted-machines.ts';
+import { checkKnownKey, refuse, show } from '../limit-checks.ts';
+import { NO_SESSION, type ByteString, type KeyRecord, type Revision } from '../schema/basics.ts';
+import type { FencingToken, KeyView, RegistryRefusal } from '../schema/types.ts';
+import { expireNamed } from './expiry.ts';
+import { bytesOfRecord, mayGrow, refuseGrowth } from './machine-growth.ts';
+import { checkPut, putKey } from './keys.ts';
+import { refuseUnlessHeld } from './locks.ts';
+
+/** The fields of a record that a change decides. */
+type Draft = Pick<KeyRecord, 'key' | 'value' | 'session' | 'expiresAt'>;
+
+/**
+ * Gathers changes of keys until the command is kept. By then all rules are checked, so nothing can
+ * refuse them any more. A key that is changed again gets the last change only, since a revision
+ * shows one.
+ */
+export class GuestKeys {
+  readonly #act: Act;
+  readonly #changes = new Map<ByteString, KeyChange>();
+  /** Those of `#changes` that are not in the store yet. */
+  readonly #left: Iterator<KeyChange> = this.#changes.values();
+  #kept = 0;
+  /** Bytes of the keys and values in `#changes`. */
+  #bytes = 0;
+  /** By how much the changes let the keys grow in memory. */
+  addedBytes = 0;
+
+  constructor(act: Act) {
+    this.#act = act;
+  }
+
+  /** The number of keys that were changed so far. */
+  get count(): number {
+    return this.#changes.size;
+  }
+
+  find(key: ByteString): KeyView {
+    const { state } = this.#act;
+    expireNamed(state, key);
+    const change = this.#changes.get(key);
+    const before = this.recordBefore(key);
+    const lock = state.store.locks.holder(key);
+    if (change === undefined) return { record: before, lock };
+    return { record: change.type === 'put' ? this.drafted(change, before) : undefined, lock };
+  }
+
+  /** The record without the changes of machines. */
+  protected recordBefore(key: ByteString): KeyRecord | undefined {
+    return this.#act.state.store.find(key)?.live;
+  }
+
+  /** Returns a refusal if no machine may change the key any more. */
+  protected refuseChange(_key: ByteString): RegistryRefusal | undefined {
+    return undefined;
+  }
+
+  /** The record that a put will make. */
+  protected drafted(
+    put: Extract<KeyChange, { type: 'put' }>,
+    before: KeyRecord | undefined,
+  ): KeyRecord {
+    const expiresAt = this.endOf(put.ttlMs);
+    const owner = put.ephemeral ? this.#act.session : NO_SESSION;
+    return this.follower({ key: put.key, value: put.value, session: owner, expiresAt }, before);
+  }
+
+  /** When a key with this TTL ends. */
+  protected endOf(ttlMs: number): number | undefined {
+    return ttlMs === 0 ? undefined : this.#act.state.store.time + ttlMs;
+  }
+
+  /** The record that follows `before`. Its revisions are not known yet. */
+  protected follower(draft: Draft, before: KeyRecord | undefined): KeyRecord {
+    const { key, value, session, expiresAt } = draft;
+    return {
+      key,
+      value,
+      session,
+      expiresAt,
+      createRevision: before?.createRevision ?? (0 as Revision),
+      modRevision: 0 as Revision,
+      version: (before?.version ?? 0) + 1,
+      node: this.#act.node,
+      time: this.#act.state.store.time,
+    };
+  }
+
+  change(change: KeyChange): void {
+    const { key } = change;
+    const { state } = this.#act;
+    expireNamed(state, key);
+    const earlier = this.#changes.get(key);
+    const before = earlier === undefined ? this.recordBefore(key)?.value.length : lengthOf(earlier);
+    const isThere = before !== undefined;
+    const wrong =
+      change.type === 'put'
+        ? checkPut(this.#act, change, false)
+        : checkKnownKey(key, state, isThere);
+    refuseFor(wrong ?? refuseIfLocked(this.#act, key));
+    if (change.type === 'delete' && !isThere) return;
+    refuseFor(this.refuseChange(key));
+    if (change.type === 'put' && !mayGrow(this.#act)) this.#refuseIfLonger(change);
+    const bytes = this.#bytes + sizeOf(change) - sizeOf(earlier);
+    refuseFor(this.#checkSize(this.count + (earlier === undefined ? 1 : 0), bytes));
+    this.#bytes = bytes;
+    this.addedBytes += bytesOfRecord(key, lengthOf(change)) - bytesOfRecord(key, before);
+    this.#changes.set(key, change);
+  }
+
+  #refuseIfLonger({ key, value }: Extract<KeyChange, { type: 'put' }>): void {
+    const before = this.recordBefore(key);
+    if (before === undefined || before.value.length < value.length) {
+      throw new RefusedCall(refuseGrowth(`key ${show(key)}`));
+    }
+  }
+
+  /** A watch sends all changes of a revision at once. A single value has a limit of its own. */
+  #checkSize(count: number, bytes: number): RegistryRefusal | undefined {
+    const { maxTxnOps, maxTxnReadBytes } = this.#act.state.limits;
+    if (count > maxTxnOps) {
+      const text = `a command changes ${count} keys: the limit is ${maxTxnOps} (maxTxnOps)`;
+      return refuse('too-large', text, limitFields('maxTxnOps', maxTxnOps));
+    }
+    if (bytes <= maxTxnReadBytes || count === 1) return undefined;
+    const limit = `the limit is ${maxTxnReadBytes} (maxTxnReadBytes)`;
+    return refuse(
+      'too-large',
+      `a command writes keys and values of ${bytes} bytes: ${limit}`,
+      limitFields('maxTxnReadBytes', maxTxnReadBytes),
+    );
+  }
+
+  demand(lock: ByteString, token: FencingToken): void {
+    expireNamed(this.#act.state, lock);
+    refuseFor(refuseUnlessHeld(this.#act, lock, token));
+  }
+
+  /** The change of a key by a machine. */
+  changeOf(key: ByteString): KeyChange | undefined {
+    return this.#changes.get(key);
+  }
+
+  /** The changed keys, in the order of their first changes. */
+  changed(): Iterable<[ByteString, KeyChange]> {
+    return this.#changes;
+  }
+
+  /** Makes the first `count` changes, as part of the revision under way. */
+  keep(count: number = this.count): void {
+    for (; this.#kept < count; this.#kept++) this.#make(this.#left.next().value);
+  }
+
+  #make(change: KeyChange): void {
+    if (change.type === 'put') {
+      putKey(this.#act, change);
+      return;
+    }
+    const { store } = this.#act.state;
+    const entry = store.find(change.key);
+    if (entry?.live !== undefined) store.remove(entry, 'request', this.#act.node);
+  }
+}
+
+/** The length of the new value; undefined for a delete. */
+export function lengthOf(change: KeyChange): number | undefined {
+  return change.type === 'put' ? change.value.length : undefined;
+}
+
+function sizeOf(change: KeyChange | undefined): number {
+  if (change === undefined) return 0;
+  return change.key.length + (lengthOf(change) ?? 0);
+}

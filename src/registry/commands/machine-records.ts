@@ -1,0 +1,92 @@
+/** The changes of machines' timers and dead letters in one command, until the command is kept. */
+import { limitFields } from '../../base/index.ts';
+import type { Act } from '../execution-context.ts';
+import { RefusedCall } from '../hosted-machines.ts';
+import { NO_SESSION, type ByteString } from '../schema/basics.ts';
+import { nameIn } from '../schema/reserved-keys.ts';
+import { refuse } from '../limit-checks.ts';
+import type { RecordCounts } from '../store/record-counts.ts';
+import { bytesOfRecord } from './machine-growth.ts';
+
+export interface NewRecord {
+  readonly value: Uint8Array;
+  readonly expiresAt: number | undefined;
+}
+
+/** Changes of reserved records of one kind. */
+export class GuestRecords {
+  readonly #act: Act;
+  readonly #counts: RecordCounts;
+  readonly #put = new Map<ByteString, NewRecord>();
+  readonly #removed = new Set<ByteString>();
+  /** By how many the command changes the number of each machine's records. */
+  readonly #countChanges = new Map<ByteString, number>();
+  /** By how much the changes let the records grow in memory. */
+  addedBytes = 0;
+
+  constructor(act: Act, counts: RecordCounts) {
+    this.#act = act;
+    this.#counts = counts;
+  }
+
+  countOf(machine: ByteString): number {
+    return this.#counts.of(machine) + (this.#countChanges.get(machine) ?? 0);
+  }
+
+  /** The value is valid until the store changes. */
+  find(key: ByteString): NewRecord | undefined {
+    return this.#put.get(key) ?? (this.#removed.has(key) ? undefined : this.#stored(key));
+  }
+
+  #stored(key: ByteString): NewRecord | undefined {
+    return this.#act.state.store.find(key)?.live;
+  }
+
+  /**
+   * Throws `RefusedCall` for one change too many: a watch sends those of a revision at once.
+   *
+   * @param allowed so many changes are accepted however low `maxTxnOps` is
+   */
+  checkChangeCount(allowed = 0): void {
+    const { maxTxnOps } = this.#act.state.limits;
+    if (this.#put.size + this.#removed.size < Math.max(maxTxnOps, allowed)) return;
+    const text = `a command sets and cancels at most ${maxTxnOps} timers (maxTxnOps)`;
+    throw new RefusedCall(refuse('too-large', text, limitFields('maxTxnOps', maxTxnOps)));
+  }
+
+  put(key: ByteString, record: NewRecord): void {
+    this.#account(key, record);
+    this.#removed.delete(key);
+    this.#put.set(key, record);
+  }
+
+  /** Returns whether there was such a record. For `allowed` see `checkChangeCount`. */
+  remove(key: ByteString, allowed = 0): boolean {
+    if (this.find(key) === undefined) return false;
+    if (!this.#put.has(key)) this.checkChangeCount(allowed);
+    this.#account(key, undefined);
+    this.#put.delete(key);
+    if (this.#stored(key) !== undefined) this.#removed.add(key);
+    return true;
+  }
+
+  #account(key: ByteString, next: NewRecord | undefined): void {
+    const before = this.find(key);
+    this.addedBytes +=
+      bytesOfRecord(key, next?.value.length) - bytesOfRecord(key, before?.value.length);
+    const change = Number(next !== undefined) - Number(before !== undefined);
+    const machine = nameIn(key);
+    this.#countChanges.set(machine, (this.#countChanges.get(machine) ?? 0) + change);
+  }
+
+  /** Makes the changes as part of the revision under way. */
+  keep(): void {
+    const { state, node } = this.#act;
+    const { store } = state;
+    for (const key of this.#removed) store.remove(store.find(key)!, 'request', node);
+    for (const [key, { value, expiresAt }] of this.#put) {
+      const stored = store.values.store(value);
+      store.put({ key, stored, session: NO_SESSION, expiresAt, node });
+    }
+  }
+}

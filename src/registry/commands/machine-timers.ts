@@ -1,0 +1,130 @@
+/** The timers and schedules that machines set and cancel in one command. */
+import { bytesToByteString, limitFields } from '../../base/index.ts';
+import type { Act } from '../execution-context.ts';
+import { RefusedCall, refuseFor } from '../hosted-machines.ts';
+import { checkTtl, checkValue, refuse } from '../limit-checks.ts';
+import { bytesOfRecord, fitsInMemory, mayGrow, refuseGrowth } from './machine-growth.ts';
+import { datedTimerKey, timerId, timerKey } from '../schema/reserved-keys.ts';
+import type { ByteString } from '../schema/basics.ts';
+import { MAX_BATCH } from '../schema/machine-kinds.ts';
+import {
+  CALENDAR_LEVEL,
+  decodeTimer,
+  encodeTimer,
+  scheduleId,
+  type ScheduleRule,
+  type TimerRecord,
+} from '../schema/timer-record.ts';
+import { GuestRecords, type NewRecord } from './machine-records.ts';
+
+/**
+ * A timer is a record that expires, so it survives restarts, snapshots and backups. `fireTimer`
+ * carries out its command. Each method throws `RefusedCall` beyond a limit.
+ */
+export class GuestTimers {
+  readonly #act: Act;
+  readonly #records: GuestRecords;
+  #count = 0;
+
+  constructor(act: Act) {
+    this.#act = act;
+    this.#records = new GuestRecords(act, act.state.store.timers);
+  }
+
+  /** By how much the changes let the timers grow in memory. */
+  get addedBytes(): number {
+    return this.#records.addedBytes;
+  }
+
+  /**
+   * Sets a timer and returns its id. `index` is that of the machine's command, which no other one
+   * has. `ms` is at least 1, so a timer never fires in the entry that set it.
+   */
+  after(machine: ByteString, index: number, ms: number, body: Uint8Array): ByteString {
+    const { limits, store } = this.#act.state;
+    refuseFor(checkTtl(ms, limits) ?? checkValue(body, limits));
+    const id = timerId(index, this.#count);
+    this.#set(machine, timerKey(machine, id), { value: body, expiresAt: store.time + ms });
+    this.#count++;
+    return id;
+  }
+
+  /** Like `after`, for a date. One that has passed means now. */
+  at(machine: ByteString, index: number, due: number, body: Uint8Array): ByteString {
+    this.#checkDated('at', body);
+    const id = timerId(index, this.#count);
+    const value = encodeTimer({ header: { due }, body });
+    const expiresAt = due > this.#act.state.date ? due : this.#soon;
+    this.#set(machine, datedTimerKey(machine, id), { value, expiresAt });
+    this.#count++;
+    return id;
+  }
+
+  /** Sets or replaces a schedule. With the same rule as before it keeps its next run. */
+  schedule(machine: ByteString, name: ByteString, rule: ScheduleRule, body: Uint8Array): void {
+    this.#checkDated('schedule', body);
+    const key = datedTimerKey(machine, scheduleId(name));
+    const before = this.#records.find(key);
+    const old = before && decodeTimer(before.value);
+    if (old === undefined || JSON.stringify(old.header.rule) !== JSON.stringify(rule)) {
+      const header = { schedule: name, rule, after: this.#act.state.date };
+      this.#set(machine, key, { value: encodeTimer({ header, body }), expiresAt: undefined });
+    } else if (bytesToByteString(old.body) !== bytesToByteString(body)) {
+      const value = encodeTimer({ header: old.header, body });
+      this.#set(machine, key, { value, expiresAt: before!.expiresAt });
+    }
+  }
+
+  /** Sets the timer of a dead letter again, unless a schedule has been set under its id since. */
+  restore(machine: ByteString, id: ByteString, { header, body }: TimerRecord): void {
+    const key = datedTimerKey(machine, id);
+    if (this.#records.find(key) !== undefined) return;
+    const { attempts: _attempts, error: _error, failedAt: _failedAt, ...fresh } = header;
+    const expiresAt = header.rule === undefined ? this.#soon : undefined;
+    this.#set(machine, key, { value: encodeTimer({ header: fresh, body }), expiresAt }, MAX_BATCH);
+  }
+
+  /** Returns false if the timer has fired or was cancelled before. */
+  cancel(machine: ByteString, id: ByteString): boolean {
+    const records = this.#records;
+    return records.remove(timerKey(machine, id)) || records.remove(datedTimerKey(machine, id));
+  }
+
+  /** The first date that is not due in this entry. */
+  get #soon(): number {
+    return this.#act.state.leaderClock + 1;
+  }
+
+  #checkDated(call: string, body: Uint8Array): void {
+    const { level, limits } = this.#act.state;
+    if (level < CALENDAR_LEVEL) {
+      const text = `\`${call}\` needs level ${CALENDAR_LEVEL}; \`holdfast level\` shows the level`;
+      throw new RefusedCall(refuse('wrong-version', text));
+    }
+    refuseFor(checkValue(body, limits));
+  }
+
+  #set(machine: ByteString, key: ByteString, record: NewRecord, allowedChanges = 0): void {
+    const { limits } = this.#act.state;
+    const records = this.#records;
+    if (!mayGrow(this.#act)) throw new RefusedCall(refuseGrowth('the number of its timers'));
+    if (records.countOf(machine) >= limits.maxMachineTimers && records.find(key) === undefined) {
+      const text = `the machine has ${limits.maxMachineTimers} timers (maxMachineTimers)`;
+      throw new RefusedCall(
+        refuse('overloaded', text, limitFields('maxMachineTimers', limits.maxMachineTimers)),
+      );
+    }
+    records.checkChangeCount(allowedChanges);
+    const addedBytes = records.addedBytes + bytesOfRecord(key, record.value.length);
+    // The timers of one command could take more than all memory before the command ends.
+    if (addedBytes > limits.maxValueBytes && !fitsInMemory(this.#act, addedBytes)) {
+      throw new RefusedCall(refuseGrowth('the number of its timers'));
+    }
+    records.put(key, record);
+  }
+
+  /** Makes the changes as part of the revision under way. */
+  keep(): void {
+    this.#records.keep();
+  }
+}

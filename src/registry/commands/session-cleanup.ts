@@ -1,0 +1,98 @@
+/** Removes what a session owns when it ends. */
+import { unreachable } from '../../base/index.ts';
+import { ITEMS_PER_STEP, sortByKey, type Steps } from '../steps.ts';
+import type { Ending, Endings } from './ending-sessions.ts';
+import type { KeyEntry } from '../store/key-version.ts';
+import { readStoredTerms } from '../store/lock-terms.ts';
+import { openerLeft } from './maps.ts';
+import { reservedKind } from '../schema/reserved-keys.ts';
+import { peerEnded, takeDownTable } from './table-cleanup.ts';
+import { NO_SESSION } from '../schema/basics.ts';
+
+/**
+ * Ends the sessions in the queue as part of the revision under way, in the order in which they were
+ * added, and removes what each owns in key order. Sessions that end because of that join the queue,
+ * so chains of any length need no recursion.
+ */
+export function* endSessions(endings: Endings): Steps<void> {
+  for (let ending = endings.next(); ending !== undefined; ending = endings.next()) {
+    yield* endSession(endings, ending);
+  }
+  yield* remember(endings);
+}
+
+/** Keeps the sessions for queries about earlier moments. */
+function* remember({ all, state }: Endings): Steps<void> {
+  const { store, ended, compaction } = state;
+  const revision = store.isChanging ? store.nextRevision : store.revision;
+  for (const [i, { session, why }] of all.entries()) {
+    ended.add(session, why, revision, store.time);
+    if ((i + 1) % ITEMS_PER_STEP !== 0) continue;
+    ended.trim(compaction.compactRevision);
+    yield;
+  }
+  ended.trim(compaction.compactRevision);
+}
+
+function* endSession(endings: Endings, ending: Ending): Steps<void> {
+  const { session } = ending;
+  for (const entry of yield* sortByKey(session.keys)) {
+    // The removal of an earlier key may have removed this one.
+    if (entry.live?.session !== session.id) continue;
+    const more = endOwned(endings, ending, entry);
+    if (more !== undefined) yield* more;
+    yield;
+  }
+  endings.state.store.sessions.delete(session.id);
+}
+
+/** Removes a key, or returns how to remove it with all that goes with it. */
+function endOwned(endings: Endings, ending: Ending, entry: KeyEntry): Steps<void> | undefined {
+  const kind = reservedKind(entry.key);
+  switch (kind) {
+    case 'table':
+      return takeDownTable(endings, entry, ending.why);
+    case 'edge':
+      return peerEnded(endings, entry, ending.why);
+    case 'opener':
+      removeOwned(endings, entry);
+      return openerLeft(endings.state, entry.key, 'sessionEnded', endings.node);
+    case 'notice':
+    case 'tableEntry':
+    case 'map':
+    case 'mapEntry':
+    case 'mapMark':
+    case 'treeLock':
+    case 'place':
+    case 'events':
+    case 'eventOrder':
+    case 'timer':
+    case 'deadLetter':
+    case 'level':
+    case 'machines':
+    case 'dropped':
+    case 'skipped':
+    case 'rights':
+    case undefined:
+      removeOwned(endings, entry);
+      return undefined;
+    default:
+      return unreachable(kind);
+  }
+}
+
+/**
+ * A place with a lock-delay stays, with its token, as a key without a session that expires by
+ * itself.
+ */
+function removeOwned({ state: { store }, node, delayed }: Endings, entry: KeyEntry): void {
+  if (!delayed.has(entry)) {
+    store.remove(entry, 'sessionEnded', node);
+    return;
+  }
+  const { key, latest } = entry;
+  const expiresAt = store.time + readStoredTerms(latest.stored).terms.delayMs;
+  // Stored again, because two versions must not share a place in a slab.
+  const stored = store.values.store(latest.value);
+  store.put({ key, stored, session: NO_SESSION, expiresAt, node });
+}

@@ -1,0 +1,57 @@
+import type { Caller } from './hosted-machines.ts';
+import type { LockQueue } from './store/lock-queue.ts';
+import { refuse, show } from './limit-checks.ts';
+import type { RegistryState } from './state.ts';
+import type { KeyView, RegistryCommand, RegistryRefusal } from './schema/types.ts';
+import type { ByteString, SessionId } from './schema/basics.ts';
+
+/** A command of one type. */
+export type CommandOf<Type extends RegistryCommand['type']> = Extract<
+  RegistryCommand,
+  { readonly type: Type }
+>;
+
+/** The context in which a command is carried out. */
+export interface Act {
+  readonly state: RegistryState;
+  /** The acting session, which is open; 0 for none. */
+  readonly session: SessionId;
+  readonly node: ByteString;
+  /** Who gave the command; a guest if it is left out. */
+  readonly login?: number;
+  /** The command's log index. */
+  readonly index: number;
+  /** Whether the session keeps the result for retries. */
+  readonly keepsResult?: boolean;
+  /** The memory that a machine's timer took, if one runs the command. */
+  readonly timerBytes?: number;
+  /** That timer. */
+  readonly timer?: Caller;
+}
+
+/** Returns a refusal when the lock of `name` keeps the acting session from writing that key. */
+export function refuseIfLocked(act: Act, name: ByteString): RegistryRefusal | undefined {
+  const queue = act.state.store.locks.queue(name);
+  if (queue?.first === undefined) return undefined;
+  const mayWrite = queue.first.terms.mode !== 'shared' && queue.granted.has(act.session);
+  return mayWrite ? undefined : lockedBy(queue);
+}
+
+/** The refusal that names the holder of a lock. `queue` must not be empty. */
+export function lockedBy(queue: LockQueue): RegistryRefusal {
+  const { key, granted } = queue;
+  const { session, token, terms } = queue.first!;
+  const others = granted.size === 1 ? '' : ` and ${granted.size - 1} more`;
+  const how = terms.mode === 'exclusive' ? 'locked' : `locked (${terms.mode})`;
+  return refuse(
+    'locked',
+    `${show(key)} is ${how} by session ${session} with token ${token}${others}`,
+    granted.size === 1 ? { holder: session } : {},
+  );
+}
+
+/** The key and its lock, with the changes under way. */
+export function viewOf(act: Act, key: ByteString): KeyView {
+  const { store } = act.state;
+  return { record: store.find(key)?.live, lock: store.locks.holder(key) };
+}

@@ -1,0 +1,45 @@
+/** Converts the state when the cluster's level rises; see `LEVELS`. */
+import { FIRST_LEVEL } from '../base/index.ts';
+import { storeEndDates } from './commands/login-expiry.ts';
+import { LOGIN_TERMS_LEVEL } from './schema/codec/rights.ts';
+import { placeInKey, placeKey } from './schema/lock-queue-keys.ts';
+import { LEVEL_KEY } from './schema/reserved-keys.ts';
+import type { RegistryState } from './state.ts';
+import { NO_SESSION, type Revision } from './schema/basics.ts';
+
+/**
+ * Brings the state to a higher level, in one revision. A cluster may rise by several levels at
+ * once: the conversion of level N runs if the state was below N.
+ */
+export function raiseLevel(state: RegistryState, level: number): void {
+  if (state.level === FIRST_LEVEL) movePlaces(state);
+  if (state.level < LOGIN_TERMS_LEVEL && level >= LOGIN_TERMS_LEVEL) storeEndDates(state);
+  state.setLevel(level);
+  recordLevel(state);
+}
+
+/**
+ * Writes the level's record in a revision of its own. This also gives a new registry the revision
+ * 1, at which it can be watched like any other.
+ */
+export function recordLevel(state: RegistryState): Revision {
+  const session = NO_SESSION;
+  const stored = String(state.level);
+  state.store.put({ key: LEVEL_KEY, stored, session, expiresAt: undefined, node: '' });
+  return state.commit();
+}
+
+/**
+ * Moves the places of lock queues from clients' keys to reserved keys. Holders, waiting sessions
+ * and tokens stay the same.
+ */
+function movePlaces({ store }: RegistryState): void {
+  const entries = Array.from(store.locks.places(), ({ entry }) => entry);
+  entries.sort((a, b) => (a.key < b.key ? -1 : 1));
+  store.locks.movedAt = store.nextRevision;
+  for (const entry of entries) {
+    const { name, session } = placeInKey(entry.key)!;
+    store.move(entry, placeKey(name, session));
+  }
+  store.locks.restoreOrder();
+}

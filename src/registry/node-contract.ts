@@ -1,0 +1,42 @@
+/** What a node exchanges with its replica of the registry, beside bytes. */
+import type { Guest, GuestObserver } from './hosted-machines.ts';
+import type { ByteString, Revision } from './schema/basics.ts';
+import type { RegistryLimits } from './schema/cluster-limits.ts';
+import type { RevisionEvents } from './schema/types.ts';
+
+/** What the node knows of a log entry; see `ApplyContext` of the node. */
+export interface RegistryContext {
+  /** Log index. */
+  readonly index: number;
+  readonly term: number;
+  /** Cluster time in ms. */
+  readonly time: number;
+  /** See `EntryParts` of the node. Absent: nothing is skipped. */
+  readonly parts?: { begin(part: number | string): string | undefined } | undefined;
+}
+
+/** A revision with very many changes. */
+export interface LargeRevision {
+  readonly revision: Revision;
+  readonly parts: Iterator<RevisionEvents>;
+  /** To be called when no more parts are read. Until then the revision stays in history. */
+  readonly end: () => void;
+}
+
+export interface RegistryCounts {
+  readonly keys: number;
+  readonly sessions: number;
+  readonly locksHeld: number;
+  readonly lockWaiters: number;
+}
+
+/** Options of one replica of the registry. */
+export interface RegistryOptions {
+  /**
+   * The limits that this replica proposes when it leads. Those in force are part of the state.
+   */
+  readonly limits?: Partial<RegistryLimits>;
+  /** State machines of users by their names. They belong to this replica from now on. */
+  readonly machines?: ReadonlyMap<ByteString, Guest> | undefined;
+  readonly observer?: GuestObserver | undefined;
+}

@@ -1,0 +1,89 @@
+/** Decodes the bytes of a command for `apply`, and rejects what cannot be carried out. */
+import { limitFields, MalformedBytesError, NewerFormatError } from '../base/index.ts';
+import {
+  decodeWithin,
+  type DecodedCommand,
+  hasHeader,
+  isJoinable,
+  levelForCommand,
+} from './schema/codec/command.ts';
+import { type OversizedCommand, SIZES_FIRST_LEVEL } from './schema/codec/item-limit.ts';
+import type { CommandHeader, RegistryRefusal } from './schema/types.ts';
+import { refuse } from './limit-checks.ts';
+import type { RegistryState } from './state.ts';
+
+/**
+ * A command that is rejected without being decoded. Its header still counts: a retry gets the kept
+ * result, which may be a success from before a limit was lowered.
+ */
+export interface RejectedCommand {
+  readonly header: CommandHeader;
+  readonly command?: undefined;
+  readonly rejection: RegistryRefusal;
+}
+
+/** A plain rejection stands for bytes that are no command. */
+export type ReadCommand = DecodedCommand | RejectedCommand | RegistryRefusal;
+
+/**
+ * At the first level, commands of later levels get the rejection that release 0.1.0 gives, which
+ * carries on without them. Throws `NewerFormatError` for a command that only a newer release can
+ * read: a replica that skipped it would differ from replicas that carry it out.
+ */
+export function readCommand(
+  { level, limits }: RegistryState,
+  bytes: Uint8Array,
+  loginOfBatch?: number,
+): ReadCommand {
+  const needed = levelForCommand(bytes);
+  if (needed > level) {
+    const why = `it takes a cluster of level ${needed}, this one is at ${level}`;
+    return refuse('invalid-command', `the command cannot be carried out yet: ${why}`);
+  }
+  try {
+    const read = decodeWithin(bytes, level < SIZES_FIRST_LEVEL ? undefined : limits, loginOfBatch);
+    return 'command' in read ? read : { header: read.header, rejection: tooManyItems(read) };
+  } catch (error) {
+    if (!(error instanceof MalformedBytesError)) throw error;
+    // Without a readable header it is not a newer release's command either.
+    if (error instanceof NewerFormatError && hasHeader(bytes)) throw error;
+    return refuse('invalid-command', `the command cannot be read: ${error.message}`);
+  }
+}
+
+/** Like `readCommand`, for a part of a joined command, which has the login of the whole. */
+export function readPart(state: RegistryState, bytes: Uint8Array, login: number): ReadCommand {
+  const read = readCommand(state, bytes, login);
+  if ('code' in read || read.command === undefined || isJoinable(read.command)) return read;
+  return refuse(
+    'invalid-command',
+    `a command of type ${read.command.type} is not joined to others`,
+  );
+}
+
+/**
+ * Returns a rejection for a command that should not enter the log because of its lists. A retry of
+ * a command that was carried out passes, since its result is kept.
+ */
+export function checkItems(state: RegistryState, bytes: Uint8Array): RegistryRefusal | undefined {
+  try {
+    const read = decodeWithin(bytes, state.limits);
+    return 'command' in read || state.hasResultFor(read.header) ? undefined : tooManyItems(read);
+  } catch (error) {
+    if (error instanceof MalformedBytesError) return undefined;
+    throw error;
+  }
+}
+
+function tooManyItems({ isTxn, items, maxItems }: OversizedCommand): RegistryRefusal {
+  if (!isTxn) {
+    const rule = `the limit is ${maxItems}; send several commands`;
+    return refuse('too-large', `command with lists of at least ${items} items: ${rule}`);
+  }
+  const rule = `the limit is ${maxItems} (maxTxnOps)`;
+  return refuse(
+    'too-large',
+    `transaction of at least ${items} compares and operations: ${rule}`,
+    limitFields('maxTxnOps', maxItems),
+  );
+}

@@ -1,0 +1,96 @@
+/**
+ * Limits the length of keys, names and bounds in queries to that of keys that can exist. A key that
+ * does exist may be longer, if the limit was lowered. Also limits the length of an answer.
+ */
+import { FIRST_LEVEL, limitFields, MIB } from '../../base/index.ts';
+import { placeInKey } from '../schema/lock-queue-keys.ts';
+import { refuse } from '../limit-checks.ts';
+import { isReserved, MAX_NAME_BYTES } from '../schema/reserved-keys.ts';
+import type { RegistryState } from '../state.ts';
+import type { KeyRange, RegistryRefusal } from '../schema/types.ts';
+import type { ByteString } from '../schema/basics.ts';
+
+/** A page of an answer ends before the item that would exceed this; it has at least one. */
+export const MAX_PAGE_BYTES: number = MIB;
+
+/** The most bytes that a reserved key has beside the client's key: a kind, a name and numbers. */
+const AROUND_KEY_BYTES = MAX_NAME_BYTES + 25;
+
+type IsThere = (key: ByteString) => boolean;
+
+/**
+ * For queries and watches. Returns a refusal when one of the range's bounds is too long for a key.
+ */
+export function checkBounds(state: RegistryState, range: KeyRange): RegistryRefusal | undefined {
+  if (isShort(state, range)) return undefined;
+  return checkLongRange(state, range, (key) => state.store.find(key) !== undefined);
+}
+
+/**
+ * For transactions. All replicas must agree, so this ignores deleted keys: one replica may keep
+ * their history for longer than another.
+ */
+export function checkTxnBounds(state: RegistryState, range: KeyRange): RegistryRefusal | undefined {
+  if (state.level === FIRST_LEVEL || isShort(state, range)) return undefined;
+  return checkLongRange(state, range, (key) => state.store.find(key)?.live !== undefined);
+}
+
+export function checkLockBounds(
+  state: RegistryState,
+  range: KeyRange,
+): RegistryRefusal | undefined {
+  if (isShort(state, range)) return undefined;
+  return checkLongRange(state, range, (name) => state.store.locks.queue(name) !== undefined);
+}
+
+export function checkLockName(state: RegistryState, name: ByteString): RegistryRefusal | undefined {
+  const { maxKeyBytes } = state.limits;
+  if (name.length <= maxKeyBytes || state.store.locks.queue(name) !== undefined) return undefined;
+  return tooLong('lock name', name, maxKeyBytes);
+}
+
+/** For a key that a get did not find. */
+export function checkSoughtKey(
+  { limits: { maxKeyBytes } }: RegistryState,
+  key: ByteString,
+): RegistryRefusal | undefined {
+  return key.length <= maxKeyBytes ? undefined : tooLong('key', key, maxKeyBytes);
+}
+
+function isShort({ limits: { maxKeyBytes } }: RegistryState, { start, end }: KeyRange): boolean {
+  return start.length <= maxKeyBytes && (end === undefined || end.length <= maxKeyBytes);
+}
+
+function checkLongRange(
+  { limits: { maxKeyBytes } }: RegistryState,
+  { start, end }: KeyRange,
+  isThere: IsThere,
+): RegistryRefusal | undefined {
+  const bounds = end === undefined ? [start] : [start, end];
+  const beyond = bounds.find((bound) => isBeyond(bound, maxKeyBytes, isThere));
+  return beyond === undefined ? undefined : tooLong('key or bound', beyond, maxKeyBytes);
+}
+
+function isBeyond(bound: ByteString, maxKeyBytes: number, isThere: IsThere): boolean {
+  // A bound that excludes or includes a single key is the key with a zero byte after it.
+  const key = bound.endsWith('\0') ? bound.slice(0, -1) : bound;
+  const own = isReserved(key) ? key.length - AROUND_KEY_BYTES : lengthWithoutPlace(key);
+  return own > maxKeyBytes && !isThere(key);
+}
+
+/**
+ * Transactions and watches name a place in a lock's queue by `queueKey`, which is longer than the
+ * lock's name.
+ */
+function lengthWithoutPlace(key: ByteString): number {
+  return placeInKey(key)?.name.length ?? key.length;
+}
+
+function tooLong(what: string, text: ByteString, maxKeyBytes: number): RegistryRefusal {
+  const rule = `the limit is ${maxKeyBytes} (maxKeyBytes)`;
+  return refuse(
+    'too-large',
+    `${what} of ${text.length} bytes: ${rule}`,
+    limitFields('maxKeyBytes', maxKeyBytes),
+  );
+}

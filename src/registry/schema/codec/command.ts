@@ -1,0 +1,447 @@
+import {
+  brieflyUsedBytes,
+  ByteWriter,
+  FIRST_LEVEL,
+  MalformedBytesError,
+  NEWEST_LEVEL,
+  type ByteReader,
+} from '../../../base/index.ts';
+import type { CommandHeader, FencingToken, RegistryCommand, SessionRequest } from '../types.ts';
+import type { ByteString, SessionId } from '../basics.ts';
+import { LEASES_LEVEL, readLease, writeLease } from '../lease-id.ts';
+import type { RegistryLimits } from '../cluster-limits.ts';
+import { claimSessionsForm } from './claims.ts';
+import { bareForm, type CommandForm, type CommandForms } from './command-form.ts';
+import { compactForm } from './compact.ts';
+import {
+  FIRST_VERSION,
+  openReader,
+  readNumbers,
+  versionOfLevel,
+  writeNumbers,
+  writeVersion,
+} from './format.ts';
+import { MAX_COMMAND_ITEMS, type OversizedCommand, TooManyItemsError } from './item-limit.ts';
+import {
+  levelOfLimits,
+  levelOfSomeLimits,
+  readLimits,
+  readSomeLimits,
+  writeLimits,
+  writeSomeLimits,
+} from './limits.ts';
+import { readTerms, writeTerms } from './lock.ts';
+import { joinedForm, JOINING_LEVEL, MAX_BATCH_BYTES, MAX_PART_BYTES, readParts } from './batch.ts';
+import { machineForms } from './machine.ts';
+import { mapForms } from './map.ts';
+import { machineUpkeepForms } from './machine-maintenance.ts';
+import { memoryLimitForm } from './memory-limit.ts';
+import { behindLogin, LOGIN_TAG, loginBefore, withLogin } from './login.ts';
+import { RIGHTS_LEVEL, rightsForms } from './rights.ts';
+import { tableForms } from './table.ts';
+import { treeForms } from './tree.ts';
+import { bytesOfTxn, levelOfTxn, readTxn, writeTxn } from './txn.ts';
+
+/** A command with its header. */
+export interface DecodedCommand {
+  readonly header: CommandHeader;
+  readonly command: RegistryCommand;
+}
+
+const NEWEST_VERSION = versionOfLevel(NEWEST_LEVEL);
+/** Room for the header and for numbers. */
+const FIXED_BYTES = 64;
+/** More than the encoded limits usually take. */
+const LIMITS_BYTES = 128;
+const EPHEMERAL = 1;
+const LOCK = 2;
+
+function writeSessionRequest(writer: ByteWriter, request: SessionRequest): void {
+  const { ttlMs, label, metadata, trapExits } = request;
+  writer.f64(ttlMs).byteString(label).bytes(metadata).boolean(trapExits);
+}
+
+function readSessionRequest(reader: ByteReader): SessionRequest {
+  const ttlMs = reader.f64();
+  const label = reader.byteString();
+  const metadata = reader.bytes();
+  return { ttlMs, label, metadata, trapExits: reader.boolean() };
+}
+
+const forms: CommandForms<RegistryCommand> = {
+  put: {
+    number: 1,
+    mayJoin: true,
+    bytesOf: ({ key, value }) => key.length + value.length,
+    write(writer, command) {
+      writer.byteString(command.key).bytes(command.value).f64(command.ttlMs);
+      writer.u8((command.ephemeral ? EPHEMERAL : 0) | (command.lock ? LOCK : 0));
+    },
+    read(reader) {
+      const key = reader.byteString();
+      const value = reader.bytes();
+      const ttlMs = reader.f64();
+      const flags = reader.u8();
+      if (flags > (EPHEMERAL | LOCK)) throw new MalformedBytesError(`put flags ${flags}`);
+      const ephemeral = (flags & EPHEMERAL) !== 0;
+      return { type: 'put', key, value, ttlMs, ephemeral, lock: (flags & LOCK) !== 0 };
+    },
+  },
+  delete: {
+    number: 2,
+    mayJoin: true,
+    bytesOf: ({ key }) => key.length,
+    write(writer, { key }) {
+      writer.byteString(key);
+    },
+    read: (reader) => ({ type: 'delete', key: reader.byteString() }),
+  },
+  persist: {
+    number: 3,
+    mayJoin: true,
+    bytesOf: ({ key }) => key.length,
+    write(writer, { key }) {
+      writer.byteString(key);
+    },
+    read: (reader) => ({ type: 'persist', key: reader.byteString() }),
+  },
+  lock: {
+    number: 4,
+    mayJoin: true,
+    bytesOf: ({ name, metadata }) => name.length + metadata.length,
+    write(writer, { name, wait, metadata, terms }) {
+      writer.byteString(name).boolean(wait).bytes(metadata);
+      writeTerms(writer, terms);
+    },
+    read(reader) {
+      const name = reader.byteString();
+      const wait = reader.boolean();
+      const metadata = reader.bytes();
+      return { type: 'lock', name, wait, metadata, terms: readTerms(reader) };
+    },
+  },
+  unlock: {
+    number: 5,
+    mayJoin: true,
+    bytesOf: ({ name }) => name.length,
+    write(writer, { name, session, token }) {
+      writer.byteString(name).varint(session).varint(token);
+    },
+    read(reader) {
+      const name = reader.byteString();
+      const session = reader.varint() as SessionId;
+      return { type: 'unlock', name, session, token: reader.varint() as FencingToken };
+    },
+  },
+  breakLock: {
+    number: 6,
+    isLogged: true,
+    bytesOf: ({ name, reason }) => name.length + reason.length,
+    write(writer, { name, token, reason }) {
+      writer.byteString(name).varint(token).byteString(reason);
+    },
+    read(reader) {
+      const name = reader.byteString();
+      const token = reader.varint() as FencingToken;
+      return { type: 'breakLock', name, token, reason: reader.byteString() };
+    },
+  },
+  openSession: {
+    number: 7,
+    bytesOf: ({ label, metadata }) => label.length + metadata.length,
+    write: writeSessionRequest,
+    read: (reader) => ({ type: 'openSession', ...readSessionRequest(reader) }),
+  },
+  openLease: {
+    number: 40,
+    level: LEASES_LEVEL,
+    bytesOf: ({ label, metadata }) => label.length + metadata.length,
+    write(writer, command) {
+      writeLease(writer, command.lease);
+      writeSessionRequest(writer, command);
+    },
+    read: (reader) => ({
+      type: 'openLease',
+      lease: readLease(reader),
+      ...readSessionRequest(reader),
+    }),
+  },
+  closeSession: {
+    number: 8,
+    isLogged: true,
+    write(writer, { session }) {
+      writer.varint(session);
+    },
+    read: (reader) => ({ type: 'closeSession', session: reader.varint() as SessionId }),
+  },
+  expireSessions: {
+    number: 9,
+    leaderOnly: true,
+    bytesOf: ({ sessions }) => sessions.length * 8,
+    write(writer, { sessions }) {
+      writeNumbers(writer, sessions);
+    },
+    read: (reader) => ({ type: 'expireSessions', sessions: readNumbers(reader) as SessionId[] }),
+  },
+  tick: { ...bareForm(10, 'tick'), leaderOnly: true },
+  compact: compactForm,
+  txn: {
+    number: 12,
+    mayJoin: true,
+    levelOf: levelOfTxn,
+    maxItems: ({ maxTxnOps }) => maxTxnOps,
+    bytesOf: bytesOfTxn,
+    write: writeTxn,
+    read: readTxn,
+  },
+  ...tableForms,
+  ...mapForms,
+  ...treeForms,
+  setLimits: {
+    number: 29,
+    leaderOnly: true,
+    levelOf: ({ limits }) => levelOfLimits(limits),
+    bytesOf: () => LIMITS_BYTES,
+    write(writer, { limits }) {
+      writeLimits(writer, limits);
+    },
+    read: (reader) => ({ type: 'setLimits', limits: readLimits(reader) }),
+  },
+  changeLimits: {
+    number: 30,
+    level: 2,
+    levelOf: ({ limits }) => levelOfSomeLimits(limits),
+    isLogged: true,
+    bytesOf: () => LIMITS_BYTES,
+    write(writer, { limits }) {
+      writeSomeLimits(writer, limits);
+    },
+    read: (reader) => ({ type: 'changeLimits', limits: readSomeLimits(reader) }),
+  },
+  setMemoryLimit: memoryLimitForm,
+  claimSessions: claimSessionsForm,
+  ...rightsForms,
+  ...machineForms,
+  ...machineUpkeepForms,
+  joined: joinedForm,
+};
+
+/** The forms, each at the index of its number. */
+const formsByNumber: (CommandForm<RegistryCommand> | undefined)[] = [];
+for (const form of Object.values(forms)) formsByNumber[form.number] = form;
+
+const formsOfRights = new Set<unknown>(Object.values(rightsForms));
+
+/** The header of commands in which no session acts: the leader's own, and joined ones. */
+export const BARE_HEADER: CommandHeader = {
+  session: 0 as SessionId,
+  sequence: 0,
+  acknowledged: 0,
+  node: '',
+};
+
+/**
+ * Encodes a command for `apply`. Values are not checked: `apply` refuses a wrong TTL, for example.
+ */
+export function encodeCommand(header: CommandHeader, command: RegistryCommand): Uint8Array {
+  const form: CommandForm<RegistryCommand> = forms[command.type];
+  const { node } = header;
+  const capacity = FIXED_BYTES + node.length + contentBytes(command);
+  const writer = new ByteWriter(capacity, brieflyUsedBytes(capacity));
+  writeVersion(writer, versionOf(form, command));
+  writer.varint(header.session).varint(header.sequence).varint(header.acknowledged);
+  writer.byteString(node).u8(form.number);
+  form.write(writer, command);
+  return withLogin(header.login ?? 0, writer.finish());
+}
+
+/** Encodes commands that are sent together; their answer is for `splitResults`. */
+export function encodeJoined(commands: readonly Uint8Array[]): Uint8Array {
+  return encodeCommand(BARE_HEADER, { type: 'joined', commands });
+}
+
+/** The length of a command's names, keys and values. */
+export function contentBytes(command: RegistryCommand): number {
+  const form: CommandForm<RegistryCommand> = forms[command.type];
+  return form.bytesOf?.(command) ?? 0;
+}
+
+function versionOf(form: CommandForm<RegistryCommand>, command: RegistryCommand): number {
+  const { level = FIRST_LEVEL } = form;
+  return versionOfLevel(
+    form.levelOf === undefined ? level : Math.max(level, form.levelOf(command)),
+  );
+}
+
+/**
+ * The node of the last decoded command. Most commands come through the same one, and share its
+ * string.
+ */
+let lastNode: ByteString = '';
+
+/**
+ * Decodes a command, with the login before it. Throws `NewerFormatError` for one that only a newer
+ * release knows, and `MalformedBytesError` for any other bytes that `encodeCommand` cannot have
+ * made. Byte arrays in the command are views.
+ */
+export function decodeCommand(bytes: Uint8Array): DecodedCommand {
+  return decodeWithin(bytes, undefined) as DecodedCommand;
+}
+
+/**
+ * Like `decodeCommand`, but stops at the first list that takes the command beyond its limit. A part
+ * of a joined command has no login in front, but that of the whole: `loginOfBatch`.
+ */
+export function decodeWithin(
+  bytes: Uint8Array,
+  limits: RegistryLimits | undefined,
+  loginOfBatch?: number,
+): DecodedCommand | OversizedCommand {
+  const start = loginOfBatch === undefined ? behindLogin(bytes) : 0;
+  const login = loginOfBatch ?? loginBefore(bytes, start);
+  const reader = openReader(bytes, 'command', NEWEST_VERSION, start);
+  const header = readHeader(reader, login);
+  const tag = reader.u8();
+  const form = formsByNumber[tag] ?? unknown(tag);
+  const version = bytes[start]!;
+  if (limits !== undefined) reader.itemsLeft = form.maxItems?.(limits) ?? MAX_COMMAND_ITEMS;
+  const maxItems = reader.itemsLeft;
+  let command: RegistryCommand;
+  try {
+    command = form.read(reader, levelOfVersion(version));
+  } catch (error) {
+    if (!(error instanceof TooManyItemsError)) throw error;
+    return { header, isTxn: form === forms.txn, items: maxItems - reader.itemsLeft, maxItems };
+  }
+  // A release that does not know the command refuses it under an earlier version, so all must.
+  if (version < versionOf(form, command)) unknown(tag);
+  reader.end();
+  return { header, command };
+}
+
+function readHeader(reader: ByteReader, login: number): CommandHeader {
+  const header: CommandHeader = {
+    session: reader.varint() as SessionId,
+    sequence: reader.varint(),
+    acknowledged: reader.varint(),
+    node: reader.byteStringLike(lastNode),
+    login,
+  };
+  lastNode = header.node;
+  return header;
+}
+
+/** Decodes only the header of a command, as `decodeWithin` does; undefined if it is unreadable. */
+export function headerOf(bytes: Uint8Array, loginOfBatch?: number): CommandHeader | undefined {
+  const start = loginOfBatch === undefined ? behindLogin(bytes) : 0;
+  try {
+    const login = loginOfBatch ?? loginBefore(bytes, start);
+    return readHeader(openReader(bytes, 'command', Infinity, start), login);
+  } catch (error) {
+    if (error instanceof MalformedBytesError) return undefined;
+    throw error;
+  }
+}
+
+/**
+ * The level that a cluster needs before this command may enter its log. A command that this release
+ * does not know counts as one of the first level, and `decodeCommand` reports what is wrong with
+ * it.
+ */
+export function levelForCommand(bytes: Uint8Array): number {
+  const start = behindLogin(bytes);
+  const level = levelOfVersion(bytes[start] ?? 0);
+  return start === 0 ? level : Math.max(level, RIGHTS_LEVEL);
+}
+
+function levelOfVersion(version: number): number {
+  const isOfLaterLevel = version > FIRST_VERSION && version <= NEWEST_VERSION;
+  return isOfLaterLevel ? version - FIRST_VERSION + FIRST_LEVEL : FIRST_LEVEL;
+}
+
+/**
+ * What a node does with a command from a client. It refuses those that are reserved for the leader,
+ * those with a login, which only nodes write, and bytes without a readable header. It logs which
+ * client sent a command that operators give. `apply` checks the rest of the command.
+ */
+export function useOfCommand(bytes: Uint8Array): 'refused' | 'passed' | 'logged' {
+  const tag = ownTagOf(bytes);
+  if (tag === undefined || tag === LOGIN_TAG || bytes[0]! > NEWEST_VERSION) return 'refused';
+  const form = formsByNumber[tag];
+  if (form?.leaderOnly === true) return 'refused';
+  if (form === forms.joined && !isSoundBatch(bytes)) return 'refused';
+  return form?.isLogged === true ? 'logged' : 'passed';
+}
+
+/**
+ * Whether a joined command keeps to the rules of batches. Nodes check the level of the whole only,
+ * so a part of a later level would stop the members that do not know it.
+ */
+function isSoundBatch(bytes: Uint8Array): boolean {
+  const mayJoin = (part: Uint8Array): boolean =>
+    part.length <= MAX_PART_BYTES &&
+    formsByNumber[ownTagOf(part) ?? 0]?.mayJoin === true &&
+    part[0]! <= bytes[0]!;
+  return bytes.length <= MAX_BATCH_BYTES && joinedIn(bytes)?.every(mayJoin) === true;
+}
+
+/** Whether a command of the log changes the roles of guests, other permissions, or neither. */
+export function rightsChangeIn(bytes: Uint8Array): 'guests' | 'users' | undefined {
+  const form = formsByNumber[afterHeader(bytes, behindLogin(bytes), (reader) => reader.u8()) ?? 0];
+  if (form === forms.setGuest) return 'guests';
+  return form !== forms.putQuota && formsOfRights.has(form) ? 'users' : undefined;
+}
+
+/** Whether a command may be a part of a joined one. */
+export function isJoinable({ type }: RegistryCommand): boolean {
+  return forms[type].mayJoin === true;
+}
+
+/** Whether nodes refuse the command from clients, so that it is the leader's own. */
+export function isReservedForLeader({ type }: RegistryCommand): boolean {
+  return forms[type].leaderOnly === true;
+}
+
+/** The parts of a joined command; undefined for other commands, and for unreadable bytes. */
+export function joinedIn(bytes: Uint8Array): readonly Uint8Array[] | undefined {
+  const start = behindLogin(bytes);
+  if (levelOfVersion(bytes[start] ?? 0) < JOINING_LEVEL) return undefined;
+  return afterHeader(bytes, start, (reader) =>
+    reader.u8() === forms.joined.number ? readParts(reader) : undefined,
+  );
+}
+
+/**
+ * Whether the header of a command can be read, behind its login if it has one. It is the same in
+ * every version.
+ */
+export function hasHeader(bytes: Uint8Array): boolean {
+  return afterHeader(bytes, behindLogin(bytes), (reader) => reader.u8()) !== undefined;
+}
+
+/** The number of the command's type; undefined if its header cannot be read. */
+function ownTagOf(bytes: Uint8Array): number | undefined {
+  return afterHeader(bytes, 0, (reader) => reader.u8());
+}
+
+function afterHeader<T>(
+  bytes: Uint8Array,
+  start: number,
+  read: (reader: ByteReader) => T,
+): T | undefined {
+  try {
+    const reader = openReader(bytes, 'command', Infinity, start);
+    reader.varint(); // session
+    reader.varint(); // sequence
+    reader.varint(); // acknowledged
+    reader.skipBytes(); // node
+    return read(reader);
+  } catch (error) {
+    if (error instanceof MalformedBytesError) return undefined;
+    throw error;
+  }
+}
+
+function unknown(tag: number): never {
+  throw new MalformedBytesError(`no command has the number ${tag}`);
+}

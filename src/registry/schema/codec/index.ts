@@ -1,0 +1,52 @@
+export { decodeAnswer, encodeAnswer } from './query-response.ts';
+export { CLAIMS_LEVEL } from './claims.ts';
+export {
+  BARE_HEADER,
+  decodeCommand,
+  decodeWithin,
+  encodeCommand,
+  encodeJoined,
+  isJoinable,
+  joinedIn,
+  levelForCommand,
+  rightsChangeIn,
+  useOfCommand,
+  type DecodedCommand,
+} from './command.ts';
+export { MAX_COMMAND_ITEMS } from './item-limit.ts';
+export { MAX_BATCH_BYTES, MAX_PART_BYTES } from './batch.ts';
+export {
+  causeNumber,
+  causeOf,
+  decodeEvents,
+  decodeEventsInParts,
+  encodeEvents,
+  encodeEventsInSteps,
+} from './events.ts';
+export {
+  decodeLeaseAnswer,
+  decodeLeaseQuery,
+  encodeLeaseAnswer,
+  encodeLeaseQuery,
+  hasLeaseLogin,
+  withLeaseLogin,
+} from './lease.ts';
+export { denialIn } from './error.ts';
+export { encodedWithoutFields, resultsWithoutFields } from './error-fields.ts';
+export { decodeQuery, encodeQuery, isQuickQuery, isTreeQuery } from './query.ts';
+export { indexTxnResult, type IndexedBranch, type IndexedOpResult } from './indexed-txn.ts';
+export { JOINING_LEVEL, resultsIn, splitResults } from './batch.ts';
+export { RIGHTS_LEVEL } from './rights.ts';
+export { withLogin, withoutLogin } from './login.ts';
+export { decodeNotice } from './notice.ts';
+export { EDGE_TYPES } from './table.ts';
+export {
+  decodeResult,
+  encodeResult,
+  isRefusal,
+  openedIn,
+  revisionIn,
+  type SentCommand,
+} from './result.ts';
+export { TAKEOVER_LEVEL } from './compact.ts';
+export { USER_WAYS_LEVEL } from './rights.ts';

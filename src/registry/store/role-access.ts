@@ -1,0 +1,52 @@
+import type { Grant, NameKind, Need, Power, Role, Verb } from '../schema/rights-types.ts';
+import type { ByteString } from '../schema/basics.ts';
+import type { KeyRange } from '../schema/types.ts';
+import { NameRanges } from './name-ranges.ts';
+
+type NamesNeeded = Extract<Need, { type: 'names' }>;
+type Uses = Readonly<Record<Verb, NameRanges>>;
+
+/** What some roles allow together. */
+export class Access {
+  readonly powers: ReadonlySet<Power>;
+  readonly auditsReads: boolean;
+  readonly #names: Readonly<Record<NameKind, Uses>>;
+
+  constructor(roles: readonly Role[]) {
+    this.powers = new Set(roles.flatMap((role) => role.powers));
+    this.auditsReads = roles.some((role) => role.auditsReads);
+    const grants = roles.flatMap((role) => role.grants);
+    const usesOf = (kind: NameKind): Uses => usesIn(grants.filter((grant) => grant.kind === kind));
+    this.#names = {
+      keys: usesOf('keys'),
+      maps: usesOf('maps'),
+      tables: usesOf('tables'),
+      machines: usesOf('machines'),
+    };
+  }
+
+  /** All names that may be used in one of these ways, in order. */
+  rangesOf(kind: NameKind, ...verbs: readonly Verb[]): readonly KeyRange[] {
+    return new NameRanges(verbs.flatMap((verb) => this.#names[kind][verb].all)).all;
+  }
+
+  allowsKey(verb: 'read' | 'write', key: ByteString): boolean {
+    const { read, write } = this.#names.keys;
+    return (verb === 'read' ? read : write).has(key);
+  }
+
+  /** The first of the names that may not be used so; undefined if all may. */
+  gap({ kind, verb, start, end }: NamesNeeded): ByteString | undefined {
+    return this.#names[kind][verb].gap(start, end);
+  }
+}
+
+function usesIn(grants: readonly Grant[]): Uses {
+  const rangesWith = (...verbs: readonly Verb[]): NameRanges =>
+    new NameRanges(grants.filter((grant) => grant.verbs.some((verb) => verbs.includes(verb))));
+  return {
+    read: rangesWith('read'),
+    write: rangesWith('write'),
+    lock: rangesWith('lock', 'write'),
+  };
+}

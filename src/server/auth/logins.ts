@@ -1,0 +1,176 @@
+/** What the logins of all clients of a node share. */
+import { byteStringToUtf8, oneLine, type HoldfastError } from '../../base/index.ts';
+import type { Environment, RaftNode, ReadOptions } from '../../node/index.ts';
+import {
+  COMMON_NAME_PREFIX,
+  NODE,
+  RIGHTS_LEVEL,
+  type Login,
+  type RegistryStateMachine,
+} from '../../registry/index.ts';
+import { dateNow } from '../../system/index.ts';
+import type { PeerCertificates } from '../../transport/index.ts';
+import { hostOf, keysOf, type LoginKeys } from '../../wire/index.ts';
+import { matchCertificate } from './certificate-logins.ts';
+import {
+  shownName,
+  type LoginAttempt,
+  type LoginAudit,
+  type LoginClient,
+} from './failed-logins.ts';
+import { RightsRecovery, type RecoveringNode } from './rights-recovery.ts';
+import { WrongProofs } from './password-throttle.ts';
+
+export interface LoginsOptions {
+  readonly node: RecoveringNode & Pick<RaftNode, 'status'>;
+  readonly registry: Pick<RegistryStateMachine, 'level' | 'loginEnds' | 'rights'>;
+  readonly environment: Pick<Environment, 'date' | 'log' | 'now' | 'setTimer'>;
+  /** See `RegistryServiceOptions`. */
+  readonly peerRule?: PeerCertificates | undefined;
+  /** See `RegistryServiceOptions`. */
+  readonly previousLevel?: number | undefined;
+  readonly audit?: LoginAudit | undefined;
+}
+
+/** Wrong proofs are judged again by the latest rights, which this node may not have heard of. */
+const BARRIER_MS = 2_000;
+
+/** A login that nobody has, so that whatever takes a right is rejected. */
+const ENDED = Number.MAX_SAFE_INTEGER;
+
+export class Logins {
+  readonly recovery: RightsRecovery;
+  readonly #options: LoginsOptions;
+  readonly #wrong = new WrongProofs();
+  /** The logins about which `byCertificate` has warned. */
+  readonly #warned = new Set<number>();
+  #hasCaughtUp = false;
+
+  constructor(options: LoginsOptions) {
+    this.#options = options;
+    this.recovery = new RightsRecovery(options.node, options.registry);
+  }
+
+  get registry(): LoginsOptions['registry'] {
+    return this.#options.registry;
+  }
+
+  /**
+   * With what nodes prove to each other that they are some, where their certificates do not tell.
+   * Clients never see it. Undefined before access was closed for the first time.
+   */
+  get nodeKeys(): LoginKeys | undefined {
+    const { peerRule, registry } = this.#options;
+    const { secret } = registry.rights.records;
+    const areNamed = peerRule === 'id' || peerRule === 'address';
+    return areNamed || secret.length === 0 ? undefined : keysOf(secret);
+  }
+
+  /** Whether every node has a certificate. */
+  get haveCertificates(): boolean {
+    return this.#options.peerRule !== undefined;
+  }
+
+  get clusterId(): string {
+    return this.#options.node.status().clusterId;
+  }
+
+  /** The time by the clock on the wall, in ms. */
+  get date(): number {
+    return this.#options.environment.date?.() ?? dateNow();
+  }
+
+  /** Whether a login's end date has passed by this node's clock. The leader removes it later. */
+  hasExpired(login: number): boolean {
+    if (login <= NODE) return false;
+    const date = this.registry.loginEnds.dateOf(login);
+    return date !== Infinity && date <= this.date;
+  }
+
+  /** The login by which to authorize a request: one without any rights after the end date. */
+  effective(login: number): number {
+    return this.hasExpired(login) ? ENDED : login;
+  }
+
+  /** The id of the login's user; undefined if the login was removed or has expired. */
+  userOf(login: number): number | undefined {
+    return this.registry.rights.userOf(this.effective(login));
+  }
+
+  /** Whether this node may lack logins that others have, since it was just started. */
+  get isNew(): boolean {
+    return !this.#hasCaughtUp;
+  }
+
+  /** Whether every member is known to read the login in front of a command. */
+  get mayNameLogins(): boolean {
+    const { registry, previousLevel = 0 } = this.#options;
+    return registry.level >= RIGHTS_LEVEL || previousLevel >= RIGHTS_LEVEL;
+  }
+
+  /** Whether the cluster may have users, and this node has yet to apply the entry that says so. */
+  get awaitsUsers(): boolean {
+    const { node, registry, previousLevel } = this.#options;
+    if (registry.level >= RIGHTS_LEVEL) return false;
+    if (previousLevel === undefined && this.recovery.isBlank) return true;
+    return Math.max(node.level ?? 0, previousLevel ?? 0) >= RIGHTS_LEVEL;
+  }
+
+  /** Calls `done` once this node has applied everything that was committed before. */
+  catchUp(
+    done: (error: HoldfastError | undefined) => void,
+    options: ReadOptions = { timeoutMs: BARRIER_MS },
+  ): void {
+    const learnt = (error: HoldfastError | undefined): void => {
+      this.#hasCaughtUp ||= error === undefined;
+      if (error === undefined) this.recovery.caughtUp();
+      done(error);
+    };
+    this.#options.node.readBarrier('linearizable', learnt, options);
+  }
+
+  /** The login that a certificate with these names stands for. */
+  byCertificate(names: readonly string[]): Login | undefined {
+    const match = matchCertificate(this.registry.rights, names);
+    if (match?.isAlternative === true) this.#warnOfAlternative(match.login);
+    return match?.login;
+  }
+
+  /** Release 0.3 gave each user who was added through etcd's API a login with the user's name. */
+  #warnOfAlternative({ id, user, way }: Login): void {
+    const name = this.registry.rights.records.users.get(user)?.name;
+    if (way.type !== 'certificate' || way.name !== name || this.#warned.has(id)) return;
+    this.#warned.add(id);
+    const shown = oneLine(byteStringToUtf8(name));
+    const add = `holdfast user certificate ${shown} ${COMMON_NAME_PREFIX}${shown}`;
+    this.#options.environment.log(
+      'warn',
+      `a certificate has logged in as user '${shown}' by a DNS name or URI. To accept the common ` +
+        `name only, as etcd does, run \`${add}\` and \`holdfast user remove-login ${id}\``,
+    );
+  }
+
+  /** Notes a wrong proof, which slows its address down. `who` names the client in the log. */
+  refused(attempt: LoginAttempt, error: HoldfastError, client: LoginClient, who: string): void {
+    const { environment } = this.#options;
+    const host = hostOf(client.address ?? '') ?? client.address ?? '';
+    const now = environment.now();
+    const isLogged = this.#wrong.delayMs(host, now) === 0;
+    if (isLogged) environment.log('warn', `${who} could not log in: ${error.message}`);
+    this.#wrong.add(host, now);
+    this.audit(attempt, error, client);
+  }
+
+  /** Writes a failed login to the audit log. */
+  audit(attempt: LoginAttempt, { code }: HoldfastError, client: LoginClient): void {
+    this.#options.audit?.loginFailed({ way: attempt.way, name: shownName(attempt) }, code, client);
+  }
+
+  /** Answers at once, unless there were too many wrong proofs from this IP address. */
+  answer(host: string, send: () => void): void {
+    const { environment } = this.#options;
+    const delayMs = this.#wrong.delayMs(host, environment.now());
+    if (delayMs === 0) send();
+    else environment.setTimer(delayMs, send);
+  }
+}

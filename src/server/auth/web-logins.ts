@@ -1,0 +1,306 @@
+/** As whom requests act that prove nothing, so that the node checks the secrets itself. */
+import { timingSafeEqual } from 'node:crypto';
+import type { Socket } from 'node:net';
+import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
+import { GUEST, NODE, type KeyRange, type Login, type LoginWay } from '../../registry/index.ts';
+import {
+  isLoginToken,
+  keysOf,
+  keysOfPassword,
+  newVerifier,
+  readLoginToken,
+  strangersHash,
+  verifierOf,
+  type LoginKeys,
+} from '../../wire/index.ts';
+import { loginNamesOf } from './certificate-logins.ts';
+import { isExpiredToken, passwordOf, tokenOf } from './client-login.ts';
+import { refusalOf, type LoginAttempt, type LoginClient } from './failed-logins.ts';
+import { KnownPasswords } from './password-cache.ts';
+import type { Logins } from './logins.ts';
+import { cookieOf, readCookie, tokenIn } from './page-cookies.ts';
+import { endOfPass, isPass, loginInPass, openPass, sealPass } from './auth-tokens.ts';
+import { Turns } from './serial-queue.ts';
+
+/** Each check keeps one of the threads busy that also write the log. */
+const MOST_WAITING = 8;
+/** How long a pass lets its owner in at further nodes. */
+const PASS_MS = 24 * 3600_000;
+
+interface Password {
+  readonly name: string;
+  readonly password: string;
+}
+
+/** What a client says to prove who it is. `name` is that of the user, or the id of the token. */
+export type WebSecret =
+  | ({ readonly way: 'password' } & Password)
+  | { readonly way: 'token'; readonly name: string; readonly secret: Uint8Array };
+
+/** What a right secret has given. */
+interface Proven {
+  readonly login: number;
+  /** '' for tokens. */
+  readonly pass: string;
+}
+
+/** What a login is allowed, for those who choose what to show. */
+export interface WebAccess {
+  /** Undefined for guests and nodes. */
+  readonly user: string | undefined;
+  readonly seesSessions: boolean;
+  /** The keys that may be read, and those whose locks may be seen, in order. */
+  readonly reads: readonly KeyRange[];
+  readonly seesLocks: readonly KeyRange[];
+}
+
+export class WebLogins {
+  readonly #logins: Logins;
+  readonly #isMember: (socket: Socket) => boolean;
+  readonly #turns = new Turns(MOST_WAITING);
+  readonly #passwords = new KnownPasswords<Proven>();
+
+  /** @param isMember whether a connection shows the certificate of a member */
+  constructor(logins: Logins, isMember: (socket: Socket) => boolean) {
+    this.#logins = logins;
+    this.#isMember = isMember;
+  }
+
+  /** Guests have all rights. */
+  get isOpen(): boolean {
+    return this.#logins.recovery.isOpen;
+  }
+
+  /** Resolves once the node can authorize requests; see `RightsRecovery`. */
+  whenReady(): Promise<void> {
+    return this.#recovered('canAuthorize');
+  }
+
+  #recovered(property: 'canAuthorize' | 'isComplete'): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#logins.recovery.when(property, (error) => (error ? reject(error) : resolve()));
+    });
+  }
+
+  /** The revision of the last change of rights. */
+  get changedAt(): number {
+    return this.#logins.registry.rights.at;
+  }
+
+  /** The login that a certificate stands for. */
+  byCertificate(socket: Socket): number {
+    return this.#isMember(socket) ? NODE : (this.#ofCertificate(socket)?.id ?? GUEST);
+  }
+
+  /** Whether no certificate of a user tells who the client is. */
+  isGuest(socket: Socket): boolean {
+    return this.#ofCertificate(socket) === undefined;
+  }
+
+  #ofCertificate(socket: Socket): Login | undefined {
+    return this.#logins.byCertificate(loginNamesOf(socket));
+  }
+
+  /** Writes to the audit log that a request had a credential which cannot be used. */
+  rejected(way: LoginAttempt['way'], host: string): HoldfastError {
+    const error = new HoldfastError('not-logged-in', `this ${way} has ended: log in again`);
+    this.#logins.audit({ way, name: '' }, error, clientAt(host));
+    return error;
+  }
+
+  /** The ms until a pass ends; `Infinity` for other tokens, which end with their logins. */
+  msLeft(token: string): number {
+    const end = endOfPass(token);
+    return end === undefined ? Infinity : end - this.#logins.date;
+  }
+
+  /**
+   * Resolves to the id of the login. Rejects with `not-logged-in`, and with `overloaded` if too
+   * many passwords wait to be checked.
+   *
+   * @param host the IP address of the client
+   */
+  async bySecret(secret: WebSecret, host: string): Promise<number> {
+    await this.#recovered('isComplete');
+    const proven = secret.way === 'token' ? this.#prove(secret, host) : this.#enter(secret, host);
+    return (await proven).login;
+  }
+
+  /**
+   * Resolves to the id of the login that a token stands for: one of a user, or a pass. Rejects with
+   * `not-logged-in` if it has ended or never was one.
+   */
+  async byToken(text: string, host: string): Promise<number> {
+    if (!isPass(text)) {
+      if (!isLoginToken(text)) throw this.rejected('token', host);
+      const { id, secret } = readLoginToken(text);
+      return await this.bySecret({ way: 'token', name: id, secret }, host);
+    }
+    if (this.msLeft(text) <= 0) throw this.rejected('token', host);
+    await this.#recovered('isComplete');
+    const login = this.#openPass(text);
+    if (login !== undefined) return login;
+    // The password may be new here.
+    await this.#catchUp();
+    const late = this.#openPass(text);
+    if (late !== undefined) return late;
+    throw this.rejected('token', host);
+  }
+
+  /**
+   * Resolves to a token for a user with this password; see `auth-tokens.ts`. Rejects as `bySecret`
+   * does, but resolves to undefined for a wrong password while nobody has to log in. The right one
+   * gets its token then, too, so that the client's leases are the user's when access is closed.
+   */
+  async passFor(user: Password, host: string): Promise<string | undefined> {
+    await this.#recovered('isComplete');
+    if (this.isOpen) await this.#catchUp();
+    const { rights } = this.#logins.registry;
+    if (this.isOpen && passwordOf(rights, user.name) === undefined) return undefined;
+    try {
+      return (await this.#enter(user, host)).pass;
+    } catch (error) {
+      const isWrong = error instanceof HoldfastError && error.code === 'not-logged-in';
+      if (isWrong && this.isOpen) return undefined;
+      throw error;
+    }
+  }
+
+  /** The cookie for a token that the login of a password has created; see `page-cookies.ts`. */
+  cookieFor(login: number, token: string, host: string): string {
+    const cookie = cookieOf(this.#logins.registry.rights, login, token);
+    if (cookie === undefined) throw this.rejected('password', host);
+    return cookie;
+  }
+
+  /**
+   * Resolves to the token in a cookie, and to any other text as it is. Rejects with `not-logged-in`
+   * if the cookie's password has ended.
+   */
+  async tokenInCookie(text: string, host: string): Promise<string> {
+    const cookie = readCookie(text);
+    if (cookie === undefined) return text;
+    await this.#recovered('isComplete');
+    // The password may be new here.
+    if (cookie.token > this.#logins.registry.rights.records.lastId) await this.#catchUp();
+    const token = tokenIn(this.#logins.registry.rights, cookie);
+    if (token === undefined) throw this.rejected('token', host);
+    return token;
+  }
+
+  /** Whether a login was removed, or has expired. */
+  hasEnded(login: number): boolean {
+    return this.#logins.userOf(login) === undefined;
+  }
+
+  /** Resolves to what the cluster keeps of a new password. Rejects with `overloaded`. */
+  hashPassword(password: string): Promise<LoginWay> {
+    return this.#turns.take(async () => ({ type: 'password', ...(await newVerifier(password)) }));
+  }
+
+  async #enter({ name, password }: Password, host: string): Promise<Proven> {
+    const secret = { way: 'password', name, password } as const;
+    const { found, hosts } = await this.#passwords.find(
+      secret,
+      () => this.#prove(secret, host),
+      ({ login }) => this.#logins.registry.rights.records.logins.has(login),
+    );
+    // Right passwords wait as well: otherwise a quick answer would tell them from wrong ones.
+    if (!hosts.has(host)) await this.#pause(host);
+    hosts.add(host);
+    return await found;
+  }
+
+  async #prove(secret: WebSecret, host: string): Promise<Proven> {
+    let error: HoldfastError | undefined;
+    while (!isExpiredToken(this.#logins, secret)) {
+      const known = this.#find(secret);
+      const keys = await this.#keysOf(secret, known);
+      if (known !== undefined && known.way.type !== 'certificate') {
+        const isRight = timingSafeEqual(verifierOf(keys).stored, known.way.stored);
+        const pass = secret.way === 'token' || !isRight ? '' : this.#sealPass(known, keys);
+        if (isRight) return { login: known.id, pass };
+      }
+      error = await new Promise((resolve) => this.#logins.catchUp(resolve));
+      // The user, the password or the token may be new here.
+      if (error !== undefined || this.#find(secret)?.id === known?.id) break;
+    }
+    const refusal = error ?? refusalOf(secret);
+    this.#logins.refused(secret, refusal, clientAt(host), `a client at ${host}`);
+    await this.#pause(host);
+    throw refusal;
+  }
+
+  async #catchUp(): Promise<void> {
+    const error = await new Promise<HoldfastError | undefined>((resolve) =>
+      this.#logins.catchUp(resolve),
+    );
+    if (error !== undefined) throw error;
+  }
+
+  /** Takes a second after several wrong passwords from this address. */
+  #pause(host: string): Promise<void> {
+    return new Promise((resolve) => this.#logins.answer(host, resolve));
+  }
+
+  #find({ way, name }: WebSecret): Login | undefined {
+    const { rights } = this.#logins.registry;
+    return way === 'token' ? tokenOf(this.#logins, name) : passwordOf(rights, name);
+  }
+
+  async #keysOf(secret: WebSecret, login: Login | undefined): Promise<LoginKeys> {
+    if (secret.way === 'token') return keysOf(secret.secret);
+    const { records } = this.#logins.registry.rights;
+    const kept = login?.way;
+    // It takes as long for a name that nobody has.
+    const hash = kept?.type === 'password' ? kept : strangersHash(records.secret, secret.name);
+    return await this.#turns.take(() => keysOfPassword(secret.password, hash));
+  }
+
+  #sealPass({ id }: Login, { client: key, server }: LoginKeys): string {
+    const { secret } = this.#logins.registry.rights.records;
+    return sealPass(secret.length === 0 ? server : secret, {
+      login: id,
+      endsAt: this.#logins.date + PASS_MS,
+      key,
+    });
+  }
+
+  /** The login of a pass that holds. */
+  #openPass(text: string): number | undefined {
+    const { secret, logins } = this.#logins.registry.rights.records;
+    const way = logins.get(loginInPass(text))?.way;
+    if (way?.type !== 'password') return undefined;
+    const pass =
+      (secret.length === 0 ? undefined : openPass(secret, text)) ?? openPass(way.server, text);
+    if (pass === undefined || pass.endsAt <= this.#logins.date) return undefined;
+    const { stored } = verifierOf({ client: pass.key, server: way.server });
+    return timingSafeEqual(stored, way.stored) ? pass.login : undefined;
+  }
+
+  /** Undefined for a login that has ended. */
+  accessOf(login: number): WebAccess | undefined {
+    const { rights } = this.#logins.registry;
+    const id = this.#logins.userOf(login);
+    if (id === undefined) return undefined;
+    const name = rights.records.users.get(id)?.name;
+    const user = name === undefined ? undefined : decoder.decode(byteStringToBytes(name));
+    if (rights.isOpen || id === NODE) {
+      return { user, seesSessions: true, reads: ALL, seesLocks: ALL };
+    }
+    const access = rights.accessOf(id);
+    return {
+      user,
+      seesSessions: access.powers.has('sessions'),
+      reads: access.rangesOf('keys', 'read'),
+      seesLocks: access.rangesOf('keys', 'read', 'lock'),
+    };
+  }
+}
+
+function clientAt(host: string): LoginClient {
+  return { address: host, certificateNames: [] };
+}
+
+const ALL: readonly KeyRange[] = [{ start: '', end: undefined }];
+const decoder = new TextDecoder();

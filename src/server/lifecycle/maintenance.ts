@@ -1,0 +1,165 @@
+/** What an operator can ask of one node: quarantine, and replacing its store (re-installation). */
+import { HoldfastError, unreachable, messageOf } from '../../base/index.ts';
+import { isToBeEmptied, type CallOptions, type Environment } from '../../node/index.ts';
+import type { MaintainAction } from '../../protocol/index.ts';
+import type { ServerLife } from './server-instance.ts';
+
+export interface MaintainedServer {
+  readonly life: ServerLife;
+  readonly environment: Pick<Environment, 'setTimer' | 'log'>;
+  /**
+   * Ends the present life of the node, empties its store and starts it again, in the background.
+   */
+  readonly beginAnew: () => void;
+}
+
+const QUARANTINE = 'this node is quarantined: its data may differ from what the others hold';
+
+/** How often a node checks for an interrupted re-installation. */
+const LOOK_AGAIN_MS = 1_000;
+/**
+ * A short timeout, because the request may be lost with a failing leader: it is then repeated soon.
+ */
+const RESUMED = { timeoutMs: 3_000 };
+
+export class Maintenance {
+  readonly #server: MaintainedServer;
+  #reinstalling = false;
+  /** The interrupted re-installation that this node continues. */
+  #resumed: Promise<void> | undefined = undefined;
+  /** The life of the node whose store is being replaced. */
+  #emptied: ServerLife | undefined = undefined;
+  #stopped = false;
+  #cancelTimer: () => void = () => undefined;
+  /** The node is in quarantine only because of a re-installation that was interrupted. */
+  #isInterrupted = false;
+
+  constructor(server: MaintainedServer) {
+    this.#server = server;
+  }
+
+  /**
+   * Continues a re-installation that was interrupted by a timeout or by the end of the process,
+   * until `stop`. The cluster no longer counts on this node's store by then, and would never fill
+   * it again. So the node would remain a learner, and no other node could be re-installed.
+   */
+  watch(): void {
+    if (this.#stopped) return;
+    this.#cancelTimer = this.#server.environment.setTimer(LOOK_AGAIN_MS, () => {
+      this.#resume();
+      this.watch();
+    });
+  }
+
+  stop(): void {
+    this.#stopped = true;
+    this.#cancelTimer();
+  }
+
+  #resume(): void {
+    const { life, environment } = this.#server;
+    if (this.#reinstalling || life === this.#emptied) return;
+    if (!isToBeEmptied(life.node.status())) {
+      // The change that made it a learner was never committed, so it still votes.
+      if (this.#isInterrupted) this.#endQuarantine();
+      return;
+    }
+    environment.log('info', 'its re-installation was interrupted: continuing');
+    const reinstalled = this.maintain('reinstall', RESUMED);
+    this.#resumed = reinstalled;
+    const over = (): void => {
+      this.#resumed = undefined;
+    };
+    reinstalled.then(over, (error: unknown) => {
+      over();
+      const why = messageOf(error);
+      environment.log('warn', `its re-installation cannot continue yet: ${why}`);
+    });
+  }
+
+  async maintain(action: MaintainAction, options: CallOptions): Promise<void> {
+    // An operator who repeats the request gets the result of the one that continues.
+    if (action === 'reinstall' && this.#resumed !== undefined) return await this.#resumed;
+    if (this.#reinstalling) throw refused('it is being re-installed already');
+    switch (action) {
+      case 'quarantine':
+        this.#isInterrupted = false;
+        return await this.#quarantine(options);
+      case 'endQuarantine':
+        return this.#endQuarantine();
+      case 'reinstall':
+        this.#reinstalling = true;
+        try {
+          await this.#reinstall(options);
+        } finally {
+          this.#reinstalling = false;
+        }
+        return undefined;
+      default:
+        return unreachable(action);
+    }
+  }
+
+  async #quarantine(options: CallOptions): Promise<void> {
+    const { node, service } = this.#server.life;
+    const { membership, role } = node.status();
+    const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
+    if (others.length === 0) throw refused('no other node votes, so none could serve instead');
+    service.quarantine(QUARANTINE);
+    if (role === 'leader') {
+      try {
+        await node.transfer(undefined, options);
+      } catch {
+        // `sitOut` gives leadership up at once, even without a successor.
+      }
+    }
+    node.sitOut(QUARANTINE);
+  }
+
+  #endQuarantine(): void {
+    this.#isInterrupted = false;
+    const { node, service } = this.#server.life;
+    service.quarantine(undefined);
+    node.sitOut(undefined);
+  }
+
+  /** An empty node has to make all its connections anew. */
+  async #checkReturn(): Promise<void> {
+    const { node, whyNotAnew } = this.#server.life;
+    const { membership } = node.status();
+    const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
+    const why = await whyNotAnew?.(others);
+    if (why !== undefined) throw refused(`it could not come back, since ${why}`);
+  }
+
+  /**
+   * First the cluster stops counting on this node's store: all other voters must be reachable and
+   * hold all data. The node does not vote from then on. So a crash at any later point cannot lose
+   * an acknowledged write.
+   */
+  async #reinstall(options: CallOptions): Promise<void> {
+    const { node, service } = this.#server.life;
+    const { id } = node;
+    await this.#checkReturn();
+    const wasServing = service.quarantined === undefined;
+    await this.#quarantine(options);
+    try {
+      if (node.status().membership?.voters.includes(id) === true) {
+        await node.changeMembership({ type: 'standDown', id }, options);
+      }
+    } catch (error) {
+      if (wasServing) this.#endQuarantine();
+      throw error;
+    }
+    const { storeId } = node.status();
+    this.#isInterrupted = wasServing;
+    await node.changeMembership({ type: 'giveUpStore', id, storeId }, options);
+    this.#isInterrupted = false;
+    this.#emptied = this.#server.life;
+    this.#server.beginAnew();
+  }
+}
+
+function refused(why: string): HoldfastError {
+  return new HoldfastError('membership-refused', `this node cannot be taken out: ${why}`);
+}

@@ -1,0 +1,204 @@
+/** One life of a server's node. Replacing its store ends one life and begins the next. */
+import {
+  createNode,
+  type Environment,
+  type KeptLog,
+  type NodeId,
+  type NodeOptions,
+  type RaftNode,
+} from '../../node/index.ts';
+import { oneLine, type HoldfastError, type ReplicaStatus } from '../../base/index.ts';
+import type { ConnectionTracker } from '../../connections/index.ts';
+import { type RegistryLimits, RegistryStateMachine } from '../../registry/index.ts';
+import {
+  renewable,
+  ruleOf,
+  TcpTransport,
+  type RenewableTls,
+  type TcpTransportOptions,
+  type HttpHandler,
+} from '../../transport/index.ts';
+import { certificateNames } from '../../wire/index.ts';
+import type { AuditLog } from '../audit/audit-log.ts';
+import { clientOn } from '../requests/connected-client.ts';
+import type { Examine, Maintain } from '../requests/handler-context.ts';
+import { LimitsNotice } from './limits-notice.ts';
+import { guestsOf } from './machine-options.ts';
+import { MachineActivity } from '../monitoring/machine-activity.ts';
+import { UnhandledEffects } from '../monitoring/unhandled-effects.ts';
+import { RegistryService } from '../registry-service.ts';
+import type { ResolvedOptions, ServerOptions, ServerTls } from './server-options.ts';
+import { stateBudget } from './state-budget.ts';
+import { trackConnections } from './track-connections.ts';
+import { runTreeWork } from './hash-tree-scheduler.ts';
+import { WallClock } from './wall-clock.ts';
+
+/** What a server tells its owner, for every life of its node. */
+export interface ServerHooks {
+  /** The log of the server; without it the server makes one of its options. */
+  readonly log?: KeptLog;
+  /** Tracks the connections of all ports of the node; without it each life has its own. */
+  readonly connections?: ConnectionTracker;
+  /** See `Examine`. */
+  readonly examine?: Examine;
+  /** See `NodeOptions`. */
+  readonly onLeadership?: NodeOptions['onLeadership'];
+  /** Called before a node is started. */
+  readonly onStarting?: (node: RaftNode) => void;
+  /** Receives the connections to the node's port that speak HTTP; without it they are closed. */
+  readonly onHttp?: HttpHandler | undefined;
+  /** Present if the node is that of a replica, whose port it shares. */
+  readonly replica?: {
+    readonly voters: number;
+    readonly acceptor: TcpTransportOptions['acceptor'];
+    readonly joins: NodeOptions['joins'];
+    readonly status: () => ReplicaStatus;
+  };
+}
+
+export interface ServerLife {
+  readonly node: RaftNode;
+  readonly service: RegistryService;
+  readonly registry: RegistryStateMachine;
+  /** Ends the tasks that run beside the node. */
+  readonly endChores: () => void;
+  /** See `TcpTransport`. */
+  readonly whyNotAnew?: (voters: readonly NodeId[]) => Promise<string | undefined>;
+}
+
+export interface LifeOptions {
+  /** Receives who did what; undefined without the option `audit`. */
+  readonly audit: AuditLog | undefined;
+  readonly options: ServerOptions;
+  readonly resolved: ResolvedOptions;
+  readonly environment: Environment;
+  /** The founding nodes; empty to join the existing cluster. */
+  readonly peers: ReadonlyMap<NodeId, string>;
+  /** See `NodeOptions`. */
+  readonly joins: NodeOptions['joins'];
+  /** See `RegistryServiceOptions`. */
+  readonly previousLevel: number | undefined;
+  readonly maintain: Maintain;
+  readonly fatal: (error: HoldfastError) => void;
+  readonly hooks: ServerHooks;
+}
+
+/** Creates and connects the parts. Nothing is opened before the node is started. */
+export function assembleLife(life: LifeOptions): ServerLife {
+  const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = life;
+  const { id, clusterName, address, settings, limits } = resolved;
+  const machines = guestsOf(resolved.machines);
+  const isLeader = (): boolean => registry.leaderSide.isLeading;
+  const activity = new MachineActivity(environment, [...machines.keys()], isLeader);
+  const registry = new RegistryStateMachine({ limits, machines, observer: activity });
+  const secured = tlsOf(options.tls);
+  const wallClock = datesOf(registry, environment);
+  const connections = trackerOf(life);
+  const transport = transportOf(life, { ...secured, connections }, (): RegistryService => service);
+  const nodeOptions: NodeOptions = {
+    id,
+    clusterName,
+    address,
+    peers,
+    joins,
+    store: options.store,
+    transport,
+    stateMachine: registry,
+    notes: wallClock,
+    environment,
+    settings,
+    autopilot: hooks.replica,
+    holdLevel: resolved.holdLevel,
+    skipEntries: resolved.skipEntries,
+    stateBudget: stateBudget(settings.maxStateBytes),
+    onApplied: () => {
+      wallClock?.reached(registry.time);
+      service.applied();
+      notice.applied();
+    },
+    isObserved: () => machines.size > 0 || service.isObserved,
+    onLeaderChanged: () => service.leaderChanged(),
+    onLeadership: hooks.onLeadership,
+    onFatal: (error) => {
+      service.close();
+      fatal(error);
+    },
+  };
+  const inForce = (): RegistryLimits => registry.limits;
+  const notice = new LimitsNotice({ inForce, configured: limits, environment });
+  const unhandled = new UnhandledEffects({ registry, environment, isLeader });
+  const node = createNode(nodeOptions);
+  hooks.onStarting?.(node);
+  const service = new RegistryService({
+    node,
+    registry,
+    clusterName,
+    environment,
+    limits: resolved.serviceLimits,
+    connections,
+    room: settings,
+    maintain,
+    examine: hooks.examine,
+    replica: hooks.replica?.status,
+    peerRule: ruleOf(secured.tls, id),
+    previousLevel: life.previousLevel,
+    tls: secured.tls,
+    audit: life.audit,
+    activity,
+    unhandled,
+  });
+  const endTreeWork = runTreeWork(registry, environment);
+  const endChores = (): void => {
+    endTreeWork();
+    for (const chore of [notice, unhandled]) chore.stop();
+  };
+  return { node, service, registry, endChores, whyNotAnew: transport.whyNotAnew.bind(transport) };
+}
+
+function trackerOf({ hooks, environment, resolved, audit }: LifeOptions): ConnectionTracker {
+  const { serviceLimits } = resolved;
+  const tracker =
+    hooks.connections ?? trackConnections(environment.log.bind(environment), serviceLimits);
+  tracker.onUntrusted = (socket) => {
+    const [name = ''] = certificateNames(socket.getPeerX509Certificate()!);
+    const attempt = { way: 'certificate', name: oneLine(name) } as const;
+    audit?.loginFailed(attempt, 'wrong-certificate', clientOn(socket));
+  };
+  return tracker;
+}
+
+function transportOf(
+  { resolved, environment, hooks }: LifeOptions,
+  port: Pick<TcpTransportOptions, 'tls' | 'connections'>,
+  service: () => RegistryService,
+): TcpTransport {
+  return new TcpTransport({
+    ...resolved.listen,
+    environment,
+    routes: resolved.routes,
+    ...port,
+    onClient: (connection) => service().serveClient(connection),
+    onHttp: hooks.onHttp,
+    acceptor: hooks.replica?.acceptor,
+  });
+}
+
+/** Gives answers about earlier moments dates, if the environment knows any. */
+function datesOf(registry: RegistryStateMachine, environment: Environment): WallClock | undefined {
+  if (environment.date === undefined) return undefined;
+  const clock = new WallClock(environment.date.bind(environment), registry);
+  registry.datedBy(clock);
+  return clock;
+}
+
+/** Clients are told first, so that they move to other nodes during the handover. */
+export async function endLife({ node, service, endChores }: ServerLife): Promise<void> {
+  service.stopAccepting();
+  await node.stop();
+  endChores();
+  service.close();
+}
+
+function tlsOf(tls: ServerTls | undefined): { readonly tls?: RenewableTls } {
+  return tls === undefined ? {} : { tls: renewable(tls) };
+}

@@ -1,0 +1,282 @@
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { HoldfastError, type ErrorCode, messageOf } from '../../base/index.ts';
+import { addAbortListener, dateNow, removeAbortListener } from '../../system/index.ts';
+import {
+  KeptLog,
+  systemEnvironment,
+  type Environment,
+  type NodeId,
+  type NodeOptions,
+  type RaftNode,
+} from '../../node/index.ts';
+import type { RegistryStateMachine } from '../../registry/index.ts';
+import { AuditFile } from '../audit/audit-file.ts';
+import { AuditLog } from '../audit/audit-log.ts';
+import { Maintenance } from './maintenance.ts';
+import type { RegistryService } from '../registry-service.ts';
+import { StartLog } from './start-log.ts';
+import { assembleLife, endLife, type ServerHooks, type ServerLife } from './server-instance.ts';
+import {
+  resolveOptions,
+  withPort,
+  type ResolvedOptions,
+  type ServerOptions,
+} from './server-options.ts';
+
+/**
+ * A running node of the locking registry. Re-installing the node replaces `node`, `service` and
+ * `registry`.
+ */
+export interface RunningServer extends AsyncDisposable {
+  readonly node: RaftNode;
+  readonly service: RegistryService;
+  readonly registry: RegistryStateMachine;
+  /** Where other nodes and clients reach it, `host:port`. */
+  readonly address: string;
+  /**
+   * Resolves when the server has ended: to undefined after `stop`, or to the error that stopped it.
+   */
+  readonly stopped: Promise<HoldfastError | undefined>;
+  /** Hands leadership over, answers open requests, and closes everything. May be repeated. */
+  stop(): Promise<void>;
+}
+
+/**
+ * Starts a node and serves its registry. Resolves when the node takes part in its cluster: the
+ * first start of a cluster waits for all founding peers. Rejects with `HoldfastError`:
+ * - `invalid-argument` for options that break a rule,
+ * - `data-directory`, `data-in-use`, `corrupt-data` when the store cannot be opened,
+ * - `address-in-use` when something else listens there,
+ * - `configuration-mismatch` when peers or the stored membership disagree with the options,
+ * - `aborted` when `signal` ended it.
+ */
+export async function startServer(
+  options: ServerOptions,
+  hooks: ServerHooks = {},
+): Promise<RunningServer> {
+  refuseAborted(options.signal);
+  const resolved = await resolvePort(resolveOptions(options));
+  refuseAborted(options.signal);
+  const log = hooks.log ?? new KeptLog(options);
+  const environment = options.environment ?? systemEnvironment(log);
+  const { audit: path } = options;
+  const audit = path === undefined ? undefined : await AuditFile.open(path, environment);
+  let server: Server;
+  try {
+    // It calls `state` of the user's machines.
+    server = new Server(options, resolved, { ...hooks, environment, audit });
+  } catch (error) {
+    await audit?.close();
+    throw error;
+  }
+  // A replica logs by itself why it is not ready.
+  const startLog = hooks.replica ? undefined : new StartLog(resolved.id, log, options);
+  const abort = (): void => void server.stop();
+  addAbortListener(options.signal, abort);
+  try {
+    await server.start();
+  } catch (error) {
+    await server.stop();
+    throw startError(error, options.signal);
+  } finally {
+    startLog?.end();
+    removeAbortListener(options.signal, abort);
+  }
+  return server;
+}
+
+interface Surroundings extends ServerHooks {
+  readonly environment: Environment;
+  readonly audit: AuditFile | undefined;
+}
+
+class Server implements RunningServer {
+  readonly address: string;
+  readonly stopped: Promise<HoldfastError | undefined>;
+  readonly #options: ServerOptions;
+  readonly #resolved: ResolvedOptions;
+  readonly #environment: Environment;
+  readonly #hooks: ServerHooks;
+  readonly #audit: AuditFile | undefined;
+  readonly #auditLog: AuditLog | undefined;
+  readonly #maintenance: Maintenance;
+  /** Resolves `stopped`. */
+  #ended: (why: HoldfastError | undefined) => void = () => undefined;
+  #life: ServerLife;
+  #beginningAnew: Promise<void> = Promise.resolve();
+  #stopping: Promise<void> | undefined;
+
+  constructor(
+    options: ServerOptions,
+    resolved: ResolvedOptions,
+    { environment, audit, ...hooks }: Surroundings,
+  ) {
+    this.address = resolved.address;
+    this.stopped = new Promise((resolve) => {
+      this.#ended = resolve;
+    });
+    this.#options = options;
+    this.#resolved = resolved;
+    this.#environment = environment;
+    this.#hooks = hooks;
+    this.#audit = audit;
+    this.#auditLog = audit && new AuditLog(audit, () => environment.date?.() ?? dateNow());
+    this.#life = this.#assemble(resolved.peers, hooks.replica?.joins);
+    const life = (): ServerLife => this.#life;
+    this.#maintenance = new Maintenance({
+      get life() {
+        return life();
+      },
+      environment,
+      beginAnew: () => {
+        // The operator's request is answered first.
+        const answered = new Promise<void>((resolve) => environment.defer(resolve));
+        this.#beginningAnew = answered.then(() => this.#beginAnew());
+      },
+    });
+  }
+
+  get node(): RaftNode {
+    return this.#life.node;
+  }
+
+  get service(): RegistryService {
+    return this.#life.service;
+  }
+
+  get registry(): RegistryStateMachine {
+    return this.#life.registry;
+  }
+
+  async start(): Promise<void> {
+    await this.#life.node.start();
+    this.#maintenance.watch();
+  }
+
+  stop(): Promise<void> {
+    this.#stopping ??= this.#stop();
+    return this.#stopping;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  async #stop(): Promise<void> {
+    this.#maintenance.stop();
+    await endLife(this.#life);
+    await this.#beginningAnew;
+    await endLife(this.#life);
+    this.#auditLog?.close();
+    await this.#audit?.close();
+    this.#ended(undefined);
+  }
+
+  async #beginAnew(): Promise<void> {
+    try {
+      await endLife(this.#life);
+      await this.#installAnew();
+    } catch (error) {
+      // `stop` has interrupted the start.
+      if (this.#stopping !== undefined) return;
+      const why = startError(error, undefined);
+      this.#environment.log('error', `it could not be re-installed: ${why.message}`);
+      this.#life.service.close();
+      this.#fail(why);
+    }
+  }
+
+  /** The server has ended because of an error. */
+  #fail(why: HoldfastError): void {
+    this.#maintenance.stop();
+    this.#auditLog?.close();
+    void this.#audit?.close();
+    this.#ended(why);
+  }
+
+  /** The store is closed. The node founds no cluster, and joins only the one it is a member of. */
+  async #installAnew(): Promise<void> {
+    await this.#options.store.destroy();
+    if (this.#stopping !== undefined) return;
+    this.#environment.log('info', 'the store is empty: waiting to be found by the cluster');
+    const { clusterId, membership } = this.#life.node.status();
+    const known = Object.entries(membership?.members ?? {});
+    const members = new Map(known.map(([id, { address }]) => [id as NodeId, address]));
+    const joins = clusterId === '' ? undefined : { clusterId, members };
+    const { level } = this.#life.registry;
+    this.#life = this.#assemble(new Map(), joins, level);
+    await this.#life.node.start();
+  }
+
+  #assemble(
+    peers: ReadonlyMap<NodeId, string>,
+    joins?: NodeOptions['joins'],
+    previousLevel?: number,
+  ): ServerLife {
+    return assembleLife({
+      options: this.#options,
+      resolved: this.#resolved,
+      environment: this.#environment,
+      peers,
+      joins,
+      previousLevel,
+      maintain: (action, options) => this.#maintenance.maintain(action, options),
+      fatal: (error) => this.#fail(error),
+      hooks: this.#hooks,
+      audit: this.#auditLog,
+    });
+  }
+}
+
+/** A signal that is aborted already sends no event. */
+export function refuseAborted(signal: AbortSignal | undefined): void {
+  if (signal?.aborted === true) throw startError(undefined, signal);
+}
+
+/**
+ * Replaces port 0 by a free port. Peers need the port before this node listens, since it is part of
+ * the founding list. If another process takes the port in between, the start fails with
+ * `address-in-use`.
+ */
+export async function resolvePort(options: ResolvedOptions): Promise<ResolvedOptions> {
+  if (options.listen.port !== 0) return options;
+  const probe = createServer();
+  try {
+    probe.listen({ port: 0, host: options.listen.host, exclusive: true });
+    await once(probe, 'listening');
+    const address = probe.address();
+    const port = typeof address === 'object' && address !== null ? address.port : 0;
+    return withPort(options, port);
+  } catch (error) {
+    throw startError(error, undefined);
+  } finally {
+    probe.close();
+  }
+}
+
+const SYSTEM_ERRORS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
+  EADDRINUSE: ['address-in-use', 'something else listens there already'],
+  EADDRNOTAVAIL: ['invalid-argument', 'listen is not an address of this machine'],
+  ENOTFOUND: ['invalid-argument', 'the host of listen is unknown'],
+  EACCES: ['data-directory', 'this user may not write there'],
+  EPERM: ['data-directory', 'this user may not write there'],
+  EROFS: ['data-directory', 'the file system is read-only'],
+  ENOENT: ['data-directory', 'there is no such directory'],
+  ENOTDIR: ['data-directory', 'part of the path is no directory'],
+  EISDIR: ['data-directory', 'a directory stands where a file should be'],
+  ENOSPC: ['disk-full', 'the disk is full'],
+};
+
+/** Any error of the start as a `HoldfastError`; errors that are one already are kept. */
+export function startError(error: unknown, signal: AbortSignal | undefined): HoldfastError {
+  if (signal?.aborted === true) {
+    return new HoldfastError('aborted', 'the start was aborted', { cause: error });
+  }
+  if (error instanceof HoldfastError) return error;
+  const message = messageOf(error);
+  const errno = error instanceof Error && 'code' in error ? String(error.code) : '';
+  const known = Object.hasOwn(SYSTEM_ERRORS, errno) ? SYSTEM_ERRORS[errno] : undefined;
+  if (known === undefined) return new HoldfastError('internal', message, { cause: error });
+  return new HoldfastError(known[0], `${known[1]}: ${message}`, { cause: error });
+}

@@ -1,0 +1,172 @@
+import { HoldfastError } from '../../base/index.ts';
+import type { TrackedConnection } from '../../connections/index.ts';
+import type { ServiceLimits } from '../limits.ts';
+import { isWatch, type OpenRequest } from './open-request.ts';
+import { overloaded } from './request-rules.ts';
+import { nothingHeld, type UserShare, type UserShares } from './user-limits.ts';
+
+/** With this many requests at the node, further ones are copied out of the buffer they came in. */
+const COPY_FROM_REQUESTS = 1024;
+/**
+ * Longer requests are not copied: they fill a good part of the buffer, since a socket is read 64
+ * KiB at a time.
+ */
+const COPY_BELOW_BYTES = 8 * 1024;
+/** The heap that an open request and a watch take beside their keys, with a gateway's part. */
+const REQUEST_HEAP_BYTES = 768;
+const WATCH_HEAP_BYTES = 1536;
+
+/**
+ * Whether the request takes from the room that users share. Others always may, so that the clients
+ * of a busy user still renew their sessions.
+ */
+function sharesRoom(open: OpenRequest): boolean {
+  if (open.type !== 'call') return false;
+  const { type } = open.request;
+  return type === 'propose' || type === 'query';
+}
+
+/**
+ * Counts the open requests and watches of one client, and refuses what exceeds its limits or those
+ * of its user.
+ */
+export class ClientShare {
+  readonly #limits: ServiceLimits;
+  readonly #users: UserShares;
+  readonly #login: { readonly id: number };
+  readonly #connection: TrackedConnection | undefined;
+  /** The requests are those that the node works on, including cancelled ones. */
+  readonly #held = nothingHeld();
+  /** The share of the user with the login `#joinedAs`, which counts what is held here, too. */
+  #user: UserShare;
+  #joinedAs: number;
+
+  /** `login` has the client's present login, which may change. */
+  constructor(
+    limits: ServiceLimits,
+    users: UserShares,
+    login: { readonly id: number },
+    connection?: TrackedConnection,
+  ) {
+    this.#connection = connection;
+    this.#limits = limits;
+    this.#users = users;
+    this.#login = login;
+    this.#joinedAs = login.id;
+    this.#user = users.join(this.#joinedAs, this.#held);
+  }
+
+  /** The client is gone. What it has begun still ends here. */
+  close(): void {
+    this.#watch(-this.#held.watches, -this.#held.watchBytes);
+    this.#users.leaves(this.#user);
+  }
+
+  #follow(): void {
+    const { id } = this.#login;
+    if (id === this.#joinedAs) return;
+    this.#users.leave(this.#user, this.#held);
+    this.#user = this.#users.join(id, this.#held);
+    this.#joinedAs = id;
+  }
+
+  /** A watch counts from its request until its final response. */
+  addWatch({ bytes }: OpenRequest): void {
+    this.#follow();
+    this.#watch(1, bytes);
+  }
+
+  removeWatch({ bytes }: OpenRequest): void {
+    this.#watch(-1, -bytes);
+  }
+
+  #watch(count: number, bytes: number): void {
+    for (const held of [this.#held, this.#user]) {
+      held.watches += count;
+      held.watchBytes += bytes;
+    }
+    if (this.#connection === undefined) return;
+    this.#connection.tally.heapBytes += count * WATCH_HEAP_BYTES + bytes;
+  }
+
+  /** The node begins to work on a request. */
+  begin(open: OpenRequest): void {
+    this.#request(1, open);
+  }
+
+  end(open: OpenRequest): void {
+    this.#request(-1, open);
+  }
+
+  #request(count: 1 | -1, open: OpenRequest): void {
+    const bytes = count * open.bytes;
+    this.#held.requests += count;
+    this.#held.requestBytes += bytes;
+    this.#users.request(this.#user, count, bytes);
+    if (this.#connection === undefined) return;
+    const { tally } = this.#connection;
+    tally.heapBytes += count * REQUEST_HEAP_BYTES + (isWatch(open) ? bytes : 0);
+    // A query waits for as long as its client does not read. `maxPendingBytes` bounds commands.
+    if (open.type === 'call' && open.request.type === 'query') tally.backlogBytes += bytes;
+  }
+
+  /** Why this request exceeds a limit; a watch has been counted already. */
+  refusal(open: OpenRequest): HoldfastError | undefined {
+    const { maxRequestsInFlight, maxRequestBytesInFlight } = this.#limits;
+    const { requests, requestBytes } = this.#held;
+    this.#follow();
+    let refusal: HoldfastError | undefined;
+    if (isWatch(open)) refusal = this.#watchRefusal() ?? this.#users.watchRefusal(this.#user);
+    else if (sharesRoom(open)) refusal = this.#users.refusal(this.#user, open.bytes);
+    if (refusal !== undefined) return refusal;
+    if (requests >= maxRequestsInFlight) {
+      return overloaded(
+        `${maxRequestsInFlight} requests in flight`,
+        'maxRequestsInFlight',
+        maxRequestsInFlight,
+      );
+    }
+    if (requestBytes + open.bytes <= maxRequestBytesInFlight) return undefined;
+    // A single request is accepted whatever its size, which has a limit of its own.
+    if (requestBytes === 0) return undefined;
+    return overloaded(
+      `${maxRequestBytesInFlight} bytes of requests in flight`,
+      'maxRequestBytesInFlight',
+      maxRequestBytesInFlight,
+    );
+  }
+
+  /** Why this write of the client's user comes too soon. */
+  writeRefusal(command: Uint8Array): HoldfastError | undefined {
+    return this.#users.writeRefusal(this.#user, command);
+  }
+
+  /**
+   * The bytes of a query, to be kept until it is answered. They are a view of the whole buffer that
+   * arrived, which stays in memory as long as they do. That is fine for a few requests, or for long
+   * ones.
+   */
+  kept(bytes: Uint8Array): Uint8Array {
+    if (this.#held.requests < COPY_FROM_REQUESTS || bytes.length >= COPY_BELOW_BYTES) return bytes;
+    return new Uint8Array(bytes);
+  }
+
+  #watchRefusal(): HoldfastError | undefined {
+    const { maxWatchesPerClient, maxWatchBytesPerClient } = this.#limits;
+    const { watches, watchBytes } = this.#held;
+    if (watches > maxWatchesPerClient) {
+      return overloaded(
+        `${maxWatchesPerClient} watches`,
+        'maxWatchesPerClient',
+        maxWatchesPerClient,
+      );
+    }
+    if (watchBytes > maxWatchBytesPerClient) {
+      const most = `watches of keys of ${maxWatchBytesPerClient} bytes together`;
+      return overloaded(most, 'maxWatchBytesPerClient', maxWatchBytesPerClient);
+    }
+    const full = this.#connection?.heapRefusal();
+    if (full === undefined) return undefined;
+    return new HoldfastError('overloaded', `${full}: end some watches, or give the node more heap`);
+  }
+}

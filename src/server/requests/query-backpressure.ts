@@ -1,0 +1,110 @@
+import { isQuickQuery } from '../../registry/index.ts';
+import { machineClock } from '../../system/index.ts';
+import type { Outlet } from './handler-context.ts';
+import type { LongQueries, LongQuery } from './long-queries.ts';
+import type { OpenRequest } from './open-request.ts';
+
+/** After so many bytes of results, a client lets the others that wait go first. */
+const TURN_BYTES = 1024 * 1024;
+
+export interface HeldQuery {
+  readonly id: number;
+  readonly open: OpenRequest;
+  readonly query: Uint8Array;
+}
+
+/**
+ * The queries of one client that are ready to run. A result may be far larger than its
+ * query, so it is made only when the client can take it and this turn of the event loop has time.
+ */
+export class HeldQueries {
+  readonly #outlet: Outlet;
+  readonly #respond: (query: HeldQuery) => void;
+  readonly #queries: HeldQuery[] = [];
+  readonly #longQueries: LongQueries;
+  /** Those that take several steps. The node has one of them at a time. */
+  readonly #long: LongQuery[] = [];
+  #hasLongUnderWay = false;
+  #resultBytes = 0;
+  #waitsForTurn = false;
+
+  constructor(outlet: Outlet, longQueries: LongQueries, respond: (query: HeldQuery) => void) {
+    this.#longQueries = longQueries;
+    this.#outlet = outlet;
+    this.#respond = respond;
+  }
+
+  get takesResults(): boolean {
+    return this.#outlet.writable && this.#outlet.connection?.pace.takesResults !== false;
+  }
+
+  /** Has to be called for the result of every query. */
+  count(resultBytes: number): void {
+    this.#resultBytes += resultBytes;
+    this.#outlet.connection?.pace.spendResult(resultBytes);
+  }
+
+  /** Responds to a query at once, and counts its time against the turn. */
+  run(query: HeldQuery): void {
+    const pace = this.#outlet.connection?.pace;
+    if (pace === undefined || isQuickQuery(query.query)) return this.#respond(query);
+    const begunAt = machineClock.now();
+    this.#respond(query);
+    pace.spendQueryMs(machineClock.now() - begunAt);
+  }
+
+  holdLong(query: LongQuery): void {
+    this.#long.push(query);
+    this.#releaseLong();
+  }
+
+  #releaseLong(): void {
+    if (this.#hasLongUnderWay || !this.#outlet.writable) return;
+    const query = this.#long.shift();
+    if (query === undefined) return;
+    this.#hasLongUnderWay = true;
+    const done = (result: Uint8Array | undefined): void => {
+      this.#hasLongUnderWay = false;
+      query.done(result);
+      this.#releaseLong();
+    };
+    this.#longQueries.add({ ...query, done });
+  }
+
+  hold(query: HeldQuery): void {
+    this.#queries.push(query);
+    this.#awaitTurn();
+  }
+
+  /** Responds to as many queries as possible. */
+  release(): void {
+    this.#releaseLong();
+    if (this.#waitsForTurn) return;
+    const pace = this.#outlet.connection?.pace;
+    const untilBytes = this.#resultBytes + TURN_BYTES;
+    while (this.#queries.length > 0 && this.#outlet.writable) {
+      if (pace === undefined) this.#runNext();
+      else if (pace.hasCapacity && this.#resultBytes < untilBytes) pace.measure(this.#runNext);
+      else break;
+    }
+    if (this.#queries.length > 0) this.#awaitTurn();
+  }
+
+  readonly #runNext = (): void => this.#respond(this.#queries.shift()!);
+
+  clear(): void {
+    this.#queries.length = 0;
+    for (const query of this.#long.splice(0)) query.done(undefined);
+  }
+
+  /** An outlet that is full calls `release` itself once it has drained. */
+  #awaitTurn(): void {
+    const { connection, writable } = this.#outlet;
+    if (this.#waitsForTurn || !writable || connection === undefined) return;
+    this.#waitsForTurn = true;
+    connection.pace.wait(() => {
+      this.#waitsForTurn = false;
+      this.release();
+    });
+  }
+}

@@ -1,0 +1,491 @@
+/**
+ * The server's end of one client's conversation. Every request gets exactly one final response,
+ * even if the client is slow, the connection breaks or the node stops.
+ *
+ *     open ──stopAccepting──> stopping ──stop, close──> closed
+ *       └─────────────────stop, close─────────────────────^
+ *
+ * - `open`: requests are served.
+ * - `stopping`: new requests fail with `stopped`, those under way are still answered.
+ * - `closed`: nothing is answered any more. `stop` answers all open requests first.
+ */
+import { HoldfastError, IdTable, unreachable, type Consistency } from '../../base/index.ts';
+import type { Answer, NodeId, ReadOptions } from '../../node/index.ts';
+import { checkRequest, type Request, type Response } from '../../protocol/index.ts';
+import {
+  denialIn,
+  GUEST,
+  hasLeaseLogin,
+  NODE,
+  useOfCommand,
+  withLeaseLogin,
+  withLogin,
+} from '../../registry/index.ts';
+import { ClientLogin, type Visitor } from '../auth/client-login.ts';
+import { checkNewToken } from './new-tokens.ts';
+import { ClientShare } from './client-limits.ts';
+import { checkForLog, commandRefusal, notForClients } from './command-rules.ts';
+import { describeClient, type ConnectedClient } from './connected-client.ts';
+import type { ConversationContext, Outlet } from './handler-context.ts';
+import { HeldQueries, type HeldQuery } from './query-backpressure.ts';
+import { LongRequests, type RequestEnds } from './long-requests.ts';
+import { withoutErrorFields } from './older-clients.ts';
+import { operatorAction } from './operator-actions.ts';
+import { isWatch, openRequest, type OpenRequest } from './open-request.ts';
+import { demandLatest, denialOf, isAuthorizedLocally } from './permission.ts';
+import {
+  asHoldfast,
+  callOptions,
+  canMove,
+  errorOfRejection,
+  named,
+  queryOptions,
+  refusedInQuarantine,
+  tooLarge,
+} from './request-rules.ts';
+import { SessionClaims } from './session-claims.ts';
+
+/** One client, as seen by the service. */
+export interface ClientEnd {
+  readonly conversation: Conversation;
+  /** Sends a response that belongs to no request. */
+  notify(response: Response): void;
+  /** Answers all open requests, then ends the conversation. */
+  finish(reason: string): void;
+}
+
+type RequestOf<Type extends Request['type']> = Extract<Request, { type: Type }>;
+
+export class Conversation implements RequestEnds {
+  readonly claims: SessionClaims;
+  readonly #context: ConversationContext;
+  readonly #outlet: Outlet;
+  readonly #open = new IdTable<OpenRequest>();
+  readonly #share: ClientShare;
+  readonly #long: LongRequests;
+  readonly #held: HeldQueries;
+  readonly #login: ClientLogin;
+  #state: 'open' | 'stopping' | 'closed' = 'open';
+
+  /** @param login the login of the client; undefined to go by its certificate */
+  constructor(context: ConversationContext, outlet: Outlet, login: number | undefined) {
+    this.#context = context;
+    this.#outlet = outlet;
+    this.#login = new ClientLogin(context.logins, visitorOf(outlet.client), login);
+    this.#share = new ClientShare(context.limits, context.users, this.#login, outlet.connection);
+    this.#held = new HeldQueries(outlet, context.longQueries, (held) => {
+      if (context.registry.isWhole) this.#answerQuery(held);
+      else this.#awaitBarrier(held, 'local', undefined);
+    });
+    this.claims = new SessionClaims(context, this, outlet.client);
+    this.#long = new LongRequests(context, outlet, this.#share, this);
+  }
+
+  /** The login of the client; `GUEST` until it logs in. See `Logins.effective`. */
+  get login(): number {
+    return this.#context.logins.effective(this.#login.id);
+  }
+
+  /** No request or watch is open. */
+  get isIdle(): boolean {
+    return this.#open.size === 0;
+  }
+
+  /** For watches. */
+  get writable(): boolean {
+    return this.#outlet.takesEvents ?? this.#outlet.writable;
+  }
+
+  handle(request: Request): void {
+    if (this.#state === 'closed') return;
+    if (request.type === 'cancel') return this.#cancel(request.id);
+    if (request.type === 'watchCredit') {
+      return this.#long.credit(this.#open.get(request.id), request.bytes);
+    }
+    if (request.type === 'watchProgress') {
+      return this.#long.markAt(this.#open.get(request.id), request.revision);
+    }
+    if (this.#open.has(request.id)) {
+      return this.#outlet.abandon(`request id ${request.id} is in use already`);
+    }
+    const open = openRequest(request, this.#context.node.clock.ticks);
+    if (isWatch(open)) this.#share.addWatch(open);
+    this.#open.set(request.id, open);
+    const refusal = this.#unavailable(request) ?? this.#share.refusal(open);
+    if (refusal !== undefined) return this.fail(request.id, refusal);
+    const { recovery } = this.#context.logins;
+    const awaited = recovery.isComplete ? undefined : this.#awaitedFor(request);
+    if (awaited === undefined) return this.#admit(request, open);
+    this.#share.begin(open);
+    recovery.when(awaited, (error) => {
+      this.#share.end(open);
+      if (!this.isOpen(request.id, open)) return;
+      const late = error ?? this.#unavailable(request);
+      if (late === undefined) this.#admit(request, open);
+      else this.fail(request.id, late);
+    });
+  }
+
+  /** What a request waits for at a node that has just started; see `RightsRecovery`. */
+  #awaitedFor(request: Request): 'canAuthorize' | 'isComplete' | undefined {
+    if (this.login === NODE || request.type === 'status') return undefined;
+    // The state may lack the login, or have one that has ended.
+    if (request.type === 'login' || this.#login.refusal() !== undefined) return 'isComplete';
+    return isAuthorizedLocally(request) ? 'canAuthorize' : undefined;
+  }
+
+  #admit(request: Request, open: OpenRequest): void {
+    const refusal = this.#refusal(request, open);
+    if (refusal !== undefined) return this.fail(request.id, refusal);
+    this.#start(request, open);
+    // The node has just read its clock to set the deadline of the request.
+    if (open.type === 'call') open.begunAt = this.#context.node.clock.ticks;
+  }
+
+  /** Sends a response of a watch, or a final response. The watch hub calls it, too. */
+  send(response: Response): void {
+    if (response.type === 'watchEnded') this.#settle(response.id);
+    this.#outlet.send(response);
+  }
+
+  /** The outlet has room again: queries, watches and backups continue. */
+  wake(): void {
+    this.#held.release();
+    for (const [id, open] of this.#open.entries()) {
+      if (this.#open.has(id)) this.#long.wake(open);
+    }
+  }
+
+  /**
+   * Lock queues are stored under other keys from now on, so their watches have to be opened again.
+   */
+  placesMoved(): void {
+    for (const [, open] of this.#open.entries()) {
+      if (open.type === 'watch' && open.isOfPlaces) this.#long.endWatch(open);
+    }
+  }
+
+  /** Refuses new requests with `stopped`; requests under way are still answered. */
+  stopAccepting(): void {
+    if (this.#state === 'open') this.#state = 'stopping';
+  }
+
+  /** Answers all open requests, because the node has stopped. */
+  stop(): void {
+    for (const [id, open] of this.#open.entries()) {
+      // The last answer may have shown that the client is gone.
+      if (!this.#open.has(id) || this.#long.endWatch(open)) continue;
+      this.#long.drop(open);
+      const outcome = open.type === 'call' ? open.outcome : 'not-applied';
+      const message = 'the node stopped before it had an answer';
+      this.fail(id, new HoldfastError('stopped', message, { outcome }));
+    }
+    this.close();
+  }
+
+  /** The client is gone: no request is answered any more. */
+  close(): void {
+    const isFirst = this.#state !== 'closed';
+    this.#state = 'closed';
+    this.#held.clear();
+    for (const [id, open] of this.#open.entries()) {
+      this.#long.drop(open);
+      if (open.type !== 'backup') continue;
+      const gone = new HoldfastError('connection-lost', 'the client is gone');
+      this.#context.unheard(open, this.#error(id, gone), this.#client);
+    }
+    this.#open.clear();
+    if (isFirst) this.#share.close();
+  }
+
+  #unavailable(request: Request): HoldfastError | undefined {
+    if (this.#state === 'stopping') {
+      return new HoldfastError('stopped', 'this node is stopping; use another node');
+    }
+    const why = this.#context.quarantined();
+    if (why !== undefined && refusedInQuarantine(request)) {
+      return new HoldfastError('quarantined', `${why}; use another node`);
+    }
+    // A client in the process of this node has no other node.
+    const isRemote = this.#outlet.client.address !== undefined;
+    if (isRemote && this.#context.node.isBehind === true && canMove(request)) {
+      return new HoldfastError('timeout', 'this node still applies its log; use another node');
+    }
+    // The log of a node that is being filled may still name a member that was removed since.
+    const isMember = isRemote && this.login === NODE && request.type !== 'status';
+    if (isMember && this.#context.logins.recovery.isBlank) {
+      return new HoldfastError('no-leader', 'this node has yet to catch up; use another node');
+    }
+    return undefined;
+  }
+
+  #refusal(request: Request, open: OpenRequest): HoldfastError | undefined {
+    const { limits, registry } = this.#context;
+    const needsLogin = request.type !== 'login' && request.type !== 'status';
+    const refusal = needsLogin ? this.#login.refusal() : undefined;
+    if (refusal !== undefined) return refusal;
+    if (request.type === 'propose') {
+      const use = useOfCommand(request.command);
+      if (use === 'logged') this.#nameAction(request, open);
+      return (
+        commandRefusal(request.command, use, limits.maxCommandBytes) ??
+        (use === 'logged' ? checkNewToken(registry, this.login, request.command) : undefined) ??
+        this.#share.writeRefusal(request.command)
+      );
+    }
+    if (request.type === 'leaderQuery' && hasLeaseLogin(request.query)) return notForClients();
+    if (request.type === 'query' || request.type === 'leaderQuery') {
+      return tooLarge('query', request.query, limits.maxQueryBytes);
+    }
+    if (request.type !== 'examine') return checkRequest(request);
+    // This has to work without a quorum, too.
+    return denialOf(this.#context.registry, this.login, request) ?? checkRequest(request);
+  }
+
+  #start(request: Request, open: OpenRequest): void {
+    switch (request.type) {
+      case 'propose':
+        return this.#propose(request, open);
+      case 'query':
+        return this.#query(request, open);
+      case 'leaderQuery':
+        if (!this.#isUncertain) return this.#askLeader(request, open);
+        return this.#onceCurrent(request, open, () => this.#askLeader(request, open));
+      case 'watch':
+        this.#context.watches(request, this.#client);
+        return this.#long.watch(request, open);
+      case 'awaitGrant':
+        return this.#long.awaitGrant(request, open);
+      case 'backup':
+        return this.#long.backup(request, open);
+      case 'status':
+        return this.finish({
+          type: 'status',
+          id: request.id,
+          status: this.#context.statusReport(this.login),
+        });
+      case 'member':
+      case 'transfer':
+      case 'maintain': {
+        const { node, registry } = this.#context;
+        const allowed = demandLatest(node, registry, this.login, request);
+        const done = allowed?.then(() => this.#operate(request)) ?? this.#operate(request);
+        return this.#await(request, open, done);
+      }
+      case 'examine': {
+        const { examine = cannotExamine } = this.#context;
+        return this.#await(request, open, examine(request.examination));
+      }
+      case 'login':
+        this.#share.begin(open);
+        this.#login.take(request.step, (answer) => this.#answered(request.id, open, answer));
+        return;
+      case 'cancel':
+      case 'watchCredit':
+      case 'watchProgress':
+        return;
+      default:
+        unreachable(request);
+    }
+  }
+
+  #propose(request: RequestOf<'propose'>, open: OpenRequest): void {
+    const check = (): HoldfastError | undefined => checkForLog(this.#context, request.command);
+    if (!this.#isUncertain && check() === undefined) return this.#proposeNow(request, open);
+    this.#onceCurrent(request, open, () => {
+      const rejection = check();
+      if (rejection === undefined) this.#proposeNow(request, open);
+      else this.fail(request.id, rejection);
+    });
+  }
+
+  /** Below the level of rights a login would be unreadable. */
+  get #mayNameLogin(): boolean {
+    return this.#context.logins.mayNameLogins;
+  }
+
+  /**
+   * Whether the node has to catch up before it can name the client's login. The program of a node
+   * that is being reinstalled need not wait, so its sessions are renewed meanwhile.
+   */
+  get #isUncertain(): boolean {
+    return this.#login.isUncertain && (this.login === GUEST || !this.#mayNameLogin);
+  }
+
+  #proposeNow(request: RequestOf<'propose'>, open: OpenRequest): void {
+    const { command, timeoutMs } = request;
+    this.#share.begin(open);
+    if (this.#mayNameLogin) request.command = withLogin(this.login, command);
+    this.#context.node.propose(
+      request.command,
+      (answer) => {
+        if (answer.type === 'ok') this.claims.proposed(answer.payload);
+        this.#answered(request.id, open, answer);
+      },
+      timeoutMs === 0 ? { holder: request } : { timeoutMs, holder: request },
+    );
+  }
+
+  #askLeader({ id, query, timeoutMs }: RequestOf<'leaderQuery'>, open: OpenRequest): void {
+    this.#share.begin(open);
+    this.claims.asks(query);
+    this.#context.node.leaderQuery(
+      this.#mayNameLogin ? withLeaseLogin(this.login, query) : query,
+      (answer) => this.#answered(id, open, answer),
+      callOptions(timeoutMs),
+    );
+  }
+
+  /**
+   * Goes on once this node has caught up with the cluster. Until then it may not know the
+   * level, the limits, or the login of the client.
+   */
+  #onceCurrent(
+    { id, timeoutMs }: RequestOf<'propose' | 'leaderQuery'>,
+    open: OpenRequest,
+    goOn: () => void,
+  ): void {
+    this.#share.begin(open);
+    this.#context.logins.catchUp((error) => {
+      this.#share.end(open);
+      if (this.#open.get(id) !== open) return;
+      if (error === undefined) goOn();
+      else this.fail(id, error);
+    }, callOptions(timeoutMs));
+  }
+
+  #query(request: RequestOf<'query'>, open: OpenRequest): void {
+    const { id, consistency } = request;
+    const query = this.#share.kept(request.query);
+    // The bytes that arrived would keep the whole buffer in memory.
+    if (query !== request.query && open.type === 'call') open.request = { ...request, query };
+    this.#share.begin(open);
+    this.#awaitBarrier({ id, open, query }, consistency, queryOptions(request));
+  }
+
+  #awaitBarrier(held: HeldQuery, consistency: Consistency, options: ReadOptions | undefined): void {
+    this.#context.node.readBarrier(
+      consistency,
+      (error) => {
+        if (error !== undefined) this.#answered(held.id, held.open, { type: 'error', error });
+        else if (this.#held.takesResults) this.#held.run(held);
+        else this.#hold(held);
+      },
+      options,
+    );
+  }
+
+  #hold(query: HeldQuery): void {
+    const { open } = query;
+    if (open.type === 'call') open.stages = this.#context.node.clock.stages();
+    this.#held.hold(query);
+  }
+
+  #answerQuery({ id, open, query }: HeldQuery): void {
+    if (!this.isOpen(id, open)) return this.#share.end(open);
+    const steps = this.#context.query(query, this.login);
+    if (steps instanceof Uint8Array) return this.#queried(id, open, steps);
+    if (open.type === 'call') open.stages ??= this.#context.node.clock.stages();
+    const done = (result: Uint8Array | undefined): void => this.#queried(id, open, result);
+    this.#held.holdLong({ steps, isWanted: () => this.isOpen(id, open), done });
+  }
+
+  #queried(id: number, open: OpenRequest, result: Uint8Array | undefined): void {
+    this.#share.end(open);
+    if (result === undefined) return;
+    this.#held.count(result.length);
+    this.answer(id, result);
+  }
+
+  #operate(request: RequestOf<'member' | 'transfer' | 'maintain'>): Promise<void> {
+    const { node, maintain } = this.#context;
+    const options = callOptions(request.timeoutMs);
+    if (request.type === 'member') return node.changeMembership(named(request.change), options);
+    if (request.type === 'maintain') return maintain(request.action, options);
+    return node.transfer(request.to === '' ? undefined : (request.to as NodeId), options);
+  }
+
+  /** Waits for what an operator asked for, which may result in a text. */
+  #await(request: Request, open: OpenRequest, done: Promise<string | undefined | void>): void {
+    const { id } = request;
+    this.#nameAction(request, open);
+    this.#share.begin(open);
+    done.then(
+      (text) => this.#answered(id, open, { type: 'ok', payload: Buffer.from(text ?? '') }),
+      (error: unknown) => this.#answered(id, open, { type: 'error', error: asHoldfast(error) }),
+    );
+  }
+
+  #answered(id: number, open: OpenRequest, answer: Answer): void {
+    this.#share.end(open);
+    const response =
+      answer.type === 'ok' ? this.#result(id, answer.payload) : this.#error(id, answer.error);
+    // If the request was cancelled, its id may belong to another one by now.
+    if (this.#open.get(id) === open) this.finish(response);
+    else this.#context.unheard(open, response, this.#client);
+  }
+
+  #cancel(id: number): void {
+    const open = this.#open.get(id);
+    if (open === undefined || this.#long.endWatch(open)) return;
+    this.#long.drop(open);
+    const outcome = open.type === 'call' ? open.outcome : 'not-applied';
+    this.fail(id, new HoldfastError('aborted', 'cancelled by the client', { outcome }));
+  }
+
+  fail(id: number, error: HoldfastError): void {
+    this.finish(this.#error(id, error));
+  }
+
+  #error(id: number, { code, message, outcome, fields }: HoldfastError): Response {
+    const leader = this.#context.leaderAddress();
+    return { type: 'error', id, code, message, outcome, leader, ...(fields && { fields }) };
+  }
+
+  answer(id: number, payload: Uint8Array): void {
+    this.finish(this.#result(id, payload));
+  }
+
+  #result(id: number, payload: Uint8Array): Response {
+    const denial = denialIn(payload);
+    if (denial === undefined) return { type: 'ok', id, payload };
+    return this.#error(id, errorOfRejection(denial));
+  }
+
+  isOpen(id: number, open: OpenRequest): boolean {
+    return this.#open.get(id) === open;
+  }
+
+  finish(response: Response): void {
+    const open = this.#settle(response.id);
+    if (open !== undefined) this.#context.ended(open, response, this.#client);
+    const isOlder = this.#outlet.client.lacksErrorFields === true;
+    this.#outlet.send(isOlder ? withoutErrorFields(open, response) : response);
+  }
+
+  get #client(): ConnectedClient {
+    return this.#context.named(this.#outlet.client, this.#login.id);
+  }
+
+  #nameAction(request: Request, open: OpenRequest): void {
+    if (open.type !== 'call') return;
+    open.action = operatorAction(request, this.#outlet.client, this.#context.registry);
+  }
+
+  #settle(id: number): OpenRequest | undefined {
+    const open = this.#open.get(id);
+    if (open === undefined) return undefined;
+    if (isWatch(open)) this.#share.removeWatch(open);
+    this.#open.delete(id);
+    return open;
+  }
+}
+
+function visitorOf(client: ConnectedClient): Visitor {
+  const { address, certificateNames } = client;
+  return { address, certificateNames, describe: () => describeClient(client) };
+}
+
+function cannotExamine(): Promise<string> {
+  return Promise.reject(new HoldfastError('invalid-argument', 'this node tells nothing more'));
+}

@@ -1,0 +1,196 @@
+/**
+ * What the clients of one user hold at this node together. Without it one user with many
+ * connections could take all the room that the node has.
+ */
+import { HoldfastError, limitFields, type ErrorFields } from '../../base/index.ts';
+import {
+  GUEST,
+  joinedIn,
+  NODE,
+  type RegistryStateMachine,
+  type User,
+} from '../../registry/index.ts';
+import type { ServiceLimits } from '../limits.ts';
+import { shownBytes } from './log-text.ts';
+import { WriteRate } from './write-rate-limit.ts';
+
+/** What one client, or all clients of a user, have open. */
+export interface Held {
+  requests: number;
+  requestBytes: number;
+  watches: number;
+  watchBytes: number;
+}
+
+export function nothingHeld(): Held {
+  return { requests: 0, requestBytes: 0, watches: 0, watchBytes: 0 };
+}
+
+/** The requests that a node has room for. */
+export interface NodeRoom {
+  readonly maxPendingCommands: number;
+  readonly maxPendingBytes: number;
+}
+
+type Limits = Pick<ServiceLimits, 'maxWatchesPerUser' | 'maxWatchBytesPerUser'>;
+
+export interface UserShare extends Held {
+  /** The user's id. */
+  readonly id: number;
+  clients: number;
+}
+
+export class UserShares {
+  readonly #registry: Pick<RegistryStateMachine, 'rights'>;
+  readonly #limits: Limits;
+  readonly #room: NodeRoom;
+  readonly #now: () => number;
+  readonly #shares = new Map<number, UserShare>();
+  /** By users. They stay, so that connecting again gives nobody more writes. */
+  readonly #rates = new Map<number, WriteRate>();
+  /** Those who have logged in. */
+  #users = 0;
+  readonly #all = { requests: 0, requestBytes: 0 };
+
+  constructor(
+    registry: Pick<RegistryStateMachine, 'rights'>,
+    limits: Limits,
+    room: NodeRoom,
+    now: () => number,
+  ) {
+    this.#registry = registry;
+    this.#limits = limits;
+    this.#room = room;
+    this.#now = now;
+  }
+
+  /** A client acts for the user of this login from now on, with what it has open. */
+  join(login: number, held: Held): UserShare {
+    const id = this.#registry.rights.userOf(login) ?? GUEST;
+    let share = this.#shares.get(id);
+    if (share === undefined) {
+      share = { id, clients: 0, ...nothingHeld() };
+      this.#shares.set(id, share);
+      if (id > NODE) this.#users++;
+    }
+    share.clients++;
+    this.#add(share, held, 1);
+    return share;
+  }
+
+  /** The client acts for another user from now on. */
+  leave(share: UserShare, held: Held): void {
+    this.#add(share, held, -1);
+    this.leaves(share);
+  }
+
+  /** The client is gone, but perhaps not all of its requests. */
+  leaves(share: UserShare): void {
+    share.clients--;
+    this.#dropUnused(share);
+  }
+
+  #dropUnused(share: UserShare): void {
+    if (share.clients > 0 || share.requests > 0) return;
+    if (this.#shares.get(share.id) !== share) return;
+    this.#shares.delete(share.id);
+    if (share.id > NODE) this.#users--;
+  }
+
+  #add(share: UserShare, held: Held, by: 1 | -1): void {
+    this.request(share, by * held.requests, by * held.requestBytes);
+    share.watches += by * held.watches;
+    share.watchBytes += by * held.watchBytes;
+  }
+
+  /** So many requests have begun, or ended. */
+  request(share: UserShare, count: number, bytes: number): void {
+    share.requests += count;
+    share.requestBytes += bytes;
+    this.#all.requests += count;
+    this.#all.requestBytes += bytes;
+    if (share.clients === 0) this.#dropUnused(share);
+  }
+
+  /**
+   * Why a request of so many bytes has to wait. A user may hold as much as is still free: half of
+   * the node's room, or a third each where two are busy. Guests count as one user, and have all the
+   * room while nobody has logged in.
+   */
+  refusal({ id, requests, requestBytes }: UserShare, bytes: number): HoldfastError | undefined {
+    if (this.#users === 0 || id === NODE || requests === 0) return undefined;
+    const { maxPendingCommands, maxPendingBytes } = this.#room;
+    const hasRoom =
+      requests < maxPendingCommands - this.#all.requests &&
+      requestBytes + bytes <= maxPendingBytes - this.#all.requestBytes;
+    if (hasRoom) return undefined;
+    const held = `${requests} requests of ${requestBytes} bytes under way at this node`;
+    const rule = 'and may not have more than is left for others';
+    return refuse(`${this.#nameOf(id)} has ${held}, ${rule}: wait until some have ended`);
+  }
+
+  /** Why the user may not open another watch, which is counted already. */
+  watchRefusal({ id, watches, watchBytes }: UserShare): HoldfastError | undefined {
+    if (id <= NODE) return undefined;
+    const { maxWatchesPerUser, maxWatchBytesPerUser } = this.#limits;
+    if (watches <= maxWatchesPerUser && watchBytes <= maxWatchBytesPerUser) return undefined;
+    const [what, fields] =
+      watches > maxWatchesPerUser
+        ? [
+            `${maxWatchesPerUser} watches at this node`,
+            limitFields('maxWatchesPerUser', maxWatchesPerUser),
+          ]
+        : [
+            `watches of keys of ${maxWatchBytesPerUser} bytes`,
+            limitFields('maxWatchBytesPerUser', maxWatchBytesPerUser),
+          ];
+    const rule = `${what}, the limit (${fields.limit})`;
+    return refuse(`${this.#nameOf(id)} has ${rule}: end some, or use another node`, fields);
+  }
+
+  /** Why the writes in a command of the user come too soon. */
+  writeRefusal(share: UserShare, command: Uint8Array): HoldfastError | undefined {
+    const { writesPerSecond = 0 } = this.#userOf(share.id) ?? {};
+    if (writesPerSecond === 0) return undefined;
+    const now = this.#now();
+    let rate = this.#rates.get(share.id);
+    if (rate === undefined) this.#rates.set(share.id, (rate = new WriteRate(writesPerSecond, now)));
+    const waitMs = rate.at(writesPerSecond, now).take(joinedIn(command)?.length ?? 1);
+    if (waitMs === 0) return undefined;
+    const most = `${writesPerSecond} writes a second, the limit (writesPerSecond)`;
+    const fields = { ...limitFields('writesPerSecond', writesPerSecond), retryAfterMs: waitMs };
+    // Clients of release 0.3.0 read the wait from the end of this message.
+    return refuse(`${this.#nameOf(share.id)} has made ${most}: try again in ${waitMs} ms`, fields);
+  }
+
+  /** The users whose writes are limited, with those of the last second. */
+  *rates(): Generator<{ readonly user: User; readonly used: number }> {
+    const now = this.#now();
+    for (const [id, rate] of this.#rates) {
+      const user = this.#userOf(id);
+      if (user === undefined || user.writesPerSecond === 0) continue;
+      yield { user, used: rate.at(user.writesPerSecond, now).used };
+    }
+  }
+
+  /** The users who are connected, with their watches and the limit of these. */
+  *watches(): Generator<{ readonly user: User; readonly used: number; readonly limit: number }> {
+    for (const { id, watches } of this.#shares.values()) {
+      const user = this.#userOf(id);
+      if (user !== undefined) yield { user, used: watches, limit: this.#limits.maxWatchesPerUser };
+    }
+  }
+
+  #userOf(id: number): User | undefined {
+    return id > NODE ? this.#registry.rights.records.users.get(id) : undefined;
+  }
+
+  #nameOf(id: number): string {
+    const user = this.#userOf(id);
+    return user === undefined ? 'clients without a login' : `user ${shownBytes(user.name)}`;
+  }
+}
+
+function refuse(message: string, fields?: ErrorFields): HoldfastError {
+  return new HoldfastError('overloaded', message, { fields });
+}

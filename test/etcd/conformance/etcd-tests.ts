@@ -1,0 +1,63 @@
+/** etcd's own end-to-end tests, which start our nodes in place of etcd. */
+import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpus } from 'node:os';
+import { join, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { EXCEPTIONS, NOT_MEANT } from './etcd-tests/exceptions.ts';
+import { runTests, type OnOutcome } from './etcd-tests/test-run.ts';
+import { buildTests } from './etcd-tests/build.ts';
+import { GO_PACKAGES } from './go.ts';
+import { run, type Court, type Judge } from './suite.ts';
+
+const PACKAGES = ['etcd-client', 'curl', 'iproute2', 'openssl', ...GO_PACKAGES];
+const COMMAND = fileURLToPath(new URL('./etcd-tests/etcd-command.js', import.meta.url));
+/** What a failed test says of itself, among traces and what other programs print. */
+const REASON = /^ {4}\w+\.go:\d+: |^panic: /;
+const SHOWN_CHARACTERS = 1_000;
+
+/** So many tests run at the same time. Mostly they wait. */
+const PARTS = cpus().length + 1;
+
+export const ETCD_TESTS: Judge = { name: 'etcd-tests', packages: PACKAGES, judge };
+
+async function judge({ directory, guard, tell, only }: Court): Promise<void> {
+  const program = await buildTests(directory, await programsIn(directory));
+  const { stdout } = await run(program.file, ['-test.list', only ?? '.']);
+  const names = stdout.split('\n').filter((name) => name.startsWith('Test') && !isNotMeant(name));
+  let [passed, excepted] = [0, 0];
+  const onOutcome: OnOutcome = (name, isGood, output) => {
+    const reason = EXCEPTIONS[name];
+    if (reason === undefined && isGood) passed += 1;
+    else if (reason === undefined) {
+      for (const line of output)
+        if (REASON.test(line)) console.log(line.slice(0, SHOWN_CHARACTERS));
+      tell(`${name} of etcd`, false);
+    } else if (isGood) tell(`${name} passes now, though it is an exception: ${reason}`, false);
+    else excepted += 1;
+  };
+  const shares = Array.from({ length: PARTS }, (_, i) =>
+    names.filter((_name, n) => n % PARTS === i),
+  );
+  await Promise.all(shares.map((share) => runTests(program, share, guard, onOutcome)));
+  tell(`${passed} of etcd's own tests pass; ${excepted} are exceptions`, passed > 0);
+}
+
+/** What the tests call etcd and etcdctl. */
+async function programsIn(directory: string): Promise<string> {
+  const programs = join(directory, 'bin');
+  mkdirSync(programs);
+  symlinkSync('/usr/bin/etcdctl', join(programs, 'etcdctl'));
+  // Hundreds of nodes start, and loading one file takes half as long as loading all modules.
+  symlinkSync(resolve('node_modules'), join(directory, 'node_modules'));
+  const command = join(directory, 'etcd.mjs');
+  const output = ['--file', command, '--inlineDynamicImports'];
+  await run('node_modules/.bin/rollup', [COMMAND, ...output, '--silent']);
+  const etcd = join(programs, 'etcd');
+  writeFileSync(etcd, `#!/bin/sh\nexec '${process.execPath}' '${command}' "$@"\n`);
+  chmodSync(etcd, 0o755);
+  return programs;
+}
+
+function isNotMeant(name: string): boolean {
+  return NOT_MEANT.some(({ tests }) => tests.test(name));
+}

@@ -1,0 +1,83 @@
+/**
+ * `npm run test:etcd`: clients of etcd judge a node. Installs from Debian what the judges need and
+ * is absent. Exits 1 when anything went wrong.
+ *
+ * - `--judges a,b`: only these
+ * - `--calls N`, `--seed N`: how many random calls a real etcd gets, too, and which
+ * - `--only REGEXP`: some of etcd's own tests
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { Guard } from '../../../jepsen-lite/real/guard.ts';
+import { CLIENTV3 } from './clientv3.ts';
+import { ETCD_TESTS } from './etcd-tests.ts';
+import { FAILOVER } from './failover.ts';
+import { HTTP2 } from './http2.ts';
+import { runLoudly, type Judge } from './suite.ts';
+import { LOCKS } from './locks.ts';
+import { PATRONI } from './patroni.ts';
+import { DISTURBED_CALLS, RANDOM_CALLS } from './random-calls.ts';
+
+const JUDGES: readonly Judge[] = [
+  HTTP2,
+  RANDOM_CALLS,
+  DISTURBED_CALLS,
+  LOCKS,
+  FAILOVER,
+  PATRONI,
+  CLIENTV3,
+  ETCD_TESTS,
+];
+
+const text = { type: 'string' } as const;
+const { values } = parseArgs({ options: { judges: text, calls: text, seed: text, only: text } });
+const names = values.judges?.split(',') ?? JUDGES.map(({ name }) => name);
+const judges = JUDGES.filter(({ name }) => names.includes(name));
+if (judges.length < names.length) {
+  throw new Error(`--judges: choose from ${JUDGES.map(({ name }) => name).join(', ')}`);
+}
+let failed = 0;
+
+function tell(what: string, isGood: boolean): void {
+  if (!isGood) failed += 1;
+  const at = (performance.now() / 1_000).toFixed(1).padStart(6);
+  console.log(`${at} s  ${isGood ? '' : 'FAILED: '}${what}`);
+}
+
+function isInstalled(name: string): boolean {
+  return spawnSync('dpkg', ['--status', name], { stdio: 'ignore' }).status === 0;
+}
+
+function install(packages: readonly string[]): void {
+  const missing = packages.filter((name) => !isInstalled(name));
+  if (missing.length === 0) return;
+  runLoudly('apt-get', 'update', '-q');
+  runLoudly('apt-get', 'install', '-qy', '--no-install-recommends', ...missing);
+  // The package starts a service where systemd runs. The judges have an etcd of their own.
+  spawnSync('systemctl', ['disable', '--now', 'etcd'], { stdio: 'ignore' });
+}
+
+const root = mkdtempSync(join(tmpdir(), 'holdfast-etcd-'));
+const guard = Guard.start(root);
+try {
+  install([...new Set(judges.flatMap(({ packages }) => packages))]);
+  for (const judge of judges) {
+    const { name } = judge;
+    const directory = join(root, name);
+    mkdirSync(directory);
+    const [calls, seed] = [Number(values.calls ?? 100_000), Number(values.seed ?? 1)];
+    await judge
+      .judge({ directory, guard, tell, calls, seed, only: values.only })
+      .catch((error: unknown) => {
+        console.error(error);
+        tell(`${name} could not judge`, false);
+      });
+  }
+} finally {
+  await guard.close();
+}
+console.log(failed === 0 ? 'clients of etcd find what they expect' : `${failed} findings`);
+process.exitCode = failed === 0 ? 0 : 1;

@@ -1,0 +1,98 @@
+/**
+ * Patroni keeps PostgreSQL available, with three nodes in place of etcd. It speaks JSON. Its
+ * leases, transactions and watches decide which server leads.
+ */
+import { chmodSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ProcessCluster } from '../../../jepsen-lite/real/process-cluster.ts';
+import type { Court, Judge } from './suite.ts';
+import { PostgresServer } from './postgres-server.ts';
+import { leaderOf, withThreeNodes } from './three-nodes.ts';
+
+const PATIENCE_MS = 60_000;
+const POLL_MS = 200;
+/** So long, PostgreSQL must keep its leader after that of the nodes was killed. */
+const CALM_MS = 5_000;
+
+export const PATRONI: Judge = { name: 'patroni', packages: ['patroni', 'postgresql'], judge };
+
+async function judge(court: Court): Promise<void> {
+  const { directory, guard, tell } = court;
+  // PostgreSQL has a user of its own, who has to get to its files.
+  for (const one of [dirname(directory), directory]) chmodSync(one, 0o711);
+  await withThreeNodes(court, async (nodes) => {
+    const common = { directory, endpoints: nodes.endpoints, guard };
+    const servers: PostgresServer[] = [];
+    try {
+      for (const name of ['first', 'second']) {
+        servers.push(await PostgresServer.start({ ...common, name }));
+      }
+      await failOver(nodes, servers, tell);
+    } catch (error) {
+      tell(`Patroni: ${String(error)}\n${servers.map(({ log }) => log).join('\n\n')}`, false);
+    } finally {
+      await Promise.all(servers.map((server) => server.stop()));
+    }
+  });
+}
+
+async function failOver(
+  nodes: ProcessCluster,
+  servers: readonly PostgresServer[],
+  tell: Court['tell'],
+): Promise<void> {
+  const first = await leading(servers);
+  const second = servers.find((server) => server !== first)!;
+  await first.sql('create table rows (id int)');
+  await until('the second server follows', async () => (await rows(second)) === 0);
+  for (const server of servers) server.watchOver();
+  tell('Patroni starts two servers of PostgreSQL, one of which leads', true);
+
+  const leader = await leaderOf(nodes);
+  await nodes.signal(leader, 'SIGKILL');
+  let keepsLeader = true;
+  for (const endMs = performance.now() + CALM_MS; performance.now() < endMs; await sleep(POLL_MS)) {
+    keepsLeader &&= (await first.isLeader()) && !(await second.isLeader());
+  }
+  await first.sql('insert into rows values (1)');
+  tell('PostgreSQL keeps its leader when that of the nodes is killed', keepsLeader);
+  nodes.startNode(leader);
+
+  await until('the row is at both servers', async () => (await rows(second)) === 1);
+  await first.kill();
+  const killedMs = performance.now();
+  await until('the other server leads', () => second.isLeader());
+  const seconds = Math.round((performance.now() - killedMs) / 1_000);
+  // Patroni holds the lock a moment before PostgreSQL takes writes.
+  const isPromoted = async () => (await second.sql('select pg_is_in_recovery()')) === 'f';
+  await until('the other server is promoted', isPromoted);
+  await second.sql('insert into rows values (2)');
+  const isWhole = (await rows(second)) === 2;
+  tell(
+    `the other server takes over ${seconds} s after the first was killed, with all rows`,
+    isWhole,
+  );
+}
+
+/** -1 if the server does not know the table, or does not work yet. */
+function rows(server: PostgresServer): Promise<number> {
+  return server.sql('select count(*) from rows').then(Number, () => -1);
+}
+
+async function leading(servers: readonly PostgresServer[]): Promise<PostgresServer> {
+  let leader: PostgresServer | undefined;
+  await until('a server leads', async () => {
+    for (const server of servers) if (await server.isLeader()) leader = server;
+    return leader !== undefined;
+  });
+  return leader!;
+}
+
+async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  const endMs = performance.now() + PATIENCE_MS;
+  while (!(await holds())) {
+    if (performance.now() > endMs) throw new Error(`not within a minute: ${what}`);
+    await sleep(POLL_MS);
+  }
+}
