@@ -72,7 +72,7 @@ const undated = history.map(withoutRevision);
 
 interface Measured {
   readonly checker: Checker;
-  readonly judged: readonly Operation[];
+  readonly checked: readonly Operation[];
 }
 
 /** Prints how long a call took, in real time and in CPU time. */
@@ -85,14 +85,14 @@ async function measured<T>(what: string, call: () => T | Promise<T>): Promise<T>
   return result;
 }
 
-function judge({ checker, judged }: Measured): void {
-  const verdict = checker.check(judged, { timeLimitMs: 600_000 });
+function check({ checker, checked }: Measured): void {
+  const verdict = checker.check(checked, { timeLimitMs: 600_000 });
   const how = verdict.type === 'ok' ? `${verdict.how} ${JSON.stringify(verdict.checked)}` : '';
   console.log(`  ${verdict.type} ${how}`);
 }
 
 /** As users run it: on a file, with the lines in the order in which operations returned. */
-async function judgeFile(): Promise<void> {
+async function checkFile(): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'holdfast-bench-'));
   try {
     const path = join(directory, 'history.jsonl');
@@ -100,14 +100,14 @@ async function judgeFile(): Promise<void> {
     for (const one of history.toSorted((a, b) => a.return! - b.return!)) writer.write(one);
     await writer.close();
     await measured('a file of it, read and judged', async () => {
-      judge({ checker: register, judged: await readHistory(path) });
+      check({ checker: register, checked: await readHistory(path) });
     });
   } finally {
     await rm(directory, { recursive: true });
   }
 }
 
-await judgeFile();
-await measured('with revisions', () => judge({ checker: register, judged: history }));
-await measured('revisions over all keys', () => judge({ checker: revisions, judged: history }));
-await measured('without revisions', () => judge({ checker: register, judged: undated }));
+await checkFile();
+await measured('with revisions', () => check({ checker: register, checked: history }));
+await measured('revisions over all keys', () => check({ checker: revisions, checked: history }));
+await measured('without revisions', () => check({ checker: register, checked: undated }));

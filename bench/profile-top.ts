@@ -30,8 +30,8 @@ const IDLE = new Set(['(idle)', '(root)']);
 function nameOf({ callFrame }: ProfileNode): string {
   const { functionName, url, lineNumber } = callFrame;
   const file = url.replace(/^.*\/(dist|node_modules)\//, '');
-  const place = url === '' ? '' : ` ${file}:${lineNumber + 1}`;
-  return `${functionName === '' ? '(anonymous)' : functionName}${place}`;
+  const location = url === '' ? '' : ` ${file}:${lineNumber + 1}`;
+  return `${functionName === '' ? '(anonymous)' : functionName}${location}`;
 }
 
 /** Microseconds by function; with `inclusive`, the time of called functions is included. */
@@ -82,9 +82,9 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { inclusive: { type: 'boolean', default: false } },
 });
-for (const place of positionals) {
-  const files = statSync(place).isDirectory()
-    ? readdirSync(place).map((name) => join(place, name))
-    : [place];
+for (const location of positionals) {
+  const files = statSync(location).isDirectory()
+    ? readdirSync(location).map((name) => join(location, name))
+    : [location];
   for (const file of files) print(file, values.inclusive);
 }

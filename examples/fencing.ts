@@ -62,6 +62,6 @@ try {
 console.log(`with fencing the resource holds: ${fenced.content}`);
 
 // The registry itself is fenced: it refuses a write for a session that has ended.
-const refusal = await registry.put('file', 'stale', { session }).catch((error: unknown) => error);
-const { code = 'nothing' } = refusal as { readonly code?: string };
+const rejection = await registry.put('file', 'stale', { session }).catch((error: unknown) => error);
+const { code = 'nothing' } = rejection as { readonly code?: string };
 console.log(`the registry answers the first one's put with: ${code}`);

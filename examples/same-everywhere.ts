@@ -32,8 +32,8 @@ await tree.lock();
 await registry.put('jobs/later', 'this is not in the trees until they are updated');
 async function jobsHash(node: string): Promise<string | undefined> {
   for (;;) {
-    const answer = await tree.prefixHash(['jobs'], { node });
-    if (answer.type === 'ok') return answer.hash;
+    const result = await tree.prefixHash(['jobs'], { node });
+    if (result.type === 'ok') return result.hash;
   }
 }
 const hashes = await Promise.all(ids.map(jobsHash));

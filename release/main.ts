@@ -70,7 +70,7 @@ async function act(asked: string, options: Options): Promise<void> {
   }
   const faults = faultsOf(version, tree);
   for (const fault of faults) console.error(`release: ${fault}`);
-  if (faults.length > 0) throw new ExitError(EXIT.refused);
+  if (faults.length > 0) throw new ExitError(EXIT.rejected);
   if (isDry) return;
   await release(version, steps);
   console.log(`\n${version} is checked and packed. What is left for people:\n${rest.join('\n')}`);

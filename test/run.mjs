@@ -157,8 +157,8 @@ function alone(path) {
 }
 
 function rank([path]) {
-  const place = FIRST.indexOf(areaOf(path));
-  return place === -1 ? FIRST.length : place;
+  const position = FIRST.indexOf(areaOf(path));
+  return position === -1 ? FIRST.length : position;
 }
 
 /** Groups of files, each for a process: starting one takes longer than most files' tests. */

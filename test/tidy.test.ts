@@ -104,10 +104,10 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
  * A room that one file of another room may load with `import()`. `inspectBackup` reads a snapshot
  * with the state machine, which no other call of a client needs.
  */
-const LAZY: Readonly<Record<string, { readonly file: string; readonly room: string }>> = {
-  'src/client': { file: 'backup-file.ts', room: 'src/registry' },
+const LAZY: Readonly<Record<string, { readonly file: string; readonly module: string }>> = {
+  'src/client': { file: 'backup-file.ts', module: 'src/registry' },
 };
-const PURE_ROOMS = ['src/base', 'src/metrics', 'src/raft', 'src/registry', 'src/registry/schema'];
+const PURE_MODULES = ['src/base', 'src/metrics', 'src/raft', 'src/registry', 'src/registry/schema'];
 const AMBIENT = new RegExp(
   [
     'Date\\.now',
@@ -129,7 +129,7 @@ const MAX_LINES = 500;
 
 const files = sourceFiles();
 
-function roomOf(path: string): string {
+function moduleOf(path: string): string {
   const parts = path.split('/');
   if (path.startsWith('src/') || path.startsWith('adapters/')) {
     if (path.startsWith('src/registry/schema/')) return 'src/registry/schema';
@@ -155,10 +155,10 @@ function targetOf(file: SourceFile, specifier: string): string | undefined {
     : undefined;
 }
 
-/** Whether the file loads `room` with `import()` only, as `LAZY` allows. */
-function isLazy(file: SourceFile, specifier: string, room: string): boolean {
-  const lazy = LAZY[roomOf(file.path)];
-  if (lazy?.room !== room || basename(file.path) !== lazy.file) return false;
+/** Whether the file loads `module` with `import()` only, as `LAZY` allows. */
+function isLazy(file: SourceFile, specifier: string, module: string): boolean {
+  const lazy = LAZY[moduleOf(file.path)];
+  if (lazy?.module !== module || basename(file.path) !== lazy.file) return false;
   return (
     file.text.split(specifier).length === 2 && file.text.includes(`await import('${specifier}')`)
   );
@@ -178,19 +178,19 @@ test('no file is longer than 500 lines and no line wider than 100 columns', () =
 test('rooms import only the rooms that ARCHITECTURE.md allows', () => {
   const faults: string[] = [];
   for (const file of files) {
-    const room = roomOf(file.path);
-    const allowed = ARROWS[room];
+    const module = moduleOf(file.path);
+    const allowed = ARROWS[module];
     if (allowed === undefined) continue;
     for (const specifier of importsOf(file)) {
       const path = targetOf(file, specifier);
       if (path === undefined) {
-        if (PURE_ROOMS.includes(room)) faults.push(`${file.path} imports ${specifier}`);
+        if (PURE_MODULES.includes(module)) faults.push(`${file.path} imports ${specifier}`);
         continue;
       }
-      const target = roomOf(path);
-      if (target === room || isLazy(file, specifier, target)) continue;
-      // Only the registry itself may import single files of its language.
-      const isClosed = target === 'src/registry/schema' && room !== 'src/registry';
+      const target = moduleOf(path);
+      if (target === module || isLazy(file, specifier, target)) continue;
+      // Only the registry itself may import single files of its schema.
+      const isClosed = target === 'src/registry/schema' && module !== 'src/registry';
       if (!allowed.includes(target) || (isClosed && basename(path) !== 'index.ts')) {
         faults.push(`${file.path} imports ${specifier}`);
       }
@@ -216,18 +216,18 @@ test('the tables of ARCHITECTURE.md list each module with the imports that it is
 });
 
 test("a room's tsconfig references only rooms that it may import", () => {
-  for (const [room, allowed] of Object.entries(ARROWS)) {
-    const config: unknown = JSON.parse(readFileSync(join(room, 'tsconfig.json'), 'utf8'));
+  for (const [module, allowed] of Object.entries(ARROWS)) {
+    const config: unknown = JSON.parse(readFileSync(join(module, 'tsconfig.json'), 'utf8'));
     assert.ok(typeof config === 'object' && config !== null && 'references' in config);
     assert.ok(Array.isArray(config.references));
     const references = config.references.map((reference: { path: string }) =>
-      relative('.', resolve(room, reference.path)),
+      relative('.', resolve(module, reference.path)),
     );
-    const isWithin = (path: string): boolean => path.startsWith(`${room}/`);
+    const isWithin = (path: string): boolean => path.startsWith(`${module}/`);
     const surplus = references.filter(
-      (path) => !isWithin(path) && !allowed.includes(path) && LAZY[room]?.room !== path,
+      (path) => !isWithin(path) && !allowed.includes(path) && LAZY[module]?.module !== path,
     );
-    assert.deepEqual(surplus, [], `${room}/tsconfig.json`);
+    assert.deepEqual(surplus, [], `${module}/tsconfig.json`);
   }
 });
 
@@ -241,7 +241,7 @@ test('no files outside the tests import each other in a circle, types included',
 });
 
 test('no folders of a large room import each other in a circle', () => {
-  for (const room of [
+  for (const module of [
     'src/client',
     'src/registry',
     'src/node',
@@ -249,22 +249,22 @@ test('no folders of a large room import each other in a circle', () => {
     'src/gateways/etcd',
   ]) {
     // A file right in the room stands for itself.
-    const placeOf = (path: string): string => path.slice(room.length + 1).replace(/\/.*/, '');
+    const locationOf = (path: string): string => path.slice(module.length + 1).replace(/\/.*/, '');
     const graph = new Map<string, Set<string>>();
-    for (const file of files.filter(({ path }) => path.startsWith(`${room}/`))) {
-      const place = placeOf(file.path);
-      const places = graph.get(place) ?? new Set();
-      graph.set(place, places);
+    for (const file of files.filter(({ path }) => path.startsWith(`${module}/`))) {
+      const location = locationOf(file.path);
+      const locations = graph.get(location) ?? new Set();
+      graph.set(location, locations);
       for (const specifier of importsOf(file)) {
         const path = targetOf(file, specifier);
-        if (path?.startsWith(`${room}/`) === true) places.add(placeOf(path));
+        if (path?.startsWith(`${module}/`) === true) locations.add(locationOf(path));
       }
     }
-    assert.deepEqual(circlesIn(graph), [], room);
+    assert.deepEqual(circlesIn(graph), [], module);
   }
 });
 
-test('importing the client loads no file of the registry but its language', () => {
+test('importing the client loads no file of the registry but its schema', () => {
   const entry = pathToFileURL('dist/src/client/index.js').href;
   const hooks = `import { writeSync } from 'node:fs';
     export async function load(url, context, next) {
@@ -287,7 +287,7 @@ test('importing the client loads no file of the registry but its language', () =
 
 test('the pure rooms use no async, clock, randomness or timers', () => {
   const faults: string[] = [];
-  for (const file of files.filter((one) => PURE_ROOMS.includes(roomOf(one.path)))) {
+  for (const file of files.filter((one) => PURE_MODULES.includes(moduleOf(one.path)))) {
     file.code.forEach((line, i) => {
       if (/\basync\b/.test(line) || AMBIENT.test(line))
         faults.push(`${file.path}:${i + 1}: ${line}`);
@@ -298,7 +298,7 @@ test('the pure rooms use no async, clock, randomness or timers', () => {
 
 test('only the environment of the node room uses a clock, randomness or timers', () => {
   const faults: string[] = [];
-  for (const file of files.filter((one) => roomOf(one.path) === 'src/node')) {
+  for (const file of files.filter((one) => moduleOf(one.path) === 'src/node')) {
     if (file.path === 'src/node/runtime/system-environment.ts') continue;
     file.code.forEach((line, i) => {
       if (AMBIENT.test(line)) faults.push(`${file.path}:${i + 1}: ${line}`);

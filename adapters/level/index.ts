@@ -1,6 +1,6 @@
 /// <reference types="node" preserve="true" />
 /** `LevelLogStore`: a log store in a LevelDB directory. Needs the package `classic-level`. */
-import { optionNames, refuseUnknownOptions } from '../../src/base/index.ts';
+import { optionNames, checkKnownOptions } from '../../src/base/index.ts';
 import { BackedLogStore, BlockBackend, storePath } from '../../src/log-store/index.ts';
 import { LevelMedium } from './level-medium.ts';
 
@@ -23,7 +23,7 @@ const NAMES = optionNames<LevelLogStoreOptions>({ path: true });
  */
 export class LevelLogStore extends BackedLogStore {
   constructor(options: LevelLogStoreOptions) {
-    refuseUnknownOptions('LevelLogStore', options, NAMES);
+    checkKnownOptions('LevelLogStore', options, NAMES);
     super(
       new BlockBackend(new LevelMedium({ path: storePath(options.path, 'level'), sync: true })),
     );

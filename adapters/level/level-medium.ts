@@ -13,7 +13,7 @@ import {
   destroyContent,
   directoryState,
   endCreation,
-  lockPlace,
+  lockPath,
   makeDirectory,
   OWNER,
   SnapshotFiles,
@@ -24,7 +24,7 @@ import type {
   BlockChange,
   BlockMedium,
   KeyRange,
-  PlaceLock,
+  PathLock,
   RecordName,
   StoreLayout,
 } from '../../src/log-store/index.ts';
@@ -114,7 +114,7 @@ export class LevelMedium implements BlockMedium {
   #tidying: Promise<void> | undefined;
   /** The first write that failed. */
   #failure: HoldfastError | undefined;
-  #lock: PlaceLock | undefined;
+  #lock: PathLock | undefined;
   #newFiles: NewFiles | undefined;
 
   constructor(options: LevelMediumOptions) {
@@ -128,7 +128,7 @@ export class LevelMedium implements BlockMedium {
 
   async #takeLock(): Promise<void> {
     const { path } = this.#options;
-    this.#lock = await lockPlace(path, join(path, OWNER));
+    this.#lock = await lockPath(path, join(path, OWNER));
   }
 
   get #open(): ClassicLevel<Buffer, Buffer> {

@@ -15,7 +15,7 @@ import {
   endsWrite,
   fragmentAt,
   HEADER_BYTES,
-  nextPlace,
+  nextOffset,
   writeBeginsAfter,
 } from './log-file.ts';
 import { readManifest, readManifestFiles } from './manifest.ts';
@@ -29,7 +29,7 @@ function writeAt(log: Buffer, begin: number): Buffer {
     const end = at + HEADER_BYTES + log.readUInt16LE(at + 4);
     parts.push(log.subarray(at + HEADER_BYTES, end));
     if (endsWrite(log[at + 6])) break;
-    at = nextPlace(end);
+    at = nextOffset(end);
   }
   return Buffer.concat(parts);
 }
@@ -57,7 +57,7 @@ function damageIn(log: Buffer, isLast: boolean): HoldfastError | undefined {
       return damageOf(log, begin, `bad fragment at ${at}, later writes follow it`);
     }
     if (beginsWrite(fragment.type)) write = at;
-    at = nextPlace(fragment.end);
+    at = nextOffset(fragment.end);
   }
   return undefined;
 }

@@ -41,7 +41,7 @@ export function fragmentAt(log: Buffer, at: number): Fragment | undefined {
 }
 
 /** Where the next fragment may begin: the end of a block may be too short for a header. */
-export function nextPlace(at: number): number {
+export function nextOffset(at: number): number {
   return blockEnd(at) - at < HEADER_BYTES ? blockEnd(at) : at;
 }
 
@@ -71,7 +71,7 @@ export function recordsOf(log: Buffer): LogRecords {
     if (beginsWrite(fragment.type)) parts = [];
     parts.push(log.subarray(at + HEADER_BYTES, fragment.end));
     if (endsWrite(fragment.type)) records.push(Buffer.concat(parts));
-    at = nextPlace(fragment.end);
+    at = nextOffset(fragment.end);
   }
   return { records, isDamaged: false };
 }

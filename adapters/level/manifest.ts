@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isMissing, numberInName } from './files.ts';
 import { recordsOf } from './log-file.ts';
-import { readSlice, readVarint, type Place } from './varints.ts';
+import { readSlice, readVarint, type Cursor } from './varints.ts';
 
 /** The fields of a change, by LevelDB's numbers. */
 const COMPARATOR = 1;
@@ -55,40 +55,40 @@ class TableList {
 
   /** Throws `RangeError` when the bytes are no change. */
   take(change: Buffer): void {
-    const place: Place = { at: 0 };
-    while (place.at < change.length) this.#takeField(change, place);
+    const cursor: Cursor = { at: 0 };
+    while (cursor.at < change.length) this.#takeField(change, cursor);
   }
 
-  #takeField(change: Buffer, place: Place): void {
-    const field = readVarint(change, place);
+  #takeField(change: Buffer, cursor: Cursor): void {
+    const field = readVarint(change, cursor);
     switch (field) {
       case COMPARATOR:
-        readSlice(change, place);
+        readSlice(change, cursor);
         return;
       case LOG_NUMBER:
-        this.logNumber = readVarint(change, place);
+        this.logNumber = readVarint(change, cursor);
         return;
       case NEXT_FILE_NUMBER:
       case LAST_SEQUENCE:
       case PREVIOUS_LOG_NUMBER:
-        readVarint(change, place);
+        readVarint(change, cursor);
         return;
       case COMPACTED_THROUGH:
-        readVarint(change, place);
-        readSlice(change, place);
+        readVarint(change, cursor);
+        readSlice(change, cursor);
         return;
       case REMOVED_TABLE: {
-        const level = readVarint(change, place);
-        this.#tables.delete(`${level}/${readVarint(change, place)}`);
+        const level = readVarint(change, cursor);
+        this.#tables.delete(`${level}/${readVarint(change, cursor)}`);
         return;
       }
       case ADDED_TABLE: {
-        const level = readVarint(change, place);
-        const number = readVarint(change, place);
-        this.#tables.set(`${level}/${number}`, { number, bytes: readVarint(change, place) });
+        const level = readVarint(change, cursor);
+        const number = readVarint(change, cursor);
+        this.#tables.set(`${level}/${number}`, { number, bytes: readVarint(change, cursor) });
         // The table's first and last key.
-        readSlice(change, place);
-        readSlice(change, place);
+        readSlice(change, cursor);
+        readSlice(change, cursor);
         return;
       }
       default:

@@ -5,7 +5,7 @@
  * Layout: "Snappy compressed format description". The length comes first, as a varint. Then come
  * elements: bytes to be taken as they are, and copies of earlier output.
  */
-import { readVarint, type Place } from './varints.ts';
+import { readVarint, type Cursor } from './varints.ts';
 
 const LITERAL = 0;
 const COPY_SHORT = 1;
@@ -15,9 +15,9 @@ const LONGEST_IN_TAG = 60;
 
 /** Throws `RangeError` when the bytes make no sense. */
 export function decompressSnappy(bytes: Buffer): Buffer {
-  const place: Place = { at: 0 };
-  const output = Buffer.alloc(readVarint(bytes, place));
-  let { at } = place;
+  const cursor: Cursor = { at: 0 };
+  const output = Buffer.alloc(readVarint(bytes, cursor));
+  let { at } = cursor;
   let length = 0;
   while (at < bytes.length) {
     const tag = bytes[at++]!;

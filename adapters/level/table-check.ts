@@ -17,7 +17,7 @@ import { isMissing, numberInName } from './files.ts';
 import { verifyStored } from './keys.ts';
 import { isSame, readManifest, readManifestFiles, type TableFile } from './manifest.ts';
 import { decompressSnappy } from './snappy.ts';
-import { readBytes, readVarint, type Place } from './varints.ts';
+import { readBytes, readVarint, type Cursor } from './varints.ts';
 import type { Put } from './write-batch.ts';
 
 const TRAILER_BYTES = 5;
@@ -60,23 +60,23 @@ function isSound(table: Buffer, block: Block): boolean {
   return crc === maskedCrc32c(table.subarray(block.at, end - CRC_BYTES));
 }
 
-function readHandle(bytes: Buffer, place: Place): Block {
-  const at = readVarint(bytes, place);
-  return { at, bytes: readVarint(bytes, place) };
+function readHandle(bytes: Buffer, cursor: Cursor): Block {
+  const at = readVarint(bytes, cursor);
+  return { at, bytes: readVarint(bytes, cursor) };
 }
 
 /** The keys and values of a block, each key without the part it shares with the previous one. */
 function* entriesIn(content: Buffer): Generator<Put> {
   const restarts = content.readUInt32LE(content.length - NUMBER_BYTES);
   const end = content.length - NUMBER_BYTES * (1 + restarts);
-  const place: Place = { at: 0 };
+  const cursor: Cursor = { at: 0 };
   let key: Buffer = Buffer.alloc(0);
-  while (place.at < end) {
-    const shared = readVarint(content, place);
-    const rest = readVarint(content, place);
-    const bytes = readVarint(content, place);
-    key = Buffer.concat([key.subarray(0, shared), readBytes(content, place, rest)]);
-    yield { key, value: readBytes(content, place, bytes) };
+  while (cursor.at < end) {
+    const shared = readVarint(content, cursor);
+    const rest = readVarint(content, cursor);
+    const bytes = readVarint(content, cursor);
+    key = Buffer.concat([key.subarray(0, shared), readBytes(content, cursor, rest)]);
+    yield { key, value: readBytes(content, cursor, bytes) };
   }
 }
 
@@ -105,10 +105,10 @@ function footerOf(table: Buffer): { readonly metaindex: Block; readonly index: B
   const footer = table.subarray(-FOOTER_BYTES);
   const padded = FOOTER_BYTES - MAGIC.length;
   if (footer.length < FOOTER_BYTES || !footer.subarray(padded).equals(MAGIC)) return undefined;
-  const place: Place = { at: 0 };
-  const metaindex = readHandle(footer, place);
-  const index = readHandle(footer, place);
-  const isPadded = footer.subarray(place.at, padded).every((byte) => byte === 0);
+  const cursor: Cursor = { at: 0 };
+  const metaindex = readHandle(footer, cursor);
+  const index = readHandle(footer, cursor);
+  const isPadded = footer.subarray(cursor.at, padded).every((byte) => byte === 0);
   return isPadded && endOf(metaindex) === index.at ? { metaindex, index } : undefined;
 }
 

@@ -4,18 +4,18 @@
  */
 
 /** The position of a reader. */
-export interface Place {
+export interface Cursor {
   at: number;
 }
 
 const LONGEST_BITS = 64;
 
 /** Reads up to 2^53; larger values cannot be a size or the number of a file. */
-export function readVarint(bytes: Buffer, place: Place): number {
+export function readVarint(bytes: Buffer, cursor: Cursor): number {
   let value = 0;
   for (let shift = 0; shift < LONGEST_BITS; shift += 7) {
-    const byte = bytes.readUInt8(place.at);
-    place.at++;
+    const byte = bytes.readUInt8(cursor.at);
+    cursor.at++;
     value += (byte & 0x7f) * 2 ** shift;
     if (byte < 0x80) {
       if (Number.isSafeInteger(value)) return value;
@@ -26,13 +26,13 @@ export function readVarint(bytes: Buffer, place: Place): number {
 }
 
 /** Reads `length` bytes, or as many as there are. */
-export function readBytes(bytes: Buffer, place: Place, length: number): Buffer {
-  const begin = place.at;
-  place.at += length;
-  return bytes.subarray(begin, place.at);
+export function readBytes(bytes: Buffer, cursor: Cursor, length: number): Buffer {
+  const begin = cursor.at;
+  cursor.at += length;
+  return bytes.subarray(begin, cursor.at);
 }
 
 /** Reads bytes that are preceded by their length. */
-export function readSlice(bytes: Buffer, place: Place): Buffer {
-  return readBytes(bytes, place, readVarint(bytes, place));
+export function readSlice(bytes: Buffer, cursor: Cursor): Buffer {
+  return readBytes(bytes, cursor, readVarint(bytes, cursor));
 }

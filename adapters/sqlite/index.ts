@@ -1,6 +1,6 @@
 /// <reference types="node" preserve="true" />
 /** `SqliteLogStore`: a log store in a SQLite database. Needs the package `better-sqlite3`. */
-import { optionNames, refuseUnknownOptions } from '../../src/base/index.ts';
+import { optionNames, checkKnownOptions } from '../../src/base/index.ts';
 import { BackedLogStore, BlockBackend, storePath } from '../../src/log-store/index.ts';
 import { SqliteMedium } from './sqlite-medium.ts';
 
@@ -28,7 +28,7 @@ const NAMES = optionNames<SqliteLogStoreOptions>({ path: true, synchronous: true
  */
 export class SqliteLogStore extends BackedLogStore {
   constructor(options: SqliteLogStoreOptions) {
-    refuseUnknownOptions('SqliteLogStore', options, NAMES);
+    checkKnownOptions('SqliteLogStore', options, NAMES);
     const { path, synchronous = 'full' } = options;
     super(new BlockBackend(new SqliteMedium({ path: storePath(path, 'sqlite'), synchronous })));
   }

@@ -9,16 +9,16 @@ import { HoldfastError, needsNewerRelease, NewerFormatError } from '../../src/ba
 import {
   corruptData,
   driverFailure,
-  lockPlace,
+  lockPath,
   checkStoreKind,
   makeDirectory,
-  Rests,
+  ScanPauses,
   SnapshotFiles,
   unusablePlace,
   verifyBlock,
   writeFailure,
 } from '../../src/log-store/index.ts';
-import type { BlockChange, BlockMedium, PlaceLock, RecordName } from '../../src/log-store/index.ts';
+import type { BlockChange, BlockMedium, PathLock, RecordName } from '../../src/log-store/index.ts';
 import { lacksSpace } from './space-probe.ts';
 import { findWalDamage, hasFrames, settleWal } from './wal-check.ts';
 import { WalSync } from './wal-sync.ts';
@@ -192,7 +192,7 @@ export class SqliteMedium implements BlockMedium {
   #db: Database.Database | undefined;
   #statements: Statements | undefined;
   #wal: WalSync | undefined;
-  #lock: PlaceLock | undefined;
+  #lock: PathLock | undefined;
   /** A checkpoint has written that the log is needed, and nothing has followed it. */
   #saysNeeded = false;
   /** Bytes written since the last checkpoint, with one page more for each value. */
@@ -249,7 +249,7 @@ export class SqliteMedium implements BlockMedium {
     } catch (error) {
       throw unusablePlace(path, error);
     }
-    this.#lock = await lockPlace(path, `${path}-owner`);
+    this.#lock = await lockPath(path, `${path}-owner`);
   }
 
   #openDatabase(identity: Uint8Array): void {
@@ -319,7 +319,7 @@ export class SqliteMedium implements BlockMedium {
   }
 
   async scanBlocks(visit: (first: number, bytes: Uint8Array) => void): Promise<void> {
-    const rests = new Rests();
+    const rests = new ScanPauses();
     try {
       for (const { first, bytes } of this.#sql.allBlocks.iterate()) {
         visit(first, bytes);

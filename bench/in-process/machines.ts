@@ -37,17 +37,17 @@ const map = defineStateMachine({
 
 /** The least that a map of bytes takes: the first bytes of a command are the key. */
 class RawMap implements StateMachine {
-  readonly #answer: Uint8Array = new Uint8Array(0);
+  readonly #result: Uint8Array = new Uint8Array(0);
   #commands = new Map<string, Uint8Array>();
 
   apply(command: Uint8Array): Uint8Array {
     const { buffer, byteOffset } = command;
     this.#commands.set(Buffer.from(buffer, byteOffset, KEY_BYTES).toString('latin1'), command);
-    return this.#answer;
+    return this.#result;
   }
 
   query(): Uint8Array {
-    return this.#answer;
+    return this.#result;
   }
 
   async *snapshot(): AsyncIterable<Uint8Array> {
@@ -139,10 +139,10 @@ async function leaderOf<N extends Node>(nodes: readonly N[]): Promise<N> {
 }
 
 function calling(write: (key: string) => Promise<unknown>): Operate {
-  return (sequence, done) => void tellWhenDone(write(keyOf(sequence, KEYS)), done);
+  return (sequence, done) => void reportWhenDone(write(keyOf(sequence, KEYS)), done);
 }
 
-async function tellWhenDone(
+async function reportWhenDone(
   written: Promise<unknown>,
   done: (failed: boolean) => void,
 ): Promise<void> {

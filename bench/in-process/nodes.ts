@@ -22,12 +22,12 @@ const VALUE = new Uint8Array(256).fill(97);
 
 /** Counts commands, and returns empty results. */
 class Counter implements StateMachine {
-  readonly #answer: Uint8Array = new Uint8Array(0);
+  readonly #result: Uint8Array = new Uint8Array(0);
   #count = 0;
 
   apply(): Uint8Array {
     this.#count++;
-    return this.#answer;
+    return this.#result;
   }
 
   query(): Uint8Array {
@@ -104,7 +104,7 @@ async function bareNodes(
   const leader = await leaderOf(nodes);
   return {
     operate: (sequence, done) =>
-      leader.propose(commandOf(sequence), (answer) => done(answer.type !== 'ok')),
+      leader.propose(commandOf(sequence), (result) => done(result.type !== 'ok')),
     stop: async () => {
       await Promise.all(nodes.map((node) => node.stop()));
     },
@@ -116,7 +116,7 @@ async function leaderOf(nodes: readonly RaftNode[]): Promise<RaftNode> {
   return nodes.find((node) => node.id === id)!;
 }
 
-async function putAndTell(
+async function putAndReport(
   registry: Registry,
   sequence: number,
   done: (failed: boolean) => void,
@@ -140,7 +140,7 @@ async function embeddedNodes(): Promise<Nodes> {
   const leader = await nodes[0]!.waitForLeader();
   const { registry }: HoldfastNode = nodes.find((node) => node.id === leader)!;
   return {
-    operate: (sequence, done) => void putAndTell(registry, sequence, done),
+    operate: (sequence, done) => void putAndReport(registry, sequence, done),
     stop: async () => {
       await Promise.all(nodes.map((node) => node.stop()));
     },

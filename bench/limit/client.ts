@@ -31,8 +31,8 @@ export function runClient(
     };
     const open = (own: readonly number[]): void => {
       const socket = connect({ port, host: '127.0.0.1', noDelay: true });
-      let answered: number[] = [];
-      const cutter = new FrameCutter((number) => answered.push(number));
+      let responded: number[] = [];
+      const cutter = new FrameCutter((number) => responded.push(number));
       const send = (numbers: readonly number[], now: number): void => {
         for (const number of numbers) startedAt[number] = now;
         socket.write(framesOf(numbers, spec.requestBytes));
@@ -40,14 +40,14 @@ export function runClient(
       socket.once('connect', () => send(own, performance.now()));
       socket.once('error', reject);
       socket.on('data', (chunk: Buffer) => {
-        answered = [];
+        responded = [];
         cutter.push(chunk);
         const now = performance.now();
         if (now >= begin && now <= end) {
-          for (const number of answered) samples.push(now - startedAt[number]!);
+          for (const number of responded) samples.push(now - startedAt[number]!);
         }
-        if (now < end) send(answered, now);
-        else if ((ended += answered.length) === inFlight) finish();
+        if (now < end) send(responded, now);
+        else if ((ended += responded.length) === inFlight) finish();
       });
       sockets.push(socket);
     };

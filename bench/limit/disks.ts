@@ -63,7 +63,7 @@ function rowPerEntry(path: string): Disk {
 }
 
 /** An error ends the process. */
-async function tellWhenDone(written: Promise<void>, done: () => void): Promise<void> {
+async function reportWhenDone(written: Promise<void>, done: () => void): Promise<void> {
   await written;
   done();
 }
@@ -74,7 +74,7 @@ function recordPerEntry(path: string): Disk {
   return (entries, done) => {
     const batch = db.batch();
     for (const entry of entries) batch.put(String(++position).padStart(16, '0'), entry);
-    void tellWhenDone(batch.write({ sync: true }), done);
+    void reportWhenDone(batch.write({ sync: true }), done);
   };
 }
 
@@ -83,6 +83,6 @@ function blockPerBatch(path: string): Disk {
   let position = 0;
   return (entries, done) => {
     const key = String(++position).padStart(16, '0');
-    void tellWhenDone(db.put(key, Buffer.concat(entries), { sync: true }), done);
+    void reportWhenDone(db.put(key, Buffer.concat(entries), { sync: true }), done);
   };
 }

@@ -7,7 +7,7 @@ import type { LimitSpec } from './limit-spec.ts';
 /** A batch that waits for a majority: the clients to answer, and the numbers of their frames. */
 interface Batch {
   readonly number: number;
-  readonly answers: ReadonlyMap<Socket, number[]>;
+  readonly responses: ReadonlyMap<Socket, number[]>;
 }
 
 export class Leader {
@@ -19,7 +19,7 @@ export class Leader {
   #own = 0;
   #number = 0;
   #entries: Uint8Array[] = [];
-  #answers = new Map<Socket, number[]>();
+  #results = new Map<Socket, number[]>();
   #unwritten: Uint8Array[] = [];
   #isWriting = false;
   #isScheduled = false;
@@ -32,11 +32,11 @@ export class Leader {
 
   follow(port: number): void {
     const socket = connect({ port, host: '127.0.0.1', noDelay: true });
-    const place = this.#followers.push(socket) - 1;
+    const position = this.#followers.push(socket) - 1;
     this.#acknowledged.push(0);
     const cutter = new FrameCutter((number) => {
-      this.#acknowledged[place] = number;
-      this.#answer();
+      this.#acknowledged[position] = number;
+      this.#respond();
     });
     socket.on('data', (chunk: Buffer) => cutter.push(chunk));
   }
@@ -55,8 +55,8 @@ export class Leader {
 
   #take(socket: Socket, number: number, bytes: Uint8Array): void {
     this.#entries.push(bytes);
-    const numbers = this.#answers.get(socket);
-    if (numbers === undefined) this.#answers.set(socket, [number]);
+    const numbers = this.#results.get(socket);
+    if (numbers === undefined) this.#results.set(socket, [number]);
     else numbers.push(number);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -66,10 +66,10 @@ export class Leader {
   /** Sends everything that arrived in this turn as one batch. */
   #flush(): void {
     this.#isScheduled = false;
-    const [entries, answers] = [this.#entries, this.#answers];
-    [this.#entries, this.#answers] = [[], new Map()];
+    const [entries, responses] = [this.#entries, this.#results];
+    [this.#entries, this.#results] = [[], new Map()];
     const number = ++this.#number;
-    this.#waiting.push({ number, answers });
+    this.#waiting.push({ number, responses });
     const size = entries.reduce((sum, entry) => sum + entry.length, 0);
     const header = Buffer.allocUnsafe(HEADER_BYTES);
     header.writeUInt32LE(size, 0);
@@ -87,17 +87,17 @@ export class Leader {
     this.#disk(entries, () => {
       this.#isWriting = false;
       this.#own = number;
-      this.#answer();
+      this.#respond();
       if (this.#unwritten.length > 0) this.#write();
     });
   }
 
   /** Answers everything that a majority has. */
-  #answer(): void {
+  #respond(): void {
     const known = [this.#own, ...this.#acknowledged].toSorted((a, b) => b - a);
     const through = known[Math.floor(known.length / 2)] ?? 0;
     while ((this.#waiting[0]?.number ?? Infinity) <= through) {
-      for (const [socket, numbers] of this.#waiting.shift()!.answers) {
+      for (const [socket, numbers] of this.#waiting.shift()!.responses) {
         socket.write(framesOf(numbers, this.#spec.replyBytes));
       }
     }

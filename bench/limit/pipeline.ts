@@ -20,8 +20,8 @@ function startRole(role: LimitRole): ChildProcess {
 
 function portOf(child: ChildProcess): Promise<number> {
   return new Promise((resolve, reject) => {
-    child.once('message', (told: PipelineReply) => {
-      if (told.type === 'port') resolve(told.port);
+    child.once('message', (reply: PipelineReply) => {
+      if (reply.type === 'port') resolve(reply.port);
     });
     child.once('exit', () => reject(new Error('a process of the bare pipeline is gone')));
   });
@@ -64,12 +64,12 @@ export class Pipeline {
     const result = await new Promise<LoadResult>((resolve, reject) => {
       const gone = (): void => reject(new Error('the client of the bare pipeline is gone'));
       this.#client.once('exit', gone);
-      const listen = (told: PipelineReply): void => {
-        if (told.type === 'begun') before = Promise.all([serverCpu(), clientCpu()]);
-        if (told.type !== 'result') return;
+      const listen = (reply: PipelineReply): void => {
+        if (reply.type === 'begun') before = Promise.all([serverCpu(), clientCpu()]);
+        if (reply.type !== 'result') return;
         this.#client.off('message', listen);
         this.#client.off('exit', gone);
-        resolve(told.result);
+        resolve(reply.result);
       };
       this.#client.on('message', listen);
       this.#client.send(load);

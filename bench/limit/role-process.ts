@@ -5,16 +5,16 @@ import { Follower } from './follower.ts';
 import { Leader } from './leader.ts';
 import type { LimitLoad, LimitRole, PipelineReply } from './limit-spec.ts';
 
-function tell(message: PipelineReply): void {
+function send(message: PipelineReply): void {
   process.send?.(message);
 }
 
-function tellPort(port: number): void {
-  tell({ type: 'port', port });
+function sendPort(port: number): void {
+  send({ type: 'port', port });
 }
 
-function tellBegun(): void {
-  tell({ type: 'begun' });
+function sendBegun(): void {
+  send({ type: 'begun' });
 }
 
 function begin(role: LimitRole): void {
@@ -22,16 +22,16 @@ function begin(role: LimitRole): void {
     case 'leader': {
       const leader = new Leader(role.spec, role.directory);
       for (const port of role.followerPorts) leader.follow(port);
-      leader.listen(tellPort);
+      leader.listen(sendPort);
       return;
     }
     case 'follower':
-      new Follower(role.spec, role.directory).listen(tellPort);
+      new Follower(role.spec, role.directory).listen(sendPort);
       return;
     case 'client':
       process.on('message', (load: LimitLoad) => {
-        void runClient(role.spec, role.port, load, tellBegun).then((result) =>
-          tell({ type: 'result', result }),
+        void runClient(role.spec, role.port, load, sendBegun).then((result) =>
+          send({ type: 'result', result }),
         );
       });
       return;

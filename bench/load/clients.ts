@@ -1,7 +1,7 @@
 /**
  * The registry clients of a client process. Each is opened when it is first needed, and then kept.
  */
-import { ClusterLink } from '../../src/client/link/retrying-link.ts';
+import { RetryingLink } from '../../src/client/link/retrying-link.ts';
 import {
   connect,
   systemClientEnvironment,
@@ -56,7 +56,7 @@ function stayingAt(endpoint: string): RegistryClient {
   };
   const pin = undefined;
   const open = tcpEndpoints({ ...shared, clusterName: '', pin, tls: undefined });
-  const link = new ClusterLink({
+  const link = new RetryingLink({
     ...shared,
     endpoints: [endpoint],
     open,

@@ -23,10 +23,10 @@ let index = 0;
 
 /** Returns the answers, which do not depend on how a book is kept. */
 function applyAll(machine: StateMachine, commands: readonly Uint8Array[]): string {
-  const answers = commands.map((command, i) => {
+  const results = commands.map((command, i) => {
     return machine.apply(command, { index: index + i, term: 1, time: 0, version: 1 });
   });
-  return Buffer.concat(answers).toString();
+  return Buffer.concat(results).toString();
 }
 
 for (let sample = -WARM_UP_SAMPLES; sample < SAMPLES; sample++) {
@@ -34,13 +34,13 @@ for (let sample = -WARM_UP_SAMPLES; sample < SAMPLES; sample++) {
   const commands = Array.from({ length: isFirst ? OPEN : COMMANDS }, () => {
     return Buffer.from(`c${JSON.stringify(isFirst ? flow.offer() : flow.next())}`);
   });
-  const answers = books.map(({ machine, samples }) => {
+  const results = books.map(({ machine, samples }) => {
     const begun = processorMs();
-    const answer = applyAll(machine, commands);
+    const result = applyAll(machine, commands);
     if (sample >= 0) samples.push(((processorMs() - begun) * 1000) / commands.length);
-    return answer;
+    return result;
   });
-  assert.equal(answers[0], answers[1]);
+  assert.equal(results[0], results[1]);
   index += commands.length;
 }
 

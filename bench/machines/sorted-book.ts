@@ -3,10 +3,13 @@ import { defineStateMachine, SortedMap } from '../../src/index.ts';
 import type { Command, OrderBook } from './order-flow.ts';
 
 /** Prices of buyers are negative, so that the highest one comes first. */
-type Place = [price: number, id: number];
+type OrderKey = [price: number, id: number];
 
 export const sortedBook: OrderBook = defineStateMachine({
-  state: () => ({ bids: new SortedMap<Place, number>(), asks: new SortedMap<Place, number>() }),
+  state: () => ({
+    bids: new SortedMap<OrderKey, number>(),
+    asks: new SortedMap<OrderKey, number>(),
+  }),
   apply({ bids, asks }, { id, side, price, amount: offered }: Command): number | boolean {
     const [own, other, sign] = side === 'buy' ? [bids, asks, -1] : [asks, bids, 1];
     if (offered === 0) return own.delete([sign * price, id]);
@@ -15,12 +18,12 @@ export const sortedBook: OrderBook = defineStateMachine({
     while (amount > 0) {
       const best = other.first();
       if (best === undefined || best[0][0] > -sign * price) break;
-      const [place, rest] = best;
+      const [key, rest] = best;
       const part = Math.min(amount, rest);
       amount -= part;
-      paid += part * Math.abs(place[0]);
-      if (part === rest) other.delete(place);
-      else other.set(place, rest - part);
+      paid += part * Math.abs(key[0]);
+      if (part === rest) other.delete(key);
+      else other.set(key, rest - part);
     }
     if (amount > 0) own.set([sign * price, id], amount);
     return paid;

@@ -17,7 +17,7 @@ export interface Contestant<P extends Point> {
   stop(): Promise<void>;
 }
 
-export interface Turns<P extends Point> {
+export interface Rounds<P extends Point> {
   readonly family: string;
   readonly points: readonly P[];
   readonly contestants: readonly Contestant<P>[];
@@ -28,8 +28,8 @@ export interface Turns<P extends Point> {
   readonly onFailure: (what: string, error: unknown) => void;
 }
 
-export async function inTurns<P extends Point>(turns: Turns<P>): Promise<void> {
-  const { family, points, contestants, runs } = turns;
+export async function inRounds<P extends Point>(rounds: Rounds<P>): Promise<void> {
+  const { family, points, contestants, runs } = rounds;
   for (const point of points) {
     const results = contestants.map((contestant) => ({
       contestant,
@@ -42,14 +42,14 @@ export async function inTurns<P extends Point>(turns: Turns<P>): Promise<void> {
           result.figures.push(await result.contestant.measure(point, run));
         } catch (error) {
           result.failed = true;
-          turns.onFailure(`${family}, ${point.label}, ${result.contestant.name}`, error);
+          rounds.onFailure(`${family}, ${point.label}, ${result.contestant.name}`, error);
         }
       }
     }
     for (const { contestant, figures, failed } of results) {
       if (failed) continue;
       const { label, x } = point;
-      turns.onRow({ family, point: label, x, contestant: contestant.name, runs: figures });
+      rounds.onRow({ family, point: label, x, contestant: contestant.name, runs: figures });
     }
   }
 }

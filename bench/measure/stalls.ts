@@ -17,9 +17,9 @@ export class StallReports {
   /** The longest stall since the last call, in ms. */
   ask(name: string, pid: number | undefined): Promise<number> {
     if (pid === undefined) throw new Error(`${name} does not run`);
-    const told = new Promise<number>((resolve) => this.#waiting.set(name, resolve));
+    const reported = new Promise<number>((resolve) => this.#waiting.set(name, resolve));
     process.kill(pid, 'SIGUSR2');
-    return told;
+    return reported;
   }
 
   read(name: string, line: string): void {

@@ -98,18 +98,18 @@ export function unlockRequest(key: Uint8Array): Buffer {
 }
 
 /** The value of a top-level field of an answer; undefined if it is missing. */
-export function fieldOf(answer: Uint8Array, wanted: number): number | Uint8Array | undefined {
+export function fieldOf(response: Uint8Array, wanted: number): number | Uint8Array | undefined {
   let at = 0;
   const number = (): number => {
     let [value, factor] = [0, 1];
     for (;;) {
-      const byte = answer[at++] ?? 0;
+      const byte = response[at++] ?? 0;
       value += (byte & 127) * factor;
       if (byte < 128) return value;
       factor *= 128;
     }
   };
-  while (at < answer.length) {
+  while (at < response.length) {
     const tag = number();
     const [field, type] = [Math.floor(tag / 8), tag % 8];
     const value = number();
@@ -117,7 +117,7 @@ export function fieldOf(answer: Uint8Array, wanted: number): number | Uint8Array
       if (field === wanted) return value;
       continue;
     }
-    if (field === wanted) return answer.subarray(at, at + value);
+    if (field === wanted) return response.subarray(at, at + value);
     at += value;
   }
   return undefined;

@@ -26,7 +26,7 @@ const ACK = 1;
 const END_HEADERS = 4;
 
 interface Call {
-  readonly resolve: (answer: Uint8Array) => void;
+  readonly resolve: (response: Uint8Array) => void;
   readonly reject: (error: Error) => void;
   readonly chunks: Buffer[];
 }

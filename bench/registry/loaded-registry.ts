@@ -34,8 +34,8 @@ export const NOBODY: CommandHeader = {
  * The key for the `number`th call out of `keys` keys; the first `keys` numbers give each key once.
  */
 export function keyOf(number: number, keys: number, order: Order): string {
-  const place = order === 'sequential' ? number % keys : (number * STRIDE) % keys;
-  return PREFIX + String(place).padStart(KEY_BYTES - PREFIX.length, '0');
+  const position = order === 'sequential' ? number % keys : (number * STRIDE) % keys;
+  return PREFIX + String(position).padStart(KEY_BYTES - PREFIX.length, '0');
 }
 
 export function putOf(key: string, header: CommandHeader = NOBODY, ttlMs = 0): Uint8Array {

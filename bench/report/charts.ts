@@ -72,9 +72,9 @@ function percentilesOf(family: Family, rows: readonly Row[]): string {
     .filter((row) => row.point === point)
     .map((row): Line => {
       const figures = medians(row.runs);
-      const places = PERCENTILES.map(([figure], x) => ({ x, y: figures[figure] ?? 0 }));
+      const coordinates = PERCENTILES.map(([figure], x) => ({ x, y: figures[figure] ?? 0 }));
       const name = row.contestant;
-      return { name, points: places, isReference: isReference(family, contestants, name) };
+      return { name, points: coordinates, isReference: isReference(family, contestants, name) };
     });
   return plot({
     title: `${family.name}: latency at ${point}`,

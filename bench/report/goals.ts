@@ -17,32 +17,32 @@ export interface Goal {
 
 export type Verdict = 'goal' | 'must' | 'missed' | 'not measured';
 
-interface Place {
+interface RowRef {
   readonly family: string;
   readonly x?: number;
   /** If there are several, the first that was measured. */
   readonly contestant: string | readonly string[];
 }
 
-function find(rows: readonly Row[], place: Place): Row | undefined {
+function find(rows: readonly Row[], ref: RowRef): Row | undefined {
   return rows.find(
     (row) =>
-      row.family === place.family &&
-      [place.contestant].flat().includes(row.contestant) &&
-      (place.x === undefined || row.x === place.x),
+      row.family === ref.family &&
+      [ref.contestant].flat().includes(row.contestant) &&
+      (ref.x === undefined || row.x === ref.x),
   );
 }
 
-function ratioOf(one: Place, other: Place, figure: string): Goal['measured'] {
+function ratioOf(one: RowRef, other: RowRef, figure: string): Goal['measured'] {
   return (rows) => {
     const [mine, theirs] = [find(rows, one), find(rows, other)];
     return mine === undefined || theirs === undefined ? undefined : ratio(mine, theirs, figure);
   };
 }
 
-function figureOf(place: Place, figure: string): Goal['measured'] {
+function figureOf(ref: RowRef, figure: string): Goal['measured'] {
   return (rows) => {
-    const row = find(rows, place);
+    const row = find(rows, ref);
     return row === undefined ? undefined : medians(row.runs)[figure];
   };
 }

@@ -121,15 +121,15 @@ function axisTitles({ xTitle, yTitle }: PlotOptions): string {
 }
 
 function curve(line: Line, colour: string, xScale: Scale, yScale: Scale): string {
-  const places = line.points.map(({ x, y }) => `${at(xScale(x))},${at(yScale(y))}`);
+  const points = line.points.map(({ x, y }) => `${at(xScale(x))},${at(yScale(y))}`);
   const style = line.isReference
     ? 'stroke-width="1.2" stroke-dasharray="5 4"'
     : 'stroke-width="2.2"';
-  const path = `<polyline fill="none" stroke="${colour}" ${style} points="${places.join(' ')}"/>`;
+  const path = `<polyline fill="none" stroke="${colour}" ${style} points="${points.join(' ')}"/>`;
   const dots = line.points.map(({ x, y }) => {
-    const told = escapeHtml(`${line.name}: ${Number(y.toPrecision(4)).toLocaleString('en')}`);
-    const place = `cx="${at(xScale(x))}" cy="${at(yScale(y))}"`;
-    return `<circle ${place} r="3.2" fill="${colour}"><title>${told}</title></circle>`;
+    const tooltip = escapeHtml(`${line.name}: ${Number(y.toPrecision(4)).toLocaleString('en')}`);
+    const coordinates = `cx="${at(xScale(x))}" cy="${at(yScale(y))}"`;
+    return `<circle ${coordinates} r="3.2" fill="${colour}"><title>${tooltip}</title></circle>`;
   });
   return path + dots.join('');
 }

@@ -130,7 +130,7 @@ export async function byH2load(
     leastReplyBytes,
     keyStep,
     request: message,
-    digitsAt: placesOfDigits(message),
+    digitsAt: offsetsOfDigits(message),
     keys: KEYS,
     connections: connectionsFor(inFlight),
     inFlight,
@@ -140,12 +140,12 @@ export async function byH2load(
   return await h2load(spec, () => servers.cpuMs());
 }
 
-function placesOfDigits(message: Buffer): number[] {
-  const places: number[] = [];
+function offsetsOfDigits(message: Buffer): number[] {
+  const offsets: number[] = [];
   for (let at = message.indexOf(KEY_PREFIX); at >= 0; at = message.indexOf(KEY_PREFIX, at + 1)) {
-    places.push(at + KEY_PREFIX.length);
+    offsets.push(at + KEY_PREFIX.length);
   }
-  return places;
+  return offsets;
 }
 
 const FOLLOWERS = { put: 2, 'put-apart': 1, get: 2, 'lone-get': 0 } as const;

@@ -1,6 +1,6 @@
 /** A family of rows: one table with one kind of figures. */
 import type { Figures, Row } from '../measure/figures.ts';
-import { inTurns, type Contestant, type Point } from '../measure/rounds.ts';
+import { inRounds, type Contestant, type Point } from '../measure/rounds.ts';
 import type { BenchOptions } from '../options.ts';
 import type { EtcdProgram } from '../peers/etcd.ts';
 
@@ -91,7 +91,7 @@ export async function contest<P extends Point>(
       }
     }
     const { onRow, onFailure } = bench;
-    await inTurns({ family, points, contestants, runs, onRow, onFailure });
+    await inRounds({ family, points, contestants, runs, onRow, onFailure });
   } finally {
     await Promise.all(contestants.map((contestant) => contestant.stop()));
   }

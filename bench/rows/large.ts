@@ -117,19 +117,22 @@ async function measure(system: System, megabytes: number): Promise<Map<string, F
 /** One turn yields a run for each of three rows, since the restarts need the loaded state. */
 async function run(bench: Bench): Promise<void> {
   const megabytes = bench.options.quick ? QUICK_MEGABYTES : MEGABYTES;
-  const turns = new Map<string, Map<string, Figures>[]>();
+  const rounds = new Map<string, Map<string, Figures>[]>();
   const entrants = systemsOf(bench).map((system) =>
     stateless(system.name, async () => {
-      turns.set(system.name, [...(turns.get(system.name) ?? []), await measure(system, megabytes)]);
+      rounds.set(system.name, [
+        ...(rounds.get(system.name) ?? []),
+        await measure(system, megabytes),
+      ]);
       return {};
     }),
   );
   const finished: Row[] = [];
   const onRow = (row: Row): void => void finished.push(row);
   await contest({ ...bench, onRow }, 'large', [{ label: 'load and restarts' }], entrants);
-  for (const point of [...turns.values()][0]?.[0]?.keys() ?? []) {
+  for (const point of [...rounds.values()][0]?.[0]?.keys() ?? []) {
     for (const row of finished) {
-      const runs = turns.get(row.contestant)!.map((steps) => steps.get(point)!);
+      const runs = rounds.get(row.contestant)!.map((steps) => steps.get(point)!);
       bench.onRow({ ...row, point, runs });
     }
   }

@@ -35,9 +35,9 @@ class Audience {
   }
 
   #load(endpoint: string): void {
-    const isSlowTurn = this.#seconds % SLOWLY === 0;
+    const isSlowRound = this.#seconds % SLOWLY === 0;
     const after = Date.now() - 1000;
-    for (const route of [...PAGE_ROUTES, ...(isSlowTurn ? SLOW_ROUTES : [])]) {
+    for (const route of [...PAGE_ROUTES, ...(isSlowRound ? SLOW_ROUTES : [])]) {
       this.#ask(endpoint, route.endsWith('=') ? `${route}${after}` : route);
     }
   }

@@ -7,8 +7,8 @@ const PATIENCE_MS = 30_000;
 export async function until<T>(what: string, ask: () => Promise<T | undefined>): Promise<T> {
   const deadline = performance.now() + PATIENCE_MS;
   for (;;) {
-    const answer = await ask();
-    if (answer !== undefined) return answer;
+    const result = await ask();
+    if (result !== undefined) return result;
     if (performance.now() > deadline) throw new Error(`waited in vain for ${what}`);
     await sleep(POLL_MS);
   }

@@ -12,7 +12,7 @@ export const add = (name: string, by: number, id: string): Uint8Array => encode(
 /** A query. */
 export const ask = (name: string): Uint8Array => encode(name);
 /** The count in the result of a command or query. */
-export const countOf = (answer: Uint8Array): number => Number(decode(answer));
+export const countOf = (result: Uint8Array): number => Number(decode(result));
 
 interface Add {
   readonly name: string;
@@ -68,13 +68,13 @@ export class Counters implements StateMachine {
  * that it needs for that.
  */
 export class ForgetfulCounters extends Counters {
-  readonly #answers = new Map<string, Uint8Array>();
+  readonly #results = new Map<string, Uint8Array>();
 
   override apply(command: Uint8Array): Uint8Array {
     const { id }: Add = decode(command);
-    const answer = this.#answers.get(id) ?? super.apply(command);
-    this.#answers.set(id, answer);
-    return answer;
+    const result = this.#results.get(id) ?? super.apply(command);
+    this.#results.set(id, result);
+    return result;
   }
 }
 

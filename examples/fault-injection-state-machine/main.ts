@@ -7,7 +7,7 @@
 import { linearizability, simulate } from 'holdfast/jepsen-lite';
 import { add, ask, counter, countOf, ForgetfulCounters } from './counters.ts';
 
-const answered = (bytes: Uint8Array) => ({ output: countOf(bytes) });
+const responded = (bytes: Uint8Array) => ({ output: countOf(bytes) });
 
 const { passed, summary } = await simulate({
   stateMachine: () => new ForgetfulCounters(),
@@ -18,9 +18,9 @@ const { passed, summary } = await simulate({
     for (let n = 0; !stopped(); n++) {
       const command = add('visits', 1, `${client}/${n}`);
       const adding = { key: 'visits', value: 1 };
-      const answer = await invoke('add', adding, () => propose(command), answered);
-      if (answer !== undefined) done.push(command);
-      await invoke('read', { key: 'visits' }, () => query(ask('visits')), answered);
+      const result = await invoke('add', adding, () => propose(command), responded);
+      if (result !== undefined) done.push(command);
+      await invoke('read', { key: 'visits' }, () => query(ask('visits')), responded);
       await pause(20 * random());
       // A client may send a command again, even long after it was answered.
       const old = done[Math.floor(10 * random() * done.length)];

@@ -27,10 +27,10 @@ async function add({ invoke, machine, registry, random }: ClusterClient, key: st
 
 /** Reads the queue and the keys as they were at one revision. */
 async function look({ machine, registry }: ClusterClient) {
-  const { answer, revision } = await machine(jobs).read();
+  const { answer: result, revision } = await machine(jobs).read();
   const added = await registry.count({ prefix: 'added/', revision });
   const key = await registry.get('jobs/open', { revision });
-  return { ...answer, added, counted: Number(key?.text() ?? 0) };
+  return { ...result, added, counted: Number(key?.text() ?? 0) };
 }
 type Seen = Awaited<ReturnType<typeof look>>;
 
@@ -77,11 +77,11 @@ export default {
     await client.invoke('finish', {}, working, (output) => ({ output }));
   },
   check(history) {
-    const answered = history.filter(({ type }) => type === 'ok');
-    const adds = answered.filter(({ f }) => f === 'add').length;
-    const seen = answered.filter(({ f }) => f !== 'add').map(({ output }) => output as Seen);
+    const responded = history.filter(({ type }) => type === 'ok');
+    const adds = responded.filter(({ f }) => f === 'add').length;
+    const seen = responded.filter(({ f }) => f !== 'add').map(({ output }) => output as Seen);
     const mistake = seen.map(mistakeIn).find(Boolean);
-    const last = answered.find(({ f }) => f === 'finish')?.output as Seen | undefined;
+    const last = responded.find(({ f }) => f === 'finish')?.output as Seen | undefined;
     if (mistake !== undefined || last === undefined) return mistake;
     if (last.open.length > 0) return `${last.open.length} jobs never ended`;
     return last.added < adds ? `${adds} jobs were added, and ${last.added} are known` : undefined;

@@ -31,7 +31,7 @@ export const jobsOf = (version: 1 | 2) =>
       ended: 0,
       reasons: new StateMap<string, string>(),
     }),
-    apply(state, command, { index, version: inForce, effect, after, emit, keys }) {
+    apply(state, command, { index, version: active, effect, after, emit, keys }) {
       // Programs without this code can read or watch how long the queue is.
       const count = (): void => keys.put('jobs/open', `${state.open.size}`);
       const start = (job: Job): void => {
@@ -55,7 +55,7 @@ export const jobsOf = (version: 1 | 2) =>
         count();
         emit({ task, end: command.type === 'done' ? 'done' : 'given up' });
         // Nodes with version 1 do not know this rule, so it waits until all have version 2.
-        if (command.type === 'failed' && inForce >= 2) state.reasons.set(task, command.reason);
+        if (command.type === 'failed' && active >= 2) state.reasons.set(task, command.reason);
       }
     },
     query: ({ open, ended, reasons }) => ({

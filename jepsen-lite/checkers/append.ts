@@ -66,7 +66,7 @@ const noPhantom: Rule<ListHistory> = ({ appends, reads }) => {
 const onlyGrows: Rule<ListHistory> = ({ reads }) => {
   for (let i = 1; i < reads.length; i++) {
     const [shorter, longer] = [reads[i - 1]!, reads[i]!];
-    const at = shorter.elements.findIndex((one, place) => longer.elements[place] !== one);
+    const at = shorter.elements.findIndex((one, position) => longer.elements[position] !== one);
     if (at === -1) continue;
     const [a, b] = [shorter.operation, longer.operation];
     const message =

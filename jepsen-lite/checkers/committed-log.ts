@@ -22,13 +22,13 @@ export class CommittedLog {
   readonly #ofKey = new Map<string, Change[]>();
 
   constructor(history: readonly Operation[]) {
-    const places = new Map<string, Change>();
+    const byKey = new Map<string, Change>();
     let conflict: Contradiction | undefined;
     // The call that made a change comes before every watch event about it.
     for (const change of byCall(history).flatMap(changesOf)) {
-      const place = `${change.revision} ${change.key}`;
-      const other = places.get(place);
-      if (other === undefined) places.set(place, change);
+      const key = `${change.revision} ${change.key}`;
+      const other = byKey.get(key);
+      if (other === undefined) byKey.set(key, change);
       else if (other.type !== change.type || other.value !== change.value) {
         const [a, b] = [describeOperation(other.source), describeOperation(change.source)];
         const message = `at revision ${change.revision}, ${a} and ${b} report different changes`;
@@ -36,7 +36,7 @@ export class CommittedLog {
       }
     }
     this.conflict = conflict;
-    this.changes = [...places.values()].toSorted(
+    this.changes = [...byKey.values()].toSorted(
       (a, b) => a.revision - b.revision || (a.key < b.key ? -1 : 1),
     );
     for (const change of this.changes) {

@@ -224,16 +224,16 @@ function mayHaveEnded({ lives }: EdgeHistory, tie: Operation, beforeNs: number):
 }
 
 /** When an entry has gone, every edge to it has caused its notice, once all notices were read. */
-const everyEndIsTold: Rule<EdgeHistory> = (view) => {
+const everyEndIsReported: Rule<EdgeHistory> = (view) => {
   const { drained } = view;
   if (drained === undefined) return undefined;
   const readers = fieldOf(drained.value, 'sessions');
-  const told = new Set(view.notices.map(connectionOf));
+  const notified = new Set(view.notices.map(connectionOf));
   // Equal times count as later, since nothing can lie between.
   const alive = view.sessionLists.findLast(({ call }) => call >= drained.call);
   const list = view.tableLists.findLast(({ return: end }) => end! < drained.call);
   for (const edge of view.edges) {
-    if (NOTICE_TYPE[edge.type] === undefined || told.has(edge.connection)) continue;
+    if (NOTICE_TYPE[edge.type] === undefined || notified.has(edge.connection)) continue;
     if (!Array.isArray(readers) || !readers.includes(edge.peer)) continue;
     if (list === undefined || alive === undefined) continue;
     if (mayBeDisconnected(view, edge, drained.call)) continue;
@@ -253,5 +253,5 @@ export const edgeRules: readonly Rule<EdgeHistory>[] = [
   silentAfterDisconnect,
   entriesGoWithSessions,
   entriesStay,
-  everyEndIsTold,
+  everyEndIsReported,
 ];

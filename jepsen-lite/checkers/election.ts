@@ -51,7 +51,7 @@ function viewOf(
  * `leader` shows the node that led before the call and still leads after it, and none that had
  * resigned before.
  */
-const leaderIsTold: Rule<ElectionHistory> = ({ holds, leaderReads }, { skewNs }) => {
+const leaderIsReported: Rule<ElectionHistory> = ({ holds, leaderReads }, { skewNs }) => {
   for (const read of leaderReads) {
     const token = numberOf(read.output, 'token');
     for (const hold of holds) {
@@ -98,9 +98,9 @@ function tokenOf({ output }: Operation): number {
 
 /** An observer receives leaders in their order, and each leader once. */
 const observedInOrder: Rule<ElectionHistory> = ({ observers }) => {
-  for (const told of observers.values()) {
+  for (const received of observers.values()) {
     let before: Operation | undefined;
-    for (const one of told) {
+    for (const one of received) {
       const type = fieldOf(one.output, 'type');
       if (type === 'vacant') continue;
       if (before !== undefined) {
@@ -138,7 +138,7 @@ function onHolds(rule: Rule<Holds>): Rule<ElectionHistory> {
 
 const RULES: readonly Rule<ElectionHistory>[] = [
   ...[noOverlap, tokensAreUnique, grantedInOrder, tokensGrow].map(onHolds),
-  leaderIsTold,
+  leaderIsReported,
   leadersGrow,
   observedInOrder,
   nothingInvented,

@@ -42,8 +42,8 @@ function viewOf(operations: readonly Operation[]): KeyHistory {
 }
 
 function isSeen({ increments, reads, events }: KeyHistory): boolean {
-  const isAnswered = increments.some(({ output }) => typeof output === 'number');
-  return isAnswered || reads.length + events.length > 0;
+  const hasResponded = increments.some(({ output }) => typeof output === 'number');
+  return hasResponded || reads.length + events.length > 0;
 }
 
 function byOf({ value }: Operation): number {

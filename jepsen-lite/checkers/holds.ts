@@ -72,24 +72,24 @@ function beliefsOf(history: readonly Operation[]): Hold[] {
   const open = new Map<string, Hold>();
   const asked = new Map<string, number>();
   for (const { operation, isReturn } of momentsOf(history)) {
-    const place = placeOf(operation);
+    const key = keyOf(operation);
     if (isReturn) {
-      const hold = holdOf(operation, asked.get(place) ?? operation.call);
+      const hold = holdOf(operation, asked.get(key) ?? operation.call);
       holds.push(hold);
-      open.set(place, hold);
+      open.set(key, hold);
     } else if (isAttempt(operation)) {
-      if (!asked.has(place)) asked.set(place, operation.call);
+      if (!asked.has(key)) asked.set(key, operation.call);
     } else if (operation.f === 'close-session') {
       endAll(open, operation);
     } else {
-      if (RELEASES.has(operation.f) && operation.type === 'ok') asked.delete(place);
-      const hold = open.get(place);
+      if (RELEASES.has(operation.f) && operation.type === 'ok') asked.delete(key);
+      const hold = open.get(key);
       if (hold === undefined) continue;
       // A refused release tells the holder that it had lost the lock.
       if (operation.f !== 'lost' && operation.type !== 'fail') hold.toNs = operation.call;
       if (SHOWS.has(operation.f)) continue;
       hold.end = operation;
-      open.delete(place);
+      open.delete(key);
     }
   }
   return holds;
@@ -136,10 +136,10 @@ function holdOf(grant: Operation, askedNs: number): Hold {
 /** Closing a session ends all its holds. */
 function endAll(open: Map<string, Hold>, operation: Operation): void {
   const holder = holderOf(operation);
-  for (const [place, hold] of open) {
+  for (const [key, hold] of open) {
     if (hold.holder !== holder) continue;
     hold.end = operation;
-    open.delete(place);
+    open.delete(key);
   }
 }
 
@@ -148,6 +148,6 @@ export function holderOf({ process, value }: Operation): string {
   return session === undefined ? `process ${process}` : `session ${session}`;
 }
 
-function placeOf(operation: Operation): string {
+function keyOf(operation: Operation): string {
   return `${holderOf(operation)} ${operation.key ?? ''}`;
 }

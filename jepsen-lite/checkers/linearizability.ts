@@ -11,7 +11,7 @@
  */
 import type { Operation } from '../history/operation.ts';
 import type { Model } from './model.ts';
-import { judgePart, longestOrder, type PartSearch } from './search/part.ts';
+import { checkPart, longestOrder, type PartSearch } from './search/part.ts';
 import type { Contradiction } from './rules.ts';
 import {
   knownCheckOptions,
@@ -54,9 +54,9 @@ export function checkLinearizable<State>(
   const hard = new Map<string, PartSearch<State>>();
   for (const [name, part] of parts) {
     checked.operations += part.length;
-    const judged = judgePart(model, part);
-    if (judged.type === 'none') return illegal(name, judged);
-    if (judged.type === 'search') hard.set(name, judged);
+    const outcome = checkPart(model, part);
+    if (outcome.type === 'none') return illegal(name, outcome);
+    if (outcome.type === 'search') hard.set(name, outcome);
     else checked.witnessed++;
   }
   checked.searched = hard.size;
@@ -119,8 +119,8 @@ function illegal(name: string, { message, operations }: Contradiction): Verdict 
 }
 
 function couldFail<State>(model: Model<State>, parts: ReadonlyMap<string, Part>): boolean {
-  const isAnswer = (one: Operation): boolean => one.type === 'ok' && (model.tells?.(one) ?? true);
-  return [...parts.values()].some((part) => part.some(isAnswer));
+  const hasResult = (one: Operation): boolean => one.type === 'ok' && (model.tells?.(one) ?? true);
+  return [...parts.values()].some((part) => part.some(hasResult));
 }
 
 /**
@@ -134,11 +134,11 @@ export function linearizationOrders<State>(
 ): PartOrder[] {
   const { now, deadlineMs } = timesOf(options);
   return [...partsOf(model, history)].map(([part, operations]): PartOrder => {
-    const judged = judgePart(model, operations);
+    const checked = checkPart(model, operations);
     const found =
-      judged.type === 'search'
-        ? judged.run(() => now() > deadlineMs || judged.size > MOST_POSITIONS)
-        : judged;
+      checked.type === 'search'
+        ? checked.run(() => now() > deadlineMs || checked.size > MOST_POSITIONS)
+        : checked;
     if (found.type === 'order') return { part, order: found.order, end: 'whole' };
     const { order, stuck } = longestOrder(model, operations);
     if (found.type === 'none') return { part, order, end: 'stuck', stuck };

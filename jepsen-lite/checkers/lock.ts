@@ -59,8 +59,8 @@ export const lock: Checker = {
 };
 
 function isMutex(history: readonly Operation[]): boolean {
-  const tellsTokens = history.some((one) => isGrant(one) && typeof one.output === 'number');
-  return !tellsTokens && history.some(isAttempt);
+  const showsTokens = history.some((one) => isGrant(one) && typeof one.output === 'number');
+  return !showsTokens && history.some(isAttempt);
 }
 
 export const readWriteLock: Checker = lockRules(

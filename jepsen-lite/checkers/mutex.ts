@@ -42,9 +42,9 @@ function prepared(history: readonly Operation[]): Operation[] {
   const relevant: Operation[] = [];
   for (const operation of history.toSorted((a, b) => a.call - b.call)) {
     if (operation.output === false) continue;
-    const place = `${holderOf(operation)} ${operation.key ?? ''}`;
-    if (isGrant(operation)) granted.set(place, operation.return!);
-    const since = operation.f === 'lost' ? granted.get(place) : undefined;
+    const key = `${holderOf(operation)} ${operation.key ?? ''}`;
+    if (isGrant(operation)) granted.set(key, operation.return!);
+    const since = operation.f === 'lost' ? granted.get(key) : undefined;
     relevant.push(since === undefined ? operation : { ...operation, call: since });
   }
   return relevant;

@@ -25,7 +25,9 @@ export const registerModel: Model<RegisterState> = {
   readsOnly: ({ f }) => READS.has(f),
   takes: 'an answered get, cas or increment, or a delete that returns the old value',
   tells: ({ f, output }) =>
-    READS.has(f) || f === 'cas' || ((f === 'increment' || f === 'delete') && !tellsNothing(output)),
+    READS.has(f) ||
+    f === 'cas' ||
+    ((f === 'increment' || f === 'delete') && !revealsNothing(output)),
 };
 
 function shown(state: RegisterState): string {
@@ -36,7 +38,7 @@ function accessOf({ f, type, value, output }: Operation): Access | undefined {
   if (f === 'increment' || f === 'append') return undefined;
   if (READS.has(f)) return { reads: shown(textOf(output)) };
   if (f === 'delete') {
-    const before = type === 'ok' && !tellsNothing(output) ? { reads: shown(textOf(output)) } : {};
+    const before = type === 'ok' && !revealsNothing(output) ? { reads: shown(textOf(output)) } : {};
     return { ...before, writes: shown(ABSENT) };
   }
   if (f !== 'cas') return { writes: shown(textOf(value)) };
@@ -63,7 +65,7 @@ const put: Step = (_state, { value }) => textOf(value);
 const remove: Step = (state, { type, output }) => {
   // Null can mean an absent key or an output that was not recorded; any other value is the previous
   // value.
-  if (type === 'ok' && !tellsNothing(output) && textOf(output) !== state) return undefined;
+  if (type === 'ok' && !revealsNothing(output) && textOf(output) !== state) return undefined;
   return ABSENT;
 };
 
@@ -79,7 +81,7 @@ const compareAndSwap: Step = (state, { type, value, output }) => {
 const increment: Step = (state, { type, value, output }) => {
   const before: unknown = state === ABSENT ? 0 : JSON.parse(state);
   const sum = Number(before) + Number(value ?? 1);
-  if (type === 'ok' && !tellsNothing(output) && Number(output) !== sum) return undefined;
+  if (type === 'ok' && !revealsNothing(output) && Number(output) !== sum) return undefined;
   return textOf(typeof before === 'string' ? String(sum) : sum);
 };
 
@@ -102,7 +104,7 @@ const STEPS: Readonly<Record<string, Step>> = {
   append,
 };
 
-function tellsNothing(output: unknown): boolean {
+function revealsNothing(output: unknown): boolean {
   return output === undefined || output === null || typeof output === 'boolean';
 }
 

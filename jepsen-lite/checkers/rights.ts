@@ -25,7 +25,7 @@ interface Asked {
 interface RightsHistory {
   readonly rights: RightsOverTime;
   readonly accepted: readonly Asked[];
-  readonly refused: readonly Asked[];
+  readonly rejected: readonly Asked[];
 }
 
 function viewOf(history: readonly Operation[]): RightsHistory {
@@ -38,17 +38,17 @@ function viewOf(history: readonly Operation[]): RightsHistory {
     rights: new RightsOverTime(history),
     // A watch may have been given up before it began, so only its events count.
     accepted: asked.filter(({ operation: { type, f } }) => type === 'ok' && f !== 'watch'),
-    refused: asked.filter(isRefused),
+    rejected: asked.filter(isRejected),
   };
 }
 
 /** The program around a node must not be taken for a guest either. */
-function isRefused({ user, operation: { error } }: Asked): boolean {
+function isRejected({ user, operation: { error } }: Asked): boolean {
   return error === 'denied' || (error === 'not-logged-in' && user === NODE);
 }
 
 function missing({ rights }: Allowed, needs: readonly string[]): string | undefined {
-  return needs.find((need) => !rights.has(need));
+  return needs.find((permission) => !rights.has(permission));
 }
 
 /**
@@ -79,8 +79,8 @@ const noneWithout: Rule<RightsHistory> = ({ rights, accepted }) => {
   return undefined;
 };
 
-const noneRefusedWith: Rule<RightsHistory> = ({ rights, refused }) => {
-  for (const { user, needs, operation } of refused) {
+const noneRejectedWith: Rule<RightsHistory> = ({ rights, rejected }) => {
+  for (const { user, needs, operation } of rejected) {
     const allowed = rights.during(user, rights.before(operation), endOf(operation));
     const [first] = allowed;
     if (first === undefined || allowed.some((one) => missing(one, needs) !== undefined)) continue;
@@ -97,12 +97,12 @@ export const rights: Checker = ruleChecker({
   promise: 'nothing is accepted without the right to it, and nothing refused with it',
   view: viewOf,
   takes: 'a call of a user behind a change of rights',
-  couldFail: ({ rights: { known }, accepted, refused }) =>
-    known.length > 0 && accepted.length + refused.length > 0,
-  rules: [noneWithout, noneRefusedWith],
-  counts: ({ rights: { known }, accepted, refused }) => ({
+  couldFail: ({ rights: { known }, accepted, rejected }) =>
+    known.length > 0 && accepted.length + rejected.length > 0,
+  rules: [noneWithout, noneRejectedWith],
+  counts: ({ rights: { known }, accepted, rejected }) => ({
     changes: known.length,
     accepted: accepted.length,
-    refused: refused.length,
+    refused: rejected.length,
   }),
 });

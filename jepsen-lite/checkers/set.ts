@@ -67,14 +67,14 @@ const noPhantom: Rule<SetHistory> = ({ adds, reads }) => {
   return undefined;
 };
 
-function isRefused({ type, output }: Operation): boolean {
+function isRejected({ type, output }: Operation): boolean {
   return type === 'ok' && output === false;
 }
 
 /** The calls that may have added an element first. One that returned `true` did. */
 function mayBeFirst(all: readonly Operation[]): readonly Operation[] {
   const first = all.find(isAccepted);
-  return first === undefined ? all.filter((one) => !isRefused(one)) : [first];
+  return first === undefined ? all.filter((one) => !isRejected(one)) : [first];
 }
 
 function isAccepted({ type, output }: Operation): boolean {
@@ -82,16 +82,16 @@ function isAccepted({ type, output }: Operation): boolean {
 }
 
 /** If an add is refused because the element exists, another call added it. */
-const refusedForOthers: Rule<SetHistory> = ({ adds }) => {
+const rejectedForOthers: Rule<SetHistory> = ({ adds }) => {
   for (const [element, all] of adds) {
-    const others = all.filter((one) => !isRefused(one));
-    for (const refused of all) {
-      if (!isRefused(refused)) continue;
-      if (others.some((other) => other.call <= refused.return!)) continue;
+    const others = all.filter((one) => !isRejected(one));
+    for (const rejected of all) {
+      if (!isRejected(rejected)) continue;
+      if (others.some((other) => other.call <= rejected.return!)) continue;
       const message =
-        `${describeOperation(refused)} was refused because ${element} exists, though no other ` +
+        `${describeOperation(rejected)} was refused because ${element} exists, though no other ` +
         'call added it: its own first attempt did, and was not recognised';
-      return contradiction(message, refused);
+      return contradiction(message, rejected);
     }
   }
   return undefined;
@@ -195,9 +195,9 @@ export const set: Checker = ruleChecker({
   takes: 'an answered read, or an add that was refused because the element exists',
   couldFail: ({ parts }) =>
     [...parts.values()].some(
-      ({ reads, adds }) => reads.length > 0 || [...adds.values()].flat().some(isRefused),
+      ({ reads, adds }) => reads.length > 0 || [...adds.values()].flat().some(isRejected),
     ),
-  rules: [once, noPhantom, refusedForOthers, acceptedOnce, oneOrder, inTime].map(inEach),
+  rules: [once, noPhantom, rejectedForOthers, acceptedOnce, oneOrder, inTime].map(inEach),
   counts: ({ parts }) => {
     const all = [...parts.values()];
     const adds = all.reduce((sum, part) => sum + part.adds.size, 0);

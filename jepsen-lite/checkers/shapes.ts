@@ -44,7 +44,7 @@ const name = either('is a name or a number', text, number);
 const flag = is('is true or false', (value) => typeof value === 'boolean');
 const key = text;
 /** Only some histories record this. */
-const answer = either('is true, false or null', nullish(flag));
+const outcome = either('is true, false or null', nullish(flag));
 const elements = nullable(is('is a list of all elements', Array.isArray));
 
 function maybe(shapes: Readonly<Record<string, Shape>>): Shape {
@@ -54,7 +54,7 @@ function maybe(shapes: Readonly<Record<string, Shape>>): Shape {
 const write: Fields = { value: given };
 const swap: Fields = {
   value: is('is a pair: [from, to]', (value) => Array.isArray(value) && value.length === 2),
-  output: answer,
+  output: outcome,
 };
 const increment: Fields = {
   value: nullish(isNumber('is the number it goes up by')),
@@ -91,7 +91,7 @@ const bank: Shapes = {
       { from: name, to: name, amount: both(number, atLeast(0, 'is not below 0')) },
       'is an object: { from, to, amount }',
     ),
-    output: answer,
+    output: outcome,
   },
   read: { output: balances },
 };
@@ -263,7 +263,7 @@ const SHAPES: Readonly<Record<string, Shapes>> = {
     read: { output: given },
     append: { value: text },
   },
-  set: { add: { value: given, output: answer }, read: { output: elements } },
+  set: { add: { value: given, output: outcome }, read: { output: elements } },
   append: { append: write, read: { output: elements } },
   bank,
   lock: locks,

@@ -1,5 +1,5 @@
 /** The result of a checker. */
-import { optionNames, refuseUnknownOptions } from '../../src/base/index.ts';
+import { optionNames, checkKnownOptions } from '../../src/base/index.ts';
 import type { Operation } from '../history/operation.ts';
 import type { IsolationLevel } from './transactions/anomaly.ts';
 
@@ -75,7 +75,7 @@ const CHECK_NAMES = optionNames<CheckOptions>({
 
 /** @throws HoldfastError `invalid-argument` for an unknown option */
 export function knownCheckOptions(options: CheckOptions): void {
-  refuseUnknownOptions('check', options, CHECK_NAMES);
+  checkKnownOptions('check', options, CHECK_NAMES);
 }
 
 export interface Checker {

@@ -23,7 +23,7 @@ export interface Segment {
   readonly key: string | undefined;
   readonly events: string | undefined;
   /** Events and progress marks, in the order received. */
-  readonly told: Operation[];
+  readonly received: Operation[];
   ended: Operation | undefined;
 }
 
@@ -51,14 +51,14 @@ function segmentOf(watch: string, begin: Operation): Segment {
     prefix: textFieldOf(value, 'prefix') ?? '',
     key: textFieldOf(value, 'key'),
     events: textFieldOf(value, 'events'),
-    told: [],
+    received: [],
     ended: undefined,
   };
 }
 
 function note(segment: Segment, operation: Operation): void {
   const { f, revision } = operation;
-  if (f === 'event' || f === 'progress') segment.told.push(operation);
+  if (f === 'event' || f === 'progress') segment.received.push(operation);
   if (f === 'watch-started' && revision !== undefined) segment.from ??= revision + 1;
   if (f === 'watch-ended') segment.ended = operation;
 }
@@ -74,9 +74,9 @@ export function isWanted(segment: Segment, key: string, type: string): boolean {
  * The revision up to which the watch must have received everything it asked for; the one before
  * `from` if none is certain.
  */
-export function toldUpTo(segment: Segment): number {
+export function receivedUpTo(segment: Segment): number {
   let upTo = (segment.from ?? Infinity) - 1;
-  for (const { f, revision, output } of segment.told) {
+  for (const { f, revision, output } of segment.received) {
     if (revision === undefined) continue;
     // A revision that is not marked as complete may have further events.
     const complete = f === 'progress' || fieldOf(output, 'last') === true;

@@ -5,7 +5,7 @@ import { CommittedLog, putsIn, type Change } from './committed-log.ts';
 import { ruleChecker, type Rule } from './rules.ts';
 import type { Checker } from './verdict.ts';
 import { fieldOf, numberOf } from './values.ts';
-import { isWanted, segmentsOf, toldUpTo, type Segment } from './watch-streams.ts';
+import { isWanted, segmentsOf, receivedUpTo, type Segment } from './watch-streams.ts';
 
 interface WatchHistory {
   readonly segments: readonly Segment[];
@@ -25,10 +25,10 @@ const OTHER_WRITES: ReadonlySet<string> = new Set(['increment', 'append', 'store
 const agreement: Rule<WatchHistory> = ({ log }) => log.conflict;
 
 const inOrder: Rule<WatchHistory> = ({ segments }) => {
-  for (const { watch, told } of segments) {
+  for (const { watch, received } of segments) {
     let before: Operation | undefined;
     const keys = new Set<string>();
-    for (const one of told) {
+    for (const one of received) {
       const [newer, older] = [one.revision ?? 0, before?.revision ?? 0];
       if (before !== undefined && newer < older) {
         return pair(before, one, (a, b) => `watch ${watch} received ${b} after ${a}`);
@@ -68,7 +68,7 @@ function pair(
  */
 const onlyWanted: Rule<WatchHistory> = ({ segments }) => {
   for (const segment of segments) {
-    for (const one of segment.told) {
+    for (const one of segment.received) {
       if (one.f !== 'event') continue;
       const isEarly = (one.revision ?? 0) < (segment.from ?? 0);
       if (!isEarly && isWanted(segment, one.key ?? '', String(fieldOf(one.output, 'type'))))
@@ -86,11 +86,11 @@ const onlyWanted: Rule<WatchHistory> = ({ segments }) => {
 const nothingMissing: Rule<WatchHistory> = ({ segments, log }) => {
   for (const segment of segments) {
     if (segment.from === undefined) continue;
-    const told = new Set(segment.told.map(({ revision, key }) => `${revision} ${key}`));
-    for (const change of log.between(segment.from, toldUpTo(segment))) {
+    const received = new Set(segment.received.map(({ revision, key }) => `${revision} ${key}`));
+    for (const change of log.between(segment.from, receivedUpTo(segment))) {
       const { key, revision, type, source } = change;
-      if (!isWanted(segment, key, type) || told.has(`${revision} ${key}`)) continue;
-      const later = segment.told.find((one) => (one.revision ?? 0) >= revision);
+      if (!isWanted(segment, key, type) || received.has(`${revision} ${key}`)) continue;
+      const later = segment.received.find((one) => (one.revision ?? 0) >= revision);
       const seen = later === undefined ? 'later events' : describeOperation(later);
       const message =
         `watch ${segment.watch} received ${seen}, but not ` +
@@ -103,7 +103,7 @@ const nothingMissing: Rule<WatchHistory> = ({ segments, log }) => {
 
 /** Every reported value was put by a call, if the history contains all puts of the key. */
 const nothingInvented: Rule<WatchHistory> = ({ segments, put }) => {
-  for (const one of segments.flatMap(({ told }) => told)) {
+  for (const one of segments.flatMap(({ received }) => received)) {
     const values = put.get(one.key ?? '');
     if (values === undefined || fieldOf(one.output, 'type') !== 'put') continue;
     if (values.has(JSON.stringify(fieldOf(one.output, 'value') ?? null))) continue;
@@ -142,7 +142,7 @@ function putsOf(history: readonly Operation[]): ReadonlyMap<string, ReadonlySet<
  */
 const previousIsTrue: Rule<WatchHistory> = ({ segments, log, removals }) => {
   for (const segment of segments) {
-    for (const one of segment.told) {
+    for (const one of segment.received) {
       const previous = fieldOf(one.output, 'previous');
       if (one.f !== 'event' || previous === undefined) continue;
       const before = log.before(one.key ?? '', one.revision ?? 0);
@@ -187,8 +187,8 @@ function mayLieBetween(removal: Operation, before: Operation, after: Operation):
  * change.
  */
 function isLast(previous: unknown, { type, revision, value }: Change): boolean {
-  const told = numberOf(previous, 'revision') ?? 0;
-  if (told !== revision) return told > revision;
+  const received = numberOf(previous, 'revision') ?? 0;
+  if (received !== revision) return received > revision;
   return type === 'put' && JSON.stringify(fieldOf(previous, 'value') ?? null) === value;
 }
 
@@ -197,7 +197,7 @@ const onlyDueExpire: Rule<WatchHistory> = ({ segments, removals }) => {
   const due = removals.filter(({ f, value }) => f === 'expires' && value !== undefined);
   if (due.length === 0) return undefined;
   const expiring = new Set(due.map(({ key, value }) => JSON.stringify([key, value])));
-  for (const one of segments.flatMap(({ told }) => told)) {
+  for (const one of segments.flatMap(({ received }) => received)) {
     const previous = fieldOf(one.output, 'previous');
     if (fieldOf(one.output, 'cause') !== 'expired' || previous === undefined) continue;
     if (expiring.has(JSON.stringify([one.key, fieldOf(previous, 'value')]))) continue;
@@ -230,7 +230,7 @@ export const watch: Checker = ruleChecker({
     removals: history.filter(({ f, type }) => REMOVALS.has(f) && type !== 'fail'),
   }),
   takes: 'an event or a progress mark',
-  couldFail: ({ segments }) => segments.some(({ told }) => told.length > 0),
+  couldFail: ({ segments }) => segments.some(({ received }) => received.length > 0),
   rules: [
     agreement,
     inOrder,
@@ -244,6 +244,6 @@ export const watch: Checker = ruleChecker({
   counts: ({ segments, log }) => ({
     changes: log.changes.length,
     watches: segments.length,
-    told: segments.reduce((sum, { told }) => sum + told.length, 0),
+    told: segments.reduce((sum, { received }) => sum + received.length, 0),
   }),
 });

@@ -33,7 +33,7 @@ function warnOfUses(uses: readonly Use[]): void {
 }
 
 /** Refuses options that only the registry has, by their names in the parsed flags. */
-export function refuseWithMachine(
+export function checkNotWithMachine(
   command: Command,
   { machine }: { readonly machine?: string },
   names: readonly string[],

@@ -11,7 +11,7 @@ import { fileError } from './options.ts';
 /** Checks that the file can be written later, and creates its directories. */
 export function prepareFile(option: string, path: string | undefined): void {
   if (path === undefined) return;
-  refuseDash(option, path);
+  checkNotDash(option, path);
   if (path === '') throw usageError(`${option} takes the name of a file`);
   if (!existsSync(path)) {
     prepareDirectory(option, dirname(path));
@@ -23,7 +23,7 @@ export function prepareFile(option: string, path: string | undefined): void {
 
 /** Creates the directory unless it exists. */
 export function prepareDirectory(option: string, path: string): void {
-  refuseDash(option, path);
+  checkNotDash(option, path);
   try {
     makeMissingDirectories(path);
   } catch (error) {
@@ -38,7 +38,7 @@ export function prepareDirectory(option: string, path: string): void {
 }
 
 /** The results of the command go to stdout, so nothing else can. */
-function refuseDash(option: string, path: string): void {
+function checkNotDash(option: string, path: string): void {
   if (path === '-') throw usageError(`${option} takes a name, not '-': stdout has the results`);
 }
 

@@ -60,9 +60,9 @@ function* orderOf(
   right: readonly unknown[],
   path: string,
 ): Generator<Difference, undefined> {
-  const place = left.findIndex((key, i) => key !== right[i]);
-  if (place < 0) return;
-  const [one, other] = textsOf(left[place], right[place]);
+  const position = left.findIndex((key, i) => key !== right[i]);
+  if (position < 0) return;
+  const [one, other] = textsOf(left[position], right[position]);
   yield { path, one, other, isOrder: true };
 }
 
@@ -121,15 +121,15 @@ function textOf(value: unknown): string {
 
 function ofBytes(name: string, one: Uint8Array, other: Uint8Array): Difference {
   const least = Math.min(one.length, other.length);
-  let place = 0;
-  while (place < least && one[place] === other[place]) place += 1;
+  let position = 0;
+  while (position < least && one[position] === other[position]) position += 1;
   const shown = (bytes: Uint8Array): string => {
-    const rest = bytes.subarray(place, place + MOST_TEXT / 4);
+    const rest = bytes.subarray(position, position + MOST_TEXT / 4);
     if (rest.length === 0) return 'nothing';
     const text = Buffer.from(rest).toString();
     return /^[\x20-\x7E]+$/.test(text) ? JSON.stringify(text) : hexOf(rest);
   };
-  return { path: `${name} from byte ${place} on`, one: shown(one), other: shown(other) };
+  return { path: `${name} from byte ${position} on`, one: shown(one), other: shown(other) };
 }
 
 /** For example `state.jobs.get("j5").due: 1 at n1, 2 at n2`. */

@@ -1,8 +1,8 @@
-/** Records what the nodes of a run have one machine beside the registry do, for `GuestReplica`. */
+/** Records what the nodes of a run have one machine beside the registry do, for `HostedReplica`. */
 import type { AppliedCommand } from '../../src/node/index.ts';
-import type { Guest, GuestCall, GuestReader } from '../../src/registry/index.ts';
+import type { HostedMachine, MachineCall, MachineReader } from '../../src/registry/index.ts';
 import type { KeyView } from '../../src/registry/schema/types.ts';
-import { callWith, GuestReplica } from './hosted-replica.ts';
+import { callWith, HostedReplica } from './hosted-replica.ts';
 import type { RecordedContext, RegistryCall, RegistryResponse } from './hosted-replica.ts';
 import { SeenMachines } from './seen-machines.ts';
 
@@ -13,7 +13,7 @@ interface OpenCommand {
   result?: Uint8Array;
 }
 
-export class GuestLog {
+export class HostedLog {
   readonly seen: SeenMachines = new SeenMachines();
   /** By node, the last command in its state. It is unknown from a restore to the next command. */
   readonly positions: Map<string, number> = new Map();
@@ -27,34 +27,34 @@ export class GuestLog {
     return [...this.#commands.values()];
   }
 
-  /** Returns the machine for the node, which behaves like `guest`. */
-  recorded(node: string, guest: Guest): Guest {
-    this.seen.started(node, new GuestReplica(guest));
+  /** Returns the machine for the node, which behaves like `hosted`. */
+  recorded(node: string, hosted: HostedMachine): HostedMachine {
+    this.seen.started(node, new HostedReplica(hosted));
     this.positions.set(node, 0);
     const open: OpenCommand[] = [];
     const end = (isKept: boolean): void => {
       for (const command of open.splice(0)) this.#add(node, command, isKept);
     };
-    const recording: Partial<Guest> = {
-      run: (body, call) => run(guest, body, call, open),
+    const recording: Partial<HostedMachine> = {
+      run: (body, call) => run(hosted, body, call, open),
       migrate: (from, to) => {
         open.push(this.#migration(from, to));
-        guest.migrate?.(from, to);
+        hosted.migrate?.(from, to);
       },
       commit: () => {
-        guest.commit();
+        hosted.commit();
         end(true);
       },
-      takeBack: () => {
-        guest.takeBack();
+      rollBack: () => {
+        hosted.rollBack();
         end(false);
       },
-      reader: (): GuestReader => {
+      reader: (): MachineReader => {
         this.positions.delete(node);
-        return guest.reader();
+        return hosted.reader();
       },
     };
-    return new Proxy(guest, {
+    return new Proxy(hosted, {
       get: (target, key): unknown => {
         const found: unknown = Reflect.get(key in recording ? recording : target, key);
         return typeof found === 'function' ? found.bind(target) : found;
@@ -81,14 +81,19 @@ export class GuestLog {
     if (!isKept) return;
     this.positions.set(node, known?.context.index ?? index);
     if (result === undefined) return;
-    this.seen.answered(node, index, result);
+    this.seen.onResult(node, index, result);
     if (known !== undefined) return;
     this.kept += 1;
     this.#lastIndex = index;
   }
 }
 
-function run(guest: Guest, body: Uint8Array, call: GuestCall, open: OpenCommand[]): Uint8Array {
+function run(
+  hosted: HostedMachine,
+  body: Uint8Array,
+  call: MachineCall,
+  open: OpenCommand[],
+): Uint8Array {
   const { index, term, time, date, caller, version, level, session } = call;
   const facts = { index, term, time, date, caller, version, level, session };
   const responses: RegistryResponse[] = [];
@@ -105,7 +110,7 @@ function run(guest: Guest, body: Uint8Array, call: GuestCall, open: OpenCommand[
       throw error;
     }
   };
-  command.result = guest.run(body, callWith(facts, respond));
+  command.result = hosted.run(body, callWith(facts, respond));
   return command.result;
 }
 

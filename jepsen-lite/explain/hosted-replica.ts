@@ -4,12 +4,14 @@
  */
 import { isBytes } from '../../src/base/index.ts';
 import type { ApplyContext, StateMachine } from '../../src/node/index.ts';
-import type { Guest, GuestCall } from '../../src/registry/index.ts';
+import type { HostedMachine, MachineCall } from '../../src/registry/index.ts';
 import { resultIn } from './contents.ts';
 
 export type RegistryCall = {
-  [Name in keyof GuestCall]: GuestCall[Name] extends (...given: never[]) => unknown ? Name : never;
-}[keyof GuestCall];
+  [Name in keyof MachineCall]: MachineCall[Name] extends (...given: never[]) => unknown
+    ? Name
+    : never;
+}[keyof MachineCall];
 
 const REGISTRY_CALLS: readonly RegistryCall[] = [
   'find',
@@ -26,7 +28,7 @@ const REGISTRY_CALLS: readonly RegistryCall[] = [
 ];
 
 /** What a machine knows of a command without asking the registry. */
-type CallFacts = Omit<GuestCall, RegistryCall>;
+type CallFacts = Omit<MachineCall, RegistryCall>;
 
 export interface RegistryResponse {
   readonly to: RegistryCall;
@@ -55,40 +57,40 @@ export function isFromTimer(context: ApplyContext): boolean {
 export function callWith(
   facts: CallFacts,
   respond: (name: RegistryCall, given: readonly unknown[]) => unknown,
-): GuestCall {
+): MachineCall {
   const methods = REGISTRY_CALLS.map((name) => [
     name,
     (...given: unknown[]) => respond(name, given),
   ]);
-  return { ...facts, ...Object.fromEntries(methods) } as GuestCall;
+  return { ...facts, ...Object.fromEntries(methods) } as MachineCall;
 }
 
-export class GuestReplica implements StateMachine {
+export class HostedReplica implements StateMachine {
   readonly version: number;
-  readonly #guest: Guest;
+  readonly #hosted: HostedMachine;
 
-  constructor(guest: Guest) {
-    this.#guest = guest;
-    this.version = guest.version;
+  constructor(hosted: HostedMachine) {
+    this.#hosted = hosted;
+    this.version = hosted.version;
   }
 
   apply(command: Uint8Array, context: ApplyContext): Uint8Array {
     const recorded = context as RecordedContext;
     // A node may have stopped in the middle of a transaction.
-    this.#guest.takeBack();
+    this.#hosted.rollBack();
     try {
       const result = this.#run(command, recorded);
-      if (recorded.isKept) this.#guest.commit();
+      if (recorded.isKept) this.#hosted.commit();
       return result;
     } finally {
-      this.#guest.takeBack();
+      this.#hosted.rollBack();
     }
   }
 
   /** What the machine asks of the registry is a part of the result, since it has to be equal. */
   #run(command: Uint8Array, context: RecordedContext): Uint8Array {
     if ('migratesFrom' in context) {
-      this.#guest.migrate?.(context.migratesFrom, context.version);
+      this.#hosted.migrate?.(context.migratesFrom, context.version);
       return new Uint8Array(0);
     }
     const registryCalls: string[] = [];
@@ -99,22 +101,22 @@ export class GuestReplica implements StateMachine {
       if ('error' in response) throw response.error;
       return response.value;
     });
-    const result = this.#guest.run(command, call);
+    const result = this.#hosted.run(command, call);
     if (registryCalls.length === 0) return result;
     return Buffer.from(JSON.stringify({ returned: resultIn(result), registryCalls }));
   }
 
   query(request: Uint8Array): Uint8Array {
-    return this.#guest.query(request);
+    return this.#hosted.query(request);
   }
 
   async *snapshot(): AsyncIterable<Uint8Array> {
-    this.#guest.takeBack();
-    yield* this.#guest.cut();
+    this.#hosted.rollBack();
+    yield* this.#hosted.capture();
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const reader = this.#guest.reader();
+    const reader = this.#hosted.reader();
     for await (const chunk of chunks) reader.push(chunk);
     reader.finish()();
   }

@@ -25,7 +25,7 @@ export class SeenMachines {
     return new Map([...this.#machines].map(([node, { version = 1 }]) => [node, version]));
   }
 
-  answered(node: string, index: number, result: Uint8Array): void {
+  onResult(node: string, index: number, result: Uint8Array): void {
     const known = this.#results.get(index);
     if (known === undefined) {
       this.#results.set(index, { node, bytes: Uint8Array.from(result) });

@@ -1,6 +1,6 @@
 /** The states of a small cluster, and all steps that each of them may take next. */
 import type { Membership, RaftOptions } from '../../src/raft/index.ts';
-import { foundingMembership } from '../../src/raft/index.ts';
+import { initialMembership } from '../../src/raft/index.ts';
 import {
   leftOf,
   packed,
@@ -12,7 +12,7 @@ import {
 } from './budget.ts';
 import { CoreText, type StateText } from './core-fingerprint.ts';
 import { RuleBroken, type Finding } from './finding.ts';
-import { isLateAnswer } from './stale-responses.ts';
+import { isStaleResponse } from './stale-responses.ts';
 import { nameOf, numberOf, receiverOf, senderOf } from './names.ts';
 import { emptyDisk } from './node-state.ts';
 import type { NodeView } from './node-view.ts';
@@ -21,7 +21,7 @@ import { Numbered } from './interning.ts';
 import {
   checkMessage,
   checkRead,
-  judged,
+  checkedPast,
   NO_PAST,
   pastText,
   withRead,
@@ -71,7 +71,7 @@ export class Cluster {
   start(): ClusterState {
     const ids = Array.from({ length: this.#setting.nodes }, (_, node) => nameOf(node));
     const members = Object.fromEntries(ids.map((id) => [id, { address: id, storeId: id }]));
-    const membership: Membership = foundingMembership('cluster', members);
+    const membership: Membership = initialMembership('cluster', members);
     const nodes = ids.map((id) => this.nodes.started(emptyDisk(membership), id));
     const past = this.#numberOf(NO_PAST);
     return { nodes, flight: [], past, left: packed(this.#setting.budget), cut: undefined };
@@ -276,7 +276,7 @@ export class Cluster {
     const nodes = state.nodes.with(node, effect.node);
     const views = nodes.map((one) => this.nodes.view(one));
     const before = this.#pasts.at(state.past);
-    const past = judged(before, views, views[node]!);
+    const past = checkedPast(before, views, views[node]!);
     for (const message of sent) checkMessage(this.nodes.message(message), views, past);
     for (const read of reads) checkRead(read, past, nameOf(node));
     const next = {
@@ -291,7 +291,7 @@ export class Cluster {
   #flight(state: ClusterState, sent: readonly number[], node: number): readonly number[] {
     const { flight, nodes, cut } = state;
     const isOpen = (message: number): boolean => {
-      return !isLateAnswer(this.nodes, message, nodes[receiverOf(this.nodes.link(message))]!);
+      return !isStaleResponse(this.nodes, message, nodes[receiverOf(this.nodes.link(message))]!);
     };
     const old = flight.filter((one) => receiverOf(this.nodes.link(one)) !== node || isOpen(one));
     if (sent.length === 0) return old;

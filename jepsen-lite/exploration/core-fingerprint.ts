@@ -24,9 +24,15 @@ const COUNTERS = ['$lastToken', 'token', 'tickCount'];
 /** Unless time passes in single ticks, it always brings them to the same values. */
 const TIMERS = ['electionElapsed', 'electionTimeout', '$missesLeader'];
 /** Only matters to nodes that are told how far they have applied the log. */
-const FOR_APPLYING = ['applyDelay', 'heardCommit', '$inheritedIndex', 'untoldTicks', 'isNeeded'];
+const FOR_APPLYING = [
+  'applyDelay',
+  'heardCommit',
+  '$inheritedIndex',
+  'ticksWithoutCommit',
+  'isNeeded',
+];
 /** Is told to others, or makes messages faster. */
-const FOR_OTHERS = ['out', 'announced', 'handover', 'answerOrder', 'mayWait', 'lastPartTick'];
+const FOR_OTHERS = ['out', 'announced', 'handover', 'responseOrder', 'mayWait', 'lastPartTick'];
 /** Never changes, since explored nodes count as observed. */
 const FOR_OBSERVERS = ['isObserved', 'isUnobserved'];
 const LEFT_OUT = [SETTINGS, KNOWN, COUNTERS, FOR_APPLYING, FOR_OTHERS, FOR_OBSERVERS].flat();

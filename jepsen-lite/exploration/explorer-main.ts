@@ -11,13 +11,13 @@ let isStopped = false;
 
 process.on('message', (message: ToExplorer) => {
   if (message.type === 'stop') isStopped = true;
-  else void explore(message).then(tell);
+  else void explore(message).then(send);
 });
 // The command decides what Ctrl-C does.
 process.on('SIGINT', () => {});
 process.on('disconnect', () => process.exit());
 
-function tell(message: FromExplorer): void {
+function send(message: FromExplorer): void {
   process.send?.(message);
 }
 
@@ -31,11 +31,11 @@ async function explore({ sources, setting, task }: Exploration): Promise<FromExp
   const start = beginningOf(cluster, setting);
   if ('length' in task) return { type: 'repeated', story: storyOf(cluster, start, task) };
   const before = process.cpuUsage();
-  let toldAt = performance.now();
+  let reportedAt = performance.now();
   const result = await new Search(cluster, task).run(start, async (progress) => {
-    if (performance.now() - toldAt < PROGRESS_MS) return true;
-    toldAt = performance.now();
-    tell({ type: 'progress', ...progress });
+    if (performance.now() - reportedAt < PROGRESS_MS) return true;
+    reportedAt = performance.now();
+    send({ type: 'progress', ...progress });
     await setImmediate();
     return !isStopped;
   });

@@ -43,9 +43,9 @@ export async function explore(
 ): Promise<Explored> {
   const megabytes = Math.ceil((limits.bytes / MEGABYTE) * HEAP_FACTOR) + BASE_MEGABYTES;
   const exploration = { sources: await sourcesWith(mutant), setting, task: limits };
-  const answer = await ask(exploration, megabytes, signal, onProgress);
-  if (answer.type !== 'explored') throw new ExplorerDied(`it answered with ${answer.type}`);
-  return answer;
+  const response = await ask(exploration, megabytes, signal, onProgress);
+  if (response.type !== 'explored') throw new ExplorerDied(`it answered with ${response.type}`);
+  return response;
 }
 
 /** Takes the same steps again. @throws PlantingError, ExplorerDied */
@@ -55,9 +55,9 @@ export async function repeat(
   { mutant }: ExploreOptions = {},
 ): Promise<readonly StoryLine[]> {
   const exploration = { sources: await sourcesWith(mutant), setting, task: path };
-  const answer = await ask(exploration, BASE_MEGABYTES);
-  if (answer.type !== 'repeated') throw new ExplorerDied(`it answered with ${answer.type}`);
-  return answer.story;
+  const response = await ask(exploration, BASE_MEGABYTES);
+  if (response.type !== 'repeated') throw new ExplorerDied(`it answered with ${response.type}`);
+  return response.story;
 }
 
 async function sourcesWith(mutant: Mutant | undefined): Promise<PlantedSources> {

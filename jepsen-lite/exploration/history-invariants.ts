@@ -36,7 +36,7 @@ export function withRead(past: Past, read: number): Past {
 }
 
 /** Judges the state after one node has changed; returns the past that includes it. */
-export function judged(past: Past, views: readonly NodeView[], changed: NodeView): Past {
+export function checkedPast(past: Past, views: readonly NodeView[], changed: NodeView): Past {
   let next = past;
   if (changed.role === 'leader') next = withLeader(next, views, changed);
   next = withCommitted(next, views, changed);

@@ -16,14 +16,14 @@ const ONE_TICK = packed(settingOf({ ticks: 1 }).budget);
 const MOST_MESSAGES = 500;
 const ENDLESS = 'the nodes answer each other without end, though nothing goes wrong any more';
 /** Each node campaigns so many times, as long as there is no leader. */
-const TURNS = 6;
+const ROUNDS = 6;
 
 export function isQuiet(cluster: Cluster, { flight, nodes }: ClusterState): boolean {
   return flight.length === 0 && nodes.every((node) => cluster.nodes.view(node).writes === 0);
 }
 
 /** Receives each step, with the state before it. */
-export type Tell = (before: ClusterState, step: Step, next: ClusterState | Finding) => void;
+export type StepListener = (before: ClusterState, step: Step, next: ClusterState | Finding) => void;
 
 /**
  * Time passes for one node, or for all if the cluster counts single ticks. Then everything happens
@@ -33,17 +33,17 @@ export function afterTimeout(
   cluster: Cluster,
   state: ClusterState,
   node: number,
-  tell?: Tell,
+  onStep?: StepListener,
 ): ClusterState | Finding {
   const isTimeout = (step: Step): boolean => {
     return step.type === 'tick' || (step.type === 'timeout' && step.node === node);
   };
   const left = cluster.isTicking ? ONE_TICK : ONE_TIMEOUT;
-  let next = stepFrom(cluster, { ...state, left }, isTimeout, tell);
+  let next = stepFrom(cluster, { ...state, left }, isTimeout, onStep);
   for (let messages = 0; !isFinding(next) && next.flight.length > 0; messages++) {
     if (messages > MOST_MESSAGES) return { check: 'liveness', message: ENDLESS };
     const [oldest] = next.flight;
-    next = stepFrom(cluster, next, ({ message }) => message === oldest, tell);
+    next = stepFrom(cluster, next, ({ message }) => message === oldest, onStep);
   }
   return next;
 }
@@ -53,26 +53,26 @@ function stepFrom(
   cluster: Cluster,
   state: ClusterState,
   isWanted: (step: Step) => boolean,
-  tell?: Tell,
+  onStep?: StepListener,
 ): ClusterState | Finding {
   let found: ClusterState | Finding | undefined;
   cluster.eachStep(state, (step, next) => {
     if (found !== undefined || !isWanted(step)) return;
     found = next;
-    tell?.(state, step, next);
+    onStep?.(state, step, next);
   });
   return found ?? state;
 }
 
-export class RunningOn {
+export class Liveness {
   readonly #cluster: Cluster;
-  readonly #tell: Tell | undefined;
+  readonly #onStep: StepListener | undefined;
   /** States of all nodes from which it is known that a leader emerges. */
   readonly #live = new Set<string>();
 
-  constructor(cluster: Cluster, tell?: Tell) {
+  constructor(cluster: Cluster, onStep?: StepListener) {
     this.#cluster = cluster;
-    this.#tell = tell;
+    this.#onStep = onStep;
   }
 
   /** Takes a state in which nothing is under way. Returns what prevents a leader. */
@@ -81,21 +81,21 @@ export class RunningOn {
     const isMajority = this.#isMajority(state);
     let at: ClusterState = { ...state, cut: isMajority ? state.cut : undefined };
     const count = at.nodes.length;
-    for (let turn = 0; turn < TURNS * count; turn++) {
-      const place = `${at.cut} ${turn % count} ${at.nodes.join(' ')}`;
+    for (let round = 0; round < ROUNDS * count; round++) {
+      const key = `${at.cut} ${round % count} ${at.nodes.join(' ')}`;
       const views = this.#cluster.views(at);
       const connected = views.filter((_, node) => node !== at.cut);
       const leader = leaderOf(connected);
-      passed.push(place);
-      if (this.#live.has(place) || (leader !== undefined && isDone(leader, connected))) {
+      passed.push(key);
+      if (this.#live.has(key) || (leader !== undefined && isDone(leader, connected))) {
         for (const one of passed) this.#live.add(one);
         return undefined;
       }
       const next = afterTimeout(
         this.#cluster,
         at,
-        leader === undefined ? turn % count : views.indexOf(leader),
-        this.#tell,
+        leader === undefined ? round % count : views.indexOf(leader),
+        this.#onStep,
       );
       if (isFinding(next)) return next;
       at = next;

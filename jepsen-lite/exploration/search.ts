@@ -7,7 +7,7 @@
 import { getHeapStatistics } from 'node:v8';
 import { isFinding, type Cluster, type ClusterState } from './cluster.ts';
 import type { Finding } from './finding.ts';
-import { isQuiet, RunningOn } from './liveness.ts';
+import { isQuiet, Liveness } from './liveness.ts';
 
 export interface Limits {
   readonly ms: number;
@@ -48,7 +48,7 @@ const MOST_STATES = 2 ** 24 - 1;
 export class Search {
   readonly #cluster: Cluster;
   readonly #limits: Limits;
-  readonly #runningOn: RunningOn;
+  readonly #runningOn: Liveness;
   readonly #begunAt = performance.now();
   readonly #numbers = new Map<string, number>();
   /** By state: the fewest surprises that lead to it, the state before it, and the step there. */
@@ -62,7 +62,7 @@ export class Search {
   constructor(cluster: Cluster, limits: Limits) {
     this.#cluster = cluster;
     this.#limits = limits;
-    this.#runningOn = new RunningOn(cluster);
+    this.#runningOn = new Liveness(cluster);
   }
 
   /**

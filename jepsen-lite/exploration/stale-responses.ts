@@ -22,14 +22,14 @@ function isOver(message: Message, { term, role }: NodeView): boolean {
 }
 
 /** Whether the message can be left out, since its receiver has to ignore it. */
-export function isLateAnswer(nodes: Nodes, message: number, receiver: number): boolean {
+export function isStaleResponse(nodes: Nodes, message: number, receiver: number): boolean {
   const view = nodes.view(receiver);
-  const answer = nodes.message(message);
-  if (!isOver(answer, view)) return false;
+  const response = nodes.message(message);
+  if (!isOver(response, view)) return false;
   const { node, sent, finding } = nodes.after(receiver, 'message', message);
   if (finding !== undefined) throw new RuleBroken(finding.check, finding.message);
   hold(node === receiver && sent.length === 0, 'late-answer', () => {
-    const late = `a late ${answer.type} of term ${answer.term} from ${answer.from}`;
+    const late = `a late ${response.type} of term ${response.term} from ${response.from}`;
     return `${late} has changed ${view.id} in term ${view.term}`;
   });
   return true;

@@ -2,7 +2,7 @@
 import { isFinding, type Cluster, type ClusterState } from './cluster.ts';
 import type { Finding } from './finding.ts';
 import type { NodeView } from './node-view.ts';
-import { isQuiet, RunningOn } from './liveness.ts';
+import { isQuiet, Liveness } from './liveness.ts';
 import { stepText, type Step } from './step.ts';
 
 export interface StoryLine {
@@ -14,7 +14,7 @@ export interface StoryLine {
 }
 
 /** If nothing else goes wrong, so many steps are told at most. */
-const MOST_TOLD = 40;
+const MOST_SHOWN = 40;
 
 /** @param path the number of each step among those that are possible there */
 export function storyOf(
@@ -42,8 +42,8 @@ export function storyOf(
 /** What happens from here on by itself, if that breaks a rule. */
 function endOf(cluster: Cluster, state: ClusterState): readonly StoryLine[] {
   const lines: StoryLine[] = [{ step: 'from here on, everything happens in the expected order' }];
-  const finding = new RunningOn(cluster, (before, step, next) => {
-    if (lines.length <= MOST_TOLD || isFinding(next)) {
+  const finding = new Liveness(cluster, (before, step, next) => {
+    if (lines.length <= MOST_SHOWN || isFinding(next)) {
       lines.push(lineOf(cluster, before, step, next));
     }
   }).faultOf(state);

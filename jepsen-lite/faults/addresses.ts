@@ -30,9 +30,9 @@ export function drawAddressChanges(dice: Dice, targets: FaultTargets): Fault[] {
   for (const atMs of [0.4, 0.7, 0.75].map((part) => Math.round(part * faultsMs))) {
     for (const [i, node] of nodes.entries()) {
       const early = atMs - Math.round((nodes.length - i) * 2 * electionTimeoutMs);
-      const told = { type: 'address', node, peers: 'today' } as const;
-      faults.push({ ...told, atMs: Math.max(0, early), forMs: someMs(0.05, 0.5), isNew: false });
-      faults.push({ ...told, atMs, forMs: someMs(0.05, 4), isNew: true });
+      const fault = { type: 'address', node, peers: 'today' } as const;
+      faults.push({ ...fault, atMs: Math.max(0, early), forMs: someMs(0.05, 0.5), isNew: false });
+      faults.push({ ...fault, atMs, forMs: someMs(0.05, 4), isNew: true });
     }
   }
   return faults;

@@ -13,11 +13,11 @@ const RESTARTED = 0.5;
 /** The share of runs in which two nodes cannot reach each other at first. */
 const PARTED = 0.7;
 /** The share of those runs in which a node loses its disk after it has met the others. */
-const HALF_FOUNDED = 0.6;
+const HALF_BOOTSTRAPPED = 0.6;
 const LOST_DISKS = 0.4;
 
 /** `atMs` counts from the first start. */
-export function drawFoundingFaults(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawBootstrapFaults(dice: Dice, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs } = targets;
   const someMs = (from: number, to: number): number =>
     Math.round(electionTimeoutMs * dice.magnitude(from, to));
@@ -62,7 +62,7 @@ function drawParted(
     shape: 'pair',
     links: bothWays([first!], [waiting!]),
   };
-  if (!dice.chance(HALF_FOUNDED)) return [pair];
+  if (!dice.chance(HALF_BOOTSTRAPPED)) return [pair];
   const [atMs, power, whilePending] = [restartMs, dice.chance(0.5), false];
   return [
     pair,

@@ -11,7 +11,7 @@ import { bothWays } from './partition-links.ts';
 /** The share of seeds that lose one leader after the other, in addition to their other faults. */
 const SUCCESSIONS = 0.3;
 /** The share of seeds with trusted leases whose leaders receive everything late. */
-const LATE_ANSWERS = 0.4;
+const LATE_RESPONSES = 0.4;
 /** The share in which all disks but one are slow together, like volumes of one storage system. */
 const SLOW_VOTERS = 0.15;
 /** The share in which a node loses its disk just before its vote decides an election. */
@@ -36,8 +36,8 @@ export function drawStories(dice: Dice, targets: FaultTargets): Fault[] {
   const faults: Fault[] = [];
   if (dice.chance(SUCCESSIONS)) faults.push(...drawSuccession(dice, targets));
   // Leases are used where clocks are trusted.
-  if (!targets.clocksMayPart && dice.chance(LATE_ANSWERS)) {
-    faults.push(...drawLateAnswers(dice, targets));
+  if (!targets.clocksMayPart && dice.chance(LATE_RESPONSES)) {
+    faults.push(...drawLateResponses(dice, targets));
   }
   if (dice.chance(SLOW_VOTERS)) faults.push(...drawSlowVoters(dice, targets));
   if (dice.chance(LOST_VOTES)) faults.push(...drawLostVotes(dice, targets));
@@ -97,7 +97,7 @@ function drawCoup(
  * arrive, while the other nodes elect a new leader, which the old one does not learn of for as
  * long.
  */
-function drawLateAnswers(
+function drawLateResponses(
   dice: Dice,
   { nodes, electionTimeoutMs, faultsMs }: FaultTargets,
 ): Fault[] {

@@ -1,6 +1,6 @@
 /** Reads JSON that is not one value a line: one array, or objects that take several lines each. */
 import { HistoryError, parseJson } from './format.ts';
-import type { Placed } from './jepsen/edn.ts';
+import type { Located } from './jepsen/edn.ts';
 
 const BEGINS_JSON = /^\s*(?:\[\s*)?\{\s*"/;
 const TOKEN = /"[^"\\\n]*(?:\\.[^"\\\n]*)*"|[[\]{}\n]|[^\s,"[\]{}]+|"/g;
@@ -13,8 +13,8 @@ export function isJson(text: string): boolean {
  * The elements of the array that the text consists of; its values if it is no array.
  * @throws HistoryError for the first value that is not JSON
  */
-export function jsonValues(text: string): Placed[] {
-  const values: Placed[] = [];
+export function jsonValues(text: string): Located[] {
+  const values: Located[] = [];
   const isArray = text.trimStart().startsWith('[');
   // The depth counts the brackets that are open within a value.
   let [line, depth, isClosed] = [1, isArray ? -1 : 0, false];

@@ -1,6 +1,6 @@
 /** Times beyond 2^53, such as nanoseconds since 1970, stay exact by counting from the first. */
 import { HistoryError } from './format.ts';
-import type { Placed } from './jepsen/edn.ts';
+import type { Located } from './jepsen/edn.ts';
 import { isLargeInteger } from './large-numbers.ts';
 
 const TIMES = ['call', 'return'] as const;
@@ -14,7 +14,7 @@ export function hasLargeTime(json: unknown): boolean {
  * @param origin the earliest time, if other operations have fixed it
  * @throws HistoryError for a time that is too large even then
  */
-export function withSmallTimes(operations: readonly Placed[], origin?: bigint): Placed[] {
+export function withSmallTimes(operations: readonly Located[], origin?: bigint): Located[] {
   const calls = operations.flatMap(({ value }) => timeOf(Object(value).call) ?? []);
   const first = origin ?? calls.reduce((a, b) => (b < a ? b : a), calls[0] ?? 0n);
   return operations.map(({ value, line }) => {

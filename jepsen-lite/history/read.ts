@@ -2,7 +2,7 @@
 import { createReadStream } from 'node:fs';
 import { TextDecoder } from 'node:util';
 import { HistoryError, operationOf, parseJson, type LineRule } from './format.ts';
-import type { Placed } from './jepsen/edn.ts';
+import type { Located } from './jepsen/edn.ts';
 import { beginsJepsen, eventOf, eventsOf, type Event } from './jepsen/events.ts';
 import { pairEvents } from './jepsen/operations.ts';
 import { isJson, jsonValues } from './json-values.ts';
@@ -67,7 +67,7 @@ class Reader {
   readonly #lines: number[] = [];
   readonly #rule: LineRule | undefined;
   /** The operations from the first one with a large time on. They are checked at the end. */
-  readonly #deferred: Placed[] = [];
+  readonly #deferred: Located[] = [];
   #line = 0;
   /** The lines so far, unless each line is one operation. */
   #document: string[] | undefined;

@@ -14,9 +14,9 @@ export const callMutants: readonly Mutant[] = [
     id: 'batch-abort',
     breaks: 'an applied write fails as not-applied when an earlier result aborts its signal',
     file: 'src/client/link/write-batcher.js',
-    text: 'return joined.map((one) => one.leave());',
+    text: 'return batch.map((one) => one.leave());',
     replacement:
-      'return { forEach: (deliver) => joined.forEach((one, i) => deliver(one.leave(), i)) };',
+      'return { forEach: (deliver) => batch.forEach((one, i) => deliver(one.leave(), i)) };',
     also: [
       {
         file: 'src/client/link/pending-call.js',
@@ -31,7 +31,7 @@ export const callMutants: readonly Mutant[] = [
     breaks: 'a follower gives up a read index after an election timeout, and asks for a new one',
     file: 'src/raft/reads.js',
     text: 'forwardRead(core, role, leader, context);\n}',
-    replacement: 'refuseForwardedReads(core, role);\n}',
+    replacement: 'rejectForwardedReads(core, role);\n}',
     nodes: 3,
     extras: ['slowLinks'],
   },

@@ -97,7 +97,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: '311',
     breaks: 'a process that was frozen acknowledges a write though another one has its store',
     file: 'src/log-store/block-backend.js',
-    text: 'pending.then(() => this.#refuseIfLost())',
+    text: 'pending.then(() => this.#checkNotLost())',
     replacement: 'pending',
     // The node would notice by itself before it answers.
     also: [

@@ -71,9 +71,9 @@ export const electionMutants: readonly Mutant[] = [
     id: '15',
     breaks: 'votes are counted, not voters: one that comes twice counts twice',
     file: ELECTIONS,
-    text: '(granted ? role.votes.granted : role.votes.refused).add(from);',
+    text: '(granted ? role.votes.granted : role.votes.rejected).add(from);',
     replacement:
-      'const tally = granted ? role.votes.granted : role.votes.refused;\n' +
+      'const tally = granted ? role.votes.granted : role.votes.rejected;\n' +
       '    const other = otherVoters(core).find((id) => !tally.has(id));\n' +
       '    tally.add(tally.has(from) && other !== undefined ? other : from);',
     nodes: 5,

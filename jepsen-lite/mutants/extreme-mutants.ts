@@ -9,8 +9,8 @@ export const extremeMutants: readonly Mutant[] = [
     breaks:
       'the permissions of a nested transaction are put on the stack before its size is checked',
     file: 'src/registry/authorization/command-permissions.js',
-    text: 'needsOfTxn(op, now, all);',
-    replacement: 'all.push(...needsOfTxn(op, now));',
+    text: 'permissionsForTxn(op, now, all);',
+    replacement: 'all.push(...permissionsForTxn(op, now));',
     also: [
       {
         file: 'src/registry/schema/codec/format.js',

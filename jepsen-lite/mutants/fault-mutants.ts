@@ -101,7 +101,7 @@ export const faultMutants: readonly Mutant[] = [
     id: 'certificate',
     breaks: 'no certificate is renewed',
     file: INJECTOR,
-    text: 'return this.#operator.renewCertificate(place);',
+    text: 'return this.#operator.renewCertificate(host);',
     replacement: 'return { targets: [] };',
     extras: ['certificates'],
   }),

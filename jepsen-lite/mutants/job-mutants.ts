@@ -43,7 +43,7 @@ const bugs: readonly Mutant[] = [
     id: 'date-back',
     breaks: "the date of machines follows the leader's clock backwards",
     file: 'src/registry/state.js',
-    text: 'Math.max(this.leaderClock, this.guests.lastDate)',
+    text: 'Math.max(this.leaderClock, this.machines.lastDate)',
     replacement: 'this.leaderClock',
   },
   {

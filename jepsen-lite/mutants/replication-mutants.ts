@@ -49,7 +49,7 @@ export const replicationMutants: readonly Mutant[] = [
     id: '12',
     breaks: 'appends of a leader whose term is over are taken',
     file: 'src/raft/dispatch.js',
-    text: 'appendRequest: refuseAppend,',
+    text: 'appendRequest: rejectStaleAppend,',
     replacement: 'appendRequest: handleAppend,',
     explored: { isEmpty: true, timeouts: 2 },
   },

@@ -8,7 +8,7 @@ export const rightsMutants: readonly Mutant[] = [
     id: 'rights-nested',
     breaks: 'the branches of nested transactions take no rights',
     file: 'src/registry/authorization/command-permissions.js',
-    text: 'needsOfTxn(op, now, all);',
+    text: 'permissionsForTxn(op, now, all);',
     replacement: ';',
     workload: RIGHTS,
   },

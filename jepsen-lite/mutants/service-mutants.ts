@@ -75,7 +75,7 @@ export const serviceMutants: readonly Mutant[] = [
     id: '23',
     breaks: 'snapshots leave out the answers that retries are recognised by',
     file: 'src/registry/snapshot/snapshot-writer.js',
-    text: 'for (const [sequence, result] of window.answers()) {',
+    text: 'for (const [sequence, result] of window.results()) {',
     replacement: 'for (const [sequence, result] of []) {',
   },
   {
@@ -129,11 +129,11 @@ export const serviceMutants: readonly Mutant[] = [
     id: '40',
     breaks: 'answers to forwarded requests are handed to each other’s callers',
     file: 'src/node/calls/forward-sender.js',
-    text: 'for (const { slot, answer } of this.#decode(response.from, result.payload)) {',
+    text: 'for (const { slot, result: reply } of this.#decode(response.from, result.payload)) {',
     replacement:
-      'const answers = this.#decode(response.from, result.payload);\n' +
-      '        for (const [at, { slot }] of answers.entries()) {\n' +
-      '            const { answer } = answers.at(-1 - at);',
+      'const responses = this.#decode(response.from, result.payload);\n' +
+      '        for (const [at, { slot }] of responses.entries()) {\n' +
+      '            const { result: reply } = responses.at(-1 - at);',
   },
   {
     id: '41',
@@ -180,7 +180,7 @@ export const serviceMutants: readonly Mutant[] = [
     id: '62',
     breaks: 'forwarded work of unknown outcome is sent again',
     file: 'src/node/calls/forward-sender.js',
-    text: "const notTaken = type === 'error' && answer.error.outcome === 'not-applied';",
+    text: "const notTaken = type === 'error' && reply.error.outcome === 'not-applied';",
     replacement: "const notTaken = type === 'error';",
     workload: 'commands',
   },

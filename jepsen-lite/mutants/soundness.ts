@@ -38,9 +38,9 @@ export class Soundness {
 
   async #of(seed: number, wishes: Wishes): Promise<Sound> {
     const kind = JSON.stringify(wishes);
-    const place = `${seed} ${kind}`;
-    const known = this.#known.get(place) ?? (await this.#run(seed, wishes, kind));
-    this.#known.set(place, known);
+    const key = `${seed} ${kind}`;
+    const known = this.#known.get(key) ?? (await this.#run(seed, wishes, kind));
+    this.#known.set(key, known);
     return known;
   }
 

@@ -21,18 +21,18 @@ async function handle(message: ToTrial): Promise<void> {
     case 'simulate':
       loadPlanted(message.sources);
       ({ wishes } = message);
-      tell({ type: 'ready' });
+      send({ type: 'ready' });
       return;
     case 'run':
-      tell(await (wishes.workload === REPLICAS ? runOfReplicas : run)(message.seed));
+      send(await (wishes.workload === REPLICAS ? runOfReplicas : run)(message.seed));
       return;
     case 'shrink':
-      tell(await makeSmall(message.forMs));
+      send(await makeSmall(message.forMs));
       return;
   }
 }
 
-function tell(message: FromTrial): void {
+function send(message: FromTrial): void {
   process.send?.(message);
 }
 

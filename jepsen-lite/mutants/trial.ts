@@ -44,16 +44,16 @@ export class Trial {
 
   /** @throws TrialOver when the process dies, or takes longer than `limitMs` */
   async run(seed: number, limitMs: number): Promise<RunReport> {
-    const answer = await this.#ask({ type: 'run', seed }, limitMs);
-    if (answer.type !== 'ran') throw new TrialOver(`it answered with ${answer.type}`);
-    return answer;
+    const response = await this.#ask({ type: 'run', seed }, limitMs);
+    if (response.type !== 'ran') throw new TrialOver(`it answered with ${response.type}`);
+    return response;
   }
 
   /** Shrinks the last run, which had a violation. @throws TrialOver */
   async shrink(forMs: number, limitMs: number): Promise<ShrinkReport> {
-    const answer = await this.#ask({ type: 'shrink', forMs }, limitMs);
-    if (answer.type !== 'shrunk') throw new TrialOver(`it answered with ${answer.type}`);
-    return answer;
+    const response = await this.#ask({ type: 'shrink', forMs }, limitMs);
+    if (response.type !== 'shrunk') throw new TrialOver(`it answered with ${response.type}`);
+    return response;
   }
 
   end(): void {
@@ -68,8 +68,8 @@ export class Trial {
     try {
       child.send(message);
       const died = once(child, 'exit', { signal: stop.signal }).then(() => undefined);
-      const answered = once(child, 'message', { signal: stop.signal });
-      const outcome = await Promise.race([answered, died]);
+      const responded = once(child, 'message', { signal: stop.signal });
+      const outcome = await Promise.race([responded, died]);
       if (outcome === undefined) {
         const why = this.#lastWords();
         throw new TrialOver(why === '' ? `no answer within ${limitMs} ms` : why);

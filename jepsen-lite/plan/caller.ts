@@ -4,7 +4,7 @@ import { HoldfastError, messageOf, oneLine } from '../../src/base/index.ts';
 import type { ClientProxies } from '../real/proxies.ts';
 import type { Recorder } from '../real/recorder.ts';
 import { ClientRecord, type FailureOf } from '../workloads/client-record.ts';
-import type { Call, ClientPlace, Connection } from './clients/connection.ts';
+import type { Call, ClientLocation, Connection } from './clients/connection.ts';
 import { connectClient } from './clients/connect.ts';
 import type { Plan } from './plan.ts';
 
@@ -14,7 +14,7 @@ const RETRY_MS = 50;
 
 export interface CallerParts {
   readonly plan: Plan;
-  readonly place: ClientPlace;
+  readonly location: ClientLocation;
   readonly proxies: ClientProxies;
   /** The node that it calls. */
   readonly node: string;
@@ -80,12 +80,12 @@ export class Caller {
   /** Undefined, with `failure` set, if that did not succeed. */
   async connect(): Promise<Connection | undefined> {
     if (this.#connection !== undefined) return this.#connection;
-    const { plan, place, isListening } = this.#parts;
+    const { plan, location, isListening } = this.#parts;
     if (this.failure !== undefined) await sleep(RETRY_MS);
     this.failure = undefined;
     try {
       if (!(await isListening())) throw new Error(`nothing listens at ${this.node}`);
-      const connecting = async (): Promise<Connection> => await connectClient(plan, place);
+      const connecting = async (): Promise<Connection> => await connectClient(plan, location);
       this.#connection = await within(CONNECT_MS, 'client', connecting);
     } catch (error) {
       this.failure = error;

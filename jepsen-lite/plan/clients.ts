@@ -83,7 +83,7 @@ export class Clients {
     const node = nodes[home]!.id;
     return new Caller({
       plan,
-      place: { cwd, target: { port: ports[home]!, ports }, guard },
+      location: { cwd, target: { port: ports[home]!, ports }, guard },
       proxies,
       node,
       recorder,

@@ -31,7 +31,7 @@ export function isPlanFault(fault: Fault): fault is PlanFault {
 }
 
 /** The groups come in turn; what is named twice comes twice as often. */
-const TURNS: readonly PlanGroup[] = ['kill', 'kill', 'pause', 'partition', 'disk'];
+const ROTATION: readonly PlanGroup[] = ['kill', 'kill', 'pause', 'partition', 'disk'];
 const ONE_NODE: Readonly<Record<PlanGroup, Kinds>> = {
   kill: ['crash'],
   pause: ['pause'],
@@ -58,16 +58,16 @@ export interface PlanFaults {
 export function drawPlanFaults(dice: Dice, options: PlanFaults): Fault[] {
   const { nodes, clients, faultsMs, everyMs, groups } = options;
   const targets = { nodes, clients, faultsMs, electionTimeoutMs: everyMs / 2, clocksMayPart: true };
-  const turns = inTurn(dice, () => TURNS.filter((group) => groups.includes(group)));
+  const rotation = roundRobin(dice, () => ROTATION.filter((group) => groups.includes(group)));
   const kinds = new Map(
-    groups.map((group) => [group, inTurn(dice, () => kindsOf(nodes, [group]))]),
+    groups.map((group) => [group, roundRobin(dice, () => kindsOf(nodes, [group]))]),
   );
   const faults: Fault[] = [];
-  for (let turnMs = 0; turnMs < faultsMs; turnMs += everyMs) {
-    const atMs = Math.round(turnMs + everyMs * dice.between(0.1, 0.5));
+  for (let roundMs = 0; roundMs < faultsMs; roundMs += everyMs) {
+    const atMs = Math.round(roundMs + everyMs * dice.between(0.1, 0.5));
     // Most are short, so that the program has time to recover before the next one.
     const forMs = Math.round(everyMs * dice.magnitude(0.05, 0.8));
-    const kind = kinds.get(turns())!();
+    const kind = kinds.get(rotation())!();
     const drawn = drawFault(kind, { dice, targets, atMs, forMs });
     if (atMs < faultsMs && isPlanFault(drawn)) faults.push(forAnyProgram(dice, nodes, drawn));
   }
@@ -75,7 +75,7 @@ export function drawPlanFaults(dice: Dice, options: PlanFaults): Fault[] {
 }
 
 /** One item after another, in an order that is drawn anew when all have come. */
-function inTurn<T>(dice: Dice, all: () => readonly T[]): () => T {
+function roundRobin<T>(dice: Dice, all: () => readonly T[]): () => T {
   let left: T[] = [];
   return () => {
     if (left.length === 0) left = dice.shuffled(all());

@@ -8,7 +8,7 @@ import type { CheckResult, Explanation, RunRecord, Violation } from '../simulati
 import type { Sometimes } from '../simulation/sometimes.ts';
 import type { Violations } from '../simulation/violations.ts';
 import { checkerOf } from '../user/machine-workload.ts';
-import { judge, type BrokenPromise } from '../workloads/evaluate.ts';
+import { evaluate, type BrokenPromise } from '../workloads/evaluate.ts';
 import { DEFAULT_MODEL } from './calls.ts';
 import { kindsOf, PLAN_GROUPS } from './draw-faults.ts';
 import type { Plan } from './plan.ts';
@@ -27,7 +27,7 @@ export interface PlanFacts extends Pick<
   readonly noDisks: string | undefined;
 }
 
-export function judgePlan(
+export function evaluateRun(
   plan: Plan,
   options: PlanOptions,
   facts: PlanFacts,
@@ -36,7 +36,7 @@ export function judgePlan(
   const { sometimes, noDisks, outputs, ...happened } = facts;
   const { seed, clients, faultsMs, everyMs, faults, file, replay } = options;
   const checker = checkerFor(plan);
-  const { results, broken } = judge({ checkers: [checker] }, facts.history);
+  const { results, broken } = evaluate({ checkers: [checker] }, facts.history);
   // What clients saw says more than how the run ended.
   const found = broken === undefined ? violations.first : violationOf(broken, facts);
   const violation = found && withExplanations(found, outputs);
@@ -54,7 +54,7 @@ export function judgePlan(
     ...happened,
     messages: { sent: 0, kept: [], choice: 'none: the contents of sockets are not recorded' },
     sometimes: Object.fromEntries(met),
-    results: results.map((result) => toldAlike(result, violation)),
+    results: results.map((result) => withSameContradiction(result, violation)),
     ...(violation !== undefined && { violation }),
     possibleFaults: kindsOf(ids, PLAN_GROUPS),
     notTested: noDisks === undefined ? NOT_TESTED : [...NOT_TESTED, `bad disks: ${noDisks}`],
@@ -77,15 +77,15 @@ function violationOf(
   { checker, message, operations }: BrokenPromise,
   { history, nodes, durationMs }: PlanFacts,
 ): Violation {
-  const told = { check: checker, message, operations, atMs: durationMs, nodes: [] };
+  const found = { check: checker, message, operations, atMs: durationMs, nodes: [] };
   const read = checker === 'register' ? wrongReadOf(history, nodes.length === 1) : undefined;
-  if (read === undefined) return told;
-  const places = read.operations.map((operation) => history.indexOf(operation));
-  return { ...told, ...read, operations: places };
+  if (read === undefined) return found;
+  const positions = read.operations.map((operation) => history.indexOf(operation));
+  return { ...found, ...read, operations: positions };
 }
 
 /** The verdict of a checker names the contradiction that the violation does. */
-function toldAlike(result: CheckResult, violation: Violation | undefined): CheckResult {
+function withSameContradiction(result: CheckResult, violation: Violation | undefined): CheckResult {
   const { checker, verdict } = result;
   if (verdict.type !== 'illegal' || violation?.check !== checker) return result;
   return { ...result, verdict: { ...verdict, message: violation.message } };

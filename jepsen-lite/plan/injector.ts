@@ -2,7 +2,7 @@
 import { unreachable } from '../../src/base/index.ts';
 import type { Evidence } from '../faults/evidence.ts';
 import type { CrashFault, Fault } from '../faults/fault.ts';
-import type { DiskTroubles } from '../real/disk-faults.ts';
+import type { DiskFaults } from '../real/disk-faults.ts';
 import type { Injector, Later } from '../real/fault-schedule.ts';
 import { nothing, type OperatorEffect } from '../real/operator-effect.ts';
 import type { Clients } from './clients.ts';
@@ -15,7 +15,7 @@ import type { Programs } from './programs.ts';
 export interface PlanInjectorParts {
   readonly programs: Programs;
   readonly network: PlanNetwork;
-  readonly troubles: DiskTroubles;
+  readonly troubles: DiskFaults;
   readonly clients: Clients;
   readonly now: () => number;
 }
@@ -106,7 +106,7 @@ export class PlanInjector implements Injector {
     return { targets: [`client-${number}`], ...client.cut(how) };
   }
 
-  #troubleDisk(id: string, how: Parameters<DiskTroubles['begin']>[1]): OperatorEffect {
+  #troubleDisk(id: string, how: Parameters<DiskFaults['begin']>[1]): OperatorEffect {
     const { programs, troubles, now } = this.#parts;
     if (!programs.isRunning(id)) return nothing(`${id} is down`);
     if (troubles.whyNot === undefined && !this.#hasShim(id)) return nothing(NO_SHIM);

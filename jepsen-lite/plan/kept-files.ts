@@ -4,16 +4,16 @@ import { tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { messageOf } from '../../src/base/index.ts';
 import type { Explanation } from '../simulation/run-record.ts';
-import { logOf, type Place } from './node-locations.ts';
+import { logOf, type NodeLocation } from './node-locations.ts';
 
 /** Moves the files into a new directory below `parent`, and returns where they are. */
 export async function keepFiles(
-  places: readonly Place[],
+  locations: readonly NodeLocation[],
   parent: string = tmpdir(),
 ): Promise<{ readonly path?: string; readonly explanation: Explanation }> {
   try {
     const path = await mkdtemp(join(resolve(parent), 'jepsen-lite-run-'));
-    for (const from of places.flatMap((place) => [logOf(place), place.data])) {
+    for (const from of locations.flatMap((location) => [logOf(location), location.data])) {
       const to = join(path, basename(from));
       // A rename fails between file systems.
       await rename(from, to).catch(() => cp(from, to, { recursive: true }));

@@ -5,9 +5,12 @@ import { freePorts } from '../real/process-cluster.ts';
 import type { PlanNetwork } from './network.ts';
 import type { PlanNode } from './plan.ts';
 
-export type Place = Pick<PlanNode, 'id' | 'port' | 'peerPort' | 'data'>;
+export type NodeLocation = Pick<PlanNode, 'id' | 'port' | 'peerPort' | 'data'>;
 
-export async function findPlaces(count: number, directory: string): Promise<readonly Place[]> {
+export async function findLocations(
+  count: number,
+  directory: string,
+): Promise<readonly NodeLocation[]> {
   const ports = await freePorts(2 * count);
   return await Promise.all(
     Array.from({ length: count }, async (_, i) => {
@@ -20,12 +23,15 @@ export async function findPlaces(count: number, directory: string): Promise<read
 }
 
 /** The nodes as `start` gets them. */
-export function nodesOf(places: readonly Place[], network: PlanNetwork): readonly PlanNode[] {
-  const nodes = places.map((place) => ({ ...place, ...network.addresses(place.id) }));
+export function nodesOf(
+  locations: readonly NodeLocation[],
+  network: PlanNetwork,
+): readonly PlanNode[] {
+  const nodes = locations.map((location) => ({ ...location, ...network.addresses(location.id) }));
   return nodes.map((node) => ({ ...node, nodes }));
 }
 
 /** The file with all that the node printed. It lies beside the node's data. */
-export function logOf({ data }: Place): string {
+export function logOf({ data }: NodeLocation): string {
   return `${data}.log`;
 }

@@ -37,9 +37,9 @@ function stepsOf(steps: readonly PlanStep[], result: unknown): unknown {
   if (!Array.isArray(returned)) throw wrong('txn', returned, 'its steps');
   return steps.map((step, i) => {
     const [f, key] = step;
-    const answer: unknown = returned[i];
-    if (f !== 'r' || !Array.isArray(answer)) return step;
-    return [f, key, listOf('a step r of txn', answer[2]).map(valueOf)];
+    const response: unknown = returned[i];
+    if (f !== 'r' || !Array.isArray(response)) return step;
+    return [f, key, listOf('a step r of txn', response[2]).map(valueOf)];
   });
 }
 

@@ -3,7 +3,7 @@ import { spawn, type SpawnOptions } from 'node:child_process';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Guard } from '../real/guard.ts';
-import { KeptProcess } from '../real/managed-process.ts';
+import { ManagedProcess } from '../real/managed-process.ts';
 import { Timeline } from '../simulation/timeline.ts';
 import { logOf } from './node-locations.ts';
 import type { Plan, PlanNode } from './plan.ts';
@@ -36,7 +36,7 @@ interface Program {
   readonly node: PlanNode;
   readonly timeline: Timeline;
   readonly log: ProgramLog;
-  process: KeptProcess | undefined;
+  process: ManagedProcess | undefined;
   isPaused: boolean;
   /** It ended as if all were well, so it may go on in the background. */
   mayHide: boolean;
@@ -100,7 +100,7 @@ export class Programs {
         ? spawn(line, { ...options, shell: true })
         : spawn(line[0] ?? '', line.slice(1), options);
     log.started();
-    const started: KeptProcess = new KeptProcess(child, {
+    const started: ManagedProcess = new ManagedProcess(child, {
       guard,
       leadsGroup: true,
       onLine: (text) => log.printed(text),
@@ -191,7 +191,7 @@ export class Programs {
 }
 
 /** Some programs, such as PostgreSQL, give each of their processes a group of its own. */
-function signalAll(running: KeptProcess | undefined, signal: NodeJS.Signals): void {
+function signalAll(running: ManagedProcess | undefined, signal: NodeJS.Signals): void {
   if (running?.pid === undefined) return;
   const all = descendantsOf(running.pid);
   running.kill(signal);

@@ -5,7 +5,7 @@ import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
 import { DiskShim } from '../real/disk-shim/shim.ts';
-import { DiskTroubles } from '../real/disk-faults.ts';
+import { DiskFaults } from '../real/disk-faults.ts';
 import { FaultSchedule } from '../real/fault-schedule.ts';
 import { Guard } from '../real/guard.ts';
 import { Recorder } from '../real/recorder.ts';
@@ -19,10 +19,10 @@ import { callsOf, type Calls } from './calls.ts';
 import { Clients } from './clients.ts';
 import { drawPlanFaults } from './draw-faults.ts';
 import { PlanInjector } from './injector.ts';
-import { judgePlan, withExplanations } from './evaluate-run.ts';
+import { evaluateRun, withExplanations } from './evaluate-run.ts';
 import { keepFiles } from './kept-files.ts';
 import { PlanNetwork } from './network.ts';
-import { findPlaces, nodesOf } from './node-locations.ts';
+import { findLocations, nodesOf } from './node-locations.ts';
 import type { Plan, PlanNode } from './plan.ts';
 import type { PlanOptions } from './plan-options.ts';
 import { firstFault, probe, type Patience } from './probe.ts';
@@ -44,14 +44,14 @@ export async function runPlan(plan: Plan, options: PlanOptions): Promise<PlanRes
   const directory = await realpath(await mkdtemp(join(tmpdir(), 'jepsen-lite-')));
   const guard = Guard.start(directory);
   try {
-    const places = await findPlaces(plan.nodes ?? 1, directory);
+    const locations = await findLocations(plan.nodes ?? 1, directory);
     const random = randomFor(options.seed, 'network');
-    const network = await PlanNetwork.open(places, random, (id) => run.pid(id));
-    const nodes = nodesOf(places, network);
+    const network = await PlanNetwork.open(locations, random, (id) => run.pid(id));
+    const nodes = nodesOf(locations, network);
     const run = new PlanRun(plan, options, { directory, guard, network, nodes });
     const record = await run.run();
     if (record.violation === undefined) return { record };
-    const { path: kept, explanation } = await keepFiles(places, options.save);
+    const { path: kept, explanation } = await keepFiles(locations, options.save);
     const violation = withExplanations(record.violation, [explanation]);
     return { record: { ...record, violation }, kept };
   } finally {
@@ -76,7 +76,7 @@ class PlanRun {
   readonly #violations = new Violations(() => this.#recorder.now());
   /** Undefined if the plan has a workload of its own. */
   readonly #calls: Calls | undefined;
-  readonly #troubles: DiskTroubles;
+  readonly #troubles: DiskFaults;
   readonly #programs: Programs;
   readonly #clients: Clients;
   readonly #injector: PlanInjector;
@@ -94,7 +94,7 @@ class PlanRun {
     this.#calls = callsOf(plan);
     const now = (): number => this.#recorder.now();
     const shim = options.faults.includes('disk') ? DiskShim.build(directory) : NOT_CHOSEN;
-    this.#troubles = new DiskTroubles(directory, shim);
+    this.#troubles = new DiskFaults(directory, shim);
     const shared = { plan, nodes, cwd: dirname(resolve(options.file)), guard };
     this.#programs = new Programs({
       ...shared,
@@ -166,7 +166,7 @@ class PlanRun {
       durationMs,
       wallMs: performance.now() - begunAt,
     };
-    return judgePlan(this.#plan, this.#options, facts, this.#violations);
+    return evaluateRun(this.#plan, this.#options, facts, this.#violations);
   }
 
   async #phase(name: Phase['name'], carryOut: () => Promise<void>): Promise<void> {

@@ -6,7 +6,7 @@ import type { InjectedFault, RunRecord } from '../simulation/run-record.ts';
 
 const NS_PER_MS = 1e6;
 /** At most this many of the last calls and faults are told. */
-const MOST_TOLD = 12;
+const MOST_SHOWN = 12;
 
 interface Moment {
   readonly atMs: number;
@@ -15,7 +15,7 @@ interface Moment {
 
 /** Empty if the violation is not about calls. */
 export function storyOf({ violation, history, faults }: RunRecord): readonly string[] {
-  const calls = (violation?.operations ?? []).flatMap((place) => history[place] ?? []);
+  const calls = (violation?.operations ?? []).flatMap((position) => history[position] ?? []);
   if (calls.length === 0) return [];
   const fromMs = Math.min(...calls.map(({ call }) => call)) / NS_PER_MS;
   const toMs = Math.max(...calls.map(endOf)) / NS_PER_MS;
@@ -25,7 +25,7 @@ export function storyOf({ violation, history, faults }: RunRecord): readonly str
   const moments: Moment[] = [...calls.map(momentOf), ...near.map(momentOfFault)];
   return moments
     .toSorted((a, b) => a.atMs - b.atMs)
-    .slice(-MOST_TOLD)
+    .slice(-MOST_SHOWN)
     .map(({ atMs, text }) => `${secondsOf(atMs).padStart(11)}  ${text}`);
 }
 

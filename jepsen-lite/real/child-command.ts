@@ -1,4 +1,4 @@
-import type { DoorCall } from './own-machine/node-rpc.ts';
+import type { RpcCall } from './own-machine/node-rpc.ts';
 
 /** The port to connect to instead of an address; all are on loopback. */
 export type Routes = Readonly<Record<string, number>>;
@@ -18,4 +18,4 @@ export type ChildCommand =
   /** Its event loop is blocked. */
   | { readonly type: 'stall'; readonly forMs: number }
   /** For the node itself: see `own-machine/node-main.ts`. */
-  | DoorCall;
+  | RpcCall;

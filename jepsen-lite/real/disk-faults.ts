@@ -32,7 +32,7 @@ interface Disk {
   wasTroubled: boolean;
 }
 
-export class DiskTroubles {
+export class DiskFaults {
   readonly #home: string;
   readonly #shim: DiskShim | string;
   readonly #disks = new Map<string, Disk>();

@@ -28,7 +28,7 @@ async function ask(
   request: object,
   timeoutMs: number,
 ): Promise<object> {
-  const [path, asked, answered] = METHODS[name];
+  const [path, asked, responseName] = METHODS[name];
   const body = Buffer.from(jsonCodec.encode(asked, request)).toString();
   const signal = AbortSignal.timeout(timeoutMs);
   let status: number;
@@ -43,5 +43,5 @@ async function ask(
     throw new HoldfastError('connection-lost', messageOf(error), { outcome });
   }
   if (status !== 200) throw errorOf(JSON.parse(text) as Status);
-  return jsonCodec.decode(answered, Buffer.from(text)) as object;
+  return jsonCodec.decode(responseName, Buffer.from(text)) as object;
 }

@@ -1,6 +1,6 @@
 /** Founds a cluster of real processes at the first level, as an earlier release would have. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Lives } from './process-supervisor.ts';
+import type { ProcessSupervisor } from './process-supervisor.ts';
 import type { Observer } from './observer.ts';
 
 const POLL_MS = 50;
@@ -11,21 +11,24 @@ const PATIENCE_MS = 60_000;
  * founding. So the nodes first run with an election timeout that none of them reaches.
  */
 export class FirstLevel {
-  #isFounding = false;
+  #isBootstrapping = false;
 
   /** Further arguments of `serve`, which replace earlier ones. */
   get arguments(): readonly string[] {
-    return ['--hold-level', ...(this.#isFounding ? ['--set', 'electionTimeoutMs=600000'] : [])];
+    return [
+      '--hold-level',
+      ...(this.#isBootstrapping ? ['--set', 'electionTimeoutMs=600000'] : []),
+    ];
   }
 
   /** Leaves the founders stopped. A single node elects itself at once, and raises its level. */
-  async found(lives: Lives, observer: Observer): Promise<void> {
-    this.#isFounding = true;
-    for (const id of lives.founders) lives.start(id);
+  async bootstrap(lives: ProcessSupervisor, observer: Observer): Promise<void> {
+    this.#isBootstrapping = true;
+    for (const id of lives.initialMembers) lives.start(id);
     const deadline = performance.now() + PATIENCE_MS;
     const waits = (id: string): boolean => (observer.status(id)?.role ?? 'joining') === 'joining';
-    while (lives.founders.some(waits) && performance.now() < deadline) await sleep(POLL_MS);
-    await Promise.all(lives.founders.map((id) => lives.kill(id)));
-    this.#isFounding = false;
+    while (lives.initialMembers.some(waits) && performance.now() < deadline) await sleep(POLL_MS);
+    await Promise.all(lives.initialMembers.map((id) => lives.kill(id)));
+    this.#isBootstrapping = false;
   }
 }

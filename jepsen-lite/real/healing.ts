@@ -7,7 +7,7 @@ import type { DirectedLink } from '../faults/fault.ts';
 import type { Dice } from '../simulation/random.ts';
 import type { Violations } from '../simulation/violations.ts';
 import type { FullMemory } from './full-memory.ts';
-import type { Lives } from './process-supervisor.ts';
+import type { ProcessSupervisor } from './process-supervisor.ts';
 import type { NodeAccess } from './node-access.ts';
 import type { Operator } from './operator.ts';
 import type { ProcessCluster } from './process-cluster.ts';
@@ -25,7 +25,7 @@ export interface HealingParts {
   readonly proxies: PeerProxies;
   readonly clients: readonly RealClient[];
   readonly access: NodeAccess;
-  readonly lives: Lives;
+  readonly lives: ProcessSupervisor;
   readonly operator: Operator;
   readonly memory: FullMemory;
   readonly violations: Violations;
@@ -45,8 +45,8 @@ export class Healing {
   async healCore(): Promise<void> {
     const { proxies, lives, operator, cluster, access, memory, violations, dice } = this.#parts;
     memory.end();
-    const { founders, undamaged, isWhole } = operator;
-    const core = coreOf(founders, dice.shuffled(undamaged), isWhole);
+    const { initialMembers, undamaged, isWhole } = operator;
+    const core = coreOf(initialMembers, dice.shuffled(undamaged), isWhole);
     const rest = cluster.ids.filter((id) => !core.includes(id));
     proxies.healAll();
     proxies.cut(
@@ -70,7 +70,7 @@ export class Healing {
     proxies.healAll();
     for (const client of clients) client.heal();
     lives.leave([]);
-    for (const id of operator.founders) await lives.heal(id);
+    for (const id of operator.initialMembers) await lives.heal(id);
     let difference: string | undefined = 'nothing was compared';
     const isEqual = async (): Promise<boolean> => {
       difference = (await operator.restore()) ?? (await this.#difference());
@@ -89,7 +89,7 @@ export class Healing {
 
   async #difference(): Promise<string | undefined> {
     const { access, operator, violations } = this.#parts;
-    const found = await access.compare(operator.founders);
+    const found = await access.compare(operator.initialMembers);
     if (found.type === 'open') return found.why;
     if (found.type === 'diverged') {
       violations.report('state-equal', `the states of the nodes differ ${found.text}`, found.nodes);

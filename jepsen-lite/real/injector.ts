@@ -12,10 +12,10 @@ import type {
   PauseFault,
   SimulatedFault,
 } from '../faults/fault.ts';
-import type { DiskTroubles } from './disk-faults.ts';
+import type { DiskFaults } from './disk-faults.ts';
 import type { Injector, Later } from './fault-schedule.ts';
 import type { FullMemory } from './full-memory.ts';
-import type { Lives } from './process-supervisor.ts';
+import type { ProcessSupervisor } from './process-supervisor.ts';
 import type { NodeAccess } from './node-access.ts';
 import type { Observer } from './observer.ts';
 import type { Operator } from './operator.ts';
@@ -38,9 +38,9 @@ export interface InjectorParts {
   readonly proxies: PeerProxies;
   readonly clients: readonly RealClient[];
   readonly observer: Observer;
-  readonly lives: Lives;
+  readonly lives: ProcessSupervisor;
   readonly operator: Operator;
-  readonly troubles: DiskTroubles;
+  readonly troubles: DiskFaults;
   readonly memory: FullMemory;
   readonly now: () => number;
 }
@@ -59,7 +59,7 @@ export class FaultInjector implements Injector {
         if (fault.shape !== 'leader') return this.#partition(fault, later);
         return this.#onceLed(() => this.#partition(fault, later));
       case 'weather':
-        return proxies.beginWeather(fault, operator.founders);
+        return proxies.beginWeather(fault, operator.initialMembers);
       case 'slowLink':
         return proxies.beginSlowLink(fault);
       case 'powerLoss':
@@ -117,12 +117,12 @@ export class FaultInjector implements Injector {
         return this.#pause(id, fault);
       case 'clockRate': {
         const { rate } = fault;
-        cluster.tell(id, { type: 'clockRate', rate });
-        const undo = (): void => cluster.tell(id, { type: 'clockRate', rate: 1 });
+        cluster.send(id, { type: 'clockRate', rate });
+        const undo = (): void => cluster.send(id, { type: 'clockRate', rate: 1 });
         return { targets: [id], undo };
       }
       case 'clockJump':
-        cluster.tell(id, { type: 'clockJump', byMs: fault.byMs });
+        cluster.send(id, { type: 'clockJump', byMs: fault.byMs });
         return { targets: [id] };
       case 'damage':
         return operator.damage(id, fault.how, fault.where);
@@ -154,7 +154,7 @@ export class FaultInjector implements Injector {
   /** While there is no leader, another node takes its place. */
   #leaderOrOther({ atMs }: Fault): string | undefined {
     const { observer, operator, cluster } = this.#parts;
-    const running = operator.founders.filter((id) => cluster.isRunning(id));
+    const running = operator.initialMembers.filter((id) => cluster.isRunning(id));
     return observer.leader()?.id ?? running[atMs % running.length];
   }
 
@@ -189,7 +189,7 @@ export class FaultInjector implements Injector {
   async #move(id: string, { isNew, peers }: AddressFault): Promise<OperatorEffect> {
     const { lives, cluster, proxies, clients, observer, access } = this.#parts;
     if (!isNew || peers !== 'today') return nothing(SIMULATED_ONLY);
-    const joining = lives.places.find((place) => place.isFounder && place.isJoining);
+    const joining = lives.slots.find((slot) => slot.isInitialMember && slot.isJoining);
     if (joining !== undefined) return nothing(`${joining.id} has no peer list`);
     const from = cluster.endpoint(id);
     await lives.whileDown(id, () => cluster.move(id));
@@ -198,12 +198,12 @@ export class FaultInjector implements Injector {
     proxies.moved(id, to);
     for (const client of clients) client.moved(from, to);
     for (const other of cluster.ids) {
-      cluster.tell(other, { type: 'routes', routes: proxies.routesOf(other) });
+      cluster.send(other, { type: 'routes', routes: proxies.routesOf(other) });
     }
     access.addressesChanged();
     const isOnItsWay = (other: string): boolean => {
-      const told = observer.address(other);
-      return other !== id && told !== undefined && told !== cluster.endpoint(other);
+      const reported = observer.address(other);
+      return other !== id && reported !== undefined && reported !== cluster.endpoint(other);
     };
     if (cluster.ids.some(isOnItsWay)) observer.sometimes.met('movedTogether');
     return { targets: [id], undo: () => lives.start(id), note: `from ${from} to ${to}` };
@@ -211,7 +211,7 @@ export class FaultInjector implements Injector {
 
   async #powerLoss(): Promise<OperatorEffect> {
     const { lives, operator, cluster } = this.#parts;
-    const running = operator.founders.filter((id) => cluster.isRunning(id));
+    const running = operator.initialMembers.filter((id) => cluster.isRunning(id));
     await Promise.all(running.map((id) => lives.kill(id, true)));
     const undo = (): void => running.forEach((id) => lives.start(id));
     return { targets: running, undo, note: 'killed: what the system caches is kept' };
@@ -221,10 +221,10 @@ export class FaultInjector implements Injector {
     const { lives, cluster } = this.#parts;
     // Every other short pause blocks the event loop, so that both kinds occur.
     if (forMs < LONGEST_STALL_MS && forMs % 2 === 0) {
-      cluster.tell(id, { type: 'stall', forMs });
+      cluster.send(id, { type: 'stall', forMs });
       return { targets: [id], undo: () => undefined, note: 'its event loop is blocked' };
     }
-    if (asleep === true) cluster.tell(id, { type: 'fallAsleep' });
+    if (asleep === true) cluster.send(id, { type: 'fallAsleep' });
     await lives.pause(id);
     const note = asleep === true ? 'SIGSTOP, and its monotonic clock stands still' : 'SIGSTOP';
     return { targets: [id], undo: () => void lives.endPause(id), note };
@@ -250,7 +250,7 @@ export class FaultInjector implements Injector {
     const { observer, operator } = this.#parts;
     const leader = observer.leader()?.id;
     if (leader === undefined) return [];
-    const others = operator.founders.filter((id) => id !== leader);
+    const others = operator.initialMembers.filter((id) => id !== leader);
     return others.flatMap((id): DirectedLink[] => [
       [leader, id],
       [id, leader],

@@ -5,7 +5,7 @@ import { messageOf } from '../../src/base/index.ts';
 import type { Guard } from './guard.ts';
 
 /** A stopped process does not notice that its parent has ended. */
-const living = new Set<KeptProcess>();
+const living = new Set<ManagedProcess>();
 process.on('exit', () => {
   for (const kept of living) kept.kill('SIGKILL');
 });
@@ -29,7 +29,7 @@ export interface KeptProcessOptions {
   readonly leadsGroup?: boolean;
 }
 
-export class KeptProcess {
+export class ManagedProcess {
   /** Resolves when the process has ended. */
   readonly exited: Promise<void>;
   readonly #child: ChildProcess;

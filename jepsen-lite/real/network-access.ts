@@ -23,8 +23,8 @@ export class NetworkAccess implements NodeAccess {
   async status(id: string): Promise<StatusReport | undefined> {
     const { clusterName } = this.#cluster;
     const endpoints = [this.#cluster.endpoint(id)];
-    const [answer] = await statusOf({ endpoints, clusterName, requestTimeout: STATUS_MS });
-    return answer?.status;
+    const [response] = await statusOf({ endpoints, clusterName, requestTimeout: STATUS_MS });
+    return response?.status;
   }
 
   /** Connects once; concurrent callers share the client. */

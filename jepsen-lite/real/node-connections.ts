@@ -30,8 +30,8 @@ export class RealNodeConnections implements NodeConnections {
   readonly #oldDisks: OldDisks;
   #restored: ProcessCluster | undefined = undefined;
 
-  constructor(cluster: ProcessCluster, founders: readonly string[], oldDisks: OldDisks) {
-    this.ids = founders;
+  constructor(cluster: ProcessCluster, initialMembers: readonly string[], oldDisks: OldDisks) {
+    this.ids = initialMembers;
     this.#cluster = cluster;
     this.#oldDisks = oldDisks;
   }

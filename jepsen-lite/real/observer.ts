@@ -20,7 +20,7 @@ interface Seen {
   /** The latest status; undefined while the node does not answer. */
   status: SeenStatus | undefined;
   /** The latest status that it ever told. */
-  told: SeenStatus | undefined;
+  lastStatus: SeenStatus | undefined;
   /** Its process was started with data, and has not told its status since. */
   isRestarted: boolean;
 }
@@ -42,7 +42,7 @@ export class Observer {
         const unseen = {
           address: undefined,
           status: undefined,
-          told: undefined,
+          lastStatus: undefined,
           isRestarted: false,
         };
         return [id, { id, timeline: new Timeline(id), ...unseen }];
@@ -100,8 +100,8 @@ export class Observer {
     seen.status = status;
     if (status === undefined) return;
     // A disk that was replaced began empty.
-    const before = seen.told?.storeId === status.storeId ? seen.told : undefined;
-    seen.told = status;
+    const before = seen.lastStatus?.storeId === status.storeId ? seen.lastStatus : undefined;
+    seen.lastStatus = status;
     const { role, term, commitIndex, appliedIndex, lastIndex, snapshotIndex } = status;
     if (seen.address !== undefined && seen.address !== status.address) {
       this.sometimes.met('addressChanged');

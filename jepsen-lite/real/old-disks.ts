@@ -20,7 +20,7 @@ interface Statuses {
 }
 
 /** Whether the old disk is in place, and the last index of the log that it replaced. */
-type Answer =
+type Result =
   | { readonly type: 'putBack'; readonly through: number }
   | { readonly type: 'refused'; readonly why: string };
 
@@ -51,7 +51,7 @@ export class OldDisks {
   }
 
   /** Puts the copy in place of the directory of a node that is down. */
-  async putBack(kept: string, directory: string, others: readonly string[]): Promise<Answer> {
+  async putBack(kept: string, directory: string, others: readonly string[]): Promise<Result> {
     try {
       const [before, now] = [await this.#look(kept), await this.#look(directory)];
       const why = difference(before, now) ?? (await this.#lacking(others, now.lastIndex));

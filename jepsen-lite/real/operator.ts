@@ -6,7 +6,12 @@ import { existsSync } from 'node:fs';
 import { HoldfastError, unreachable } from '../../src/base/index.ts';
 import type { StoreKind } from '../../src/cli/store-choice.ts';
 import type { DamageFault, MembershipFault } from '../faults/fault.ts';
-import { wholeDiskLost, type Lives, type LivesParts, type Place } from './process-supervisor.ts';
+import {
+  wholeDiskLost,
+  type ProcessSupervisor,
+  type LivesParts,
+  type Slot,
+} from './process-supervisor.ts';
 import { loseJournal } from './lost-journal.ts';
 import type { MemberChanges, NodeAccess, SeenStatus } from './node-access.ts';
 import type { OldDisks } from './old-disks.ts';
@@ -23,14 +28,14 @@ type Change = (admin: MemberChanges) => Promise<void>;
 
 export interface OperatorParts extends LivesParts {
   readonly access: NodeAccess;
-  readonly lives: Lives;
+  readonly lives: ProcessSupervisor;
   readonly oldDisks: OldDisks;
   readonly store: StoreKind;
 }
 
 export class Operator {
   readonly #parts: OperatorParts;
-  readonly #lives: Lives;
+  readonly #lives: ProcessSupervisor;
   readonly #doing = new Set<Promise<void>>();
   /** Whether the membership may differ from the founding one. */
   #mayDiffer = false;
@@ -42,46 +47,46 @@ export class Operator {
     this.#lives = parts.lives;
   }
 
-  get founders(): string[] {
-    return this.#lives.founders;
+  get initialMembers(): string[] {
+    return this.#lives.initialMembers;
   }
 
   /** Founding nodes with an undamaged disk. */
   get undamaged(): string[] {
-    return this.founders.filter((id) => this.#lives.place(id).damage === undefined);
+    return this.initialMembers.filter((id) => this.#lives.slot(id).damage === undefined);
   }
 
   /** Whether every node is known to be a voter with its own disk. */
   get isWhole(): boolean {
-    return !this.#mayDiffer && this.#lives.places.every(({ lost }) => lost === undefined);
+    return !this.#mayDiffer && this.#lives.slots.every(({ lost }) => lost === undefined);
   }
 
   /** The reason why this node's disk must not be lost now: all other disks must be good. */
-  #whyNotLose({ id }: Place): string | undefined {
+  #whyNotLose({ id }: Slot): string | undefined {
     if (this.#mayDiffer) return 'the membership may have changed';
-    if (this.founders.length < 3) return 'no majority would be left';
-    for (const other of this.#lives.places) {
+    if (this.initialMembers.length < 3) return 'no majority would be left';
+    for (const other of this.#lives.slots) {
       if (other.id !== id && (!this.#isFound(other) || other.damage !== undefined)) {
         return `${other.id} has lost its disk already`;
       }
     }
-    if (this.#lives.place(id).isHeld) return 'its files are being changed';
-    return this.#lives.place(id).isFounder ? undefined : `${id} is no member`;
+    if (this.#lives.slot(id).isHeld) return 'its files are being changed';
+    return this.#lives.slot(id).isInitialMember ? undefined : `${id} is no member`;
   }
 
   /** Changes the node's files while it is down; the node restarts when the fault ends. */
   async damage(id: string, how: DamageFault['how'], where: number): Promise<OperatorEffect> {
-    const place = this.#lives.place(id);
-    const why = this.#whyNotLose(place);
+    const slot = this.#lives.slot(id);
+    const why = this.#whyNotLose(slot);
     if (why !== undefined) return nothing(why);
-    const before = place.damage;
-    place.damage = how;
+    const before = slot.damage;
+    slot.damage = how;
     let note: string | undefined;
     await this.#lives.whileDown(id, async () => {
       const directory = this.#parts.cluster.directory(id);
       note = how === 'journal' ? await this.#loseJournal(id) : damage(directory, how, where);
     });
-    if (note === undefined) place.damage = before;
+    if (note === undefined) slot.damage = before;
     const undo = (): void => this.#lives.start(id);
     return { targets: [id], undo, note: note ?? 'nothing was stored' };
   }
@@ -97,10 +102,10 @@ export class Operator {
   }
 
   async wipe(id: string): Promise<OperatorEffect> {
-    const place = this.#lives.place(id);
-    const why = this.#whyNotLose(place);
+    const slot = this.#lives.slot(id);
+    const why = this.#whyNotLose(slot);
     if (why !== undefined) return nothing(why);
-    place.lost = wholeDiskLost();
+    slot.lost = wholeDiskLost();
     await this.#lives.whileDown(id, () => this.#lives.empty(id));
     return { targets: [id], undo: () => this.#lives.start(id) };
   }
@@ -108,8 +113,8 @@ export class Operator {
   /** Copies the disk now, and puts the copy in its place when the fault ends. */
   async useOldDisk(id: string): Promise<OperatorEffect> {
     const { cluster, oldDisks } = this.#parts;
-    const place = this.#lives.place(id);
-    const why = this.#whyNotUseOld(place);
+    const slot = this.#lives.slot(id);
+    const why = this.#whyNotUseOld(slot);
     if (why !== undefined) return nothing(why);
     let kept: string | undefined;
     await this.#lives.whileDown(id, async () => {
@@ -122,7 +127,7 @@ export class Operator {
     const effect = nothing('the round ended before the copy was put back');
     const undo = (): void => {
       this.#do(async () => {
-        const because = await this.#putBack(place, copy);
+        const because = await this.#putBack(slot, copy);
         const isBack = because === undefined;
         Object.assign(effect, isBack ? { targets: [id], note: undefined } : nothing(because));
       });
@@ -130,28 +135,29 @@ export class Operator {
     return Object.assign(effect, { undo });
   }
 
-  #whyNotUseOld(place: Place): string | undefined {
-    if (place.isEmptied) return 'its disk is empty';
-    return place.damage === undefined ? this.#whyNotLose(place) : 'its disk is damaged';
+  #whyNotUseOld(slot: Slot): string | undefined {
+    if (slot.isEmptied) return 'its disk is empty';
+    return slot.damage === undefined ? this.#whyNotLose(slot) : 'its disk is damaged';
   }
 
   /** Returns the reason if the copy cannot be used, else undefined. */
-  async #putBack(place: Place, kept: string): Promise<string | undefined> {
+  async #putBack(slot: Slot, kept: string): Promise<string | undefined> {
     const { cluster, oldDisks } = this.#parts;
-    const { id } = place;
+    const { id } = slot;
     if (!cluster.isRunning(id)) return `${id} is down`;
-    const why = this.#whyNotUseOld(place);
+    const why = this.#whyNotUseOld(slot);
     if (why !== undefined) return why;
-    place.lost = wholeDiskLost();
-    const others = this.founders.filter((other) => other !== id);
-    let answer: Awaited<ReturnType<OldDisks['putBack']>> | undefined;
+    slot.lost = wholeDiskLost();
+    const others = this.initialMembers.filter((other) => other !== id);
+    let response: Awaited<ReturnType<OldDisks['putBack']>> | undefined;
     await this.#lives.whileDown(id, async () => {
-      answer = await oldDisks.putBack(kept, cluster.directory(id), others);
-      place.isReverted ||= answer.type === 'putBack';
+      response = await oldDisks.putBack(kept, cluster.directory(id), others);
+      slot.isReverted ||= response.type === 'putBack';
     });
-    place.lost = answer?.type === 'putBack' ? { steadySinceMs: undefined, ...answer } : undefined;
+    slot.lost =
+      response?.type === 'putBack' ? { steadySinceMs: undefined, ...response } : undefined;
     this.#lives.start(id);
-    return answer?.type === 'refused' ? answer.why : undefined;
+    return response?.type === 'refused' ? response.why : undefined;
   }
 
   transfer(to: string): OperatorEffect {
@@ -167,9 +173,9 @@ export class Operator {
     if (members === undefined) return 'there is no leader';
     if (this.#doing.size > 0) return 'another change is in progress';
     const voters = members.flatMap(({ id, role }) => (role === 'voter' ? [id] : []));
-    const lacking = this.founders.find((id) => !voters.includes(id));
+    const lacking = this.initialMembers.find((id) => !voters.includes(id));
     if (lacking !== undefined) return `${lacking} is no voter`;
-    const joined = members.find(({ id }) => !this.founders.includes(id));
+    const joined = members.find(({ id }) => !this.initialMembers.includes(id));
     return joined && `${joined.id} has joined`;
   }
 
@@ -183,10 +189,10 @@ export class Operator {
           { undo: () => this.#changeMembers((admin) => admin.promote(id)) },
         );
       case 'remove': {
-        const place = this.#lives.place(id);
-        const why = this.#whyNotLose(place);
+        const slot = this.#lives.slot(id);
+        const why = this.#whyNotLose(slot);
         if (why !== undefined) return nothing(why);
-        place.isJoining = true;
+        slot.isJoining = true;
         return Object.assign(
           this.#memberFault(id, (admin) => admin.removeMember(id)),
           { undo: () => this.#do(() => this.#readmit(id)) },
@@ -201,16 +207,16 @@ export class Operator {
 
   reinstall(id: string): OperatorEffect {
     const { access } = this.#parts;
-    const place = this.#lives.place(id);
-    const whyNot = this.#whyNotChange() ?? this.#whyNotLose(place);
+    const slot = this.#lives.slot(id);
+    const whyNot = this.#whyNotChange() ?? this.#whyNotLose(slot);
     if (whyNot !== undefined) return nothing(whyNot);
     if (access.reinstall === undefined) return nothing('only the registry can be reinstalled');
-    place.lost = wholeDiskLost();
+    slot.lost = wholeDiskLost();
     return this.#memberFault(id, () => access.reinstall!(id));
   }
 
   #join(): OperatorEffect {
-    const spare = this.#lives.places.find(({ isFounder }) => !isFounder);
+    const spare = this.#lives.slots.find(({ isInitialMember }) => !isInitialMember);
     if (spare === undefined) return nothing('there is no place for another node');
     const { id } = spare;
     this.#lives.start(id);
@@ -224,7 +230,7 @@ export class Operator {
   /** A node that was removed rejoins as a new node; one that was not simply continues. */
   async #readmit(id: string): Promise<void> {
     if (this.#parts.observer.leader() === undefined || this.#isMember(id)) return;
-    this.#lives.place(id).isJoining = true;
+    this.#lives.slot(id).isJoining = true;
     await this.#lives.whileDown(id, () => this.#lives.empty(id));
     this.#lives.start(id);
     const address = this.#parts.cluster.endpoint(id);
@@ -277,23 +283,29 @@ export class Operator {
     const leader = observer.leader();
     if (leader === undefined) return 'there is no leader';
     this.#helpRevertedNodes(leader);
-    for (const place of this.#lives.places) {
-      const { id, isFounder } = place;
+    for (const slot of this.#lives.slots) {
+      const { id, isInitialMember } = slot;
       const role = leader.members.find((one) => one.id === id)?.role;
       const isRunning = cluster.isRunning(id);
       const hasAll = !this.#isBehind(id, leader);
-      const step = stepBack({ isFounder, role, isRunning, hasAll, isFound: this.#isFound(place) });
+      const step = stepBack({
+        isInitialMember,
+        role,
+        isRunning,
+        hasAll,
+        isFound: this.#isFound(slot),
+      });
       if (step === undefined) continue;
-      await this.#take(step, place);
+      await this.#take(step, slot);
       return `${id} is not back as a voter`;
     }
-    for (const place of this.#lives.places) place.isJoining = !place.isFounder;
+    for (const slot of this.#lives.slots) slot.isJoining = !slot.isInitialMember;
     this.#mayDiffer = false;
     return undefined;
   }
 
-  async #take(step: Step, place: Place): Promise<void> {
-    const { id } = place;
+  async #take(step: Step, slot: Slot): Promise<void> {
+    const { id } = slot;
     switch (step) {
       case 'start':
         this.#lives.start(id);
@@ -303,7 +315,7 @@ export class Operator {
         return;
       case 'empty':
         await this.#lives.whileDown(id, () => this.#lives.empty(id));
-        place.lost = undefined;
+        slot.lost = undefined;
         return;
       case 'readmit':
         await this.#readmit(id);
@@ -325,22 +337,22 @@ export class Operator {
   }
 
   /** Whether the node has been a voter with all committed entries for a while. */
-  #isFound(place: Place): boolean {
+  #isFound(slot: Slot): boolean {
     const { observer, now } = this.#parts;
     const leader = observer.leader();
-    const status = observer.status(place.id);
-    const role = leader?.members.find(({ id }) => id === place.id)?.role;
-    const isBehind = this.#isBehind(place.id, leader);
-    if (place.lost === undefined) return true;
-    const lacks = (status?.appliedIndex ?? 0) < place.lost.through;
+    const status = observer.status(slot.id);
+    const role = leader?.members.find(({ id }) => id === slot.id)?.role;
+    const isBehind = this.#isBehind(slot.id, leader);
+    if (slot.lost === undefined) return true;
+    const lacks = (status?.appliedIndex ?? 0) < slot.lost.through;
     if (role !== 'voter' || isBehind || lacks || status?.role === 'joining') {
-      place.lost.steadySinceMs = undefined;
+      slot.lost.steadySinceMs = undefined;
       return false;
     }
-    place.lost.steadySinceMs ??= now();
-    if (now() - place.lost.steadySinceMs < STEADY_MS) return false;
-    place.lost = undefined;
-    observer.timeline(place.id).disk(now(), 'ok');
+    slot.lost.steadySinceMs ??= now();
+    if (now() - slot.lost.steadySinceMs < STEADY_MS) return false;
+    slot.lost = undefined;
+    observer.timeline(slot.id).disk(now(), 'ok');
     return true;
   }
 
@@ -348,10 +360,10 @@ export class Operator {
    * Replaces disks whose files were changed, since hidden damage of several disks must not add up.
    */
   async replaceDamaged(): Promise<void> {
-    for (const place of this.#lives.places) {
-      if (place.damage === undefined) continue;
-      await this.#lives.whileDown(place.id, () => this.#lives.empty(place.id));
-      this.#lives.start(place.id);
+    for (const slot of this.#lives.slots) {
+      if (slot.damage === undefined) continue;
+      await this.#lives.whileDown(slot.id, () => this.#lives.empty(slot.id));
+      this.#lives.start(slot.id);
     }
   }
 
@@ -362,12 +374,12 @@ export class Operator {
    */
   #helpRevertedNodes(leader: SeenStatus): void {
     const { now, observer } = this.#parts;
-    const revertedNodes = this.#lives.places.filter(({ id, lost }) => {
+    const revertedNodes = this.#lives.slots.filter(({ id, lost }) => {
       return (observer.status(id)?.appliedIndex ?? 0) < (lost?.through ?? 0);
     });
     if (revertedNodes.length === 0 || now() - this.#handedOnMs < HAND_ON_MS) return;
-    const isBack = (id: string): boolean => revertedNodes.some((place) => place.id === id);
-    const to = this.founders.find((id) => id !== leader.id && !isBack(id));
+    const isBack = (id: string): boolean => revertedNodes.some((slot) => slot.id === id);
+    const to = this.initialMembers.find((id) => id !== leader.id && !isBack(id));
     if (to === undefined) return;
     this.#handedOnMs = now();
     this.transfer(to);

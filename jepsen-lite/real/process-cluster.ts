@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { ChildCommand } from './child-command.ts';
 import type { Guard } from './guard.ts';
-import { KeptProcess } from './managed-process.ts';
+import { ManagedProcess } from './managed-process.ts';
 
 const CLI = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 const STOP_PATIENCE_MS = 10_000;
@@ -53,7 +53,7 @@ export interface ProcessClusterOptions {
 
 interface NodeSlot {
   readonly id: string;
-  readonly isFounder: boolean;
+  readonly isInitialMember: boolean;
   endpoint: string;
   child: ChildProcess | undefined;
   exited: Promise<void>;
@@ -106,9 +106,9 @@ export class ProcessCluster {
       ports.map((port, i) => {
         const id = String.fromCharCode('a'.charCodeAt(0) + i);
         const endpoint = `127.0.0.1:${port}`;
-        const isFounder = i < options.nodes;
+        const isInitialMember = i < options.nodes;
         const exited = Promise.resolve();
-        return [id, { id, isFounder, endpoint, child: undefined, exited, log: [] }];
+        return [id, { id, isInitialMember, endpoint, child: undefined, exited, log: [] }];
       }),
     );
   }
@@ -118,7 +118,8 @@ export class ProcessCluster {
    */
   static async start(options: ProcessClusterOptions): Promise<ProcessCluster> {
     const cluster = await ProcessCluster.prepare(options);
-    for (const { id, isFounder } of cluster.#slots.values()) if (isFounder) cluster.startNode(id);
+    for (const { id, isInitialMember } of cluster.#slots.values())
+      if (isInitialMember) cluster.startNode(id);
     return cluster;
   }
 
@@ -184,8 +185,8 @@ export class ProcessCluster {
     const env = { ...process.env, ...this.#options.environmentOf?.(id) };
     const { clusterName } = this.#options;
     const name = clusterName === undefined ? [] : ['--cluster', clusterName];
-    const place = store === 'memory' ? [] : ['--data', this.directory(id)];
-    const others = isJoining || !slot.isFounder ? ['--join'] : ['--peers', this.#peers()];
+    const nodeFlags = store === 'memory' ? [] : ['--data', this.directory(id)];
+    const others = isJoining || !slot.isInitialMember ? ['--join'] : ['--peers', this.#peers()];
     const child = spawn(
       process.execPath,
       [
@@ -200,7 +201,7 @@ export class ProcessCluster {
         ...name,
         '--store',
         store,
-        ...place,
+        ...nodeFlags,
         ...(argumentsOf?.(id) ?? []),
         ...serveArguments,
         ...(this.#options.lastArguments?.() ?? []),
@@ -213,7 +214,7 @@ export class ProcessCluster {
       // A message may still arrive after the process has ended.
       if (slot.child === child) this.#options.onMessage?.(id, message);
     });
-    const kept = new KeptProcess(child, {
+    const kept = new ManagedProcess(child, {
       guard: this.#options.guard,
       onLine: (line) => {
         slot.log.push(line);
@@ -229,7 +230,7 @@ export class ProcessCluster {
   }
 
   /** Sends a command to the process. */
-  tell(id: string, message: ChildCommand): void {
+  send(id: string, message: ChildCommand): void {
     const { child } = this.#slot(id);
     // A process that is about to end need not receive it.
     if (child?.connected === true) child.send(message, () => undefined);
@@ -260,7 +261,7 @@ export class ProcessCluster {
   /** The founding nodes with their current addresses. */
   #peers(): string {
     return [...this.#slots.values()]
-      .filter(({ isFounder }) => isFounder)
+      .filter(({ isInitialMember }) => isInitialMember)
       .map(({ id, endpoint }) => `${id}=${endpoint}`)
       .join(',');
   }

@@ -2,7 +2,7 @@
 import { rm } from 'node:fs/promises';
 import type { DamageFault } from '../faults/fault.ts';
 import type { Violations } from '../simulation/violations.ts';
-import type { DiskTroubles } from './disk-faults.ts';
+import type { DiskFaults } from './disk-faults.ts';
 import type { Observer } from './observer.ts';
 import type { ProcessCluster } from './process-cluster.ts';
 import { tearTail } from './file-damage.ts';
@@ -14,9 +14,9 @@ const CORRUPT = 'corrupt-data';
 const PORT_TAKEN = 'address-in-use';
 
 /** A node's place in the cluster, whichever process runs there. */
-export interface Place {
+export interface Slot {
   readonly id: string;
-  readonly isFounder: boolean;
+  readonly isInitialMember: boolean;
   /** The harness ended the process, so its exit is no finding. */
   isEnded: boolean;
   isPaused: boolean;
@@ -48,9 +48,9 @@ export function wholeDiskLost(): LostDisk {
 
 export interface LivesParts {
   readonly cluster: ProcessCluster;
-  readonly founders: number;
+  readonly initialMembers: number;
   readonly observer: Observer;
-  readonly troubles: DiskTroubles;
+  readonly troubles: DiskFaults;
   readonly violations: Violations;
   readonly now: () => number;
   readonly random: () => number;
@@ -61,59 +61,59 @@ export function reportsDamage(said: string): boolean {
   return said.includes(CORRUPT);
 }
 
-export class Lives {
+export class ProcessSupervisor {
   readonly #parts: LivesParts;
-  readonly #places: ReadonlyMap<string, Place>;
+  readonly #slots: ReadonlyMap<string, Slot>;
   /** Nodes that are not restarted, because their failures are permanent for now. */
   #left: ReadonlySet<string> = new Set();
   #isOver = false;
 
   constructor(parts: LivesParts) {
     this.#parts = parts;
-    this.#places = new Map(
+    this.#slots = new Map(
       parts.cluster.ids.map((id, i) => {
-        const isFounder = i < parts.founders;
+        const isInitialMember = i < parts.initialMembers;
         const sound = { damage: undefined, isReverted: false, isEmptied: false, lost: undefined };
         const fresh = { isEnded: false, isPaused: false, isHeld: false };
-        return [id, { ...fresh, ...sound, id, isFounder, isJoining: !isFounder }];
+        return [id, { ...fresh, ...sound, id, isInitialMember, isJoining: !isInitialMember }];
       }),
     );
   }
 
-  get places(): readonly Place[] {
-    return [...this.#places.values()];
+  get slots(): readonly Slot[] {
+    return [...this.#slots.values()];
   }
 
-  get founders(): string[] {
-    return this.places.flatMap(({ id, isFounder }) => (isFounder ? [id] : []));
+  get initialMembers(): string[] {
+    return this.slots.flatMap(({ id, isInitialMember }) => (isInitialMember ? [id] : []));
   }
 
-  place(id: string): Place {
-    const place = this.#places.get(id);
-    if (place === undefined) throw new Error(`there is no node ${id}`);
-    return place;
+  slot(id: string): Slot {
+    const slot = this.#slots.get(id);
+    if (slot === undefined) throw new Error(`there is no node ${id}`);
+    return slot;
   }
 
   start(id: string): void {
-    const place = this.place(id);
-    if (this.#isOver || place.isHeld || this.#parts.cluster.isRunning(id)) return;
-    place.isEnded = false;
-    place.isPaused = false;
+    const slot = this.slot(id);
+    if (this.#isOver || slot.isHeld || this.#parts.cluster.isRunning(id)) return;
+    slot.isEnded = false;
+    slot.isPaused = false;
     // A node that joins has no data to lose.
-    if (place.isEmptied && !place.isJoining) this.#parts.observer.sometimes.met('nodeWiped');
-    if (!place.isEmptied) this.#parts.observer.restarted(id);
-    place.isEmptied = false;
-    this.#parts.cluster.startNode(id, place.isJoining);
+    if (slot.isEmptied && !slot.isJoining) this.#parts.observer.sometimes.met('nodeWiped');
+    if (!slot.isEmptied) this.#parts.observer.restarted(id);
+    slot.isEmptied = false;
+    this.#parts.cluster.startNode(id, slot.isJoining);
     this.#parts.observer.timeline(id).life(this.#parts.now(), 'up');
   }
 
   /** Kills the process; with `tears` it also leaves a torn write at the end of the journal. */
   async kill(id: string, tears = false): Promise<void> {
-    const place = this.place(id);
+    const slot = this.slot(id);
     const { cluster, observer, now, random } = this.#parts;
     if (!cluster.isRunning(id)) return;
-    place.isEnded = true;
-    place.isPaused = false;
+    slot.isEnded = true;
+    slot.isPaused = false;
     observer.timeline(id).life(now(), 'down');
     await cluster.signal(id, 'SIGKILL');
     if (tears && tearTail(cluster.directory(id), random)) observer.sometimes.met('tornTail');
@@ -121,52 +121,52 @@ export class Lives {
 
   /** Kills the process and keeps it down while `work` changes its files. */
   async whileDown(id: string, work: () => void | Promise<void>): Promise<void> {
-    const place = this.place(id);
-    if (place.isHeld) return;
-    place.isHeld = true;
+    const slot = this.slot(id);
+    if (slot.isHeld) return;
+    slot.isHeld = true;
     try {
       await this.kill(id);
       await work();
     } finally {
-      place.isHeld = false;
+      slot.isHeld = false;
     }
   }
 
   async pause(id: string): Promise<void> {
-    this.place(id).isPaused = true;
+    this.slot(id).isPaused = true;
     this.#parts.observer.timeline(id).life(this.#parts.now(), 'paused');
     await this.#parts.cluster.signal(id, 'SIGSTOP');
   }
 
   async endPause(id: string): Promise<void> {
-    const place = this.place(id);
-    if (!place.isPaused) return;
-    place.isPaused = false;
+    const slot = this.slot(id);
+    if (!slot.isPaused) return;
+    slot.isPaused = false;
     this.#parts.observer.timeline(id).life(this.#parts.now(), 'up');
     await this.#parts.cluster.signal(id, 'SIGCONT');
   }
 
   /** Must be called when a process has ended. */
   exited(id: string, code: number | null): void {
-    const place = this.place(id);
-    if (place.isEnded || this.#isOver) return;
+    const slot = this.slot(id);
+    if (slot.isEnded || this.#isOver) return;
     const { cluster, observer, violations, troubles, now } = this.#parts;
     observer.timeline(id).life(now(), 'down');
     const said = cluster.log(id).slice(-5).join(' | ');
-    const isExpected = place.isJoining || said.includes(PORT_TAKEN) || troubles.excuses(id, said);
-    if (reportsDamage(said)) this.#foundDamage(place, said);
+    const isExpected = slot.isJoining || said.includes(PORT_TAKEN) || troubles.excuses(id, said);
+    if (reportsDamage(said)) this.#foundDamage(slot, said);
     else if (!isExpected) {
       violations.report('node-died', `${id} stopped by itself (code ${code}): ${said}`, [id]);
     }
     setTimeout(() => {
-      if (!this.#left.has(id) && (place.isFounder || this.#isMember(id))) this.start(id);
+      if (!this.#left.has(id) && (slot.isInitialMember || this.#isMember(id))) this.start(id);
     }, RESTART_MS).unref();
   }
 
-  #foundDamage(place: Place, said: string): void {
+  #foundDamage(slot: Slot, said: string): void {
     const { observer, violations, now } = this.#parts;
-    const { id, damage } = place;
-    if (damage === undefined && !place.isReverted) {
+    const { id, damage } = slot;
+    if (damage === undefined && !slot.isReverted) {
       violations.report('durability', `${id} found damage where none was done: ${said}`, [id]);
     }
     const found = damage === 'journal' ? 'journalLossFound' : 'damageFound';
@@ -177,12 +177,12 @@ export class Lives {
 
   /** Removes all data of a node that is down. */
   async empty(id: string): Promise<void> {
-    const place = this.place(id);
+    const slot = this.slot(id);
     await rm(this.#parts.cluster.directory(id), { recursive: true, force: true });
-    place.damage = undefined;
-    place.isReverted = false;
-    place.isEmptied = true;
-    place.lost = wholeDiskLost();
+    slot.damage = undefined;
+    slot.isReverted = false;
+    slot.isEmptied = true;
+    slot.lost = wholeDiskLost();
     this.#parts.observer.timeline(id).disk(this.#parts.now(), 'wiped');
   }
 
@@ -198,15 +198,15 @@ export class Lives {
   /** Ends everything that affects the node, and starts it. */
   async heal(id: string): Promise<void> {
     const { troubles, observer, cluster, now } = this.#parts;
-    const place = this.place(id);
+    const slot = this.slot(id);
     await this.endPause(id);
     if (troubles.heal(id)) observer.timeline(id).disk(now(), 'ok');
-    cluster.tell(id, { type: 'clockRate', rate: 1 });
-    if (place.isFounder) this.start(id);
+    cluster.send(id, { type: 'clockRate', rate: 1 });
+    if (slot.isInitialMember) this.start(id);
   }
 
   stop(): void {
     this.#isOver = true;
-    for (const { id } of this.places) this.#parts.troubles.heal(id);
+    for (const { id } of this.slots) this.#parts.troubles.heal(id);
   }
 }

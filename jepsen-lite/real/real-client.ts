@@ -1,5 +1,5 @@
 /** A client of a cluster of real processes: the network client, behind proxies of its own. */
-import { ClusterLink } from '../../src/client/link/retrying-link.ts';
+import { RetryingLink } from '../../src/client/link/retrying-link.ts';
 import { ClusterPin } from '../../src/client/link/cluster-pin.ts';
 import { tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
 import {
@@ -88,7 +88,7 @@ export class RealClient implements CallingClient {
     const open: OpenEndpoint = (address, events) =>
       (this.#credentials ? withLogin(asGuest, this.#credentials) : asGuest)(address, events);
     const patience = { environment, connectTimeoutMs, silenceMs: SILENCE_MS };
-    const link = new ClusterLink({
+    const link = new RetryingLink({
       ...patience,
       endpoints: parts.endpoints,
       open,

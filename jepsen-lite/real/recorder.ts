@@ -3,7 +3,12 @@ import type { HoldfastClient, NamedMachine, Registry } from '../../src/client/in
 import type { EtcdCalls } from '../etcd/calls.ts';
 import { ClientRecord, OperationRecorder } from '../workloads/client-record.ts';
 import type { NodeConnections } from '../workloads/single-nodes.ts';
-import type { Answer, Invocation, LoginContext, TokenLogin } from '../workloads/workload.ts';
+import type {
+  OperationResult,
+  Invocation,
+  LoginContext,
+  TokenLogin,
+} from '../workloads/workload.ts';
 
 const NS_PER_MS = 1e6;
 
@@ -94,12 +99,12 @@ export class RecordingContext implements LoginContext {
     f: string,
     what: Invocation,
     call: () => Promise<T>,
-    output?: (result: T) => Answer,
+    output?: (result: T) => OperationResult,
   ): Promise<T | undefined> {
     return this.#record.invoke(f, what, call, output);
   }
 
-  note(f: string, what: Invocation & Partial<Answer>): void {
+  note(f: string, what: Invocation & Partial<OperationResult>): void {
     this.#record.note(f, what);
   }
 }

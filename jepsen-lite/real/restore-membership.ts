@@ -2,7 +2,7 @@
 
 /** A node, as the newest leader and the system show it. */
 export interface Standing {
-  readonly isFounder: boolean;
+  readonly isInitialMember: boolean;
   /** Its role in the membership; undefined if it is not a member. */
   readonly role: string | undefined;
   readonly isRunning: boolean;
@@ -16,8 +16,8 @@ export type Step = 'start' | 'remove' | 'empty' | 'readmit' | 'promote' | 'wait'
 
 /** Undefined when no step is needed. */
 export function stepBack(standing: Standing): Step | undefined {
-  const { isFounder, role, isRunning, hasAll, isFound } = standing;
-  if (!isFounder) {
+  const { isInitialMember, role, isRunning, hasAll, isFound } = standing;
+  if (!isInitialMember) {
     if (role !== undefined) return 'remove';
     return isRunning ? 'empty' : undefined;
   }
@@ -34,9 +34,9 @@ export function stepBack(standing: Standing): Step | undefined {
  * the cluster is not whole.
  */
 export function coreOf(
-  founders: readonly string[],
+  initialMembers: readonly string[],
   undamaged: readonly string[],
   isWhole: boolean,
 ): readonly string[] {
-  return isWhole ? undamaged.slice(0, Math.floor(founders.length / 2) + 1) : founders;
+  return isWhole ? undamaged.slice(0, Math.floor(initialMembers.length / 2) + 1) : initialMembers;
 }

@@ -12,13 +12,13 @@ import { counted } from '../report/numbers.ts';
 import { Dice, randomFor } from '../simulation/random.ts';
 import { RUN_RECORD_VERSION } from '../simulation/run-record.ts';
 import type { CheckResult, Phase, RunRecord } from '../simulation/run-record.ts';
-import { checkAnswered } from '../simulation/stuck-calls.ts';
+import { checkNoStuckCalls } from '../simulation/stuck-calls.ts';
 import { Violations } from '../simulation/violations.ts';
-import { judge } from '../workloads/evaluate.ts';
+import { evaluate } from '../workloads/evaluate.ts';
 import type { TokenLogin, Workload } from '../workloads/workload.ts';
 import { ROUTES_VARIABLE } from './child-command.ts';
 import { DiskShim } from './disk-shim/shim.ts';
-import { DiskTroubles } from './disk-faults.ts';
+import { DiskFaults } from './disk-faults.ts';
 import { ALL_GROUPS, kindsForMachines, kindsOf } from './fault-groups.ts';
 import { realEtcd } from './etcd-client.ts';
 import { FaultSchedule } from './fault-schedule.ts';
@@ -27,7 +27,7 @@ import { FullMemory } from './full-memory.ts';
 import { Guard } from './guard.ts';
 import { Healing } from './healing.ts';
 import { FaultInjector } from './injector.ts';
-import { Lives } from './process-supervisor.ts';
+import { ProcessSupervisor } from './process-supervisor.ts';
 import { NetworkAccess } from './network-access.ts';
 import { RealNodeConnections } from './node-connections.ts';
 import { Observer } from './observer.ts';
@@ -79,7 +79,7 @@ interface Parts {
   readonly cluster: ProcessCluster;
   readonly proxies: PeerProxies;
   readonly recorder: Recorder;
-  readonly troubles: DiskTroubles;
+  readonly troubles: DiskFaults;
 }
 
 class RealRun {
@@ -96,8 +96,8 @@ class RealRun {
   readonly #recorder: Recorder;
   readonly #violations: Violations;
   readonly #observer: Observer;
-  readonly #troubles: DiskTroubles;
-  readonly #lives: Lives;
+  readonly #troubles: DiskFaults;
+  readonly #lives: ProcessSupervisor;
   readonly #operator: Operator;
   readonly #memory: FullMemory;
   readonly #connections: RealNodeConnections;
@@ -123,17 +123,18 @@ class RealRun {
     this.#recorder = recorder;
     const now = (): number => recorder.now();
     const violations = new Violations(now);
-    const founders = options.nodes ?? DEFAULT_NODES;
+    const initialMembers = options.nodes ?? DEFAULT_NODES;
     const { machine, besides } = options;
-    const ids = cluster.ids.slice(0, founders);
+    const ids = cluster.ids.slice(0, initialMembers);
     this.#upgrade = (machine ?? besides)?.test.earlier && new RollingUpgrade(ids, now);
     const isUpgraded = (): boolean => this.#upgrade?.isDone ?? machine !== undefined;
-    this.own = machine && new OwnMachine(machine, { cluster, founders: ids, now, isUpgraded });
+    this.own =
+      machine && new OwnMachine(machine, { cluster, initialMembers: ids, now, isUpgraded });
     const access = this.own?.access ?? new NetworkAccess(cluster, isUpgraded);
     const observer = new Observer(cluster.ids, access, now);
     const random = randomFor(options.seed, 'operator');
-    const living = { cluster, founders, observer, troubles, violations, now, random };
-    const lives = new Lives(living);
+    const living = { cluster, initialMembers, observer, troubles, violations, now, random };
+    const lives = new ProcessSupervisor(living);
     const oldDisks = new OldDisks(options.store, observer);
     const operator = new Operator({ ...living, access, lives, oldDisks, store: options.store });
     const clients = this.#networkClients;
@@ -156,7 +157,7 @@ class RealRun {
     recorder.onUnknown = () => observer.sometimes.met('unknownOutcome');
     this.#operator = operator;
     this.#memory = memory;
-    this.#connections = new RealNodeConnections(cluster, lives.founders, oldDisks);
+    this.#connections = new RealNodeConnections(cluster, lives.initialMembers, oldDisks);
     const failed = (error: unknown): void => {
       violations.report('harness', `a fault could not be carried out: ${String(error)}`);
     };
@@ -175,7 +176,7 @@ class RealRun {
     await createStore(store, join(directory, 'driver'));
     let proxies: PeerProxies | undefined;
     let run: RealRun | undefined;
-    const troubles = new DiskTroubles(directory, DiskShim.build(directory));
+    const troubles = new DiskFaults(directory, DiskShim.build(directory));
     const cluster = await ProcessCluster.prepare({
       nodes,
       spares: 1,
@@ -204,7 +205,7 @@ class RealRun {
   }
 
   startsEarlier(id: string): boolean {
-    return this.#upgrade?.startsNewer(id, this.#lives.place(id).isJoining) === false;
+    return this.#upgrade?.startsNewer(id, this.#lives.slot(id).isJoining) === false;
   }
 
   exited(id: string, code: number | null): void {
@@ -245,8 +246,8 @@ class RealRun {
   }
 
   async #setUp(): Promise<void> {
-    await this.firstLevel?.found(this.#lives, this.#observer);
-    for (const id of this.#lives.founders) this.#lives.start(id);
+    await this.firstLevel?.bootstrap(this.#lives, this.#observer);
+    for (const id of this.#lives.initialMembers) this.#lives.start(id);
     const hasLeader = (): boolean => this.#observer.leader() !== undefined;
     if (!(await this.#until(READY_MS, hasLeader))) {
       this.#violations.report('liveness', 'a cluster without any fault has no leader');
@@ -260,10 +261,10 @@ class RealRun {
 
   async #addClient(requestTimeout = REQUEST_MS): Promise<RecordingContext> {
     const { seed, pace = DEFAULT_PACE } = this.#options;
-    const { founders } = this.#lives;
+    const { initialMembers } = this.#lives;
     const number = this.#clients++;
-    const home = number % founders.length;
-    const names = [...founders.slice(home), ...founders.slice(0, home)];
+    const home = number % initialMembers.length;
+    const names = [...initialMembers.slice(home), ...initialMembers.slice(0, home)];
     const parts: Omit<ContextParts, 'client'> = {
       recorder: this.#recorder,
       node: names[0]!,
@@ -337,7 +338,7 @@ class RealRun {
     const { seed, faults = ALL_GROUPS, clients = DEFAULT_CLIENTS } = this.#options;
     const { faultsMs: allMs, roundMs = DEFAULT_ROUND_MS } = this.#options;
     const targets = {
-      nodes: this.#lives.founders,
+      nodes: this.#lives.initialMembers,
       clients,
       faultsMs,
       electionTimeoutMs: ELECTION_TIMEOUT_MS,
@@ -370,7 +371,7 @@ class RealRun {
       this.#hasLastCalls = true;
     };
     await Promise.race([finish(), this.#until(Infinity, () => this.#hasLastCalls)]);
-    if (!this.#isOver()) checkAnswered(this.#recorder.history(), before, this.#violations);
+    if (!this.#isOver()) checkNoStuckCalls(this.#recorder.history(), before, this.#violations);
   }
 
   async #until(patienceMs: number, ask: () => boolean): Promise<boolean> {
@@ -405,7 +406,7 @@ class RealRun {
       const why = 'the run ended before the last calls, so its history was not checked';
       return [{ checker, promise, verdict: { type: 'unknown', why } }];
     }
-    const { results, broken } = judge(this.#workload, this.#recorder.history());
+    const { results, broken } = evaluate(this.#workload, this.#recorder.history());
     if (broken !== undefined) {
       this.#violations.report(broken.checker, broken.message, [], broken.operations);
     }

@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Dice } from '../simulation/random.ts';
-import type { Lives } from './process-supervisor.ts';
+import type { ProcessSupervisor } from './process-supervisor.ts';
 import type { Observer } from './observer.ts';
 
 /** After its start a node applies so many further entries, so that a lack in its state shows. */
@@ -15,7 +15,9 @@ const PATIENCE_MS = 10_000;
 const POLL_MS = 50;
 
 export interface SnapshotTrialsParts {
-  readonly lives: Pick<Lives, 'kill' | 'start'> & { readonly founders: readonly string[] };
+  readonly lives: Pick<ProcessSupervisor, 'kill' | 'start'> & {
+    readonly initialMembers: readonly string[];
+  };
   readonly observer: Pick<Observer, 'status' | 'leader'>;
   readonly dice: Dice;
   /** Entries that a node keeps in its log behind its snapshot. */
@@ -36,7 +38,7 @@ export class SnapshotTrials {
   /** Must be called when all nodes are healed. */
   async run(): Promise<void> {
     const { lives, dice } = this.#parts;
-    const nodes: string[] = dice.shuffled(lives.founders);
+    const nodes: string[] = dice.shuffled(lives.initialMembers);
     // Without the last one the others have to be a majority.
     const last = nodes.length >= 3 ? nodes.pop() : undefined;
     for (const id of nodes) await this.#startFromSnapshot(id);
@@ -74,7 +76,7 @@ export class SnapshotTrials {
 
   #committed(): number {
     const { lives, observer } = this.#parts;
-    return Math.max(...lives.founders.map((id) => observer.status(id)?.commitIndex ?? 0));
+    return Math.max(...lives.initialMembers.map((id) => observer.status(id)?.commitIndex ?? 0));
   }
 
   async #until(ask: () => boolean): Promise<boolean> {

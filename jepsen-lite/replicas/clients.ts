@@ -8,7 +8,7 @@ import { Life } from '../simulation/process-clock.ts';
 import { Recorder } from '../simulation/recorder.ts';
 import { ignore } from '../simulation/unobserved.ts';
 import { ClientRecord } from '../workloads/client-record.ts';
-import { judge } from '../workloads/evaluate.ts';
+import { evaluate } from '../workloads/evaluate.ts';
 import { registerWorkload } from '../workloads/register.ts';
 import { setWorkload } from '../workloads/set.ts';
 import type { Workload, WorkloadContext } from '../workloads/workload.ts';
@@ -75,7 +75,7 @@ export class Clients {
   end(): void {
     this.#life.end();
     for (const connection of this.#connections) connection.close();
-    const { broken } = judge(this.#workload, this.history());
+    const { broken } = evaluate(this.#workload, this.history());
     if (broken !== undefined) this.#fleet.violations.report(broken.checker, broken.message);
   }
 
@@ -120,7 +120,7 @@ export class Clients {
         const node = running.get(address)?.node;
         return node?.isStarted === true ? node : undefined;
       },
-      answersAt: (address) => !dark.has(address),
+      respondsAt: (address) => !dark.has(address),
       opened: (connection) => this.#connections.add(connection),
       closed: (connection) => this.#connections.delete(connection),
       broken: ignore,

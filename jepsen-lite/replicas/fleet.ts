@@ -70,7 +70,7 @@ export class Fleet implements FleetView {
       delivered: (_, bytes) => this.trace.add(this.world.now + bytes.length),
       lost: ignore,
       repeated: ignore,
-      refused: ignore,
+      rejected: ignore,
       acceptedDamage: (from, to) => {
         this.violations.report('damage-refused', `${to} accepted a damaged frame of ${from}`);
       },

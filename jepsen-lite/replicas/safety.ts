@@ -53,24 +53,24 @@ export class ReplicaSafety {
   readonly #fleet: FleetView;
   /** The highest term of all earlier clusters. */
   #earlierTerm = 0;
-  #founder: SimulatedReplica | undefined = undefined;
+  #bootstrapper: SimulatedReplica | undefined = undefined;
 
   constructor(fleet: FleetView) {
     this.#fleet = fleet;
     this.cluster = new ClusterRecord(fleet);
   }
 
-  bootstraps(founder: SimulatedReplica): void {
+  bootstraps(bootstrapper: SimulatedReplica): void {
     const { world, violations, scenario } = this.#fleet;
-    const members = this.#fleet.all().filter((one) => one.hasCluster || one === this.#founder);
+    const members = this.#fleet.all().filter((one) => one.hasCluster || one === this.#bootstrapper);
     const listedByMs = world.now - scenario.staleMs - FOUND_MS;
     const listed = members.find((one) => !one.hasResumed || one.startedAtMs < listedByMs);
     if (listed !== undefined) {
-      const text = `${founder.id} bootstraps a cluster, though ${listed.id} belongs to one`;
-      violations.report('one-cluster', text, [founder.id, listed.id]);
+      const text = `${bootstrapper.id} bootstraps a cluster, though ${listed.id} belongs to one`;
+      violations.report('one-cluster', text, [bootstrapper.id, listed.id]);
     }
-    this.#fleet.met(this.#founder === undefined ? 'bootstrapped' : 'bootstrappedAgain');
-    this.#founder = founder;
+    this.#fleet.met(this.#bootstrapper === undefined ? 'bootstrapped' : 'bootstrappedAgain');
+    this.#bootstrapper = bootstrapper;
     this.forget();
     this.isBeyondAssumption ||= members.length > 0;
     this.onBootstrap();

@@ -99,6 +99,6 @@ export function rareOf(record: RunRecord): readonly Rare[] {
 }
 
 function rareText(rare: readonly Rare[]): string {
-  const told = rare.map(({ what, count }) => `${what} (${count})`);
-  return `too rare to mean anything: ${told.join(', ')}`;
+  const summary = rare.map(({ what, count }) => `${what} (${count})`);
+  return `too rare to mean anything: ${summary.join(', ')}`;
 }

@@ -86,17 +86,17 @@ export function decodePage(page: EncodedPage): PageData {
 /** Gives equal values the same position. */
 class Values {
   readonly list: unknown[] = [];
-  readonly #places = new Map<string, number>();
+  readonly #positions = new Map<string, number>();
 
-  placeOf(value: unknown): number {
+  positionOf(value: unknown): number {
     if (value === undefined) return ABSENT;
     const text = JSON.stringify(value);
-    let place = this.#places.get(text);
-    if (place === undefined) {
-      place = this.list.push(value) - 1;
-      this.#places.set(text, place);
+    let position = this.#positions.get(text);
+    if (position === undefined) {
+      position = this.list.push(value) - 1;
+      this.#positions.set(text, position);
     }
-    return place;
+    return position;
   }
 }
 
@@ -123,13 +123,13 @@ function columnsOfOperations(history: readonly Operation[], values: Values): Ope
     columns.call.push(call);
     columns.return.push(end);
     columns.type.push(TYPES.indexOf(type));
-    columns.f.push(values.placeOf(f));
-    columns.key.push(values.placeOf(key));
-    columns.value.push(values.placeOf(value));
-    columns.output.push(values.placeOf(output));
+    columns.f.push(values.positionOf(f));
+    columns.key.push(values.positionOf(key));
+    columns.value.push(values.positionOf(value));
+    columns.output.push(values.positionOf(output));
     columns.revision.push(revision ?? null);
-    columns.error.push(values.placeOf(error));
-    columns.node.push(values.placeOf(node));
+    columns.error.push(values.positionOf(error));
+    columns.node.push(values.positionOf(node));
     if (Object.keys(more).length > 0) columns.more[i] = more;
   });
   return columns;
@@ -146,31 +146,31 @@ function operationAt(columns: OperationColumns, values: readonly unknown[], i: n
   const revision = columns.revision[i];
   if (revision !== null) fields['revision'] = revision;
   for (const name of ['key', 'value', 'output', 'error', 'node'] as const) {
-    const place = columns[name][i]!;
-    if (place !== ABSENT) fields[name] = values[place];
+    const position = columns[name][i]!;
+    if (position !== ABSENT) fields[name] = values[position];
   }
   return Object.assign(fields, columns.more[i]) as object as Operation;
 }
 
 function columnsOfMessages(messages: readonly Message[], values: Values): MessageColumns {
   return {
-    from: messages.map(({ from }) => values.placeOf(from)),
-    to: messages.map(({ to }) => values.placeOf(to)),
-    type: messages.map(({ type }) => values.placeOf(type)),
+    from: messages.map(({ from }) => values.positionOf(from)),
+    to: messages.map(({ to }) => values.positionOf(to)),
+    type: messages.map(({ type }) => values.positionOf(type)),
     sentMs: messages.map(({ sentMs }) => sentMs),
     receivedMs: messages.map(({ receivedMs }) => receivedMs),
-    text: messages.map(({ text }) => values.placeOf(text)),
+    text: messages.map(({ text }) => values.positionOf(text)),
   };
 }
 
 function messageAt(columns: MessageColumns, values: readonly unknown[], i: number): Message {
-  const place = columns.text[i]!;
+  const position = columns.text[i]!;
   return {
     from: values[columns.from[i]!] as string,
     to: values[columns.to[i]!] as string,
     type: values[columns.type[i]!] as string,
     sentMs: columns.sentMs[i]!,
     receivedMs: columns.receivedMs[i]!,
-    ...(place !== ABSENT && { text: values[place] as string }),
+    ...(position !== ABSENT && { text: values[position] as string }),
   };
 }

@@ -13,9 +13,9 @@ export function excerptOf(page: PageData, most: number = MOST_OPERATIONS): PageD
   if (history.length <= most) return page;
   const middle = violation === undefined ? 0 : middleOf(record, violation.operations);
   const first = Math.min(Math.max(0, middle - Math.floor(most / 2)), history.length - most);
-  const isKept = (place: number): boolean => place >= first && place < first + most;
-  const moved = (places: readonly number[]): number[] =>
-    places.filter(isKept).map((place) => place - first);
+  const isKept = (position: number): boolean => position >= first && position < first + most;
+  const moved = (positions: readonly number[]): number[] =>
+    positions.filter(isKept).map((position) => position - first);
   const excerpt: RunRecord = {
     ...record,
     history: history.slice(first, first + most),

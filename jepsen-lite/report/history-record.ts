@@ -81,9 +81,9 @@ function violationOf(
   drawn: readonly DrawnOperation[],
 ): Violation {
   const involved = new Set(operations);
-  const places = [...drawn.keys()].filter((place) => involved.has(drawn[place]!.original));
-  const ends = places.map((place) => {
-    const { call, return: end } = drawn[place]!.operation;
+  const positions = [...drawn.keys()].filter((position) => involved.has(drawn[position]!.original));
+  const ends = positions.map((position) => {
+    const { call, return: end } = drawn[position]!.operation;
     return end ?? call;
   });
   const explanations = further.map((one) => ({ text: one.message, details: listed(one) }));
@@ -92,7 +92,7 @@ function violationOf(
     message,
     atMs: Math.max(0, ...ends) / NS_PER_MS,
     nodes: [],
-    operations: places,
+    operations: positions,
     ...(explanations.length > 0 && { explanations }),
   };
 }

@@ -9,7 +9,7 @@ const TIME_LIMIT_MS = 5_000;
 
 /** Orders from every checker that judged the run and whose promise is about an order. */
 export function drawnOrders({ results, history, initial }: RunRecord): DrawnOrder[] {
-  const places = new Map<Operation, number>(history.map((operation, i) => [operation, i]));
+  const positions = new Map<Operation, number>(history.map((operation, i) => [operation, i]));
   const drawn: DrawnOrder[] = [];
   const options = { timeLimitMs: TIME_LIMIT_MS, initial };
   for (const { checker } of results) {
@@ -19,9 +19,9 @@ export function drawnOrders({ results, history, initial }: RunRecord): DrawnOrde
       drawn.push({
         checker,
         part,
-        operations: order.map((operation) => places.get(operation)!),
+        operations: order.map((operation) => positions.get(operation)!),
         end,
-        stuck: stuck === undefined ? -1 : places.get(stuck)!,
+        stuck: stuck === undefined ? -1 : positions.get(stuck)!,
       });
     }
   }

@@ -38,13 +38,13 @@ function ofHarness(record: RunRecord): Html {
 function contradiction({ violation, history }: RunRecord): Html {
   if (violation === undefined) return NOTHING;
   const { check, message, atMs, nodes, operations } = violation;
-  const rows = operations.slice(0, MOST_ROWS).flatMap((place) => {
-    const operation = history[place];
+  const rows = operations.slice(0, MOST_ROWS).flatMap((position) => {
+    const operation = history[position];
     if (operation === undefined) return [];
     const text = operationText(operation);
     return [
       html`<li>
-        <button class="link" data-go="operation" data-place="${place}">${text}</button>
+        <button class="link" data-go="operation" data-place="${position}">${text}</button>
       </li> `,
     ];
   });
@@ -68,11 +68,11 @@ function contradiction({ violation, history }: RunRecord): Html {
 /** With its line, if the history comes from a file. */
 function operationText(operation: Operation & { readonly line?: number }): string {
   const { line, call, return: end } = operation;
-  const place = line === undefined ? '' : `line ${line}: `;
-  if (!areTicksShown()) return place + describeOperation(operation);
+  const position = line === undefined ? '' : `line ${line}: `;
+  if (!areTicksShown()) return position + describeOperation(operation);
   // The record has a millisecond for each tick.
   const ticks = { call: call / NS_PER_MS, return: end === null ? null : end / NS_PER_MS };
-  return place + describeOperation({ ...operation, ...ticks });
+  return position + describeOperation({ ...operation, ...ticks });
 }
 
 function checks({ results }: RunRecord): Html {
@@ -205,10 +205,10 @@ function faults(record: RunRecord): Html {
         </thead>
         <tbody>
           ${shown.map(
-            ([place, { fault, targets, fromMs, toMs, note }]) =>
+            ([position, { fault, targets, fromMs, toMs, note }]) =>
               html`<tr>
                 <td class="number">
-                  <button class="link" data-go="fault" data-place="${place}">
+                  <button class="link" data-go="fault" data-place="${position}">
                     ${secondsText(fromMs)}
                   </button>
                 </td>

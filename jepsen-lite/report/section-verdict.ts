@@ -88,13 +88,16 @@ function ended(text: string): string {
 /** The nodes at the beginning. Others may have joined under faults. */
 function nodesFact({ nodes, configuration }: RunRecord): [string, string] {
   const terms = Math.max(0, ...nodes.map(({ term }) => term.at(-1)?.[1] ?? 0));
-  const founders = typeof configuration.nodes === 'number' ? configuration.nodes : nodes.length;
-  const joined = nodes.slice(founders).filter(({ life }) => life.some(([, is]) => is === 'up'));
+  const initialMembers =
+    typeof configuration.nodes === 'number' ? configuration.nodes : nodes.length;
+  const joined = nodes
+    .slice(initialMembers)
+    .filter(({ life }) => life.some(([, is]) => is === 'up'));
   const more = [
     joined.length === 0 ? '' : `${countText(joined.length)} more joined`,
     terms === 0 ? '' : plural(terms, 'term'),
   ];
-  return [countText(founders), more.filter((text) => text !== '').join(', ')];
+  return [countText(initialMembers), more.filter((text) => text !== '').join(', ')];
 }
 
 function facts(record: RunRecord): Html {

@@ -3,14 +3,14 @@
  * than it was proposed. (The workloads check that the registry recognises a command that a client
  * sends again.)
  */
-import type { Answer, RaftNode } from '../../src/node/index.ts';
+import type { CallResult, RaftNode } from '../../src/node/index.ts';
 import type { Sometimes } from './sometimes.ts';
 import type { Violations } from './violations.ts';
 
 interface Proposal {
   /** How often it was proposed to a node, and how many of these calls certainly had no effect. */
   calls: number;
-  refused: number;
+  rejected: number;
   inLog: number;
 }
 
@@ -37,15 +37,15 @@ export class Acknowledgements {
   watching(node: RaftNode): RaftNode {
     const propose: RaftNode['propose'] = (command, done, options) => {
       const key = keyOf(command);
-      const proposal = this.#proposals.get(key) ?? { calls: 0, refused: 0, inLog: 0 };
+      const proposal = this.#proposals.get(key) ?? { calls: 0, rejected: 0, inLog: 0 };
       this.#proposals.set(key, proposal);
       proposal.calls += 1;
       if (proposal.calls > 1) this.#sometimes.met('writeRepeated');
-      const answered = (answer: Answer): void => {
-        this.#answered(node.id, proposal, answer);
-        done(answer);
+      const onResult = (result: CallResult): void => {
+        this.#onResult(node.id, proposal, result);
+        done(result);
       };
-      node.propose(command, answered, options);
+      node.propose(command, onResult, options);
     };
     return {
       id: node.id,
@@ -89,13 +89,13 @@ export class Acknowledgements {
     };
   }
 
-  #answered(node: string, proposal: Proposal, answer: Answer): void {
-    if (answer.type === 'ok') {
+  #onResult(node: string, proposal: Proposal, result: CallResult): void {
+    if (result.type === 'ok') {
       if (proposal.inLog > 0) return;
       const text = `${node} acknowledged a command that was applied nowhere`;
       this.#violations.report('acknowledged-in-log', text, [node]);
-    } else if (answer.error.outcome === 'not-applied') {
-      proposal.refused += 1;
+    } else if (result.error.outcome === 'not-applied') {
+      proposal.rejected += 1;
       this.#checkCount(node, proposal);
     }
   }
@@ -116,9 +116,9 @@ export class Acknowledgements {
     this.#checkCount(node, proposal);
   }
 
-  #checkCount(node: string, { inLog, calls, refused }: Proposal): void {
-    if (inLog <= calls - refused) return;
-    const asked = `it was proposed ${calls} times, ${refused} of them refused`;
+  #checkCount(node: string, { inLog, calls, rejected }: Proposal): void {
+    if (inLog <= calls - rejected) return;
+    const asked = `it was proposed ${calls} times, ${rejected} of them refused`;
     const text = `a command stands ${inLog} times in the log, but ${asked}`;
     this.#violations.report('exactly-once', text, [node]);
   }

@@ -7,7 +7,7 @@ import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
 import type { LogNoteKeeper, RaftNode, StateMachine } from '../../src/node/index.ts';
 import { ETCD_VERSION, type Channel, type ChannelEvents } from '../../src/protocol/index.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   encodeQuery,
   levelForCommand,
   RegistryStateMachine,
@@ -16,7 +16,7 @@ import type { RegistryLimits, Revision, Rights } from '../../src/registry/index.
 import { RegistryService } from '../../src/server/index.ts';
 import {
   checkMachines,
-  guestsOf,
+  hostedMachinesOf,
   type Machines,
 } from '../../src/server/lifecycle/machine-options.ts';
 import { Maintenance } from '../../src/server/lifecycle/maintenance.ts';
@@ -144,7 +144,10 @@ export function registryApplication(
   limits: Partial<RegistryLimits>,
   machines: Machines = {},
 ): Application {
-  const registry = new WatchedRegistry({ limits, machines: guestsOf(checkMachines(machines)) });
+  const registry = new WatchedRegistry({
+    limits,
+    machines: hostedMachinesOf(checkMachines(machines)),
+  });
   return {
     stateMachine: registry,
     notes: (life) => new WallClock(() => life.date(), registry),
@@ -163,8 +166,8 @@ export function registryApplication(
       now: () => registry.level,
       neededFor: levelForCommand,
       hasLocks: () => {
-        const answer = decodeAnswer(registry.query(encodeQuery(ANY_LOCK)));
-        return answer.type === 'locks' && answer.locks.length > 0;
+        const result = decodeQueryResponse(registry.query(encodeQuery(ANY_LOCK)));
+        return result.type === 'locks' && result.locks.length > 0;
       },
     },
     serve(node, life, beginAnew) {

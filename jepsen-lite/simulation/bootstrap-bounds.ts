@@ -5,9 +5,9 @@
  */
 import type { Fault } from '../faults/fault.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 
-export class FoundingBounds {
+export class BootstrapBounds {
   readonly #cluster: SimulatedCluster;
   #isOver = false;
 
@@ -15,14 +15,14 @@ export class FoundingBounds {
     this.#cluster = cluster;
   }
 
-  get #founders(): Place[] {
-    return [...this.#cluster.places.values()].slice(0, this.#cluster.configuration.nodes);
+  get #initialMembers(): SimulatedHost[] {
+    return [...this.#cluster.hosts.values()].slice(0, this.#cluster.configuration.nodes);
   }
 
   /** Whether some founding node has never been seen in a cluster. */
   get isUnderWay(): boolean {
     if (this.#isOver) return false;
-    this.#isOver = this.#founders.every(
+    this.#isOver = this.#initialMembers.every(
       ({ membership, node }) => (membership ?? node?.raft.status().membership) !== undefined,
     );
     return !this.#isOver;
@@ -38,11 +38,11 @@ export class FoundingBounds {
   }
 
   /** The reason why this node's disk must not be lost now. */
-  whyNotLose({ id }: Place): string | undefined {
-    const founders = this.#founders;
-    const others = founders.filter((one) => one.id !== id);
+  whyNotLose({ id }: SimulatedHost): string | undefined {
+    const initialMembers = this.#initialMembers;
+    const others = initialMembers.filter((one) => one.id !== id);
     const lost = others.filter(({ disk, disksLost }) => disksLost > 0 || disk.mayBeDamaged);
-    if (2 * (lost.length + 1) < founders.length) return undefined;
+    if (2 * (lost.length + 1) < initialMembers.length) return undefined;
     return 'no majority of the disks that were there at first would be left';
   }
 }

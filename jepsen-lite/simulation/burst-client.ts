@@ -24,7 +24,7 @@ export class BurstClient {
     this.#cluster = cluster;
     this.#dice = dice;
     // A client of a single node often calls a follower, which has to forward its calls.
-    this.#client = clients.addBeside('bursts', [dice.pick([...cluster.founders.keys()])]);
+    this.#client = clients.addBeside('bursts', [dice.pick([...cluster.initialMembers.keys()])]);
   }
 
   start(electionTimeoutMs: number): void {

@@ -8,7 +8,7 @@ import type {
   PeerIdentity,
   TransportHandlers,
 } from '../../src/transport/index.ts';
-import { PeerJudge } from '../../src/transport/tcp/peer-verifier.ts';
+import { PeerVerifier } from '../../src/transport/tcp/peer-verifier.ts';
 import { hostOf, type NodeCertificate } from '../../src/wire/index.ts';
 import type { Life } from './process-clock.ts';
 import { Dice, randomFor } from './random.ts';
@@ -16,7 +16,7 @@ import { Dice, randomFor } from './random.ts';
 /** Before its nodes get certificates of their own, a cluster may have one for all of them. */
 const SHARED = 'nodes';
 /** As in `TcpTransport`. */
-const REFUSALS_BEFORE_ASKING = 5;
+const REJECTIONS_BEFORE_ASKING = 5;
 const MAX_DOUBLINGS = 10;
 
 class SimulatedCertificate implements NodeCertificate {
@@ -113,7 +113,7 @@ export class ConnectionEnd {
 /** Judges the peers of one process, as `TcpTransport` does. */
 export class CertificateCheck {
   readonly #file: CertificateFile;
-  readonly #judge: PeerJudge<ConnectionEnd>;
+  readonly #verifier: PeerVerifier<ConnectionEnd>;
   readonly #handlers: TransportHandlers;
   #timesAsked = 0;
   #isAsking = false;
@@ -125,7 +125,7 @@ export class CertificateCheck {
   ) {
     this.#file = file;
     this.#handlers = handlers;
-    this.#judge = new PeerJudge<ConnectionEnd>({
+    this.#verifier = new PeerVerifier<ConnectionEnd>({
       rule: file.rule,
       joinToken: undefined,
       own: () => file.present,
@@ -137,7 +137,7 @@ export class CertificateCheck {
       askMembers: () => {
         if (this.#isAsking) return;
         this.#isAsking = true;
-        const delayMs = REFUSALS_BEFORE_ASKING * asking.retryMs * 2 ** this.#timesAsked;
+        const delayMs = REJECTIONS_BEFORE_ASKING * asking.retryMs * 2 ** this.#timesAsked;
         asking.life.setTimer(delayMs, () => {
           this.#isAsking = false;
           this.#timesAsked = Math.min(this.#timesAsked + 1, MAX_DOUBLINGS);
@@ -152,25 +152,25 @@ export class CertificateCheck {
   }
 
   renewed(): void {
-    this.#judge.renewed();
+    this.#verifier.renewed();
   }
 
-  refuse(peer: PeerIdentity, connection: ConnectionEnd): string | undefined {
-    return this.#judge.refuse(peer, connection)?.reason;
+  check(peer: PeerIdentity, connection: ConnectionEnd): string | undefined {
+    return this.#verifier.check(peer, connection)?.reason;
   }
 
   /** The node's handlers, with what the judge has to hear and to add. */
   get handlers(): TransportHandlers {
-    const [inner, judge] = [this.#handlers, this.#judge];
+    const [inner, verifier] = [this.#handlers, this.#verifier];
     return {
       ...inner,
-      identity: (listener) => judge.introduce(inner.identity(listener)),
+      identity: (listener) => verifier.introduce(inner.identity(listener)),
       peerSeen: (peer) => {
-        judge.met(peer);
+        verifier.met(peer);
         inner.peerSeen(peer);
       },
       message: (message, peer) => {
-        if (judge.hears(peer)) inner.message(message, peer);
+        if (verifier.hears(peer)) inner.message(message, peer);
       },
     };
   }

@@ -34,7 +34,7 @@ export interface ConnectionHost {
    * Whether a connection attempt there is refused; if not, it gets no answer, since the machine is
    * off.
    */
-  answersAt(address: string): boolean;
+  respondsAt(address: string): boolean;
   opened(connection: ClientConnection): void;
   closed(connection: ClientConnection): void;
   broken(): void;
@@ -90,7 +90,7 @@ export class ClientConnection implements Channel {
     if (this.#closed) return;
     const node = this.#host.nodeAt(this.#address);
     if (node === undefined) {
-      if (this.#host.answersAt(this.#address)) this.reset('connection refused');
+      if (this.#host.respondsAt(this.#address)) this.reset('connection refused');
       return;
     }
     this.#node = node;
@@ -120,7 +120,7 @@ export class ClientConnection implements Channel {
       this.#life.run(() => this.#opened(node.id, leaderAddress, clusterId));
     });
     const events = {
-      response: (response: Response) => this.#answer(response),
+      response: (response: Response) => this.#respond(response),
       closed: (reason: string) => this.reset(reason),
     };
     this.#channel = node.openChannel?.(events, this.#host.login);
@@ -158,12 +158,12 @@ export class ClientConnection implements Channel {
     return type === 'propose' && this.#host.login !== undefined && this.#host.random() < FORGED;
   }
 
-  #answer(response: Response): void {
+  #respond(response: Response): void {
     const parts = this.#proposed.get(response.id);
     this.#proposed.delete(response.id);
     if (parts !== undefined) {
       this.#host.retrySafety?.responded(parts, response);
-      this.#lateCommands?.answered(response, parts);
+      this.#lateCommands?.onResponse(response, parts);
     }
     if (this.#closed || this.#toClient === undefined || this.#losesResponses) return;
     const { world, faultOf } = this.#host;

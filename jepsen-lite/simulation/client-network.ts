@@ -113,18 +113,18 @@ export class ClientNetwork {
   }
 
   #host(connections: Set<ClientConnection>, random: () => number): ConnectionHost {
-    const { world, network, places, sometimes, violations } = this.#cluster;
-    const placeAt = (address: string) =>
-      [...places.values()].find((place) => [place.address, place.peerAddress].includes(address));
+    const { world, network, hosts, sometimes, violations } = this.#cluster;
+    const hostAt = (address: string) =>
+      [...hosts.values()].find((host) => [host.address, host.peerAddress].includes(address));
     return {
       world,
       random,
       latencyMs: () => network.latencyMs(random),
       nodeAt: (address) => {
-        const node = placeAt(address)?.node;
+        const node = hostAt(address)?.node;
         return node?.isStarted === true ? node : undefined;
       },
-      answersAt: (address) => placeAt(address)?.isPowered === true,
+      respondsAt: (address) => hostAt(address)?.isPowered === true,
       opened: (connection) => connections.add(connection),
       closed: (connection) => connections.delete(connection),
       broken: () => sometimes.met('clientCut'),

@@ -1,5 +1,5 @@
 /** A client of a simulated cluster: the real network client, on virtual time. */
-import { ClusterLink } from '../../src/client/link/retrying-link.ts';
+import { RetryingLink } from '../../src/client/link/retrying-link.ts';
 import { Endpoints } from '../../src/client/link/endpoints.ts';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
 import { MemberCalls } from '../../src/client/link/member-calls.ts';
@@ -23,7 +23,7 @@ export interface ClientParts {
 export function simulatedRegistry(parts: ClientParts): RegistryClient {
   const { life, endpoints, open, connectTimeoutMs, silenceMs } = parts;
   const settings = registrySettings(parts.options);
-  const link = new ClusterLink({
+  const link = new RetryingLink({
     endpoints,
     open,
     environment: life,

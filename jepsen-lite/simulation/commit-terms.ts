@@ -9,7 +9,7 @@ import type { Violations } from './violations.ts';
 export class CommitTerms {
   readonly #violations: Violations;
   /** The highest commit index that any leader has sent. */
-  #told = 0;
+  #sent = 0;
 
   constructor(violations: Violations) {
     this.#violations = violations;
@@ -20,14 +20,14 @@ export class CommitTerms {
    * its election. `reaches` tells whether the node's disk holds an entry of this term at the index
    * or after it.
    */
-  told(
+  sent(
     { leader, term, commit }: { leader: string; term: number; commit: number },
     committedBefore: number,
     memberships: () => readonly Membership[],
     reaches: (id: string) => boolean,
   ): void {
-    if (commit <= this.#told) return;
-    this.#told = commit;
+    if (commit <= this.#sent) return;
+    this.#sent = commit;
     if (commit <= committedBefore) return;
     if (memberships().some((membership) => isQuorum(membership, reaches))) return;
     const text = `${leader} committed entry ${commit} in term ${term}`;

@@ -8,7 +8,7 @@ import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { WriteBatch } from '../../src/log-store/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place, PlaceObservers } from './host.ts';
+import type { SimulatedHost, HostObservers } from './host.ts';
 import { SimulatedDisk } from './disk.ts';
 import { Clock, Life } from './process-clock.ts';
 import { SimulatedNode } from './node.ts';
@@ -19,14 +19,14 @@ import { simulatedStore } from './stores.ts';
 import { ignore, unobserved } from './unobserved.ts';
 
 interface Copy {
-  readonly of: Place;
+  readonly of: SimulatedHost;
   readonly disk: SimulatedDisk;
   readonly address: string;
   node: SimulatedNode | undefined;
   /**
    * The copy was told to end. From then on it must never take part again, whenever it is restarted.
    */
-  isRefused: boolean;
+  isRejected: boolean;
 }
 
 /** The copy restarts this many election timeouts after it has stopped. */
@@ -42,30 +42,30 @@ export class CopiedNodes {
 
   /** The node that has a copy now. */
   get original(): string | undefined {
-    return this.#copy?.isRefused === false ? this.#copy.of.id : undefined;
+    return this.#copy?.isRejected === false ? this.#copy.of.id : undefined;
   }
 
-  start(place: Place): OperatorEffect {
-    const why = this.#whyNot(place);
+  start(host: SimulatedHost): OperatorEffect {
+    const why = this.#whyNot(host);
     if (why !== undefined) return nothing(why);
-    const { id } = place;
-    const disk = new SimulatedDisk(place.disk.options, new Dice(this.#randomOf(place)));
-    disk.replace(place.disk.keepImage());
+    const { id } = host;
+    const disk = new SimulatedDisk(host.disk.options, new Dice(this.#randomOf(host)));
+    disk.replace(host.disk.keepImage());
     const address = `${id}-copy:7400`;
-    const copy: Copy = { of: place, disk, address, node: undefined, isRefused: false };
+    const copy: Copy = { of: host, disk, address, node: undefined, isRejected: false };
     this.#copy = copy;
     copy.node = this.#run(copy);
     this.#cluster.sometimes.met('storeCopied');
     return { targets: [id], undo: () => this.end() };
   }
 
-  #randomOf({ id }: Place): () => number {
+  #randomOf({ id }: SimulatedHost): () => number {
     const { seed, world } = this.#cluster;
     return randomByMoment(seed, `copy of ${id}`, () => world.now);
   }
 
   /** The other nodes must know only the original, or they could not tell the two apart. */
-  #whyNot({ id, node, disk, peerAddress }: Place): string | undefined {
+  #whyNot({ id, node, disk, peerAddress }: SimulatedHost): string | undefined {
     if (!this.#cluster.hasSimulatedDisks) return 'the stores are real';
     if (this.#copy !== undefined) return `${this.#copy.of.id} has a copy already`;
     if (node === undefined) return `${id} is down`;
@@ -73,7 +73,7 @@ export class CopiedNodes {
     const isStalled = node.life.stalledUntil > this.#cluster.world.now;
     if (isStalled || disk.trouble !== undefined) return `${id} may be paused`;
     if (this.#cluster.network.hasCuts) return 'links are cut';
-    for (const other of this.#cluster.places.values()) {
+    for (const other of this.#cluster.hosts.values()) {
       if (other.newestLevel === FIRST_LEVEL) return `${other.id} runs the first release`;
       if (other.id === id) continue;
       const isKnown = other.node?.isConnectedTo(id) === true && node.isConnectedTo(other.id);
@@ -101,35 +101,35 @@ export class CopiedNodes {
   /**
    * The copy stops by itself. Its process runs on until it has recorded the reason in the store.
    */
-  #refused(copy: Copy, node: SimulatedNode): void {
+  #rejected(copy: Copy, node: SimulatedNode): void {
     const { world, sometimes, configuration } = this.#cluster;
     const { electionTimeoutMs = 1_000 } = configuration.settings;
     world.after(AGAIN_TIMEOUTS * electionTimeoutMs, () => {
       if (this.#copy !== copy || copy.node !== node) return;
       node.end(false);
       copy.disk.crash(false);
-      copy.isRefused = true;
+      copy.isRejected = true;
       sometimes.met('copyRefused');
       copy.node = this.#run(copy);
     });
   }
 
   #run(copy: Copy): SimulatedNode {
-    const { of: place, disk, address } = copy;
-    const { id, newestLevel, holdsLevel } = place;
+    const { of: host, disk, address } = copy;
+    const { id, newestLevel, holdsLevel } = host;
     const { world, network, configuration } = this.#cluster;
-    const random = this.#randomOf(place);
+    const random = this.#randomOf(host);
     const clock = new Clock(world, 1_000_000 * random());
     const life = new Life(world, `copy of ${id}`, { clock, random });
     const observers = this.#unobserved();
-    const peers = place.founds ? this.#cluster.founders : new Map<NodeId, string>();
+    const peers = host.isInitialMember ? this.#cluster.initialMembers : new Map<NodeId, string>();
     const node: SimulatedNode = new SimulatedNode({
       id,
       address,
       newestLevel,
       holdsLevel,
       peers: peers.has(id) ? new Map(peers).set(id, address) : peers,
-      certificate: place.certificate,
+      certificate: host.certificate,
       world,
       life,
       network,
@@ -146,12 +146,12 @@ export class CopiedNodes {
       watching: (raft) => raft,
       beginAnew: () => {},
       leaderChanged: () => {},
-      failed: () => this.#refused(copy, node),
+      failed: () => this.#rejected(copy, node),
     });
     return node;
   }
 
-  #unobserved(): PlaceObservers {
+  #unobserved(): HostObservers {
     const { messages, world, trace } = this.#cluster;
     const traced = ({ entries }: WriteBatch): void => {
       trace.add(world.now);
@@ -166,7 +166,7 @@ export class CopiedNodes {
         delivered: ignore,
         lost: ignore,
         repeated: ignore,
-        refused: ignore,
+        rejected: ignore,
         acceptedDamage: ignore,
       },
     };

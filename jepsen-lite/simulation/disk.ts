@@ -178,20 +178,20 @@ export class SimulatedDisk {
     const { records, blocks } = this.image;
     for (const { name, bytes } of change.records) records.set(name, bytes);
     for (const { keys } of change.removed) for (const key of keys) blocks.delete(key);
-    for (const { first, bytes } of change.added) blocks.set(this.#placeOf(first, bytes), bytes);
+    for (const { first, bytes } of change.added) blocks.set(this.#positionOf(first, bytes), bytes);
     this.#unsynced = [];
   }
 
-  #placeOf(first: number, bytes: Uint8Array): number {
+  #positionOf(first: number, bytes: Uint8Array): number {
     if (!this.misdirectNext) return first;
     const begin = logBegin(this.image);
     const others = [...this.image.blocks.keys()].filter((key) => key >= begin);
     if (others.length === 0) return first;
     this.misdirectNext = false;
-    const place = this.dice.pick(others);
-    const isThere = (image: DiskImage): boolean => blockOfLog(image, place) === bytes;
-    this.#damaged({ what: `block ${first} in the place of block ${place}`, isThere });
-    return place;
+    const position = this.dice.pick(others);
+    const isThere = (image: DiskImage): boolean => blockOfLog(image, position) === bytes;
+    this.#damaged({ what: `block ${first} in the place of block ${position}`, isThere });
+    return position;
   }
 
   putChunk(id: number, position: number, bytes: Uint8Array): void {

@@ -27,20 +27,20 @@ export async function tryEditedCode(
   const { world, violations, configuration } = cluster;
   const leader = cluster.leader();
   const { voters = [] } = leader?.raft.status().membership ?? {};
-  const isUp = (id: string): boolean => cluster.places.get(id)?.node?.isStarted === true;
+  const isUp = (id: string): boolean => cluster.hosts.get(id)?.node?.isStarted === true;
   // With fewer voters the restart could make the edited node the leader.
   if (leader === undefined || voters.length < 3 || !voters.every(isUp)) return;
   if (violations.isOver || cluster.state.levelOf(leader.id) < CALENDAR_LEVEL) return;
-  const place = cluster.at(voters.find((id) => id !== leader.id)!);
-  cluster.end(place.id, false);
+  const host = cluster.at(voters.find((id) => id !== leader.id)!);
+  cluster.end(host.id, false);
   // Its state is meant to differ.
-  place.observers = { ...cluster.observersOf(place), machine: unobserved().machine };
-  cluster.start(place.id, code.machines);
+  host.observers = { ...cluster.observersOf(host), machine: unobserved().machine };
+  cluster.start(host.id, code.machines);
 
   let broken: string | undefined = 'the calls after its restart did not end';
   let isDone = false;
   const work = async (): Promise<void> => {
-    broken = await brokenPromise(code, clients.add([leader.id]), clients.add([place.id]).registry);
+    broken = await brokenPromise(code, clients.add([leader.id]), clients.add([host.id]).registry);
     isDone = true;
   };
   world.wake();
@@ -48,9 +48,9 @@ export async function tryEditedCode(
   const { electionTimeoutMs = 1_000 } = configuration.settings;
   const deadline = world.now + PATIENCE_TIMEOUTS * electionTimeoutMs;
   await world.runUntil(deadline, () => isDone || violations.isOver);
-  if (broken === undefined) world.logged(`${world.now.toFixed(1)} ${place.id} info ${NOTICED}`);
+  if (broken === undefined) world.logged(`${world.now.toFixed(1)} ${host.id} info ${NOTICED}`);
   if (broken === undefined || violations.isOver) return;
-  violations.report('edited-code', `${place.id} runs an edited machine, and ${broken}`, [place.id]);
+  violations.report('edited-code', `${host.id} runs an edited machine, and ${broken}`, [host.id]);
 }
 
 async function brokenPromise(

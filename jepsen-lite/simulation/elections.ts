@@ -23,9 +23,9 @@ export class GivenVotes {
 
   sent(message: Extract<PeerMessage, { type: 'voteResponse' }>): void {
     if (!message.granted) return;
-    const place = `${message.term} ${message.to}`;
-    const voters = this.#given.get(place) ?? new Set();
-    this.#given.set(place, voters);
+    const key = `${message.term} ${message.to}`;
+    const voters = this.#given.get(key) ?? new Set();
+    this.#given.set(key, voters);
     voters.add(message.from);
   }
 

@@ -25,7 +25,7 @@ const UNLIMITED: ClientConnection = {
   maxResponseHeapBytes: Infinity,
   work: { run: (_bytes, work) => work() },
   count: () => undefined,
-  awaitTurn: (response) => {
+  awaitAdmission: (response) => {
     response.begin();
     return () => undefined;
   },
@@ -73,7 +73,7 @@ export class EtcdAtNode {
   }
 
   /** Rejects with the error that a client of etcd sees. */
-  async answer(name: EtcdMethod, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  async handle(name: EtcdMethod, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     this.#wake();
     const method = SERVICES[name] as UnaryMethod;
     try {
@@ -84,7 +84,7 @@ export class EtcdAtNode {
         return codec.encode('WatchResponse', response);
       }
       return await inScope(UNLIMITED, async (scope) =>
-        codec.encode(METHODS[name][2], await method.answer(this.#client, asked, timeoutMs, scope)),
+        codec.encode(METHODS[name][2], await method.handle(this.#client, asked, timeoutMs, scope)),
       );
     } catch (error) {
       throw errorOf(statusOf(error));

@@ -8,7 +8,7 @@ import { drawCopies } from '../faults/copies.ts';
 import { drawFaults } from '../faults/draw-faults.ts';
 import { REPEATS } from '../faults/extras.ts';
 import type { Fault } from '../faults/fault.ts';
-import { drawFoundingFaults } from '../faults/bootstrap-faults.ts';
+import { drawBootstrapFaults } from '../faults/bootstrap-faults.ts';
 import { drawFrozenOwners } from '../faults/frozen-owners.ts';
 import { drawFullMemory } from '../faults/full-memory.ts';
 import { drawFrozenLeaders, drawSlowLinks } from '../faults/late-leaders.ts';
@@ -46,7 +46,7 @@ export function faultsOf(seed: number, configuration: Configuration, workload: W
     faults.push(...drawUpgrades(dice, { nodes: older, faultsMs, electionTimeoutMs }));
   }
   if (extras.includes('founding')) {
-    faults.push(...drawFoundingFaults(new Dice(randomFor(seed, 'founding')), targets));
+    faults.push(...drawBootstrapFaults(new Dice(randomFor(seed, 'founding')), targets));
   }
   if (extras.includes('neighbour')) {
     const dice = new Dice(randomFor(seed, 'neighbour'));

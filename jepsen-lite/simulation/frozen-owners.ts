@@ -7,7 +7,7 @@
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedNode } from './node.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 
 /** Once awake, it has to end within this many election timeouts. */
 const PATIENCE_TIMEOUTS = 3;
@@ -27,38 +27,38 @@ export class FrozenOwners {
   }
 
   /** The next owner starts after `forMs`. */
-  freeze(place: Place, forMs: number): OperatorEffect {
-    const { id, node } = place;
+  freeze(host: SimulatedHost, forMs: number): OperatorEffect {
+    const { id, node } = host;
     if (!this.#cluster.hasSimulatedDisks) return nothing('the stores are real');
     if (node?.isStarted !== true) return nothing(`${id} is down`);
     node.life.freeze();
     this.#cluster.world.after(forMs, () => {
       // Something else may have ended or woken the process.
-      if (place.node !== node || !node.life.isFrozen) return;
+      if (host.node !== node || !node.life.isFrozen) return;
       this.#former.add(node);
-      this.#cluster.replaceFrozen(place);
-      this.#wakeAfter(place, node);
+      this.#cluster.replaceFrozen(host);
+      this.#wakeAfter(host, node);
     });
     return { targets: [id] };
   }
 
   /** Whatever the former owner has written is known to the next one by then. */
-  #wakeAfter(place: Place, former: SimulatedNode): void {
-    const next = place.node;
+  #wakeAfter(host: SimulatedHost, former: SimulatedNode): void {
+    const next = host.node;
     const { appliedIndex = 0, lastIndex = 0 } = next?.raft.status() ?? {};
     const isReady = next?.isStarted === true && appliedIndex >= lastIndex && appliedIndex > 0;
     const soonMs = this.#timeoutMs / LOOKS_IN_TIMEOUT;
     if (former.life.over) return;
     if (!isReady) {
-      this.#cluster.world.after(soonMs, () => this.#wakeAfter(place, former));
+      this.#cluster.world.after(soonMs, () => this.#wakeAfter(host, former));
       return;
     }
     this.#cluster.sometimes.met('frozenOwnerWoke');
     former.life.endPause();
     this.#cluster.world.after(PATIENCE_TIMEOUTS * this.#timeoutMs, () => {
       if (former.life.over || !this.#former.has(former)) return;
-      const text = `${place.id} runs on, though another process has its store`;
-      this.#cluster.violations.report('one-owner', text, [place.id]);
+      const text = `${host.id} runs on, though another process has its store`;
+      this.#cluster.violations.report('one-owner', text, [host.id]);
     });
   }
 

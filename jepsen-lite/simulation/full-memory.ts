@@ -29,16 +29,16 @@ export class FullMemory {
   }
 
   fill(): OperatorEffect {
-    const { configuration, places } = this.#cluster;
+    const { configuration, hosts } = this.#cluster;
     if (stateBudgetOf(configuration) === undefined) return nothing('the nodes have no limit');
     const serves = this.#cluster.running().some(({ openChannel }) => openChannel !== undefined);
     if (!serves) return nothing('no node serves the registry');
     if (this.#step !== undefined) return nothing('the memory is still full');
     this.#step = 'fill';
-    this.#client ??= this.#clients.addBeside('filler', [...places.keys()]);
+    this.#client ??= this.#clients.addBeside('filler', [...hosts.keys()]);
     void this.#work(this.#client);
     this.#cluster.world.wake();
-    return { targets: [...places.keys()], undo: () => this.end() };
+    return { targets: [...hosts.keys()], undo: () => this.end() };
   }
 
   /** Writes nothing more, and begins to delete what was written. */

@@ -5,7 +5,7 @@
 import { memberOf, type Membership, type NodeId } from '../../src/raft/index.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 import { NodeCalls } from './node-calls.ts';
 import type { Operator } from './operator.ts';
 import { Dice, randomFor } from './random.ts';
@@ -44,7 +44,7 @@ export class Healing {
 
   /** Heals a core, cuts it off from the unhealed rest, and demands a write and a read. */
   async healCore(): Promise<void> {
-    const { network, places, world, violations } = this.#cluster;
+    const { network, hosts, world, violations } = this.#cluster;
     // A change that is still waiting could later count on voters outside the core.
     const { members } = this.#operator;
     members.mayOnlyHeal = true;
@@ -56,7 +56,7 @@ export class Healing {
       () => !members.isWaiting || this.#isOver(),
     );
     const core = this.#chooseCore();
-    const rest = [...places.keys()].filter((id) => !core.includes(id));
+    const rest = [...hosts.keys()].filter((id) => !core.includes(id));
     world.logged(`${world.now.toFixed(1)} CORE ${core.join(' ')}`);
     network.healAll();
     for (const id of rest) {
@@ -108,15 +108,15 @@ export class Healing {
    * disks.
    */
   #chooseCore(): string[] {
-    const places = [...this.#cluster.places.values()].filter(
-      (place) => !this.#cluster.isElsewhere(place),
+    const hosts = [...this.#cluster.hosts.values()].filter(
+      (host) => !this.#cluster.isElsewhere(host),
     );
-    for (const place of places) {
-      place.membership = place.node?.raft.status().membership ?? place.membership;
+    for (const host of hosts) {
+      host.membership = host.node?.raft.status().membership ?? host.membership;
     }
-    const memberships = places.flatMap(({ membership }) => membership ?? []);
+    const memberships = hosts.flatMap(({ membership }) => membership ?? []);
     // No cluster was founded yet, which takes all founding nodes.
-    if (memberships.length === 0) return places.map(({ id }) => id);
+    if (memberships.length === 0) return hosts.map(({ id }) => id);
     const core: string[] = [];
     const suffices = (): boolean =>
       memberships.every((membership) =>
@@ -131,28 +131,28 @@ export class Healing {
       );
     // A node whose disk went back needs an operator, and no operator helps yet.
     const { revertedNodes } = this.#operator;
-    for (const { id, disk } of this.#dice.shuffled(places)) {
+    for (const { id, disk } of this.#dice.shuffled(hosts)) {
       if (suffices()) break;
       if (!disk.wasDamaged && !revertedNodes.includes(id)) core.push(id);
     }
     if (suffices()) return core;
-    return places.map(({ id }) => id);
+    return hosts.map(({ id }) => id);
   }
 
   /** Heals everything, and demands that all nodes reach the same state. */
   async healAll(clientsDone: () => boolean): Promise<void> {
-    const { network, places, world, violations } = this.#cluster;
+    const { network, hosts, world, violations } = this.#cluster;
     network.healAll();
     this.#operator.helpAllAgain();
     const restartsAll = this.#dice.chance(RESTARTS);
-    for (const id of places.keys()) {
+    for (const id of hosts.keys()) {
       if (restartsAll || this.#cluster.isOutdated(id)) this.#operator.end(id, true);
     }
-    for (const place of places.values()) this.#healWithDisk(place);
-    const founders = [...places.values()].slice(0, this.#cluster.configuration.nodes);
+    for (const host of hosts.values()) this.#healWithDisk(host);
+    const initialMembers = [...hosts.values()].slice(0, this.#cluster.configuration.nodes);
     // Each node is asked separately: clients would use another one, and hide a node that serves
     // none.
-    const serving = founders.map(({ id }) => ({ id, serves: this.#progressOf([id]) }));
+    const serving = initialMembers.map(({ id }) => ({ id, serves: this.#progressOf([id]) }));
     const deadline = world.now + CONVERGENCE_TIMEOUTS * this.#timeoutMs;
     let difference: string | undefined = '';
     while (world.now < deadline && difference !== undefined && !this.#isOver()) {
@@ -168,7 +168,7 @@ export class Healing {
   }
 
   /** If a node's disk may have hidden damage, restarts the node so that it finds out. */
-  #healWithDisk({ id, disk }: Place): void {
+  #healWithDisk({ id, disk }: SimulatedHost): void {
     if (disk.wasDamaged) this.#operator.end(id, false);
     this.#operator.heal(id);
   }

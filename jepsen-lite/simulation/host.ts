@@ -19,7 +19,7 @@ export interface LeftCluster {
 }
 
 /** The state of a node that outlasts its processes. */
-export interface Place {
+export interface SimulatedHost {
   readonly id: NodeId;
   readonly address: string;
   readonly number: number;
@@ -33,7 +33,7 @@ export interface Place {
    * With an empty disk, it founds the cluster with the other founding nodes; if false, it waits to
    * join.
    */
-  founds: boolean;
+  isInitialMember: boolean;
   /** Whether its machine has power, even if the process is down. */
   isPowered: boolean;
   /** The highest level that its release knows. */
@@ -71,13 +71,13 @@ export interface Place {
   /** The cluster that the host has left for this one. */
   left: LeftCluster | undefined;
   /** The observers of its present process. */
-  observed: PlaceObservers | undefined;
+  observed: HostObservers | undefined;
   /** Replaces the observers of its cluster. */
-  observers: PlaceObservers | undefined;
+  observers: HostObservers | undefined;
 }
 
 /** The checks that observe a node. */
-export interface PlaceObservers {
+export interface HostObservers {
   readonly store: StoreObserver;
   readonly machine: MachineObserver;
   readonly network: NetworkObserver;

@@ -25,7 +25,7 @@ import type {
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { AFTER_WAKING_MS } from './process-clock.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 import type { Neighbour } from './neighbour.ts';
 import type { Operator } from './operator.ts';
 import type { InjectedFault, NodeDisk } from './run-record.ts';
@@ -95,7 +95,7 @@ export class FaultInjector {
 
   #isBeside(fault: Fault): boolean {
     if (!('node' in fault) || fault.type === 'move') return false;
-    return this.#neighbour?.cluster.places.has(fault.node) === true;
+    return this.#neighbour?.cluster.hosts.has(fault.node) === true;
   }
 
   /** Stops beginning and undoing faults. Those that are in effect stay until they are healed. */
@@ -126,7 +126,7 @@ export class FaultInjector {
     if (this.#isOver) return;
     const { world } = this.#cluster;
     const effect = this.#effectOf(fault);
-    if (effect.targets.length > 0) this.#operator.founding.note(fault);
+    if (effect.targets.length > 0) this.#operator.bootstrap.note(fault);
     const { undo, evidence, ...logged } = effect;
     const fromMs = world.now;
     world.logged(`${fromMs.toFixed(1)} FAULT ${JSON.stringify({ ...fault, ...logged })}`);
@@ -160,7 +160,7 @@ export class FaultInjector {
       case 'clockLeap':
         return this.#leap(fault);
       case 'move':
-        return this.#neighbour?.cluster.places.has(fault.node) === true
+        return this.#neighbour?.cluster.hosts.has(fault.node) === true
           ? this.#neighbour.move(fault.node)
           : nothing('there is no other cluster with such a node');
       case 'transfer':
@@ -225,55 +225,55 @@ export class FaultInjector {
   #onNode(
     fault: Exclude<Extract<Fault, { node: NodeTarget }>, MembershipFault | MoveFault>,
   ): Effect {
-    const place = this.#resolve(fault.node);
-    if (place === undefined) return nothing('there is no leader');
-    const { id, clock } = place;
-    const wasUp = place.node !== undefined;
+    const host = this.#resolve(fault.node);
+    if (host === undefined) return nothing('there is no leader');
+    const { id, clock } = host;
+    const wasUp = host.node !== undefined;
     const mayStall = ['pause', 'disk', 'frozenOwner'].includes(fault.type);
     if (mayStall && this.#operator.copies.original === id)
       return nothing(`a copy of ${id} is running`);
     switch (fault.type) {
       case 'crash':
-        return this.#crash(place, fault.whilePending, fault.power);
+        return this.#crash(host, fault.whilePending, fault.power);
       case 'pause':
-        return this.#pause(place, fault);
+        return this.#pause(host, fault);
       case 'clockRate':
         clock.rate = fault.rate;
         return {
           targets: [id],
-          undo: () => (clock.rate = place.clockRate),
-          evidence: new Evidence(IS_DOWN, () => wasUp || place.node !== undefined),
+          undo: () => (clock.rate = host.clockRate),
+          evidence: new Evidence(IS_DOWN, () => wasUp || host.node !== undefined),
         };
       case 'clockJump':
         clock.jump(fault.byMs);
         return { targets: [id], evidence: new Evidence(IS_DOWN, () => wasUp) };
       case 'disk':
-        return this.#disk(place, fault.how);
+        return this.#disk(host, fault.how);
       case 'damage':
-        return this.#operator.damage(place, fault.how, fault.where);
+        return this.#operator.damage(host, fault.how, fault.where);
       case 'wipe':
-        return this.#operator.wipe(place);
+        return this.#operator.wipe(host);
       case 'oldDisk':
-        return this.#operator.useOldDisk(place);
+        return this.#operator.useOldDisk(host);
       case 'settings':
-        return this.#operator.changeSettings(place, fault.settings);
+        return this.#operator.changeSettings(host, fault.settings);
       case 'apply':
-        place.applying = 'fails';
+        host.applying = 'fails';
         return { targets: [id] };
       case 'backup':
-        return this.#operator.restores.take(place);
+        return this.#operator.restores.take(host);
       case 'reinstall':
-        return this.#operator.reinstall(place);
+        return this.#operator.reinstall(host);
       case 'address':
-        return this.#operator.changeAddress(place, fault);
+        return this.#operator.changeAddress(host, fault);
       case 'certificate':
-        return this.#operator.renewCertificate(place);
+        return this.#operator.renewCertificate(host);
       case 'copy':
-        return this.#operator.copies.start(place);
+        return this.#operator.copies.start(host);
       case 'frozenOwner':
-        return this.#operator.frozenOwners.freeze(place, fault.forMs);
+        return this.#operator.frozenOwners.freeze(host, fault.forMs);
       case 'upgrade':
-        return this.#operator.releases.change(place, fault);
+        return this.#operator.releases.change(host, fault);
       default:
         return unreachable(fault);
     }
@@ -284,12 +284,12 @@ export class FaultInjector {
   }
 
   #names(): string[] {
-    return [...this.#cluster.places.keys()];
+    return [...this.#cluster.hosts.keys()];
   }
 
-  #resolve(target: NodeTarget): Place | undefined {
+  #resolve(target: NodeTarget): SimulatedHost | undefined {
     const id = target === LEADER ? this.#cluster.leader()?.id : target;
-    return id === undefined ? undefined : this.#cluster.places.get(id);
+    return id === undefined ? undefined : this.#cluster.hosts.get(id);
   }
 
   #partition(fault: PartitionFault): Effect {
@@ -345,15 +345,15 @@ export class FaultInjector {
     return { targets: [from, to], undo: () => set(0, Infinity), evidence };
   }
 
-  #crash(place: Place, whilePending: boolean, power: boolean): Effect {
-    const { id, disk } = place;
-    if (place.node === undefined) return nothing(`${id} is down already`);
-    const { node } = place;
+  #crash(host: SimulatedHost, whilePending: boolean, power: boolean): Effect {
+    const { id, disk } = host;
+    if (host.node === undefined) return nothing(`${id} is down already`);
+    const { node } = host;
     let looksLeft = whilePending ? PENDING_LOOKS : 0;
     let hasCrashed = false;
     const evidence = new Evidence('the crash still waited for a write', () => hasCrashed);
     const crash = (): void => {
-      if (this.#isOver || place.node !== node) return;
+      if (this.#isOver || host.node !== node) return;
       // A loss of power first waits for a moment at which it loses data, which is rare.
       const isSoon = disk.pending !== undefined && (!power || looksLeft <= PENDING_LOOKS / 2);
       if (looksLeft > 0 && !isSoon && !(power && disk.hasUnsynced)) {
@@ -374,7 +374,7 @@ export class FaultInjector {
     return { targets: names, undo: () => names.forEach((id) => this.#cluster.start(id)) };
   }
 
-  #pause({ id, node, timeline }: Place, fault: PauseFault): Effect {
+  #pause({ id, node, timeline }: SimulatedHost, fault: PauseFault): Effect {
     if (node === undefined) return nothing(`${id} is down`);
     const { world, sometimes } = this.#cluster;
     const untilMs = this.#endOf(fault);
@@ -399,7 +399,10 @@ export class FaultInjector {
     });
   }
 
-  #disk({ id, disk, timeline }: Place, how: Extract<Fault, { type: 'disk' }>['how']): Effect {
+  #disk(
+    { id, disk, timeline }: SimulatedHost,
+    how: Extract<Fault, { type: 'disk' }>['how'],
+  ): Effect {
     const { world } = this.#cluster;
     disk.set(how);
     timeline.disk(world.now, SHOWN_AS[how.type]);

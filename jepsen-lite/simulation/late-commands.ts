@@ -31,7 +31,7 @@ export class LateCommands {
     if (this.#random() < SHARE) this.#open.set(request.id, request);
   }
 
-  answered({ id }: Response, parts: readonly SentPart[]): void {
+  onResponse({ id }: Response, parts: readonly SentPart[]): void {
     const request = this.#open.get(id);
     this.#open.delete(id);
     // A command without a number or without a kept result would be applied as a new one.
@@ -42,8 +42,8 @@ export class LateCommands {
   }
 
   #arrives(request: Proposal, parts: readonly SentPart[]): void {
-    const { places, sometimes, world } = this.#cluster;
-    const nodes = [...places.values()].flatMap(({ node }) => (node?.isStarted ? [node] : []));
+    const { hosts, sometimes, world } = this.#cluster;
+    const nodes = [...hosts.values()].flatMap(({ node }) => (node?.isStarted ? [node] : []));
     const node = nodes[Math.floor(this.#random() * nodes.length)];
     if (node === undefined) return;
     sometimes.met('commandCameAgain');

@@ -230,7 +230,7 @@ export class LogSafety {
     }: { readonly from: string; readonly term: number; readonly commit: number },
     membershipsOf: MembershipsOf,
   ): void {
-    this.#commits.told(
+    this.#commits.sent(
       { leader: from, term, commit },
       this.#committedBefore.get(term) ?? 0,
       () => membershipsOf(from),

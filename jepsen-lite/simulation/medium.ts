@@ -164,15 +164,15 @@ export class SimulatedMedium implements BlockMedium {
    * The disk finishes its work even while the process is paused; the process learns of it later.
    */
   #finish(work: () => void, resolve: () => void, reject: (error: unknown) => void): void {
-    let tell = resolve;
+    let notify = resolve;
     try {
       work();
     } catch (error) {
-      tell = () => reject(error);
+      notify = () => reject(error);
     }
     this.#life.run(() => {
       this.#world.wake();
-      tell();
+      notify();
     });
   }
 }

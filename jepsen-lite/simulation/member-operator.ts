@@ -8,17 +8,17 @@ import type { MembershipChange } from '../../src/node/index.ts';
 import type { Membership, NodeId } from '../../src/raft/index.ts';
 import type { MembershipFault } from '../faults/fault.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 import type { SimulatedNode } from './node.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
 import type { Situation } from './sometimes.ts';
 
 /** The state of the disks, which decides what membership changes are safe. */
 export interface DiskKnowledge {
-  readonly founding: { readonly isUnderWay: boolean };
+  readonly bootstrap: { readonly isUnderWay: boolean };
   end(id: string, power: boolean): void;
   /** The reason why this node's disk must not be lost now. */
-  whyNotLose(place: Place): string | undefined;
+  whyNotLose(host: SimulatedHost): string | undefined;
   /** A voter that may lack data that the cluster relies on. */
   incompleteVoter(membership: Membership): string | undefined;
 }
@@ -56,7 +56,7 @@ export class MemberOperator {
   }
 
   /** The membership that the newest leader has in force. */
-  inForce(): Membership | undefined {
+  active(): Membership | undefined {
     return this.#cluster.leader()?.raft.status().membership;
   }
 
@@ -94,7 +94,7 @@ export class MemberOperator {
     const leader = this.#cluster.leader();
     const id = fault.node === 'leader' ? leader?.id : fault.node;
     if (leader === undefined || id === undefined) return nothing('there is no leader');
-    if (this.#disks.founding.isUnderWay) return nothing('not all nodes know their cluster yet');
+    if (this.#disks.bootstrap.isUnderWay) return nothing('not all nodes know their cluster yet');
     switch (fault.how) {
       case 'demote':
         return this.#demote(id as NodeId);
@@ -109,7 +109,7 @@ export class MemberOperator {
 
   /** With one voter fewer, the remaining cluster must not depend on a lost disk. */
   #demote(id: NodeId): OperatorEffect {
-    const membership = this.inForce();
+    const membership = this.active();
     const why =
       membership === undefined ? 'there is no leader' : this.#disks.incompleteVoter(membership);
     if (why !== undefined) return nothing(why);
@@ -120,37 +120,37 @@ export class MemberOperator {
     return { targets: [id], undo };
   }
 
-  #remove(place: Place): OperatorEffect {
-    const why = this.#disks.whyNotLose(place);
+  #remove(host: SimulatedHost): OperatorEffect {
+    const why = this.#disks.whyNotLose(host);
     if (why !== undefined) return nothing(why);
-    const { id } = place;
+    const { id } = host;
     this.#ask({ type: 'remove', id });
     const isBack = (now: Membership): boolean => isMember(now, id);
-    return { targets: [id], undo: () => this.#insist(isBack, () => this.#readmit(place)) };
+    return { targets: [id], undo: () => this.#insist(isBack, () => this.#readmit(host)) };
   }
 
   /** A node that was removed rejoins as a new node; one that was not simply continues. */
-  #readmit(place: Place): void {
-    const membership = this.inForce();
-    if (membership === undefined || isMember(membership, place.id)) return;
-    this.#disks.end(place.id, false);
-    this.#cluster.empty(place.id);
-    place.founds = false;
+  #readmit(host: SimulatedHost): void {
+    const membership = this.active();
+    if (membership === undefined || isMember(membership, host.id)) return;
+    this.#disks.end(host.id, false);
+    this.#cluster.empty(host.id);
+    host.isInitialMember = false;
     // The level may have risen while the node was away.
-    place.newestLevel = NEWEST_LEVEL;
-    this.#cluster.start(place.id);
-    const { id, peerAddress } = place;
+    host.newestLevel = NEWEST_LEVEL;
+    this.#cluster.start(host.id);
+    const { id, peerAddress } = host;
     this.#ask({ type: 'add', id, address: peerAddress, promote: true });
   }
 
   #join(): OperatorEffect {
-    const { configuration, places } = this.#cluster;
-    if (places.size > configuration.nodes) return nothing('a node has joined already');
-    return this.admit(this.#cluster.addPlace(configuration.disks[0]!, false));
+    const { configuration, hosts } = this.#cluster;
+    if (hosts.size > configuration.nodes) return nothing('a node has joined already');
+    return this.admit(this.#cluster.addHost(configuration.disks[0]!, false));
   }
 
   /** Adds a node with an empty disk, until that is undone. */
-  admit({ id, peerAddress }: Place): OperatorEffect {
+  admit({ id, peerAddress }: SimulatedHost): OperatorEffect {
     this.#cluster.start(id);
     this.#ask({ type: 'add', id, address: peerAddress, promote: true });
     const isGone = (now: Membership): boolean => !isMember(now, id);
@@ -159,7 +159,7 @@ export class MemberOperator {
 
   /** Waits while the remaining nodes may not be able to do without it. */
   #giveUp(id: NodeId): void {
-    const membership = this.inForce();
+    const membership = this.active();
     if (membership === undefined || this.#disks.incompleteVoter(membership) !== undefined) return;
     this.#ask({ type: 'remove', id });
   }
@@ -167,7 +167,7 @@ export class MemberOperator {
   /** Asks again, as an operator would, until the change is done or no operator helps any more. */
   #insist(isDone: (membership: Membership) => boolean, attempt: () => void): void {
     if (this.mayOnlyHeal) return;
-    const membership = this.inForce();
+    const membership = this.active();
     if (membership !== undefined && isDone(membership)) return;
     if (membership !== undefined) attempt();
     const againMs = AGAIN_TIMEOUTS * this.#timeoutMs;
@@ -204,16 +204,16 @@ export class MemberOperator {
    * true when nothing is left to do.
    */
   restore(): boolean {
-    const membership = this.inForce();
+    const membership = this.active();
     if (membership === undefined) return false;
-    for (const place of this.#cluster.places.values()) {
-      const { id, number } = place;
-      const isFounder = number < this.#cluster.configuration.nodes;
+    for (const host of this.#cluster.hosts.values()) {
+      const { id, number } = host;
+      const isInitialMember = number < this.#cluster.configuration.nodes;
       const isVoter = membership.voters.includes(id);
-      if (!isFounder && isMember(membership, id)) this.#giveUp(id);
-      else if (!isFounder && place.node !== undefined) this.#disks.end(id, false);
-      else if (isFounder && !isMember(membership, id)) this.#readmit(place);
-      else if (isFounder && !isVoter) this.#ask({ type: 'promote', id });
+      if (!isInitialMember && isMember(membership, id)) this.#giveUp(id);
+      else if (!isInitialMember && host.node !== undefined) this.#disks.end(id, false);
+      else if (isInitialMember && !isMember(membership, id)) this.#readmit(host);
+      else if (isInitialMember && !isVoter) this.#ask({ type: 'promote', id });
       else continue;
       return false;
     }

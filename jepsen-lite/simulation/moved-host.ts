@@ -4,26 +4,26 @@
  * to both.
  */
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place, PlaceObservers } from './host.ts';
+import type { SimulatedHost, HostObservers } from './host.ts';
 
 /** Observers that call the checks of the cluster that the host belongs to at the moment. */
 export function observersOfMovedHost(
   joined: SimulatedCluster,
-  place: Place,
+  host: SimulatedHost,
   left: SimulatedCluster,
-  former: Place,
-): PlaceObservers {
-  const [here, there] = [joined.observersOf(place), left.observersOf(former)];
+  former: SimulatedHost,
+): HostObservers {
+  const [here, there] = [joined.observersOf(host), left.observersOf(former)];
   let clusterId = '';
   const belongsTo = (id: string): void => {
     if (clusterId !== '' && id !== '' && clusterId !== id) {
-      const text = `${place.id} belongs to the cluster ${id}, and did to ${clusterId}`;
-      joined.violations.report('one-cluster', `${text} on the same disk`, [place.id]);
+      const text = `${host.id} belongs to the cluster ${id}, and did to ${clusterId}`;
+      joined.violations.report('one-cluster', `${text} on the same disk`, [host.id]);
     }
     clusterId = id === '' ? clusterId : id;
   };
-  const now = (): PlaceObservers => {
-    belongsTo(place.node?.raft.status().clusterId ?? '');
+  const now = (): HostObservers => {
+    belongsTo(host.node?.raft.status().clusterId ?? '');
     return clusterId !== '' && clusterId === left.clusterId ? there : here;
   };
   return {
@@ -34,7 +34,7 @@ export function observersOfMovedHost(
         belongsTo(recovered.snapshot?.membership.clusterId ?? '');
         left.state.begun(former.id);
         now().store.opened(recovered);
-        place.storeId = recovered.storeId;
+        host.storeId = recovered.storeId;
       },
       asked: (batch) => now().store.asked(batch),
       durable: (batch) => now().store.durable(batch),
@@ -48,7 +48,7 @@ export function observersOfMovedHost(
     machine: {
       applying: () => now().machine.applying?.(),
       applied: (command, context, result) => now().machine.applied(command, context, result),
-      levelTold: (level, context) => now().machine.levelTold(level, context),
+      levelLearned: (level, context) => now().machine.levelLearned(level, context),
       noted: (note, index) => now().machine.noted(note, index),
       cut: () => now().machine.cut(),
       snapshotThrew: (error) => now().machine.snapshotThrew(error),
@@ -59,7 +59,7 @@ export function observersOfMovedHost(
       delivered: (message, bytes) => now().network.delivered(message, bytes),
       lost: (from, to, why) => now().network.lost(from, to, why),
       repeated: () => now().network.repeated(),
-      refused: (from, to) => now().network.refused(from, to),
+      rejected: (from, to) => now().network.rejected(from, to),
       acceptedDamage: (from, to) => now().network.acceptedDamage(from, to),
     },
   };

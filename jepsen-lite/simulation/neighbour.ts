@@ -6,7 +6,7 @@
 import type { Registry } from '../../src/client/index.ts';
 import { ClientNetwork } from './client-network.ts';
 import { SimulatedCluster } from './cluster.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 import type { Life } from './process-clock.ts';
 import { observersOfMovedHost } from './moved-host.ts';
 import { Operator } from './operator.ts';
@@ -28,7 +28,7 @@ export class Neighbour {
   readonly clients: ClientNetwork;
   readonly operator: Operator;
   readonly #main: SimulatedCluster;
-  readonly #admit: (place: Place) => OperatorEffect;
+  readonly #admit: (host: SimulatedHost) => OperatorEffect;
   readonly #life: Life;
   readonly #registry: Registry;
   readonly #acknowledged: string[] = [];
@@ -37,7 +37,7 @@ export class Neighbour {
   isDone = false;
 
   /** @param admit adds a running host to the main cluster */
-  constructor(main: SimulatedCluster, admit: (place: Place) => OperatorEffect) {
+  constructor(main: SimulatedCluster, admit: (host: SimulatedHost) => OperatorEffect) {
     const { configuration, seed } = main;
     const [disk] = configuration.disks;
     const { newestLevels: _, ...known } = configuration;
@@ -63,18 +63,18 @@ export class Neighbour {
    * with an empty disk.
    */
   move(id: string): OperatorEffect {
-    const place = this.cluster.at(id);
-    const why = this.operator.whyNotLose(place);
+    const host = this.cluster.at(id);
+    const why = this.operator.whyNotLose(host);
     if (why !== undefined) return nothing(why);
-    if (this.#main.places.size > this.#main.configuration.nodes) {
+    if (this.#main.hosts.size > this.#main.configuration.nodes) {
       return nothing('a node has joined already');
     }
     this.operator.leave([id]);
     this.operator.end(id, false);
     this.cluster.empty(id);
-    const moved = this.#main.addPlace(this.#main.configuration.disks[0]!, false, place.id);
+    const moved = this.#main.addHost(this.#main.configuration.disks[0]!, false, host.id);
     moved.left = this.cluster;
-    moved.observers = observersOfMovedHost(this.#main, moved, this.cluster, place);
+    moved.observers = observersOfMovedHost(this.#main, moved, this.cluster, host);
     this.#main.sometimes.met('hostMoved');
     return this.#admit(moved);
   }
@@ -83,7 +83,7 @@ export class Neighbour {
   heal(): void {
     this.#isStopped = true;
     for (const id of neighbourNames) {
-      if (!this.#main.places.has(id)) this.operator.heal(id);
+      if (!this.#main.hosts.has(id)) this.operator.heal(id);
     }
   }
 

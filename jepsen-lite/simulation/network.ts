@@ -92,7 +92,7 @@ export interface NetworkObserver {
   /** A frame is sent a second time. */
   repeated(): void;
   /** A frame was damaged, and the receiver refused it. */
-  refused(from: NodeId, to: NodeId): void;
+  rejected(from: NodeId, to: NodeId): void;
   /** A frame was damaged, and the receiver accepted it. */
   acceptedDamage(from: NodeId, to: NodeId): void;
 }
@@ -350,7 +350,7 @@ export class SimulatedNetwork {
       message = decodeMessage(bytes, sender.id, target.id);
     } catch (error) {
       if (!isDamaged) throw error;
-      observer.refused(sender.id, target.id);
+      observer.rejected(sender.id, target.id);
       link.lost();
       return;
     }

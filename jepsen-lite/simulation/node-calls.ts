@@ -4,13 +4,13 @@
  */
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
 import { codec } from '../../src/gateways/etcd/api/index.ts';
-import type { Answer, Consistency } from '../../src/node/index.ts';
+import type { CallResult, Consistency } from '../../src/node/index.ts';
 import { METHODS, type EtcdMethod } from '../etcd/calls.ts';
 import { EtcdAtNode } from './etcd-api.ts';
 import type { Life } from './process-clock.ts';
 import type { SimulatedNetwork } from './network.ts';
 import type { SimulatedNode } from './node.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 import type { World } from './world.ts';
 
 export type OnProposal = (node: string, command: Uint8Array, atMs: number) => void;
@@ -19,34 +19,34 @@ export type OnProposal = (node: string, command: Uint8Array, atMs: number) => vo
 interface CalledCluster {
   readonly world: World;
   readonly network: SimulatedNetwork;
-  readonly places: ReadonlyMap<string, Place>;
+  readonly hosts: ReadonlyMap<string, SimulatedHost>;
   readonly onProposal: OnProposal | undefined;
 }
 
-const FRESH: Answer = { type: 'ok', payload: new Uint8Array(0) };
+const FRESH: CallResult = { type: 'ok', payload: new Uint8Array(0) };
 
 /** An error that the state machine throws is returned to the caller. */
 async function queryMachine(
   { application: { stateMachine } }: SimulatedNode,
   request: Uint8Array,
-  done: (answer: Answer) => void,
+  done: (result: CallResult) => void,
 ): Promise<void> {
   try {
-    const answer = stateMachine.queryAsync?.(request) ?? stateMachine.query(request);
-    done({ type: 'ok', payload: await answer });
+    const result = stateMachine.queryAsync?.(request) ?? stateMachine.query(request);
+    done({ type: 'ok', payload: await result });
   } catch (error) {
     const text = messageOf(error);
     done({ type: 'error', error: new HoldfastError('invalid-argument', text, { cause: error }) });
   }
 }
 
-async function answerTo(
+async function responseTo(
   { name, bytes, timeoutMs }: EtcdRequest,
-  door: EtcdAtNode,
-  done: (answer: Answer) => void,
+  etcd: EtcdAtNode,
+  done: (result: CallResult) => void,
 ): Promise<void> {
   try {
-    done({ type: 'ok', payload: await door.answer(name, bytes, timeoutMs) });
+    done({ type: 'ok', payload: await etcd.handle(name, bytes, timeoutMs) });
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
     done({ type: 'error', error });
@@ -62,7 +62,7 @@ interface EtcdRequest {
 export class NodeCalls {
   readonly #cluster: CalledCluster;
   readonly #life: Life;
-  readonly #doors = new WeakMap<SimulatedNode, EtcdAtNode>();
+  readonly #etcdApis = new WeakMap<SimulatedNode, EtcdAtNode>();
 
   constructor(cluster: CalledCluster, life: Life) {
     this.#cluster = cluster;
@@ -71,7 +71,7 @@ export class NodeCalls {
 
   /** The ids of all nodes. */
   nodes(): readonly string[] {
-    return [...this.#cluster.places.keys()];
+    return [...this.#cluster.hosts.keys()];
   }
 
   /** Resolves to the state machine's result. Rejects with a `HoldfastError`, as over a network. */
@@ -86,9 +86,9 @@ export class NodeCalls {
   /** Resolves once the node's state is as fresh as `consistency` demands. */
   async barrier(id: string, consistency: Consistency, timeoutMs: number): Promise<void> {
     await this.#call(id, timeoutMs, 'not-applied', (node, done) => {
-      const answer = (error: HoldfastError | undefined): void =>
+      const result = (error: HoldfastError | undefined): void =>
         done(error === undefined ? FRESH : { type: 'error', error });
-      node.raft.readBarrier(consistency, answer, { timeoutMs });
+      node.raft.readBarrier(consistency, result, { timeoutMs });
     });
   }
 
@@ -100,11 +100,11 @@ export class NodeCalls {
     timeoutMs: number,
   ): Promise<Uint8Array> {
     return this.#call(id, timeoutMs, 'not-applied', (node, done) => {
-      const answer = (error: HoldfastError | undefined): void => {
+      const result = (error: HoldfastError | undefined): void => {
         if (error !== undefined) done({ type: 'error', error });
         else void queryMachine(node, request, done);
       };
-      node.raft.readBarrier(consistency, answer, { timeoutMs });
+      node.raft.readBarrier(consistency, result, { timeoutMs });
     });
   }
 
@@ -115,45 +115,45 @@ export class NodeCalls {
     request: object,
     timeoutMs: number,
   ): Promise<object> {
-    const [, asked, answered] = METHODS[name];
+    const [, asked, responseName] = METHODS[name];
     const bytes = codec.encode(asked, request);
-    const answer = await this.#call(id, timeoutMs, 'unknown', (node, done) => {
-      const door = this.#doorOf(node);
-      if (door === undefined) return;
+    const result = await this.#call(id, timeoutMs, 'unknown', (node, done) => {
+      const etcd = this.#etcdApiOf(node);
+      if (etcd === undefined) return;
       // The node gives up first, so that clients hear what it says then.
-      void answerTo({ name, bytes, timeoutMs: timeoutMs / 2 }, door, done);
+      void responseTo({ name, bytes, timeoutMs: timeoutMs / 2 }, etcd, done);
     });
-    return codec.decode(answered, answer);
+    return codec.decode(responseName, result);
   }
 
-  #doorOf(node: SimulatedNode): EtcdAtNode | undefined {
-    const known = this.#doors.get(node);
+  #etcdApiOf(node: SimulatedNode): EtcdAtNode | undefined {
+    const known = this.#etcdApis.get(node);
     if (known !== undefined || node.etcd === undefined) return known;
-    const door = new EtcdAtNode(
+    const etcd = new EtcdAtNode(
       node.etcd,
       () => this.#cluster.world.wakeFully(),
       (delayMs, callback) => node.life.setTimer(delayMs, callback),
     );
-    this.#doors.set(node, door);
-    return door;
+    this.#etcdApis.set(node, etcd);
+    return etcd;
   }
 
   #call(
     id: string,
     timeoutMs: number,
     outcome: 'unknown' | 'not-applied',
-    begin: (node: SimulatedNode, done: (answer: Answer) => void) => void,
+    begin: (node: SimulatedNode, done: (result: CallResult) => void) => void,
   ): Promise<Uint8Array> {
-    const { world, network, places } = this.#cluster;
+    const { world, network, hosts } = this.#cluster;
     const random = (): number => this.#life.random();
     return new Promise((resolve, reject) => {
-      const settle = (answer: Answer): void => {
+      const settle = (result: CallResult): void => {
         cancel();
-        if (answer.type === 'ok') resolve(answer.payload);
-        else reject(answer.error);
+        if (result.type === 'ok') resolve(result.payload);
+        else reject(result.error);
       };
-      const back = (answer: Answer): void => {
-        world.after(network.latencyMs(random), () => this.#life.run(() => settle(answer)));
+      const back = (result: CallResult): void => {
+        world.after(network.latencyMs(random), () => this.#life.run(() => settle(result)));
       };
       const fail = (text: string, known: 'unknown' | 'not-applied'): void => {
         const error = new HoldfastError('connection-lost', text, { outcome: known });
@@ -161,7 +161,7 @@ export class NodeCalls {
       };
       const cancel = this.#life.setTimer(timeoutMs, () => fail(`no answer of ${id}`, outcome));
       world.after(network.latencyMs(random), () => {
-        const node = places.get(id)?.node;
+        const node = hosts.get(id)?.node;
         if (node?.isStarted === true) node.life.run(() => begin(node, back));
         else this.#life.run(() => fail(`${id} is away`, 'not-applied'));
       });

@@ -73,7 +73,7 @@ export class SimulatedNode {
     this.#transport = new SimulatedTransport(network, life, id, address);
     this.#transport.certificate = parts.certificate;
     this.#transport.observer = parts.traffic;
-    this.#transport.tellsRelease = newestLevel > FIRST_LEVEL;
+    this.#transport.sendsRelease = newestLevel > FIRST_LEVEL;
     const node = this.#createNode(parts);
     this.raft = parts.watching(node);
     this.#service = application.serve?.(this.raft, life, parts.beginAnew);

@@ -9,7 +9,7 @@ import { checkMemory, runOutOfMemory } from './state-budget.ts';
 import type { LevelSafety } from './level-safety.ts';
 import type { LogSafety } from './log-safety.ts';
 import type { MessageLog } from './message-log.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 import type { Loss, NetworkObserver, SimulatedNetwork } from './network.ts';
 import type { MachineObserver } from './observed-machine.ts';
 import type { StoreObserver } from './observed-store.ts';
@@ -41,9 +41,9 @@ export interface ObservedCluster {
   readonly state: StateSafety;
   readonly levels: LevelSafety;
   readonly acknowledgements: Acknowledgements;
-  readonly places: ReadonlyMap<string, Place>;
+  readonly hosts: ReadonlyMap<string, SimulatedHost>;
   readonly onDelivered: (message: PeerMessage) => void;
-  at(id: string): Place;
+  at(id: string): SimulatedHost;
   running(): SimulatedNode[];
 }
 
@@ -60,7 +60,7 @@ export class ClusterObservers {
    * Whether the condition holds for a membership that any node has in force, or had when last seen.
    */
   #anyMembership(isEnough: (membership: Membership) => boolean): boolean {
-    for (const { membership, memberships } of this.#cluster.places.values()) {
+    for (const { membership, memberships } of this.#cluster.hosts.values()) {
       if (membership !== undefined && isEnough(membership)) return true;
       if (memberships.some(isEnough)) return true;
     }
@@ -76,33 +76,33 @@ export class ClusterObservers {
    */
   #membershipsOf(id: string): readonly Membership[] {
     const { node, membership } = this.#cluster.at(id);
-    const lately = [...this.#cluster.places.values()].flatMap(({ memberships }) => memberships);
+    const lately = [...this.#cluster.hosts.values()].flatMap(({ memberships }) => memberships);
     const known = [node?.raft.status().membership, membership, ...lately];
     return known.flatMap((one) => one ?? []);
   }
 
   /** A membership is in force as soon as it is appended; messages that rely on it come later. */
-  #noteMembership(place: Place, { entries = [] }: WriteBatch): void {
+  #noteMembership(host: SimulatedHost, { entries = [] }: WriteBatch): void {
     for (const { type, index, data } of entries) {
       if (type !== 'membership') continue;
       const membership = decodeMembership(data);
-      place.membershipIndex = index;
-      place.memberships.push(membership);
-      this.#checkLevel(place, membership);
-      if (place.memberships.length > MEMBERSHIPS_KEPT) place.memberships.shift();
+      host.membershipIndex = index;
+      host.memberships.push(membership);
+      this.#checkLevel(host, membership);
+      if (host.memberships.length > MEMBERSHIPS_KEPT) host.memberships.shift();
     }
   }
 
-  #checkLevel({ id }: Place, membership: Membership): void {
+  #checkLevel({ id }: SimulatedHost, membership: Membership): void {
     this.#cluster.levels.written(
       id,
       membership,
-      (one) => this.#cluster.places.get(one)?.newestLevel ?? NEWEST_LEVEL,
+      (one) => this.#cluster.hosts.get(one)?.newestLevel ?? NEWEST_LEVEL,
     );
   }
 
   /** All nodes have the same code, so none may find that a machine differs from the leader's. */
-  #checkDigests({ id, node }: Place, index: number): void {
+  #checkDigests({ id, node }: SimulatedHost, index: number): void {
     if (node?.application.stateMachine.isSuspect !== true) return;
     const text = `at entry ${index}, ${id} found that a machine differs from the leader's`;
     this.#cluster.violations.report('state-equal', text, [id]);
@@ -115,18 +115,18 @@ export class ClusterObservers {
     return { isLeader: role === 'leader', transferTo, lastIndex, nowMs: clock.now() };
   }
 
-  store(place: Place): StoreObserver {
-    const { id, number, timeline } = place;
+  store(host: SimulatedHost): StoreObserver {
+    const { id, number, timeline } = host;
     return {
       opened: (recovered) => {
-        place.storeId = recovered.storeId;
+        host.storeId = recovered.storeId;
         this.#cluster.log.opened(id, recovered);
-        const { damage } = place.disk;
+        const { damage } = host.disk;
         if (damage !== undefined) {
           const text = `${id} opened its store without noticing a damaged ${damage}`;
           this.#cluster.violations.report('damage-found', text, [id]);
         } else {
-          place.disk.foundSound();
+          host.disk.foundSound();
         }
         timeline.disk(this.#cluster.world.now, 'ok');
         if (recovered.repaired.some((line) => line.includes('torn'))) {
@@ -134,13 +134,13 @@ export class ClusterObservers {
         }
       },
       asked: (batch) => {
-        place.isStill = false;
+        host.isStill = false;
         this.#traced(1, number, batch.entries?.at(-1)?.index ?? 0, batch.truncateFrom ?? 0);
-        this.#noteMembership(place, batch);
+        this.#noteMembership(host, batch);
         this.#cluster.log.asked(id, batch);
       },
       durable: (batch) => {
-        place.isStill = false;
+        host.isStill = false;
         this.#traced(2, number, batch.entries?.at(-1)?.index ?? 0, batch.metadata?.term ?? 0);
         this.#cluster.log.durable(id, batch);
       },
@@ -148,47 +148,47 @@ export class ClusterObservers {
       saved: (meta) => {
         this.#traced(3, number, meta.index, meta.term);
         this.#cluster.log.snapshotSaved(id, meta);
-        this.#checkLevel(place, meta.membership);
+        this.#checkLevel(host, meta.membership);
         this.#cluster.sometimes.met('snapshotSaved');
       },
       reading: (meta) => {
-        place.readingSnapshot = meta.index;
+        host.readingSnapshot = meta.index;
       },
     };
   }
 
-  machine(place: Place): MachineObserver {
-    const { id, number } = place;
+  machine(host: SimulatedHost): MachineObserver {
+    const { id, number } = host;
     return {
-      isSlow: () => place.node?.life.appliesSlowly === true,
+      isSlow: () => host.node?.life.appliesSlowly === true,
       applying: () => {
-        checkMemory(place, this.#cluster.configuration);
-        if (place.applying !== 'fails') return;
-        place.applying = 'failed';
+        checkMemory(host, this.#cluster.configuration);
+        if (host.applying !== 'fails') return;
+        host.applying = 'failed';
         runOutOfMemory();
       },
       applied: (command, { index, term }, result) => {
-        place.isStill = false;
+        host.isStill = false;
         this.#traced(4, number, index, term);
-        const needed = place.node?.application.levels?.neededFor(command) ?? FIRST_LEVEL;
+        const needed = host.node?.application.levels?.neededFor(command) ?? FIRST_LEVEL;
         this.#cluster.levels.applied(id, index, needed, this.#cluster.state.levelOf(id));
         if (this.#cluster.state.applied(id, index, command, result)) {
           this.#cluster.acknowledgements.committed(id, command);
-          const { stateMachine } = place.node!.application;
-          const isJoined = stateMachine.joinedIn?.(command) !== undefined;
-          if (isJoined) this.#cluster.sometimes.met('writesJoined');
+          const { stateMachine } = host.node!.application;
+          const isBatch = stateMachine.joinedIn?.(command) !== undefined;
+          if (isBatch) this.#cluster.sometimes.met('writesJoined');
         }
-        this.#checkDigests(place, index);
+        this.#checkDigests(host, index);
         this.#cluster.log.applied(id, index, term, (isEnough) => this.#anyMembership(isEnough));
       },
       noted: (note, index) => {
         this.#cluster.state.applied(id, index, note, NO_RESULT);
       },
-      levelTold: (level, { index }) => {
-        place.isStill = false;
+      levelLearned: (level, { index }) => {
+        host.isStill = false;
         this.#traced(6, number, index, level);
-        if (!this.#cluster.state.levelTold(id, index, level)) return;
-        const hasLocks = place.node?.application.levels?.hasLocks() === true;
+        if (!this.#cluster.state.levelLearned(id, index, level)) return;
+        const hasLocks = host.node?.application.levels?.hasLocks() === true;
         this.#cluster.levels.rose(index, { hasLocks, hasCuts: this.#cluster.network.hasCuts });
       },
       cut: () => {
@@ -201,14 +201,14 @@ export class ClusterObservers {
       },
       restored: (hash) => {
         const applied = this.#cluster.state.positionOf(id);
-        this.#cluster.state.restored(id, place.readingSnapshot);
+        this.#cluster.state.restored(id, host.readingSnapshot);
         this.#cluster.state.snapshot(id, this.#cluster.state.positionOf(id), hash);
-        if (place.node?.isStarted !== true) {
+        if (host.node?.isStarted !== true) {
           this.#cluster.sometimes.met('snapshotRestored');
           return;
         }
         this.#cluster.sometimes.met('snapshotInstalled');
-        this.#cluster.levels.installed(applied, place.readingSnapshot);
+        this.#cluster.levels.installed(applied, host.readingSnapshot);
         if (this.#cluster.network.hasCuts) this.#cluster.sometimes.met('snapshotInPartition');
       },
     };
@@ -236,7 +236,7 @@ export class ClusterObservers {
         this.#traced(
           5,
           this.#cluster.at(from).number,
-          this.#cluster.places.get(to)?.number ?? -1,
+          this.#cluster.hosts.get(to)?.number ?? -1,
           checksum,
         );
         this.#cluster.onDelivered(message);
@@ -246,7 +246,7 @@ export class ClusterObservers {
         if (why === 'lost') this.#cluster.sometimes.met('messageLost');
       },
       repeated: () => this.#cluster.sometimes.met('messageRepeated'),
-      refused: () => this.#cluster.sometimes.met('frameRefused'),
+      rejected: () => this.#cluster.sometimes.met('frameRefused'),
       acceptedDamage: (from, to) => {
         const text = `${to} took a damaged frame of ${from} for a message`;
         this.#cluster.violations.report('damage-refused', text, [from, to]);

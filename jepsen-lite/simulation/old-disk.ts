@@ -5,7 +5,7 @@
  * hold everything that the disk held.
  */
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 import type { DiskImage } from './disk.ts';
 
 /** A copy of a disk, and the position of its node at that time. */
@@ -51,14 +51,14 @@ export class OldDisks {
   }
 
   /** Copies the node's disk as it is now. */
-  keep(place: Place): OldDisk {
-    const through = this.#cluster.log.lastDurable(place.id);
-    const reached = Math.max(through, place.node?.raft.status().lastIndex ?? Infinity);
-    return { image: place.disk.keepImage(), through, reached, membership: membershipOf(place) };
+  keep(host: SimulatedHost): OldDisk {
+    const through = this.#cluster.log.lastDurable(host.id);
+    const reached = Math.max(through, host.node?.raft.status().lastIndex ?? Infinity);
+    return { image: host.disk.keepImage(), through, reached, membership: membershipOf(host) };
   }
 
   /** Whether the node runs on a store that went back, so that other nodes may refuse it. */
-  hasReverted({ storeId }: Place): boolean {
+  hasReverted({ storeId }: SimulatedHost): boolean {
     return this.#reverted.has(storeId);
   }
 
@@ -66,24 +66,24 @@ export class OldDisks {
    * The reason why the copy must not replace the node's disk now. `isKnown`: a leader would refuse
    * the node.
    */
-  whyNot(place: Place, old: OldDisk, isKnown: boolean): string | undefined {
+  whyNot(host: SimulatedHost, old: OldDisk, isKnown: boolean): string | undefined {
     const { image, through, membership } = old;
     // With another membership, the voters of that time could elect it, or it could elect itself.
-    if (place.membershipIndex > through || membershipOf(place) !== membership) {
+    if (host.membershipIndex > through || membershipOf(host) !== membership) {
       return 'its membership differs';
     }
-    const { log, places } = this.#cluster;
-    const { records } = place.disk.image;
+    const { log, hosts } = this.#cluster;
+    const { records } = host.disk.image;
     for (const name of ['identity', 'metadata'] as const) {
       if (isKnown && name === 'metadata') return undefined;
       if (records.get(name) !== image.records.get(name)) return `its ${name} differs`;
     }
-    const lacking = [...places.keys()].find((id) => id !== place.id && !log.holdsAll(id, place.id));
+    const lacking = [...hosts.keys()].find((id) => id !== host.id && !log.holdsAll(id, host.id));
     return lacking === undefined ? undefined : `${lacking} lacks entries that it holds`;
   }
 
   /** Replaces the disk of a node that is down. */
-  putBack({ id, disk, storeId }: Place, { image }: OldDisk): void {
+  putBack({ id, disk, storeId }: SimulatedHost, { image }: OldDisk): void {
     const { log, sometimes } = this.#cluster;
     this.#reverted.add(storeId);
     this.#rollbacks.set(id, this.rollbacksOf(id) + 1);
@@ -95,6 +95,6 @@ export class OldDisks {
 }
 
 /** The membership that the node has in force, as text for a comparison. */
-function membershipOf({ node, membership }: Place): string {
+function membershipOf({ node, membership }: SimulatedHost): string {
   return JSON.stringify(node?.raft.status().membership ?? membership);
 }

@@ -8,7 +8,7 @@ import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedNode } from './node.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 
 /** A leader, and the last entry that a store has acknowledged to it in its term. */
 interface Witness {
@@ -25,12 +25,12 @@ const PATIENCE_TIMEOUTS = 0.5;
 export class OlderCopies {
   readonly #cluster: SimulatedCluster;
   /** Ends the node, and gives it an empty disk. */
-  readonly #replaceDisk: (place: Place) => void;
+  readonly #replaceDisk: (host: SimulatedHost) => void;
   /** The last leader that each node has acknowledged entries to. */
   readonly #witnesses = new Map<string, Witness>();
   readonly #watched = new Set<string>();
 
-  constructor(cluster: SimulatedCluster, replaceDisk: (place: Place) => void) {
+  constructor(cluster: SimulatedCluster, replaceDisk: (host: SimulatedHost) => void) {
     this.#cluster = cluster;
     this.#replaceDisk = replaceDisk;
     cluster.onDelivered = (message) => this.#delivered(message);
@@ -44,7 +44,7 @@ export class OlderCopies {
   #delivered(message: PeerMessage): void {
     if (message.type !== 'appendResponse' || message.result.type !== 'accepted') return;
     const { from, to, term, result } = message;
-    const leader = this.#cluster.places.get(to)?.node;
+    const leader = this.#cluster.hosts.get(to)?.node;
     const { storeId, newestLevel } = this.#cluster.at(from);
     // The first release does not tell which of its acknowledgements came from an earlier process.
     if (leader === undefined || newestLevel === FIRST_LEVEL) return;
@@ -55,19 +55,19 @@ export class OlderCopies {
   }
 
   /** The leader that must refuse the node if its log ends at `last`; undefined if none must. */
-  witnessOf(place: Place, last: number): Witness | undefined {
-    const witness = this.#witnesses.get(place.id);
-    if (witness === undefined || witness.storeId !== place.storeId) return undefined;
-    return witness.through > last && this.#isAtWork(witness, place) ? witness : undefined;
+  witnessOf(host: SimulatedHost, last: number): Witness | undefined {
+    const witness = this.#witnesses.get(host.id);
+    if (witness === undefined || witness.storeId !== host.storeId) return undefined;
+    return witness.through > last && this.#isAtWork(witness, host) ? witness : undefined;
   }
 
   /** Whether the witness still leads, and the node can reach it. */
-  #isAtWork({ leader, term }: Witness, { id, newestLevel, node }: Place): boolean {
+  #isAtWork({ leader, term }: Witness, { id, newestLevel, node }: SimulatedHost): boolean {
     const { network, world } = this.#cluster;
-    const place = this.#cluster.at(leader.id);
+    const host = this.#cluster.at(leader.id);
     // The first release does not tell how far its store is.
-    const areTold = newestLevel > FIRST_LEVEL && place.newestLevel > FIRST_LEVEL;
-    if (!areTold || this.#cluster.leader() !== leader || leader.id === id) return false;
+    const areInformed = newestLevel > FIRST_LEVEL && host.newestLevel > FIRST_LEVEL;
+    if (!areInformed || this.#cluster.leader() !== leader || leader.id === id) return false;
     if (leader.raft.status().term !== term) return false;
     // A later leader has met the node first, and fills it.
     if ((node?.raft.status().term ?? 0) > term) return false;
@@ -76,24 +76,24 @@ export class OlderCopies {
   }
 
   /** The node has just started on the older copy. */
-  watch(place: Place, witness: Witness): void {
-    const { id, node } = place;
+  watch(host: SimulatedHost, witness: Witness): void {
+    const { id, node } = host;
     const { world, violations, configuration } = this.#cluster;
     const { electionTimeoutMs = 1_000 } = configuration.settings;
     let startedMs = Infinity;
     const look = (): void => {
       if (!this.#watched.has(id)) return;
       const { leader } = witness;
-      if (place.node === node && node?.isConnectedTo(leader.id) === true) {
+      if (host.node === node && node?.isConnectedTo(leader.id) === true) {
         const text = `${leader.id} let ${id} take part with an older copy of its disk`;
         violations.report('older-copy', `${text}, though it knew better`, [id, leader.id]);
         return;
       }
       if (node?.isStarted === true) startedMs = Math.min(startedMs, world.now);
       const isLate = world.now - startedMs > PATIENCE_TIMEOUTS * electionTimeoutMs;
-      if (place.node !== node || isLate || !this.#isAtWork(witness, place)) {
+      if (host.node !== node || isLate || !this.#isAtWork(witness, host)) {
         this.#watched.delete(id);
-        this.#replaceDisk(place);
+        this.#replaceDisk(host);
         return;
       }
       world.after(electionTimeoutMs / LOOKS_IN_TIMEOUT, look);

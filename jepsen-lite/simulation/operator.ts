@@ -8,9 +8,9 @@ import type { Membership } from '../../src/raft/index.ts';
 import type { AddressFault, DamageFault, SettingsFault } from '../faults/fault.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 import { CopiedNodes } from './copied-node.ts';
-import { FoundingBounds } from './bootstrap-bounds.ts';
+import { BootstrapBounds } from './bootstrap-bounds.ts';
 import { FrozenOwners } from './frozen-owners.ts';
 import { FullMemory } from './full-memory.ts';
 import { OldDisks, type OldDisk } from './old-disk.ts';
@@ -37,7 +37,7 @@ export class Operator implements DiskKnowledge {
   readonly #clients: ClientNetwork;
   readonly oldDisks: OldDisks;
   readonly #olderCopies: OlderCopies;
-  readonly founding: FoundingBounds;
+  readonly bootstrap: BootstrapBounds;
   /** Nodes that are not restarted, because their failures are permanent for now. */
   readonly #left = new Set<string>();
 
@@ -45,8 +45,8 @@ export class Operator implements DiskKnowledge {
     this.#cluster = cluster;
     this.#clients = clients;
     this.oldDisks = new OldDisks(cluster);
-    this.#olderCopies = new OlderCopies(cluster, (place) => this.#replaceDisk(place));
-    this.founding = new FoundingBounds(cluster);
+    this.#olderCopies = new OlderCopies(cluster, (host) => this.#replaceDisk(host));
+    this.bootstrap = new BootstrapBounds(cluster);
     this.members = new MemberOperator(cluster, this);
     this.restores = new Restores(cluster);
     this.memory = new FullMemory(cluster, clients);
@@ -78,14 +78,14 @@ export class Operator implements DiskKnowledge {
     this.#left.clear();
   }
 
-  #failed(place: Place, error: unknown): void {
-    const { id, disk, timeline } = place;
+  #failed(host: SimulatedHost, error: unknown): void {
+    const { id, disk, timeline } = host;
     const { violations, sometimes, world } = this.#cluster;
     this.#clients.nodeGone(id, false);
     this.copies.endBeside(id);
     const code = error instanceof HoldfastError ? error.code : 'unknown';
     const message = messageOf(error);
-    if (code === 'corrupt-data' && this.oldDisks.hasReverted(place)) {
+    if (code === 'corrupt-data' && this.oldDisks.hasReverted(host)) {
       sometimes.met('olderCopyRefused');
       this.#olderCopies.noticed(id);
       this.#cluster.empty(id);
@@ -95,9 +95,9 @@ export class Operator implements DiskKnowledge {
       }
       sometimes.met(disk.lacksJournal ? 'journalLossFound' : 'damageFound');
       timeline.disk(world.now, 'damaged');
-      this.#cluster.empty(place.id);
-    } else if (code === 'internal' && place.applying === 'failed') {
-      place.applying = 'well';
+      this.#cluster.empty(host.id);
+    } else if (code === 'internal' && host.applying === 'failed') {
+      host.applying = 'well';
       sometimes.met('applyFailed');
     } else if (code !== 'disk-failed' && code !== 'disk-full') {
       violations.report('node-died', `${id} stopped by itself: ${message}`, [id]);
@@ -111,7 +111,7 @@ export class Operator implements DiskKnowledge {
     });
   }
 
-  #replaceDisk({ id }: Place): void {
+  #replaceDisk({ id }: SimulatedHost): void {
     this.end(id, false);
     this.#cluster.empty(id);
     this.#startLater(id);
@@ -121,12 +121,12 @@ export class Operator implements DiskKnowledge {
    * The reason why this node's disk must not be lost now. All other disks must be good, and belong
    * to voters that the cluster knows with these disks.
    */
-  whyNotLose(place: Place): string | undefined {
+  whyNotLose(host: SimulatedHost): string | undefined {
     const { original } = this.copies;
     if (original !== undefined) return `a copy of ${original} is running`;
-    if (this.founding.isUnderWay) return this.founding.whyNotLose(place);
-    const { id } = place;
-    const membership = this.members.inForce();
+    if (this.bootstrap.isUnderWay) return this.bootstrap.whyNotLose(host);
+    const { id } = host;
+    const membership = this.members.active();
     if (membership === undefined) return 'there is no leader';
     if (!this.members.isKnownToAll(membership)) return 'the membership is about to change';
     if (membership.voters.length < 3) return 'no majority would be left';
@@ -134,7 +134,7 @@ export class Operator implements DiskKnowledge {
     if (this.members.isWaiting) return 'a change that was asked for may still come';
     const why = this.incompleteVoter(membership);
     if (why !== undefined) return why;
-    const others = [...this.#cluster.places.values()].filter((one) => one.id !== id);
+    const others = [...this.#cluster.hosts.values()].filter((one) => one.id !== id);
     return others.some(({ disk }) => disk.mayBeDamaged) ? 'another disk is damaged' : undefined;
   }
 
@@ -151,22 +151,22 @@ export class Operator implements DiskKnowledge {
     return undefined;
   }
 
-  damage(place: Place, how: DamageFault['how'], where: number): OperatorEffect {
-    const why = this.whyNotLose(place);
+  damage(host: SimulatedHost, how: DamageFault['how'], where: number): OperatorEffect {
+    const why = this.whyNotLose(host);
     if (why !== undefined) return nothing(why);
     if (!this.#cluster.hasSimulatedDisks) return nothing('the stores are real');
-    if (how === 'journal') return this.#loseJournal(place);
-    const undo = (): void => this.#reread(place);
+    if (how === 'journal') return this.#loseJournal(host);
+    const undo = (): void => this.#reread(host);
     if (how === 'misdirected') {
-      place.disk.misdirectNext = true;
-      return { targets: [place.id], undo };
+      host.disk.misdirectNext = true;
+      return { targets: [host.id], undo };
     }
-    const note = place.disk.flipBit(where);
-    return note === undefined ? nothing('nothing is stored') : { targets: [place.id], undo, note };
+    const note = host.disk.flipBit(where);
+    return note === undefined ? nothing('nothing is stored') : { targets: [host.id], undo, note };
   }
 
   /** The node is down until the fault ends. */
-  #loseJournal({ id, disk }: Place): OperatorEffect {
+  #loseJournal({ id, disk }: SimulatedHost): OperatorEffect {
     this.end(id, false);
     const note = disk.loseJournal() ? undefined : 'the journal was empty';
     const undo = (): void => this.#cluster.start(id);
@@ -174,26 +174,26 @@ export class Operator implements DiskKnowledge {
   }
 
   /** Restarts the node, so that it reads all stored data; until then no other disk may be lost. */
-  #reread({ id, disk, node }: Place): void {
+  #reread({ id, disk, node }: SimulatedHost): void {
     disk.misdirectNext = false;
     if (!disk.wasDamaged || node === undefined) return;
     this.end(id, false);
     this.#cluster.start(id);
   }
 
-  wipe(place: Place): OperatorEffect {
-    const why = this.whyNotLose(place);
+  wipe(host: SimulatedHost): OperatorEffect {
+    const why = this.whyNotLose(host);
     if (why !== undefined) return nothing(why);
-    this.end(place.id, true);
-    this.#cluster.empty(place.id);
+    this.end(host.id, true);
+    this.#cluster.empty(host.id);
     this.#cluster.sometimes.met('nodeWiped');
-    return { targets: [place.id], undo: () => this.#cluster.start(place.id) };
+    return { targets: [host.id], undo: () => this.#cluster.start(host.id) };
   }
 
-  reinstall(place: Place): OperatorEffect {
-    const why = this.whyNotLose(place);
+  reinstall(host: SimulatedHost): OperatorEffect {
+    const why = this.whyNotLose(host);
     if (why !== undefined) return nothing(why);
-    const { id, node } = place;
+    const { id, node } = host;
     const done = node?.reinstall(PATIENCE_TIMEOUTS * this.#timeoutMs);
     if (node === undefined || done === undefined) return nothing(`${id} is down`);
     void this.members.met('reinstalled', node, done);
@@ -201,11 +201,11 @@ export class Operator implements DiskKnowledge {
   }
 
   /** The node must never found a cluster again. */
-  #beginAnew(place: Place): void {
-    this.end(place.id, false);
-    this.#cluster.empty(place.id);
-    place.founds = false;
-    this.#cluster.start(place.id);
+  #beginAnew(host: SimulatedHost): void {
+    this.end(host.id, false);
+    this.#cluster.empty(host.id);
+    host.isInitialMember = false;
+    this.#cluster.start(host.id);
   }
 
   /**
@@ -213,18 +213,18 @@ export class Operator implements DiskKnowledge {
    * one that is started last then knows where the other is. Without such lists they would lose each
    * other for good, so then only one node moves at a time.
    */
-  changeAddress(place: Place, { isNew, peers }: AddressFault): OperatorEffect {
-    const { id } = place;
-    if (this.founding.isUnderWay) return nothing('not all nodes know their cluster yet');
+  changeAddress(host: SimulatedHost, { isNew, peers }: AddressFault): OperatorEffect {
+    const { id } = host;
+    if (this.bootstrap.isUnderWay) return nothing('not all nodes know their cluster yet');
     const unsettled = this.#unknownAddress();
-    const places = [...this.#cluster.places.values()];
-    const areTold = places.every((one) => one.founds && one.peers === 'today');
-    if (unsettled !== undefined && !(areTold && peers === 'today')) return nothing(unsettled);
+    const hosts = [...this.#cluster.hosts.values()];
+    const areInformed = hosts.every((one) => one.isInitialMember && one.peers === 'today');
+    if (unsettled !== undefined && !(areInformed && peers === 'today')) return nothing(unsettled);
     this.end(id, false);
-    place.peers = peers;
+    host.peers = peers;
     if (isNew) {
-      place.peerAddress = `${id}-${this.#cluster.world.count()}:7400`;
-      place.certificate?.addHostOf(place.peerAddress);
+      host.peerAddress = `${id}-${this.#cluster.world.count()}:7400`;
+      host.certificate?.addHostOf(host.peerAddress);
       this.#cluster.sometimes.met('addressChanged');
       if (unsettled !== undefined) this.#cluster.sometimes.met('movedTogether');
     }
@@ -233,64 +233,64 @@ export class Operator implements DiskKnowledge {
 
   /** A member whose address is unknown to another; undefined if there is none. */
   #unknownAddress(): string | undefined {
-    for (const { id, node } of this.#cluster.places.values()) {
+    for (const { id, node } of this.#cluster.hosts.values()) {
       const members = Object.entries(node?.raft.status().membership?.members ?? {});
       if (members.length === 0) return `${id} is down, or no member`;
       for (const [other, { address }] of members) {
-        const isThere = this.#cluster.places.get(other)?.peerAddress === address;
+        const isThere = this.#cluster.hosts.get(other)?.peerAddress === address;
         if (!isThere) return `${id} does not know yet where ${other} is`;
       }
     }
     return undefined;
   }
 
-  renewCertificate(place: Place): OperatorEffect {
-    if (place.certificate === undefined) return nothing('this cluster needs no certificates');
-    this.#certify(place);
+  renewCertificate(host: SimulatedHost): OperatorEffect {
+    if (host.certificate === undefined) return nothing('this cluster needs no certificates');
+    this.#certify(host);
     this.#cluster.sometimes.met('certificateRenewed');
-    return { targets: [place.id] };
+    return { targets: [host.id] };
   }
 
-  #certify({ node, certificate }: Place): void {
+  #certify({ node, certificate }: SimulatedHost): void {
     certificate?.renew();
     node?.renewed();
   }
 
   /** The node is down until the change is undone. */
-  changeSettings(place: Place, settings: SettingsFault['settings']): OperatorEffect {
-    this.end(place.id, false);
-    place.settings = settings;
+  changeSettings(host: SimulatedHost, settings: SettingsFault['settings']): OperatorEffect {
+    this.end(host.id, false);
+    host.settings = settings;
     this.#cluster.sometimes.met('settingsDiffered');
-    return { targets: [place.id], undo: () => this.#cluster.start(place.id) };
+    return { targets: [host.id], undo: () => this.#cluster.start(host.id) };
   }
 
   /** Copies the disk now, and puts the copy in its place later. */
-  useOldDisk(place: Place): OperatorEffect {
+  useOldDisk(host: SimulatedHost): OperatorEffect {
     if (!this.#cluster.hasSimulatedDisks) return nothing('the stores are real');
-    const old = this.oldDisks.keep(place);
-    return { targets: [place.id], undo: () => this.#putBack(place, old, MOMENT_LOOKS) };
+    const old = this.oldDisks.keep(host);
+    return { targets: [host.id], undo: () => this.#putBack(host, old, MOMENT_LOOKS) };
   }
 
   /**
    * Waits for a moment at which nothing depends on the lost data, or a leader knows that they are
    * lost; there may be none.
    */
-  #putBack(place: Place, old: OldDisk, looksLeft: number): void {
+  #putBack(host: SimulatedHost, old: OldDisk, looksLeft: number): void {
     if (this.members.mayOnlyHeal || looksLeft === 0) return;
-    const witness = this.#olderCopies.witnessOf(place, old.reached);
-    const why = this.founding.isUnderWay
+    const witness = this.#olderCopies.witnessOf(host, old.reached);
+    const why = this.bootstrap.isUnderWay
       ? 'not all nodes know their cluster yet'
-      : (this.whyNotLose(place) ?? this.oldDisks.whyNot(place, old, witness !== undefined));
-    if (why !== undefined || place.node === undefined) {
+      : (this.whyNotLose(host) ?? this.oldDisks.whyNot(host, old, witness !== undefined));
+    if (why !== undefined || host.node === undefined) {
       const soonMs = this.#timeoutMs / LOOKS_IN_TIMEOUT;
-      this.#cluster.world.after(soonMs, () => this.#putBack(place, old, looksLeft - 1));
+      this.#cluster.world.after(soonMs, () => this.#putBack(host, old, looksLeft - 1));
       return;
     }
-    this.end(place.id, false);
-    this.oldDisks.putBack(place, old);
-    this.#cluster.transfers.wentBack(place.id);
-    this.#cluster.start(place.id);
-    if (witness !== undefined) this.#olderCopies.watch(place, witness);
+    this.end(host.id, false);
+    this.oldDisks.putBack(host, old);
+    this.#cluster.transfers.wentBack(host.id);
+    this.#cluster.start(host.id);
+    if (witness !== undefined) this.#olderCopies.watch(host, witness);
   }
 
   /**
@@ -317,14 +317,14 @@ export class Operator implements DiskKnowledge {
 
   /** Ends everything that affects the node, and starts it. */
   heal(id: string): void {
-    const place = this.#cluster.at(id);
-    const { disk, clock, clockRate, node, timeline } = place;
+    const host = this.#cluster.at(id);
+    const { disk, clock, clockRate, node, timeline } = host;
     disk.set(undefined);
     disk.misdirectNext = false;
     clock.rate = clockRate;
-    place.applying = 'well';
+    host.applying = 'well';
     // Nodes that have their own already let nobody in with the one that all had at first.
-    this.#certify(place);
+    this.#certify(host);
     if (node === undefined) this.#cluster.start(id);
     else node.life.endPause();
     timeline.life(this.#cluster.world.now, 'up');

@@ -1,6 +1,6 @@
 import type { NodeId } from '../../src/raft/index.ts';
-import { refusePeer, recheckPeer } from '../../src/transport/admission.ts';
-import { refuseRival } from '../../src/transport/duplicate-node.ts';
+import { checkPeer, recheckPeer } from '../../src/transport/admission.ts';
+import { duplicateNodeRejection } from '../../src/transport/duplicate-node.ts';
 import type { PeerIdentity, TransportHandlers } from '../../src/transport/index.ts';
 import { ConnectionEnd } from './certificates.ts';
 import type { Link, LinkSession, NetworkObserver, SimulatedNetwork, Station } from './network.ts';
@@ -79,7 +79,7 @@ export class PeerLink implements Link {
   }
 
   /** The peer's identity changed. It closes the connection if it would no longer accept it. */
-  judgeAnew(target: Station): void {
+  reverify(target: Station): void {
     const { session } = this;
     if (session?.target !== target) return;
     const own = target.identity(session.sender.id);
@@ -101,9 +101,9 @@ export class PeerLink implements Link {
     const present = rival?.owner.identity(target.id);
     if (rival === undefined || present === undefined) return undefined;
     if (theirs.staysConnected(present, own)) {
-      const refusal = refuseRival(own);
-      this.#handlers.refused(refusal);
-      return refusal.reason;
+      const rejection = duplicateNodeRejection(own);
+      this.#handlers.refused(rejection);
+      return rejection.reason;
     }
     rival.lost();
     return undefined;
@@ -119,7 +119,7 @@ export class PeerLink implements Link {
     if (reason !== undefined) {
       this.#leave();
       this.#retry();
-      this.#tellLoss();
+      this.#reportLoss();
     }
     this.#before = undefined;
     if (reason !== undefined && reason !== this.#said) {
@@ -129,7 +129,7 @@ export class PeerLink implements Link {
   }
 
   /** Tells both sides that the old connection is lost, because the new one failed. */
-  #tellLoss(): void {
+  #reportLoss(): void {
     const before = this.#before;
     if (before === undefined) return;
     this.#handlers.peerLost(this.id);
@@ -145,10 +145,10 @@ export class PeerLink implements Link {
     const theirEnd = new ConnectionEnd(here.certificate, destroy);
     const ownEnd = new ConnectionEnd(there.certificate, destroy);
     this.#ends = [theirEnd, ownEnd];
-    const refused = there.refuse(own, theirEnd);
-    if (refused !== undefined) return `refused this node: ${refused}`;
-    const refusal = here.refuse(peer, ownEnd);
-    return refusal && `refused by this node: ${refusal}`;
+    const rejected = there.check(own, theirEnd);
+    if (rejected !== undefined) return `refused this node: ${rejected}`;
+    const rejection = here.check(peer, ownEnd);
+    return rejection && `refused by this node: ${rejection}`;
   }
 
   /** Returns the reason if the handshake failed, else undefined. */
@@ -164,8 +164,8 @@ export class PeerLink implements Link {
     const untrusted = this.#checkCertificates(target, peer, own);
     if (untrusted !== undefined) return untrusted;
     const theirView = { own: peer, peer: own, expected: undefined };
-    const theirRefusal = refusePeer({ ...theirView, admit: (one) => theirs.admit(one) });
-    if (theirRefusal !== undefined) return `refused this node: ${theirRefusal.reason}`;
+    const theirRejection = checkPeer({ ...theirView, admit: (one) => theirs.admit(one) });
+    if (theirRejection !== undefined) return `refused this node: ${theirRejection.reason}`;
     const duplicate = this.#settleRival(target, theirs, own);
     if (duplicate !== undefined) return `refused this node: ${duplicate}`;
     const unsound = theirs.refuseStore(own);
@@ -174,8 +174,8 @@ export class PeerLink implements Link {
       return `refused this node: ${unsound.reason}`;
     }
     const ownView = { own, peer, expected: { id: this.id, address: this.address } };
-    const refusal = refusePeer({ ...ownView, admit: (one) => this.#handlers.admit(one) });
-    if (refusal !== undefined) return `refused by this node: ${refusal.reason}`;
+    const rejection = checkPeer({ ...ownView, admit: (one) => this.#handlers.admit(one) });
+    if (rejection !== undefined) return `refused by this node: ${rejection.reason}`;
     if (this.#network.rivalOf(peer, this.#owner) !== undefined) {
       return 'another process on its store is connected';
     }

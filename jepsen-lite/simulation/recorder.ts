@@ -4,7 +4,12 @@ import type { RegistryClient } from '../../src/client/registry-client.ts';
 import { EtcdClient, type EtcdCalls } from '../etcd/calls.ts';
 import { ClientRecord, OperationRecorder } from '../workloads/client-record.ts';
 import type { NodeConnections } from '../workloads/single-nodes.ts';
-import type { Answer, Invocation, LoginContext, TokenLogin } from '../workloads/workload.ts';
+import type {
+  OperationResult,
+  Invocation,
+  LoginContext,
+  TokenLogin,
+} from '../workloads/workload.ts';
 import type { Life } from './process-clock.ts';
 import type { NodeCalls } from './node-calls.ts';
 import type { World } from './world.ts';
@@ -71,7 +76,7 @@ export interface ContextParts {
   /** Random numbers for the workload. They depend on the number of the client's calls so far. */
   readonly randomBy: (calls: () => number) => () => number;
   /** The nodes that a client of etcd calls. Others may belong to another cluster. */
-  readonly founders: readonly string[];
+  readonly initialMembers: readonly string[];
   /** How long it waits for an answer. */
   readonly timeoutMs: number;
   /** Factor for a workload's pauses. */
@@ -104,8 +109,8 @@ export class RecordingContext implements LoginContext {
     this.calls = parts.calls;
     this.connections = parts.connections;
     this.node = parts.node;
-    const { calls, node, founders, timeoutMs } = parts;
-    this.etcd = new EtcdClient(() => founders, founders.indexOf(node), {
+    const { calls, node, initialMembers, timeoutMs } = parts;
+    this.etcd = new EtcdClient(() => initialMembers, initialMembers.indexOf(node), {
       ask: (id, name, request) => calls.callEtcd(id, name, request, timeoutMs),
       pause: () => this.#pause(timeoutMs / NODES_IN_TIMEOUT),
     });
@@ -142,7 +147,7 @@ export class RecordingContext implements LoginContext {
     f: string,
     what: Invocation,
     call: () => Promise<T>,
-    output?: (result: T) => Answer,
+    output?: (result: T) => OperationResult,
   ): Promise<T | undefined> {
     const { recorder, client } = this.#parts;
     const number = this.#calls++;
@@ -166,7 +171,7 @@ export class RecordingContext implements LoginContext {
     throw new Error(`${MOST_CALLS_AT_ONCE} calls at one moment: let time pass with pause()`);
   }
 
-  note(f: string, what: Invocation & Partial<Answer>): void {
+  note(f: string, what: Invocation & Partial<OperationResult>): void {
     this.#record.note(f, what);
   }
 }

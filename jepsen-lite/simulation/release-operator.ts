@@ -6,7 +6,7 @@ import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/base/index.ts';
 import { levelOf } from '../../src/raft/index.ts';
 import type { UpgradeFault } from '../faults/fault.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 import type { MemberOperator } from './member-operator.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
 
@@ -26,14 +26,14 @@ export class ReleaseOperator {
     this.#hands = hands;
   }
 
-  change(place: Place, { newestLevel, holdsLevel, power }: UpgradeFault): OperatorEffect {
-    const { id } = place;
-    const isBack = newestLevel < place.newestLevel;
-    const why = isBack ? this.#whyNotBack(place, newestLevel) : undefined;
+  change(host: SimulatedHost, { newestLevel, holdsLevel, power }: UpgradeFault): OperatorEffect {
+    const { id } = host;
+    const isBack = newestLevel < host.newestLevel;
+    const why = isBack ? this.#whyNotBack(host, newestLevel) : undefined;
     if (why !== undefined) return nothing(why);
     this.#hands.end(id, power);
-    place.newestLevel = newestLevel;
-    place.holdsLevel = holdsLevel;
+    host.newestLevel = newestLevel;
+    host.holdsLevel = holdsLevel;
     if (isBack) this.#wentBack.add(id);
     else this.#wentBack.delete(id);
     if (isBack) this.#cluster.sometimes.met('releaseTakenBack');
@@ -41,7 +41,7 @@ export class ReleaseOperator {
   }
 
   /** An older release cannot take part once the level has risen. */
-  #whyNotBack({ id, holdsLevel }: Place, newestLevel: number): string | undefined {
+  #whyNotBack({ id, holdsLevel }: SimulatedHost, newestLevel: number): string | undefined {
     if (this.#cluster.levels.highest > newestLevel) return 'the level has risen';
     if (!holdsLevel) return `the level could rise while ${id} is away`;
     return this.#hands.members.isWaiting ? 'the level may be about to rise' : undefined;
@@ -49,7 +49,7 @@ export class ReleaseOperator {
 
   raiseLevel(): OperatorEffect {
     const { members } = this.#hands;
-    const membership = members.inForce();
+    const membership = members.active();
     if (membership === undefined) return nothing('there is no leader');
     if (levelOf(membership) === NEWEST_LEVEL) return nothing('the level has risen already');
     const [back] = this.#wentBack;
@@ -60,14 +60,14 @@ export class ReleaseOperator {
 
 /** A difference in levels that remains after all faults were healed; undefined if there is none. */
 export function levelDifference(cluster: SimulatedCluster): string | undefined {
-  const places = [...cluster.places.values()].filter(({ node }) => node !== undefined);
-  for (const { id, node } of places) {
+  const hosts = [...cluster.hosts.values()].filter(({ node }) => node !== undefined);
+  for (const { id, node } of hosts) {
     const { membership } = node!.raft.status();
     const [level, state] = [levelOf(membership ?? {}), node!.application.levels?.now()];
     if (state !== undefined && state !== level) {
       return `${id} is at level ${level}, and its state at level ${state}`;
     }
-    const mayRise = places.every((one) => one.newestLevel > FIRST_LEVEL && !one.holdsLevel);
+    const mayRise = hosts.every((one) => one.newestLevel > FIRST_LEVEL && !one.holdsLevel);
     const isSoon = cluster.configuration.settings.levelDelayMs !== undefined;
     if (level === FIRST_LEVEL && mayRise && isSoon) return 'the level has not risen';
   }

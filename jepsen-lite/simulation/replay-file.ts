@@ -203,16 +203,18 @@ export function parseReplay(text: string): ReplayFile {
   } catch (error) {
     throw new ReplayFileError(`not JSON: ${error instanceof Error ? error.message : ''}`);
   }
-  refuseOtherVersion(json);
+  checkVersion(json);
   const parsed = replayFile.safeParse(json, plainRules);
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
-  const place = issue?.path.join('.') ?? '';
-  throw new ReplayFileError(`${place === '' ? '' : `${place}: `}${issue?.message ?? 'no replay'}`);
+  const location = issue?.path.join('.') ?? '';
+  throw new ReplayFileError(
+    `${location === '' ? '' : `${location}: `}${issue?.message ?? 'no replay'}`,
+  );
 }
 
 /** Checks the version first, since the rules for this one do not apply to others. */
-function refuseOtherVersion(json: unknown): void {
+function checkVersion(json: unknown): void {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
     throw new ReplayFileError('not a run: an object is expected');
   }

@@ -28,10 +28,10 @@ function differenceOf(first: RunRecord, second: RunRecord): string | undefined {
   if (first.traceHash !== second.traceHash) {
     return `trace ${first.traceHash}, then ${second.traceHash}`;
   }
-  const places = first.history.findIndex(
+  const position = first.history.findIndex(
     (operation, i) => JSON.stringify(operation) !== JSON.stringify(second.history[i]),
   );
-  if (places >= 0) return `operation ${places} of the history differs`;
+  if (position >= 0) return `operation ${position} of the history differs`;
   const [one, two] = [first.history.length, second.history.length];
   return one === two ? undefined : `${one} operations, then ${two}`;
 }

@@ -69,15 +69,15 @@ export class RestartTrial {
   /** The voters that run; nobody if one is missing. */
   #voters(): readonly string[] {
     const { voters = [] } = this.#cluster.leader()?.raft.status().membership ?? {};
-    const isUp = (id: string): boolean => this.#cluster.places.get(id)?.node?.isStarted === true;
+    const isUp = (id: string): boolean => this.#cluster.hosts.get(id)?.node?.isStarted === true;
     return voters.every(isUp) ? voters : [];
   }
 
   /** Whether a follower has applied all that is in the leader's log. */
   #hasApplied(id: string, leader: string): boolean {
-    const { places } = this.#cluster;
-    const { lastIndex = Infinity } = places.get(leader)?.node?.raft.status() ?? {};
-    return (places.get(id)?.node?.raft.appliedIndex ?? 0) >= lastIndex;
+    const { hosts } = this.#cluster;
+    const { lastIndex = Infinity } = hosts.get(leader)?.node?.raft.status() ?? {};
+    return (hosts.get(id)?.node?.raft.appliedIndex ?? 0) >= lastIndex;
   }
 
   /** Returns whether the node is at work on a long log now. */

@@ -14,8 +14,8 @@ import type { OpenOptions, RecoveredLog } from '../../src/log-store/index.ts';
 import { CLUSTER_NAME } from './application.ts';
 import { ClientNetwork } from './client-network.ts';
 import { SimulatedCluster } from './cluster.ts';
-import type { Place } from './host.ts';
-import { GivenOut } from './unique-tokens.ts';
+import type { SimulatedHost } from './host.ts';
+import { UniqueTokens } from './unique-tokens.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
 
 /** The first letter of the node names in each new cluster. */
@@ -50,17 +50,17 @@ export class Restores {
   }
 
   /** Takes a backup of the node, which replaces an earlier one. */
-  async #keep({ id, node }: Place): Promise<void> {
+  async #keep({ id, node }: SimulatedHost): Promise<void> {
     const { world, clusterId } = this.#cluster;
-    const cut = node?.application.backup?.();
-    if (cut === undefined) return;
+    const captured = node?.application.backup?.();
+    if (captured === undefined) return;
     const origin = { clusterName: CLUSTER_NAME, clusterId, node: id, savedAt: world.now };
-    const { revision, time, rights } = cut;
+    const { revision, time, rights } = captured;
     const index = node!.raft.appliedIndex;
     const pieces: Uint8Array[] = [];
     for await (const piece of encodeBackup(
       { ...origin, revision, time, index },
-      inTurns(cut.chunks()),
+      asAsync(captured.chunks()),
     )) {
       pieces.push(piece);
     }
@@ -68,13 +68,12 @@ export class Restores {
     this.#rights = rights;
   }
 
-  take(place: Place): OperatorEffect {
-    if (place.node?.application.backup === undefined)
-      return nothing(`${place.id} serves no clients`);
+  take(host: SimulatedHost): OperatorEffect {
+    if (host.node?.application.backup === undefined) return nothing(`${host.id} serves no clients`);
     if (!this.#cluster.hasSimulatedDisks) return nothing('the stores are real');
     this.#cluster.world.wakeFully();
-    void this.#keep(place);
-    return { targets: [place.id] };
+    void this.#keep(host);
+    return { targets: [host.id] };
   }
 
   /** Restores the backup, if there is one, and takes some locks in each new cluster. */
@@ -84,7 +83,7 @@ export class Restores {
     const revisions = this.#cluster.running().map(({ application }) => {
       return application.backup?.()?.revision ?? 0;
     });
-    const given = new GivenOut(violations, Math.max(0, ...revisions), log.lastCommitted);
+    const given = new UniqueTokens(violations, Math.max(0, ...revisions), log.lastCommitted);
     const directory = await mkdtemp(join(tmpdir(), 'jepsen-lite-'));
     try {
       for (const name of NEW_CLUSTERS) {
@@ -100,7 +99,7 @@ export class Restores {
         if (name === NEW_CLUSTERS[1] && leader !== undefined) {
           await this.#keep(cluster.at(leader.id));
         }
-        for (const id of cluster.places.keys()) cluster.end(id, false);
+        for (const id of cluster.hosts.keys()) cluster.end(id, false);
       }
     } finally {
       await rm(directory, { recursive: true, force: true });
@@ -134,20 +133,20 @@ export class Restores {
       },
     };
     const cluster = new SimulatedCluster(seed, own, parts, { near: this.#cluster, prefix });
-    const peers = Object.fromEntries(cluster.founders);
-    for (const id of cluster.places.keys()) {
+    const peers = Object.fromEntries(cluster.initialMembers);
+    for (const id of cluster.hosts.keys()) {
       const store = new RestoredStore(`store-${id}`);
       stores.set(id, store);
       await restoreBackup({ file, store, id, peers });
     }
-    for (const id of cluster.places.keys()) cluster.start(id);
+    for (const id of cluster.hosts.keys()) cluster.start(id);
     return cluster;
   }
 
-  async #giveOut(cluster: SimulatedCluster, name: string, given: GivenOut): Promise<void> {
+  async #giveOut(cluster: SimulatedCluster, name: string, given: UniqueTokens): Promise<void> {
     const { world, violations, configuration } = cluster;
     const { electionTimeoutMs = 1_000 } = configuration.settings;
-    const { life, registry } = new ClientNetwork(cluster).add([...cluster.places.keys()]);
+    const { life, registry } = new ClientNetwork(cluster).add([...cluster.hosts.keys()]);
     let locks = 0;
     const work = async (): Promise<void> => {
       while (locks < LOCKS && !violations.isOver) {
@@ -182,6 +181,6 @@ async function lockOf(
   }
 }
 
-async function* inTurns(chunks: Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* asAsync(chunks: Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield* chunks;
 }

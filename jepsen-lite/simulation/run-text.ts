@@ -10,7 +10,7 @@ import { lacksOf, lacksText } from './vacuity.ts';
 
 const MS_PER_S = 1_000;
 /** The steps of a run are printed if there are at most this many. */
-const MOST_TOLD = 100;
+const MOST_SHOWN = 100;
 
 /** The result of the run in one line. */
 export function outcomeLine(record: RunRecord): string {
@@ -101,7 +101,7 @@ const PHASES: Readonly<Record<Phase['name'], string>> = {
 export function eventLines(record: RunRecord): readonly string[] {
   const { history, violation } = record;
   const faults = record.faults.filter(wasCarriedOut);
-  if (faults.length + history.length > MOST_TOLD) return [];
+  if (faults.length + history.length > MOST_SHOWN) return [];
   const events = [
     ...faults.map(({ fault, targets, fromMs, note }) => {
       const whom = ` (${targets.join(', ')})`;

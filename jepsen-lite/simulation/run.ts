@@ -4,7 +4,7 @@
  */
 import type { Fault } from '../faults/fault.ts';
 import { simulatedWorkloads } from '../workloads/index.ts';
-import { judge } from '../workloads/evaluate.ts';
+import { evaluate } from '../workloads/evaluate.ts';
 import type { CreateWorkload, Workload, WorkloadContext } from '../workloads/workload.ts';
 import { ClientNetwork } from './client-network.ts';
 import { nodeName, SimulatedCluster, type ClusterParts } from './cluster.ts';
@@ -22,7 +22,7 @@ import { Recorder, RecordingContext, type ScheduledOperation } from './recorder.
 import { RUN_RECORD_VERSION } from './run-record.ts';
 import type { CheckResult, Phase, Restore, RunRecord } from './run-record.ts';
 import { trySlowRead } from './slow-read-trial.ts';
-import { checkAnswered } from './stuck-calls.ts';
+import { checkNoStuckCalls } from './stuck-calls.ts';
 
 /** Everything that decides a run, as plain JSON. Absent values are drawn from the seed. */
 export interface Schedule {
@@ -108,7 +108,7 @@ class SimulationRun {
     // The neighbouring cluster runs the registry, and its hosts have to fit into both.
     const isRegistry = this.#cluster.createApplication().backup !== undefined;
     if (isRegistry && configuration.extras?.includes('neighbour') === true) {
-      this.#neighbour = new Neighbour(this.#cluster, (place) => members.admit(place));
+      this.#neighbour = new Neighbour(this.#cluster, (host) => members.admit(host));
     }
     this.#injector = new FaultInjector(
       this.#cluster,
@@ -129,12 +129,12 @@ class SimulationRun {
     const { violations } = this.#cluster;
     const { faultsMs, clients } = this.#schedule.configuration;
     this.#recordNodes();
-    const isFoundedUnderFaults = this.#schedule.configuration.extras?.includes('founding') === true;
-    if (isFoundedUnderFaults) this.#startAll();
+    const hasBootstrapFaults = this.#schedule.configuration.extras?.includes('founding') === true;
+    if (hasBootstrapFaults) this.#startAll();
     else await this.#phase('setup', () => this.#setUp());
     const healing = new Healing(this.#cluster, this.#clients, this.#operator);
     await this.#phase('safety', async () => {
-      if (isFoundedUnderFaults) void this.#beginWithSetup();
+      if (hasBootstrapFaults) void this.#beginWithSetup();
       else for (let client = 0; client < clients; client++) this.#begin(client);
       this.#injector.begin(this.#schedule.faults);
       await this.#cluster.world.runUntil(this.#cluster.world.now + faultsMs, this.#isOver);
@@ -193,7 +193,7 @@ class SimulationRun {
 
   #startAll(): void {
     this.#neighbour?.start();
-    for (const id of this.#cluster.places.keys()) this.#cluster.start(id);
+    for (const id of this.#cluster.hosts.keys()) this.#cluster.start(id);
   }
 
   async #setUp(): Promise<void> {
@@ -242,7 +242,7 @@ class SimulationRun {
       node,
       randomBy: (calls) => randomByMoment(seed, `workload of client ${number}`, calls),
       pace,
-      founders: names,
+      initialMembers: names,
       timeoutMs: 4 * this.#timeoutMs,
       fallAsleep: (ms) => this.#clients.pause(number, this.#cluster.world.now + ms, true),
       stopped: () => this.#stopped,
@@ -280,7 +280,7 @@ class SimulationRun {
     const before = this.#recorder.history().length;
     await this.#carriedOut('the end of the workload', this.#workload.finish(this.#newContext(1)));
     // These calls are made by one client alone.
-    checkAnswered(this.#recorder.history(), before, this.#cluster.violations);
+    checkNoStuckCalls(this.#recorder.history(), before, this.#cluster.violations);
   }
 
   /** Runs a client's calls without faults; they have to finish. */
@@ -300,7 +300,7 @@ class SimulationRun {
   }
 
   #check(): readonly CheckResult[] {
-    const { results, broken } = judge(this.#workload, this.#recorder.history());
+    const { results, broken } = evaluate(this.#workload, this.#recorder.history());
     if (broken !== undefined) {
       const { violations } = this.#cluster;
       violations.report(broken.checker, broken.message, [], broken.operations);
@@ -309,10 +309,10 @@ class SimulationRun {
   }
 
   #record(results: readonly CheckResult[], wallMs: number): RunRecord {
-    const { world, violations, sometimes, trace, places, messages } = this.#cluster;
+    const { world, violations, sometimes, trace, hosts, messages } = this.#cluster;
     const { seed, configuration } = this.#schedule;
     const { name, promise } = this.#workload;
-    const besides = this.#neighbour?.cluster.places.values() ?? [];
+    const besides = this.#neighbour?.cluster.hosts.values() ?? [];
     return {
       version: RUN_RECORD_VERSION,
       harness: 'simulation',
@@ -323,7 +323,7 @@ class SimulationRun {
       phases: this.#phases,
       faults: this.#injector.records().toSorted((a, b) => a.fromMs - b.fromMs),
       history: this.#recorder.history(),
-      nodes: [...places.values(), ...besides].map(({ timeline }) => timeline.toRecord()),
+      nodes: [...hosts.values(), ...besides].map(({ timeline }) => timeline.toRecord()),
       messages: messages.sample(),
       sometimes: sometimes.counts(),
       results,

@@ -237,7 +237,7 @@ class Shrinking {
   /** Keeps only the calls on the keys that the contradiction is about. */
   async #subject(): Promise<void> {
     const { history, violation } = this.reached.record;
-    const keys = new Set(violation?.operations.map((place) => history[place]?.key));
+    const keys = new Set(violation?.operations.map((position) => history[position]?.key));
     if (keys.size === 0 || keys.has(undefined)) return;
     const calls = new Set(history.filter(({ key }) => keys.has(key)).map(({ call }) => call));
     const operations = this.#schedule.operations.filter(({ atMs }) =>
@@ -308,8 +308,8 @@ class Shrinking {
    */
   #foundMs(): number {
     const { history, violation } = this.reached.record;
-    const ends = (violation?.operations ?? []).flatMap((place) => {
-      const operation = history[place];
+    const ends = (violation?.operations ?? []).flatMap((position) => {
+      const operation = history[position];
       return operation === undefined ? [] : [operation.return ?? operation.call];
     });
     const atMs = ends.length === 0 ? (violation?.atMs ?? 0) : Math.max(...ends) / NS_PER_MS;

@@ -12,17 +12,17 @@ const SETTLE_TIMEOUTS = 6;
 const PATIENCE_TIMEOUTS = 200;
 
 export async function trySlowRead(cluster: SimulatedCluster): Promise<void> {
-  const { configuration, network, places, sometimes, violations, world } = cluster;
+  const { configuration, network, hosts, sometimes, violations, world } = cluster;
   const leader = cluster.leader();
   if (configuration.extras?.includes('slowLinks') !== true || violations.isOver) return;
   if (leader === undefined) return;
   const { voters = [] } = leader.raft.status().membership ?? {};
   const timeoutMs = configuration.settings.electionTimeoutMs ?? 1_000;
   // The leader needs a majority without the far follower.
-  const isUp = (id: string): boolean => places.get(id)?.node?.isStarted === true;
+  const isUp = (id: string): boolean => hosts.get(id)?.node?.isStarted === true;
   if (voters.length < 3 || !voters.every(isUp)) return;
-  const far = places.get(voters.find((id) => id !== leader.id)!)!.node!;
-  for (const other of places.keys()) {
+  const far = hosts.get(voters.find((id) => id !== leader.id)!)!.node!;
+  for (const other of hosts.keys()) {
     network.slow(far.id, other, DELAY_TIMEOUTS * timeoutMs);
     network.slow(other, far.id, DELAY_TIMEOUTS * timeoutMs);
   }

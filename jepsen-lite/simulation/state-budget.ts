@@ -1,7 +1,7 @@
 /** The memory that simulated nodes have for the state. */
 import type { StateBudget } from '../../src/transport/index.ts';
 import type { Configuration } from './configuration.ts';
-import type { Place } from './host.ts';
+import type { SimulatedHost } from './host.ts';
 
 /** Several times what the workloads need. */
 const STATE_BYTES = 1_500_000;
@@ -18,7 +18,7 @@ export function stateBudgetOf({ extras = [] }: Configuration): StateBudget | und
 }
 
 /** Throws what a process throws when its state has outgrown its memory. */
-export function checkMemory({ node }: Place, configuration: Configuration): void {
+export function checkMemory({ node }: SimulatedHost, configuration: Configuration): void {
   const limit = stateBudgetOf(configuration)?.totalBytes;
   const memory = node?.application.stateMachine.memory;
   if (limit === undefined || memory === undefined) return;

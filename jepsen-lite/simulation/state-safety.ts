@@ -58,7 +58,7 @@ export class StateSafety {
    * The node's state learns of the cluster's level at this log index. A higher level may change the
    * state, so it counts as a command. Returns true if this node is the first at that level.
    */
-  levelTold(node: string, index: number, level: number): boolean {
+  levelLearned(node: string, index: number, level: number): boolean {
     const before = this.levelOf(node);
     if (level < before) {
       this.#report(

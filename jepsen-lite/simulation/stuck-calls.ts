@@ -4,7 +4,7 @@ import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
 import type { Violations } from './violations.ts';
 
-function isUnanswered({ type, error = '' }: Operation): boolean {
+function isStuck({ type, error = '' }: Operation): boolean {
   return type === 'info' || (type === 'fail' && PASSING.has(error));
 }
 
@@ -12,12 +12,12 @@ function isUnanswered({ type, error = '' }: Operation): boolean {
  * After everything is healed, every call must be answered. Checks the calls from position `from` of
  * the history on.
  */
-export function checkAnswered(
+export function checkNoStuckCalls(
   history: readonly Operation[],
   from: number,
   violations: Pick<Violations, 'report'>,
 ): void {
-  const at = history.findIndex((one, i) => i >= from && isUnanswered(one));
+  const at = history.findIndex((one, i) => i >= from && isStuck(one));
   if (at < 0) return;
   const text = `all is healed, but ${describeOperation(history[at]!)} failed`;
   violations.report('liveness', text, [], [at]);

@@ -40,10 +40,10 @@ const MOST_NAMED = 6;
 
 function neverLines(names: readonly string[], where: string): readonly string[] {
   if (names.length === 0) return [];
-  const told = names.slice(0, MOST_NAMED).map(situationText);
-  const more = names.length - told.length;
-  if (more > 0) told.push(`and ${more} more; more seeds reach more of them${where}`);
-  return [`not tested, because it never happened: ${told.join('; ')}`];
+  const summary = names.slice(0, MOST_NAMED).map(situationText);
+  const more = names.length - summary.length;
+  if (more > 0) summary.push(`and ${more} more; more seeds reach more of them${where}`);
+  return [`not tested, because it never happened: ${summary.join('; ')}`];
 }
 
 export class Tally {

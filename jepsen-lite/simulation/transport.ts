@@ -22,7 +22,7 @@ export class SimulatedTransport implements Transport, Station {
   #handlers: TransportHandlers | undefined = undefined;
   #closed = false;
   /** False for nodes of the first release, which do not name their release. */
-  tellsRelease = true;
+  sendsRelease = true;
   /**
    * All nodes that it has connected to, even if the connection was replaced: each must notice when
    * this one ends.
@@ -45,7 +45,7 @@ export class SimulatedTransport implements Transport, Station {
   /** What it tells its peers about itself; undefined before the start and after the end. */
   identity(listener?: NodeId): PeerIdentity | undefined {
     const identity = this.handlers?.identity(listener);
-    if (this.tellsRelease || identity === undefined) return identity;
+    if (this.sendsRelease || identity === undefined) return identity;
     const { release: _, start: __, ...known } = identity;
     return known;
   }
@@ -107,7 +107,7 @@ export class SimulatedTransport implements Transport, Station {
 
   /** Called by the network when the identity of another node has changed. */
   targetChanged(target: Station): void {
-    for (const link of this.#links.values()) link.judgeAnew(target);
+    for (const link of this.#links.values()) link.reverify(target);
   }
 
   send(message: PeerMessage): void {

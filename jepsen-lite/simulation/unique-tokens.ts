@@ -1,7 +1,7 @@
 /** Checks that no fencing token and no session id is issued twice, by any of the clusters. */
 import type { Violations } from './violations.ts';
 
-export class GivenOut {
+export class UniqueTokens {
   readonly #violations: Violations;
   readonly #lastToken: number;
   readonly #lastSession: number;

@@ -1,9 +1,9 @@
 /** Observers of a process that is not the node which the checks follow. */
-import type { PlaceObservers } from './host.ts';
+import type { HostObservers } from './host.ts';
 
 export const ignore = (): void => {};
 
-export function unobserved(): Pick<PlaceObservers, 'store' | 'machine'> {
+export function unobserved(): Pick<HostObservers, 'store' | 'machine'> {
   return {
     store: {
       opened: ignore,
@@ -16,7 +16,7 @@ export function unobserved(): Pick<PlaceObservers, 'store' | 'machine'> {
     machine: {
       applying: ignore,
       applied: ignore,
-      levelTold: ignore,
+      levelLearned: ignore,
       noted: ignore,
       cut: () => ignore,
       snapshotThrew: ignore,

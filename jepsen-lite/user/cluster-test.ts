@@ -3,7 +3,7 @@ import type { RawMachine } from '../../src/client/api/machines.ts';
 import type { HoldfastNode } from '../../src/index.ts';
 import { checkMachines, type Machines } from '../../src/server/lifecycle/machine-options.ts';
 import type { Checker } from '../checkers/verdict.ts';
-import { whenInForce } from '../workloads/machine-activation.ts';
+import { whenActive } from '../workloads/machine-activation.ts';
 import type { Workload, WorkloadContext } from '../workloads/workload.ts';
 import { checkerOf, counting, OWN_WORKLOAD, type CheckHistory } from './machine-workload.ts';
 
@@ -82,11 +82,11 @@ export function clusterWorkloadOf(test: ClusterTest): Workload {
     get writes() {
       return count.writes > 0 ? count.writes : undefined;
     },
-    setup: (context) => whenInForce(context, earlier?.machines ?? machines),
+    setup: (context) => whenActive(context, earlier?.machines ?? machines),
     run: (context, client) => workload(clientOf(context, client, count)),
     async finish(context) {
       if (earlier !== undefined) await context.pause(UPGRADE_MS);
-      await whenInForce(context, machines);
+      await whenActive(context, machines);
       await finish?.(clientOf(context, 0, count));
     },
   };

@@ -35,41 +35,41 @@ export class CopiedStores implements RealStores, AsyncDisposable {
   }
 
   create(node: string): LogStore {
-    const place = this.#placeOf(node);
-    this.#abandon(place);
-    const store = this.#create(place.directory);
+    const path = this.#locationOf(node);
+    this.#abandon(path);
+    const store = this.#create(path.directory);
     mustHave('create', store, STORE_METHODS);
     const created = abandonable(store);
-    place.store = created;
+    path.store = created;
     return created.store;
   }
 
   crashed(node: string): void {
-    const place = this.#placeOf(node);
+    const path = this.#locationOf(node);
     const copy = this.#newDirectory();
-    copyAsItIs(place.directory, copy);
-    place.directory = copy;
-    this.#abandon(place);
+    copyAsItIs(path.directory, copy);
+    path.directory = copy;
+    this.#abandon(path);
   }
 
   wiped(node: string): void {
-    const place = this.#placeOf(node);
-    this.#abandon(place);
-    place.directory = this.#newDirectory();
+    const path = this.#locationOf(node);
+    this.#abandon(path);
+    path.directory = this.#newDirectory();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const place of this.#nodes.values()) this.#abandon(place);
+    for (const path of this.#nodes.values()) this.#abandon(path);
     await Promise.allSettled(this.#closing);
     rmSync(this.#root, { recursive: true, force: true });
   }
 
-  #placeOf(node: string): Node {
+  #locationOf(node: string): Node {
     const known = this.#nodes.get(node);
     if (known !== undefined) return known;
-    const place: Node = { directory: this.#newDirectory(), store: undefined };
-    this.#nodes.set(node, place);
-    return place;
+    const path: Node = { directory: this.#newDirectory(), store: undefined };
+    this.#nodes.set(node, path);
+    return path;
   }
 
   #newDirectory(): string {
@@ -77,9 +77,9 @@ export class CopiedStores implements RealStores, AsyncDisposable {
   }
 
   /** The old store may continue to write, but to a directory that is no longer used. */
-  #abandon(place: Node): void {
-    const { store } = place;
-    place.store = undefined;
+  #abandon(path: Node): void {
+    const { store } = path;
+    path.store = undefined;
     if (store !== undefined) this.#closing.push(store.abandon());
   }
 }

@@ -49,8 +49,8 @@ export function readReplay(replay: string): ReplayFile {
   try {
     return parseReplay(isText ? replay : readFileSync(replay, 'utf8'));
   } catch (error) {
-    const isRefused = error instanceof ReplayFileError;
-    throw invalid(isText ? 'replay' : `replay: ${isRefused ? replay : 'cannot read it'}`, error);
+    const isRejected = error instanceof ReplayFileError;
+    throw invalid(isText ? 'replay' : `replay: ${isRejected ? replay : 'cannot read it'}`, error);
   }
 }
 

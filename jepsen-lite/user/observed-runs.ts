@@ -1,12 +1,12 @@
 /** One simulated run of a user's state machines, with all that a replay of their commands needs. */
 import { knownVersion } from '../../src/node/runtime/machine-version.ts';
-import type { Guest } from '../../src/registry/index.ts';
+import type { HostedMachine } from '../../src/registry/index.ts';
 import type { Machines, MachineSource } from '../../src/server/lifecycle/machine-options.ts';
 import { acknowledgedIn } from '../explain/contents.ts';
 import type { HandlerCall } from '../explain/effects-twice.ts';
 import type { RunEvidence } from '../explain/explain-run.ts';
-import { GuestLog } from '../explain/hosted-log.ts';
-import { GuestReplica } from '../explain/hosted-replica.ts';
+import { HostedLog } from '../explain/hosted-log.ts';
+import { HostedReplica } from '../explain/hosted-replica.ts';
 import { inThisThread } from '../explain/replica-runner.ts';
 import { SeenMachines } from '../explain/seen-machines.ts';
 import type { Application } from '../simulation/application.ts';
@@ -73,7 +73,7 @@ export async function runInPlace(
     const machine = upgrade.start(id).stateMachine();
     seen.started(id, machine);
     return watched(machine, mistakes, snapshots, (index, result) => {
-      if (id !== undefined) seen.answered(id, index, result);
+      if (id !== undefined) seen.onResult(id, index, result);
     });
   };
   const simulated = await runSimulation({
@@ -109,11 +109,12 @@ export async function runBeside(
   simulation: SimulationOptions,
 ): Promise<ObservedRun> {
   const upgrade = new Upgrade<Pick<ClusterTest, 'machines'>>(test, simulation);
-  const logs = new Map(Object.keys(test.machines).map((name) => [name, new GuestLog()]));
+  const logs = new Map(Object.keys(test.machines).map((name) => [name, new HostedLog()]));
   const machinesOf = (id: string): Machines => {
     const recorded = Object.entries(upgrade.start(id).machines).map(([name, source]) => {
-      const guest = (): unknown => logs.get(name)?.recorded(id, guestOf(source)) ?? source.guest();
-      return [name, { name, guest }] as const;
+      const hosted = (): unknown =>
+        logs.get(name)?.recorded(id, hostedOf(source)) ?? source.guest();
+      return [name, { name, guest: hosted }] as const;
     });
     return Object.fromEntries(recorded);
   };
@@ -126,7 +127,7 @@ export async function runBeside(
   // Clients whose calls all work may write to the registry alone, which the history shows.
   const isKnown = writes > 0 || failingCalls(simulated.record.history).length > 0;
   const result = isKnown ? changed(simulated, { writes }) : simulated;
-  const ofMachine = async ([machine, log]: [string, GuestLog]): Promise<RunEvidence> => {
+  const ofMachine = async ([machine, log]: [string, HostedLog]): Promise<RunEvidence> => {
     const earlier = test.earlier?.machines[machine];
     const code = {
       ...test,
@@ -138,12 +139,12 @@ export async function runBeside(
   return { result, evidence: () => Promise.all([...logs].map(ofMachine)) };
 }
 
-function guestOf(source: MachineSource): Guest {
-  return source.guest() as Guest;
+function hostedOf(source: MachineSource): HostedMachine {
+  return source.guest() as HostedMachine;
 }
 
 function codeOf(source: MachineSource): Pick<MachineCode, 'stateMachine'> {
-  return { stateMachine: () => new GuestReplica(guestOf(source)) };
+  return { stateMachine: () => new HostedReplica(hostedOf(source)) };
 }
 
 interface ReplayedCode extends Pick<MachineTest, 'stateMachine' | 'harmless'> {

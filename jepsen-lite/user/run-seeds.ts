@@ -175,7 +175,7 @@ async function failed(
   await reportIfWanted(record, choice);
   const summary = [
     outcomeLine(result.record),
-    ...told(record, violation),
+    ...explanation(record, violation),
     ...explanationLines(violation),
     ...tally.sizeLines(),
     ...notes,
@@ -198,7 +198,7 @@ function seedText(seed: number): string {
   return `seeds: '${seed}'`;
 }
 
-function told(record: RunRecord, { message }: Violation): readonly string[] {
+function explanation(record: RunRecord, { message }: Violation): readonly string[] {
   const events = eventLines(record);
   if (events.length === 0) {
     const { history, nodes } = record;

@@ -70,20 +70,20 @@ function watchResults(apply: Apply, mistakes: Mistakes): Apply {
 }
 
 /**
- * Wraps the machine of one node, to observe its commands. `answered` gets each result that somebody
+ * Wraps the machine of one node, to observe its commands. `onResult` gets each result that somebody
  * needs.
  */
 export function watched(
   machine: StateMachine,
   mistakes: Mistakes,
   snapshots: SnapshotCheck,
-  answered: (index: number, result: Uint8Array) => void,
+  onResult: (index: number, result: Uint8Array) => void,
 ): Application {
   const observed = watchCommands(mistakes, snapshots);
   const apply = watchResults((command, context, isNeeded) => {
     const work = (): unknown => applyCommand(machine, { command, context }, isNeeded);
     const result = observed(command, context, work);
-    if (isNeeded && isBytes(result)) answered(context.index, result);
+    if (isNeeded && isBytes(result)) onResult(context.index, result);
     return result;
   }, mistakes);
   return {

@@ -2,7 +2,7 @@
 import { HoldfastError } from '../../src/base/index.ts';
 import type { Operation, OperationType } from '../history/operation.ts';
 import { ProcessNumbers } from '../history/process-numbers.ts';
-import type { Answer, Invocation } from './workload.ts';
+import type { OperationResult, Invocation } from './workload.ts';
 
 /** The history of a run, to which all of its clients add their operations. */
 export abstract class OperationRecorder {
@@ -66,7 +66,7 @@ export class ClientRecord {
     f: string,
     what: Invocation,
     call: () => Promise<T>,
-    output?: (result: T) => Answer,
+    output?: (result: T) => OperationResult,
   ): Promise<T | undefined> {
     const recorder = this.#recorder;
     const process = this.#processes.begin();
@@ -75,8 +75,8 @@ export class ClientRecord {
     const end = recorder.begin(open);
     try {
       const result = await call();
-      const answer = output?.(result) ?? { output: null };
-      end({ ...begun, return: recorder.nowNs(), type: 'ok', ...answer });
+      const response = output?.(result) ?? { output: null };
+      end({ ...begun, return: recorder.nowNs(), type: 'ok', ...response });
       this.#processes.end(process, true);
       return result;
     } catch (thrown) {
@@ -91,7 +91,7 @@ export class ClientRecord {
   }
 
   /** See `WorkloadContext.note`. */
-  note(f: string, what: Invocation & Partial<Answer>): void {
+  note(f: string, what: Invocation & Partial<OperationResult>): void {
     const now = this.#recorder.nowNs();
     const { output = null, ...rest } = what;
     const seen = { process: this.#processes.current, f, ...rest, call: now, return: now };

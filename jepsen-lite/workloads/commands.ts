@@ -53,6 +53,6 @@ async function read(client: MachineClient, name: string): Promise<void> {
   await client.invoke('read', { key: name }, () => client.query(asked), listIn);
 }
 
-function listIn(answer: Uint8Array): { readonly output: unknown } {
-  return { output: valueOf(answer) };
+function listIn(result: Uint8Array): { readonly output: unknown } {
+  return { output: valueOf(result) };
 }

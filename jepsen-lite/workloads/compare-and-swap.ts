@@ -7,8 +7,8 @@ import { exactlyOnce } from '../checkers/exactly-once.ts';
 import { register } from '../checkers/register.ts';
 import { revisions } from '../checkers/revisions.ts';
 import { pick } from './chance.ts';
-import { readAnswer } from './records.ts';
-import type { Answer, CreateWorkload, WorkloadContext } from './workload.ts';
+import { readResult } from './records.ts';
+import type { OperationResult, CreateWorkload, WorkloadContext } from './workload.ts';
 
 const KEYS = ['cas/0', 'cas/1'];
 const COUNTERS = ['counter/0', 'counter/1'];
@@ -60,8 +60,8 @@ async function found(record: Promise<RegistryRecord | undefined>): Promise<Found
   return { record: await record };
 }
 
-function readFound({ record }: Found): Answer {
-  return readAnswer(record);
+function readFound({ record }: Found): OperationResult {
+  return readResult(record);
 }
 
 async function increment(context: WorkloadContext, key: string): Promise<void> {
@@ -80,9 +80,9 @@ async function get(context: WorkloadContext, key: string): Promise<void> {
     { key },
     () => context.registry.get(key),
     (record) => {
-      const answer = readAnswer(record);
-      const isCounter = COUNTERS.includes(key) && typeof answer.output === 'string';
-      return isCounter ? { ...answer, output: Number(answer.output) } : answer;
+      const result = readResult(record);
+      const isCounter = COUNTERS.includes(key) && typeof result.output === 'string';
+      return isCounter ? { ...result, output: Number(result.output) } : result;
     },
   );
 }

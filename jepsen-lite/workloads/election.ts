@@ -4,7 +4,7 @@ import { election } from '../checkers/election.ts';
 import { inBackground } from './background.ts';
 import { below } from './chance.ts';
 import { closeSession, openSession } from './session-use.ts';
-import type { Answer, CreateWorkload, WorkloadContext } from './workload.ts';
+import type { OperationResult, CreateWorkload, WorkloadContext } from './workload.ts';
 
 const KEY = 'office/0';
 const PATIENCE_MS = 4_000;
@@ -38,11 +38,11 @@ async function look(context: WorkloadContext): Promise<void> {
     'leader',
     { key: KEY },
     async () => ({ leader: await context.registry.election(KEY).leader() }),
-    ({ leader }) => ({ output: leader === undefined ? null : told(leader) }),
+    ({ leader }) => ({ output: leader === undefined ? null : summary(leader) }),
   );
 }
 
-function told(leader: ElectionLeader): Record<string, unknown> {
+function summary(leader: ElectionLeader): Record<string, unknown> {
   return { token: leader.token, session: leader.session, value: leader.text() };
 }
 
@@ -95,12 +95,12 @@ async function observe(
   signal: AbortSignal,
 ): Promise<void> {
   for await (const event of context.registry.election(KEY).observe({ signal })) {
-    context.note('observed', { key: KEY, value: { observer }, ...answerOf(event) });
+    context.note('observed', { key: KEY, value: { observer }, ...resultOf(event) });
   }
 }
 
-function answerOf(event: ElectionEvent): Answer {
+function resultOf(event: ElectionEvent): OperationResult {
   if (event.type === 'vacant') return { output: { type: 'vacant' }, revision: event.revision };
   const { leader } = event;
-  return { output: { type: event.type, ...told(leader) }, revision: leader.revision };
+  return { output: { type: event.type, ...summary(leader) }, revision: leader.revision };
 }

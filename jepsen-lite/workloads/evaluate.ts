@@ -13,7 +13,7 @@ export interface BrokenPromise {
   readonly operations: readonly number[];
 }
 
-export interface Judgement {
+export interface Evaluation {
   readonly results: readonly CheckResult[];
   /** The first broken promise. The violation that a positive control must cause does not count. */
   readonly broken?: BrokenPromise;
@@ -21,10 +21,10 @@ export interface Judgement {
 
 const OPTIONS: CheckOptions = { driftShare: DECLARED_DRIFT };
 
-export function judge(
+export function evaluate(
   workload: Pick<Workload, 'checkers' | 'mustFail' | 'writes'>,
   history: readonly Operation[],
-): Judgement {
+): Evaluation {
   const results: CheckResult[] = [];
   let broken: BrokenPromise | undefined;
   for (const checker of workload.checkers) {

@@ -10,7 +10,7 @@ import { revisions } from '../checkers/revisions.ts';
 import { sessions } from '../checkers/sessions.ts';
 import { below, pick } from './chance.ts';
 import { lockFinish, lockRounds, type LockPlan } from './lock-rounds.ts';
-import { readAnswer, writtenAnswer } from './records.ts';
+import { readResult, writeResult } from './records.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 const LOCKS = ['levels/0', 'levels/1'];
@@ -69,13 +69,13 @@ async function put(context: WorkloadContext, key: string): Promise<boolean> {
     'put',
     call,
     () => context.registry.put(key, value),
-    writtenAnswer,
+    writeResult,
   );
   return done !== undefined;
 }
 
 async function get(context: WorkloadContext, key: string): Promise<void> {
-  await context.invoke('get', { key }, () => context.registry.get(key), readAnswer);
+  await context.invoke('get', { key }, () => context.registry.get(key), readResult);
 }
 
 async function limitRounds(context: WorkloadContext): Promise<void> {

@@ -14,7 +14,7 @@ const LOOKS = 200;
 export class Keeper {
   readonly session: Session;
   readonly #reading: Background;
-  readonly #told = new Set<number>();
+  readonly #reported = new Set<number>();
 
   private constructor(context: WorkloadContext, session: Session) {
     this.session = session;
@@ -61,7 +61,7 @@ export class Keeper {
     });
     if (stored === undefined || connection === undefined || erased === undefined) return false;
     for (let look = 0; look < LOOKS && !this.isOver; look++) {
-      if (this.#told.has(connection.id)) return true;
+      if (this.#reported.has(connection.id)) return true;
       await context.pause(LOOK_MS);
     }
     // After this much time without faults, no notice is still on its way.
@@ -72,7 +72,7 @@ export class Keeper {
     const { id: session } = this.session;
     for await (const notice of context.registry.notices({ session: this.session, signal })) {
       const { type, connection, reason, revision, table } = notice;
-      this.#told.add(connection.id);
+      this.#reported.add(connection.id);
       const value = { table, connection: connection.id, session };
       context.note('notice', { key: connection.key, value, output: { type, reason }, revision });
     }

@@ -13,7 +13,7 @@ const NOTHING = new Uint8Array(0);
  * Waits while the cluster lacks one of the machines, as before the upgrade of its last node. If one
  * never comes in force, the calls that follow fail, and the run shows nothing.
  */
-export async function whenInForce(
+export async function whenActive(
   context: WorkloadContext,
   machines: Machines,
   attempts: number = ATTEMPTS,

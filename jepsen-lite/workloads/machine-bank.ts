@@ -8,7 +8,7 @@ import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
 import { bank } from '../checkers/bank.ts';
 import { revisions } from '../checkers/revisions.ts';
 import { below, pick } from './chance.ts';
-import { AT_FIRST, whenInForce } from './machine-activation.ts';
+import { AT_FIRST, whenActive } from './machine-activation.ts';
 import { recordsOf } from './listing.ts';
 import { closeSession, openSession } from './session-use.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
@@ -64,7 +64,7 @@ export const machineBankWorkload: CreateWorkload = () => ({
     const accounts = [...INSIDE, ...OUTSIDE];
     const value = Object.fromEntries(accounts.map((name) => [name, OPENING]));
     context.note('accounts', { value });
-    await whenInForce(context, { vault }, AT_FIRST);
+    await whenActive(context, { vault }, AT_FIRST);
   },
   async run(context) {
     while (!context.stopped()) {
@@ -76,7 +76,7 @@ export const machineBankWorkload: CreateWorkload = () => ({
     }
   },
   async finish(context) {
-    await whenInForce(context, { vault });
+    await whenActive(context, { vault });
     await transfer(context, OUTSIDE[0]!);
     await read(context);
   },
@@ -154,14 +154,14 @@ async function read(context: WorkloadContext): Promise<void> {
     'read',
     {},
     async () => {
-      const { answer, revision } = await context.machine(vault).read();
+      const { answer: result, revision } = await context.machine(vault).read();
       const { records } = await recordsOf(context.registry, PREFIX, revision);
-      return { answer, revision, records };
+      return { answer: result, revision, records };
     },
-    ({ answer, revision, records }) => {
+    ({ answer: result, revision, records }) => {
       const outside = new Map(records.map((one) => [one.key.slice(PREFIX.length), one.text()]));
       const balances = [
-        ...INSIDE.map((name, i) => [name, answer[i]] as const),
+        ...INSIDE.map((name, i) => [name, result[i]] as const),
         ...OUTSIDE.map((name) => [name, Number(outside.get(name) ?? OPENING)] as const),
       ];
       return { output: Object.fromEntries(balances), revision };

@@ -2,7 +2,7 @@
 import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
 import { exactlyOnce } from '../checkers/exactly-once.ts';
 import { pick } from './chance.ts';
-import { AT_FIRST, whenInForce } from './machine-activation.ts';
+import { AT_FIRST, whenActive } from './machine-activation.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 interface Addition {
@@ -29,7 +29,7 @@ export const machineCountersWorkload: CreateWorkload = () => ({
   promise: 'a command to a state machine beside the registry counts once',
   checkers: [exactlyOnce],
   machines: { counters },
-  setup: (context) => whenInForce(context, { counters }, AT_FIRST),
+  setup: (context) => whenActive(context, { counters }, AT_FIRST),
   async run(context) {
     while (!context.stopped()) {
       const key = pick(context, KEYS);
@@ -39,7 +39,7 @@ export const machineCountersWorkload: CreateWorkload = () => ({
     }
   },
   async finish(context) {
-    await whenInForce(context, { counters });
+    await whenActive(context, { counters });
     for (const key of KEYS) await add(context, key);
     for (const key of KEYS) await read(context, key);
   },

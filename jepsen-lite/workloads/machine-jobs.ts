@@ -6,7 +6,7 @@ import { jobsChecker } from '../checkers/jobs/checker.ts';
 import type { Job } from '../checkers/jobs/records.ts';
 import { inBackground } from './background.ts';
 import { below, pick } from './chance.ts';
-import { AT_FIRST, whenInForce } from './machine-activation.ts';
+import { AT_FIRST, whenActive } from './machine-activation.ts';
 import { audit, nameOf } from './jobs/audit.ts';
 import { EventFollower } from './jobs/events.ts';
 import { defineJobs, jobs, type Command, type Result } from './jobs/machine.ts';
@@ -39,7 +39,7 @@ export const machineJobsWorkload: CreateWorkload = () => {
       propose: (registry) => registry.machine(jobs).propose({ type: 'break', isBroken: false }),
       query: (registry) => registry.machine(jobs).query(),
     },
-    setup: (context) => whenInForce(context, { jobs }, AT_FIRST),
+    setup: (context) => whenActive(context, { jobs }, AT_FIRST),
     async run(context, client) {
       const following = client === 0 ? follow(context) : undefined;
       while (!context.stopped()) {
@@ -51,7 +51,7 @@ export const machineJobsWorkload: CreateWorkload = () => {
       await following?.stop();
     },
     async finish(context) {
-      await whenInForce(context, { jobs });
+      await whenActive(context, { jobs });
       const following = follow(context);
       await removeObstacles(context);
       const last = await clients.end(context);

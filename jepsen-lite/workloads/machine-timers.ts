@@ -2,7 +2,7 @@
 import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
 import { timers } from '../checkers/timers.ts';
 import { below } from './chance.ts';
-import { AT_FIRST, whenInForce } from './machine-activation.ts';
+import { AT_FIRST, whenActive } from './machine-activation.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 interface Alarm {
@@ -59,7 +59,7 @@ export const machineTimersWorkload: CreateWorkload = (first = 0) => {
     promise: 'a timer of a state machine fires once, never early, and not once it was cancelled',
     checkers: [timers],
     machines: { alarms },
-    setup: (context) => whenInForce(context, { alarms }, AT_FIRST),
+    setup: (context) => whenActive(context, { alarms }, AT_FIRST),
     async run(context) {
       while (!context.stopped()) {
         const name = await setNext(context);
@@ -70,7 +70,7 @@ export const machineTimersWorkload: CreateWorkload = (first = 0) => {
       }
     },
     async finish(context) {
-      await whenInForce(context, { alarms });
+      await whenActive(context, { alarms });
       await setNext(context);
       await context.pause(LAST_PAUSE_MS);
       for (const name of names.slice(-READ_AGAIN)) await read(context, 'last-read', name);
@@ -80,10 +80,10 @@ export const machineTimersWorkload: CreateWorkload = (first = 0) => {
 
 async function set(context: WorkloadContext, name: string): Promise<boolean> {
   const afterMs = 1 + below(context, MAX_AFTER_MS);
-  const answer = await context.invoke('set', { key: name, value: afterMs }, () =>
+  const result = await context.invoke('set', { key: name, value: afterMs }, () =>
     context.machine(alarms).propose({ type: 'set', name, afterMs }),
   );
-  return answer !== undefined;
+  return result !== undefined;
 }
 
 async function cancelTimer(context: WorkloadContext, name: string): Promise<void> {

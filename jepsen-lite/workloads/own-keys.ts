@@ -3,8 +3,8 @@ import { HoldfastError, op, type PutOptions, type RegistryRecord } from '../../s
 import { revisions } from '../checkers/revisions.ts';
 import { below, pick } from './chance.ts';
 import { OwnKey, type Change } from './own-key.ts';
-import { readAnswer, writtenAnswer } from './records.ts';
-import type { Answer, CreateWorkload, Invocation, WorkloadContext } from './workload.ts';
+import { readResult, writeResult } from './records.ts';
+import type { OperationResult, CreateWorkload, Invocation, WorkloadContext } from './workload.ts';
 
 const PREFIX = 'own/';
 const KEYS_PER_CLIENT = 3;
@@ -83,7 +83,7 @@ class Owner {
     const put = this.#newPut();
     const { value } = put;
     const call = (): Promise<RegistryRecord> => registry.put(name, value, optionsOf(put));
-    const done = await this.#call('put', { key: name, value }, call, writtenAnswer);
+    const done = await this.#call('put', { key: name, value }, call, writeResult);
     if (this.#isKnown(done, at)) this.#wrote(at, done.result, put);
   }
 
@@ -111,7 +111,7 @@ class Owner {
   async #read(at: number): Promise<void> {
     const key = this.#keys[at]!;
     const call = (): Promise<RegistryRecord | undefined> => this.#context.registry.get(key.name);
-    const done = await this.#call('get', { key: key.name }, call, readAnswer);
+    const done = await this.#call('get', { key: key.name }, call, readResult);
     if (typeof done === 'object') key.read(done.result, this.#time);
   }
 
@@ -166,10 +166,10 @@ class Owner {
     f: string,
     what: Invocation,
     call: () => Promise<T>,
-    output?: (result: T) => Answer,
+    output?: (result: T) => OperationResult,
   ): Promise<Outcome<T>> {
     let outcome: Outcome<T> = 'refused';
-    const told = async (): Promise<T> => {
+    const reported = async (): Promise<T> => {
       try {
         const result = await call();
         outcome = { result };
@@ -179,7 +179,7 @@ class Owner {
         throw error;
       }
     };
-    await this.#context.invoke(f, what, told, output);
+    await this.#context.invoke(f, what, reported, output);
     return outcome;
   }
 }

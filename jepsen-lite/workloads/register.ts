@@ -4,7 +4,7 @@ import { register } from '../checkers/register.ts';
 import { revisions } from '../checkers/revisions.ts';
 import { below, pick } from './chance.ts';
 import type { Consistency, KeyCalls } from './key-calls.ts';
-import { readAnswer, writtenAnswer } from './records.ts';
+import { readResult, writeResult } from './records.ts';
 import type { CreateWorkload, Workload, WorkloadContext } from './workload.ts';
 
 const KEYS = ['register/0', 'register/1', 'register/2'];
@@ -87,7 +87,7 @@ async function step(context: WorkloadContext, calls: KeyCalls, reads: Consistenc
 
 async function put(context: WorkloadContext, calls: KeyCalls, key: string): Promise<void> {
   const value = valueOf(context);
-  await context.invoke('put', { key, value }, () => calls.put(key, value), writtenAnswer);
+  await context.invoke('put', { key, value }, () => calls.put(key, value), writeResult);
 }
 
 async function get(
@@ -96,7 +96,7 @@ async function get(
   key: string,
   consistency: Consistency,
 ): Promise<void> {
-  await context.invoke('get', { key }, () => calls.get(key, { consistency }), readAnswer);
+  await context.invoke('get', { key }, () => calls.get(key, { consistency }), readResult);
 }
 
 function valueOf(context: WorkloadContext): string {

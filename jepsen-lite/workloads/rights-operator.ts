@@ -5,7 +5,7 @@
 import { HoldfastError } from '../../src/base/index.ts';
 import type {
   Grant,
-  RightsAnswer,
+  RightsResponse,
   RightsCommand,
   RightsRecords,
   RightsResult,
@@ -154,17 +154,17 @@ export class RightsOperator {
 
   async #read(): Promise<RightsRecords | undefined> {
     this.#serving ??= pick(this.#context, this.#context.connections.ids);
-    const answer = await this.#context.invoke(
+    const result = await this.#context.invoke(
       'read-rights',
       {},
       () => this.#allRights(),
       ({ rights }) => ({ output: rightsIn(rights), revision: rights.at }),
     );
-    if (answer === undefined) this.#serving = undefined;
-    return answer?.rights;
+    if (result === undefined) this.#serving = undefined;
+    return result?.rights;
   }
 
-  #allRights(node?: string): Promise<RightsAnswer> {
+  #allRights(node?: string): Promise<RightsResponse> {
     return this.#node(node).query('rights', ALL_RIGHTS, 'linearizable');
   }
 

@@ -5,7 +5,7 @@ import { below, pick } from './chance.ts';
 import { AREAS, QUOTA } from './rights-setup.ts';
 import { anyKey } from './rights-user.ts';
 import { SingleNode, type Caller } from './single-nodes.ts';
-import type { Answer, LoginContext, TokenLogin } from './workload.ts';
+import type { OperationResult, LoginContext, TokenLogin } from './workload.ts';
 
 const OWN_RIGHTS = { type: 'rights', all: false } as const;
 const VALUE = Uint8Array.of(1);
@@ -39,10 +39,10 @@ export class RightsProbe {
   /** Logs in and makes a local read. Resolves to whether that succeeded. */
   async useToken({ id, token }: TokenLogin): Promise<boolean> {
     const what = { key: this.#node, value: { token: id } };
-    const answer = await this.#context.invoke('use-token', what, () =>
+    const result = await this.#context.invoke('use-token', what, () =>
       this.#as({ token }).query('rights', OWN_RIGHTS, 'local'),
     );
-    return answer !== undefined;
+    return result !== undefined;
   }
 
   /** Without such writes, a watch that should have ended would receive nothing. */
@@ -83,7 +83,7 @@ export class RightsProbe {
       'put',
       { key, value: PRIVILEGED },
       () => this.#as(caller).propose('key', put),
-      ({ revision }): Answer => ({ output: null, revision }),
+      ({ revision }): OperationResult => ({ output: null, revision }),
     );
     return result !== undefined;
   }

@@ -2,7 +2,7 @@
 import { branches, op } from '../../src/client/index.ts';
 import { inBackground } from './background.ts';
 import { below, pick } from './chance.ts';
-import { readAnswer, writtenAnswer } from './records.ts';
+import { readResult, writeResult } from './records.ts';
 import { AREAS } from './rights-setup.ts';
 import type { WorkloadContext } from './workload.ts';
 
@@ -56,14 +56,14 @@ export class RightsUser {
     const { registry } = this.#context;
     const key = anyKey(this.#context, area);
     const what = { key, value: this.#needing(`write ${area}`) };
-    await this.#context.invoke('put', what, () => registry.put(key, this.#name), writtenAnswer);
+    await this.#context.invoke('put', what, () => registry.put(key, this.#name), writeResult);
   }
 
   async get(area: string): Promise<void> {
     const { registry } = this.#context;
     const key = anyKey(this.#context, area);
     const what = { key, value: this.#needing(`read ${area}`) };
-    await this.#context.invoke('get', what, () => registry.get(key), readAnswer);
+    await this.#context.invoke('get', what, () => registry.get(key), readResult);
   }
 
   /** A node that is cut off goes by the rights of its state, and shows nothing newer. */

@@ -14,7 +14,7 @@ import { sessions } from '../checkers/sessions.ts';
 import { below, pick } from './chance.ts';
 import { Keeper } from './long-sessions.ts';
 import { closeSession, openSession, renew, SETTLE_MS, TTL_MS } from './session-use.ts';
-import type { Answer, CreateWorkload, WorkloadContext } from './workload.ts';
+import type { OperationResult, CreateWorkload, WorkloadContext } from './workload.ts';
 
 const TABLE = 'workers';
 const EDGE_TYPES: readonly EdgeType[] = ['link', 'forward_link', 'backward_link', 'monitor'];
@@ -135,11 +135,11 @@ async function store(
     'store',
     { key, value: { table: TABLE, type, peer: session.id } },
     () => table.storeConnect(type, session, key, 'up'),
-    storeAnswer,
+    storeResult,
   );
 }
 
-function storeAnswer(outcome: StoreOutcome): Answer {
+function storeResult(outcome: StoreOutcome): OperationResult {
   if (!outcome.stored) return { output: { stored: false } };
   return {
     output: { stored: true, connection: outcome.connection?.id ?? null },

@@ -8,11 +8,11 @@ import type { ClientEnvironment } from '../../src/client/time/environment.ts';
 import type { Channel } from '../../src/protocol/index.ts';
 import {
   BARE_HEADER,
-  decodeAnswer,
+  decodeQueryResponse,
   decodeResult,
   encodeCommand,
   encodeQuery,
-  type RegistryAnswer,
+  type QueryResponse,
   type RegistryCommand,
   type RegistryQuery,
   type RegistryResult,
@@ -67,13 +67,13 @@ export class SingleNode {
     return expected(type, decodeResult(bytes, { command, node: '' }));
   }
 
-  async query<Type extends RegistryAnswer['type']>(
+  async query<Type extends QueryResponse['type']>(
     type: Type,
     query: RegistryQuery,
     consistency: Consistency,
-  ): Promise<Extract<RegistryAnswer, { type: Type }>> {
+  ): Promise<Extract<QueryResponse, { type: Type }>> {
     const bytes = await this.call({ type: 'query', query: encodeQuery(query), consistency });
-    return expected(type, decodeAnswer(bytes));
+    return expected(type, decodeQueryResponse(bytes));
   }
 
   async call(request: LinkRequest): Promise<Uint8Array> {
@@ -84,7 +84,7 @@ export class SingleNode {
     let rejection: HoldfastError | undefined;
     const open: OpenEndpoint = (id, events) =>
       login(id, {
-        opened: (...told) => events.opened(...told),
+        opened: (...args) => events.opened(...args),
         response: (response) => events.response(response),
         closed: (reason, code) => {
           if (code === 'not-logged-in') rejection = new HoldfastError(code, reason);
@@ -100,7 +100,7 @@ export class SingleNode {
   }
 }
 
-function expected<Found extends RegistryResult | RegistryAnswer, Type extends string>(
+function expected<Found extends RegistryResult | QueryResponse, Type extends string>(
   type: Type,
   found: Found,
 ): Extract<Found, { type: Type }> {

@@ -7,7 +7,7 @@ import { revisions } from '../checkers/revisions.ts';
 import { watch } from '../checkers/watch.ts';
 import { inBackground } from './background.ts';
 import { below, pick } from './chance.ts';
-import { writtenAnswer } from './records.ts';
+import { writeResult } from './records.ts';
 import { WatchFollower, type WatchSubject } from './watch-follower.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
@@ -73,7 +73,7 @@ async function write(context: WorkloadContext, value: string): Promise<void> {
   if (chance < 0.7) {
     const ttl = chance < 0.1 ? { ttl: KEY_TTL_MS } : {};
     if (chance < 0.1) context.note('expires', { key, value });
-    await context.invoke('put', { key, value }, () => registry.put(key, value, ttl), writtenAnswer);
+    await context.invoke('put', { key, value }, () => registry.put(key, value, ttl), writeResult);
   } else if (chance < 0.85) {
     await context.invoke(
       'delete',
@@ -118,7 +118,7 @@ async function caughtUp(
     'put',
     { key, value: 'stopping' },
     () => context.registry.put(key, 'stopping'),
-    writtenAnswer,
+    writeResult,
   );
   if (last === undefined) return;
   const deleted = await context.invoke('delete', { key }, async () => {
@@ -153,7 +153,7 @@ async function lastLook(context: WorkloadContext): Promise<void> {
     'put',
     { key, value: 'end' },
     () => context.registry.put(key, 'end'),
-    writtenAnswer,
+    writeResult,
   );
   if (last === undefined) return;
   const follower = new WatchFollower(context, 'last look', { prefix: PREFIX }, 1);

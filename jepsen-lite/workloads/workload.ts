@@ -18,7 +18,7 @@ export interface Invocation {
 }
 
 /** The result of a call, as the history records it. */
-export interface Answer {
+export interface OperationResult {
   readonly output: unknown;
   readonly revision?: number;
 }
@@ -56,12 +56,12 @@ export interface WorkloadContext {
     f: string,
     what: Invocation,
     call: () => Promise<T>,
-    output?: (result: T) => Answer,
+    output?: (result: T) => OperationResult,
   ): Promise<T | undefined>;
   /**
    * Records an event that is not a call, such as a watch event or a lost lock. It takes no time.
    */
-  note(f: string, what: Invocation & Partial<Answer>): void;
+  note(f: string, what: Invocation & Partial<OperationResult>): void;
 }
 
 /** A client of a workload with logins. */

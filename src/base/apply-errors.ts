@@ -50,7 +50,7 @@ const CLONE_MESSAGE = 'Data cannot be cloned, out of memory.';
  * its own refusals can choose the safer way: it throws a `HoldfastError` `internal` for everything
  * else, as the registry does.
  */
-export function isRefusal(error: unknown): boolean {
+export function isRejection(error: unknown): boolean {
   const isReported = someCause(
     error,
     (one) => one instanceof HoldfastError && one.code === 'internal',

@@ -38,7 +38,7 @@ export class ByteWriter {
   }
 
   /** Bytes that can be written before the buffer has to grow. */
-  get room(): number {
+  get spareBytes(): number {
     return this.#bytes.length - this.#length;
   }
 
@@ -131,7 +131,7 @@ export class ByteWriter {
   }
 
   /** Removes what was written beyond `length`: views of that part become invalid. */
-  cutTo(length: number): void {
+  truncate(length: number): void {
     this.#length = length;
   }
 

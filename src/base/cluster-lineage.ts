@@ -19,19 +19,22 @@ export interface Lineage {
    * The first log index, or 0 if the id has no lineage. It grows with the date of the founding, and
    * is above the index of the backup.
    */
-  readonly foundedAt: number;
+  readonly bootstrappedAt: number;
   /** The fingerprints of the ancestors, the parent first. */
   readonly ancestors: readonly string[];
 }
 
 export function lineageOf(clusterId: string): Lineage {
-  const [, founded = '0', ancestors = ''] = LINEAGE.exec(clusterId) ?? [];
-  return { foundedAt: Number.parseInt(founded, 36), ancestors: ancestors.split('.').slice(1) };
+  const [, bootstrapped = '0', ancestors = ''] = LINEAGE.exec(clusterId) ?? [];
+  return {
+    bootstrappedAt: Number.parseInt(bootstrapped, 36),
+    ancestors: ancestors.split('.').slice(1),
+  };
 }
 
 /** Returns the part of a cluster id that `lineageOf` reads. */
-export function formatLineage({ foundedAt, ancestors }: Lineage): string {
-  return [foundedAt.toString(36), ...ancestors].join('.');
+export function formatLineage({ bootstrappedAt, ancestors }: Lineage): string {
+  return [bootstrappedAt.toString(36), ...ancestors].join('.');
 }
 
 /** Returns the ancestors of a cluster that is restored from a backup of this one. */

@@ -16,8 +16,8 @@ const IDLE_CAPACITY = 1024;
  */
 export class IdTable<T> {
   /** The number of places is a power of two. */
-  #ids: number[] = places(FIRST_CAPACITY, FREE);
-  #values: (T | undefined)[] = places(FIRST_CAPACITY, undefined);
+  #ids: number[] = filled(FIRST_CAPACITY, FREE);
+  #values: (T | undefined)[] = filled(FIRST_CAPACITY, undefined);
   /** The number of places in use. */
   #taken = 0;
   readonly #aside = new Map<number, T>();
@@ -27,8 +27,8 @@ export class IdTable<T> {
   }
 
   get(id: number): T | undefined {
-    const place = id & (this.#ids.length - 1);
-    if (this.#ids[place] === id) return this.#values[place];
+    const slot = id & (this.#ids.length - 1);
+    if (this.#ids[slot] === id) return this.#values[slot];
     return this.#aside.size === 0 ? undefined : this.#aside.get(id);
   }
 
@@ -38,15 +38,15 @@ export class IdTable<T> {
 
   /** Adds a value, or replaces the one with this id. */
   set(id: number, value: T): void {
-    const place = id & (this.#ids.length - 1);
-    const there = this.#ids[place];
+    const slot = id & (this.#ids.length - 1);
+    const there = this.#ids[slot];
     if (there === id) {
-      this.#values[place] = value;
+      this.#values[slot] = value;
     } else if (this.#aside.has(id)) {
       this.#aside.set(id, value);
     } else if (there === FREE) {
-      this.#ids[place] = id;
-      this.#values[place] = value;
+      this.#ids[slot] = id;
+      this.#values[slot] = value;
       this.#taken++;
     } else if (this.#taken * 2 < this.#ids.length) {
       this.#aside.set(id, value);
@@ -58,10 +58,10 @@ export class IdTable<T> {
 
   /** Returns whether the id had a value. */
   delete(id: number): boolean {
-    const place = id & (this.#ids.length - 1);
-    if (this.#ids[place] !== id) return this.#aside.size > 0 && this.#aside.delete(id);
-    this.#ids[place] = FREE;
-    this.#values[place] = undefined;
+    const slot = id & (this.#ids.length - 1);
+    if (this.#ids[slot] !== id) return this.#aside.size > 0 && this.#aside.delete(id);
+    this.#ids[slot] = FREE;
+    this.#values[slot] = undefined;
     this.#taken--;
     if (this.#taken === 0 && this.#ids.length > IDLE_CAPACITY) this.#renew();
     return true;
@@ -70,9 +70,9 @@ export class IdTable<T> {
   /** The present entries in the order of their ids. Later changes do not affect the result. */
   entries(): [id: number, value: T][] {
     const entries: [number, T][] = [...this.#aside];
-    for (let place = 0; place < this.#ids.length; place++) {
-      const id = this.#ids[place]!;
-      if (id !== FREE) entries.push([id, this.#values[place] as T]);
+    for (let slot = 0; slot < this.#ids.length; slot++) {
+      const id = this.#ids[slot]!;
+      if (id !== FREE) entries.push([id, this.#values[slot] as T]);
     }
     return entries.toSorted(([a], [b]) => a - b);
   }
@@ -83,8 +83,8 @@ export class IdTable<T> {
   }
 
   #renew(): void {
-    this.#ids = places(FIRST_CAPACITY, FREE);
-    this.#values = places(FIRST_CAPACITY, undefined);
+    this.#ids = filled(FIRST_CAPACITY, FREE);
+    this.#values = filled(FIRST_CAPACITY, undefined);
     this.#taken = 0;
   }
 
@@ -93,17 +93,17 @@ export class IdTable<T> {
     const ids = this.#ids;
     const values = this.#values;
     const mask = ids.length * 2 - 1;
-    this.#ids = places(ids.length * 2, FREE);
-    this.#values = places(ids.length * 2, undefined);
-    for (let place = 0; place < ids.length; place++) {
-      const id = ids[place]!;
+    this.#ids = filled(ids.length * 2, FREE);
+    this.#values = filled(ids.length * 2, undefined);
+    for (let slot = 0; slot < ids.length; slot++) {
+      const id = ids[slot]!;
       if (id === FREE) continue;
       this.#ids[id & mask] = id;
-      this.#values[id & mask] = values[place];
+      this.#values[id & mask] = values[slot];
     }
   }
 }
 
-function places<T>(count: number, value: T): T[] {
+function filled<T>(count: number, value: T): T[] {
   return Array.from({ length: count }, () => value);
 }

@@ -33,7 +33,7 @@ export * from './printable.ts';
 export * from './options.ts';
 export * from './parsed-phrases.ts';
 export { brieflyUsedBytes } from './slab.ts';
-export { comesFromProcess, isRefusal } from './apply-errors.ts';
+export { comesFromProcess, isRejection } from './apply-errors.ts';
 export * from './replica-status.ts';
 export * from './setting-table.ts';
 export * from './slow-link.ts';

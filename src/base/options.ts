@@ -18,7 +18,7 @@ export function optionNames<Options extends object>(
  * @throws HoldfastError `invalid-argument` for an unknown name, with the most similar known one,
  *   and for anything but an object
  */
-export function refuseUnknownOptions(what: string, options: unknown, known: OptionNames): void {
+export function checkKnownOptions(what: string, options: unknown, known: OptionNames): void {
   if (typeof options !== 'object' || options === null) {
     throw new HoldfastError('invalid-argument', `${what} takes an object of options`);
   }

@@ -30,7 +30,7 @@ export async function readAdmin(file: string): Promise<Admin> {
     throw usageError(`the admin file '${file}' has two lines: the name of a user, and a password`);
   }
   checkNewName('user', name);
-  return { name, password: newPasswordOf({ text: password, place: `in '${file}'` }) };
+  return { name, password: newPasswordOf({ text: password, origin: `in '${file}'` }) };
 }
 
 /**

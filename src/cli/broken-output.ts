@@ -9,7 +9,7 @@ const logs = new WeakSet<Writable>();
 const wholes = new WeakSet<NodeJS.WriteStream>();
 
 /** For a result that is worth nothing in part. */
-export function refuseLostReader(stream: NodeJS.WriteStream): void {
+export function checkReader(stream: NodeJS.WriteStream): void {
   wholes.add(stream);
 }
 
@@ -24,7 +24,7 @@ export function watchOutput(program: string, printsJson: () => boolean): void {
   const complain = (error: Error): void => {
     const text = `the output is not whole: ${errorLine(error)}`;
     const line = printsJson()
-      ? errorCodeJson('output-failed', text, EXIT.refused)
+      ? errorCodeJson('output-failed', text, EXIT.rejected)
       : `${program}: output-failed: ${text}`;
     process.stderr.write(`${line}\n`);
   };
@@ -36,7 +36,7 @@ export function watchOutput(program: string, printsJson: () => boolean): void {
       if (error.code === 'EPIPE' && !wholes.has(stream)) process.exit(EXIT.ok);
       // Without stderr the exit code is all that can tell.
       if (stream === process.stdout) complain(error);
-      process.exit(EXIT.refused);
+      process.exit(EXIT.rejected);
     });
   }
 }

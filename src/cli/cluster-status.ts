@@ -1,6 +1,6 @@
 import type { ReplicaSummary } from '../base/index.ts';
 import type { ConnectOptions, EndpointStatus, StatusReport } from '../client/index.ts';
-import { EXIT, ExitError, refused } from './exit.ts';
+import { EXIT, ExitError, rejected } from './exit.ts';
 
 /** The level that a node reports. Nodes of release 0.1.0 report none, and work at level 1. */
 export function levelIn({ level }: StatusReport): number {
@@ -16,7 +16,7 @@ export async function newestStatus(target: ConnectOptions): Promise<StatusReport
   const statuses = endpoints.flatMap(({ status }) => (status === undefined ? [] : [status]));
   const [newest] = statuses.toSorted((a, b) => levelIn(b) - levelIn(a));
   if (newest !== undefined) return newest;
-  throw refused('connection-lost', 'no endpoint answered');
+  throw rejected('connection-lost', 'no endpoint answered');
 }
 
 /** A spare has no node, so it knows neither level nor machines, and cannot be examined. */
@@ -32,7 +32,7 @@ export async function nodeStatuses(target: ConnectOptions): Promise<readonly End
   if (spare === undefined) return statuses;
   const endpoints = membersIn(statuses).map(({ endpoint }) => endpoint);
   if (endpoints.length > 0) return await statusOf({ ...target, endpoints });
-  throw refused('no-leader', `${spare.id} is a replica that holds no data: ${spare.unhealthy}`);
+  throw rejected('no-leader', `${spare.id} is a replica that holds no data: ${spare.unhealthy}`);
 }
 
 /** The replicas as the leader sees them. Without a leader, only the members are known. */
@@ -61,8 +61,8 @@ export function membersIn(statuses: readonly EndpointStatus[]): readonly KnownNo
       b.term - a.term || b.commitIndex - a.commitIndex || b.members.length - a.members.length,
   );
   return (newest?.members ?? []).map(({ id, address }) => {
-    const answered = statuses.find(({ status }) => status?.id === id);
-    return { id, endpoint: answered?.endpoint ?? address };
+    const responded = statuses.find(({ status }) => status?.id === id);
+    return { id, endpoint: responded?.endpoint ?? address };
   });
 }
 
@@ -82,20 +82,20 @@ export function nodesIn(statuses: readonly EndpointStatus[]): readonly KnownNode
 export async function reachedStatuses(target: ConnectOptions): Promise<readonly EndpointStatus[]> {
   const { statusOf } = await import('../client/index.ts');
   const statuses = await statusOf(withoutLogin(target));
-  refuseSilence(statuses);
+  checkAnyResponded(statuses);
   return statuses;
 }
 
 /** `missing` has a line for each member of a working cluster that did not do its part. */
-export function refuseMissing(missing: readonly string[]): void {
+export function checkNoneMissing(missing: readonly string[]): void {
   if (missing.length === 0) return;
   throw new ExitError(EXIT.incomplete, missing.join('; '), 'member-missing');
 }
 
-export function refuseSilence(statuses: readonly EndpointStatus[]): void {
+export function checkAnyResponded(statuses: readonly EndpointStatus[]): void {
   if (statuses.some(({ status }) => status !== undefined)) return;
   const reasons = statuses.map(({ endpoint, error }) => `${endpoint}: ${error}`).join('; ');
-  throw refused('connection-lost', `no endpoint answered: ${reasons}`);
+  throw rejected('connection-lost', `no endpoint answered: ${reasons}`);
 }
 
 /** For a status that is only used to find nodes: a login would cost a password hash. */

@@ -152,7 +152,7 @@ export interface ClientContext {
   readonly target: ConnectOptions;
 }
 
-export interface ClientNeeds {
+export interface ClientSetup {
   /** Opens a session, so that retried writes are applied once; for long jobs. */
   readonly exactlyOnce?: boolean;
   /** Asks the leader first, which alone knows how long sessions have left. */
@@ -163,7 +163,7 @@ export interface ClientNeeds {
 export async function withClient<T>(
   command: Command,
   body: (context: ClientContext) => Promise<T>,
-  needs: ClientNeeds = {},
+  setup: ClientSetup = {},
 ): Promise<T> {
   const { options, target } = await loginTarget(command);
   // Loading the client takes most of the start-up time, and help or usage errors do not need it.
@@ -171,8 +171,8 @@ export async function withClient<T>(
   const { discover } = options;
   // A command that runs for long asks discovery again when its nodes are gone.
   const where =
-    needs.leader === true ? { endpoints: await leaderOr(target) } : discover && { discover };
-  const client = await connect({ ...target, ...where, exactlyOnce: needs.exactlyOnce ?? false });
+    setup.leader === true ? { endpoints: await leaderOr(target) } : discover && { discover };
+  const client = await connect({ ...target, ...where, exactlyOnce: setup.exactlyOnce ?? false });
   try {
     return await body({ client, options, target });
   } finally {

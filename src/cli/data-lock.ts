@@ -5,7 +5,7 @@
 import { readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { lockPlace } from '../log-store/lock/path-lock.ts';
+import { lockPath } from '../log-store/lock/path-lock.ts';
 
 const NAME = 'holdfast.lock';
 
@@ -26,7 +26,7 @@ export async function whileLocked<T>(
   data: string,
   work: (stillLocked: StillLocked) => Promise<T>,
 ): Promise<T> {
-  const lock = await lockPlace(data, ownerFileOf(data));
+  const lock = await lockPath(data, ownerFileOf(data));
   try {
     return await work(() => {
       const loss = lock.lost();

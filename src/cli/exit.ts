@@ -9,7 +9,7 @@ export const EXIT = {
   /**
    * The cluster refused the command, or its state did not allow it: locked, not found, no quorum.
    */
-  refused: 1,
+  rejected: 1,
   /** The command line is wrong. */
   usage: 2,
   /** The write may have been applied, or may still be. */
@@ -46,8 +46,8 @@ export function usageError(message: string): ExitError {
 }
 
 /** The cluster refused the command, or its state did not allow it. */
-export function refused(code: string, message: string): ExitError {
-  return new ExitError(EXIT.refused, message, code);
+export function rejected(code: string, message: string): ExitError {
+  return new ExitError(EXIT.rejected, message, code);
 }
 
 /** The same error, to exit with another code. */
@@ -103,9 +103,9 @@ export function exitCodeOf(error: unknown): number {
   if (error instanceof ExitError) return error.exitCode;
   if (error instanceof HoldfastError) {
     if (error.outcome === 'unknown') return EXIT.unknown;
-    return USAGE_CODES.has(error.code) ? EXIT.usage : EXIT.refused;
+    return USAGE_CODES.has(error.code) ? EXIT.usage : EXIT.rejected;
   }
-  return EXIT.refused;
+  return EXIT.rejected;
 }
 
 /**

@@ -59,7 +59,7 @@ export class CommandGuard {
 
   protect(target: LockedProcesses): void {
     this.#target = target;
-    this.#tell();
+    this.#report();
   }
 
   /**
@@ -86,13 +86,13 @@ export class CommandGuard {
     try {
       await this.#session.keepAlive();
       this.#renewedAt = askedAt;
-      this.#tell();
+      this.#report();
     } catch {
       // The next attempt may succeed. Until then the guard knows how long the lock is held.
     }
   }
 
-  #tell(): void {
+  #report(): void {
     if (this.#target === undefined) return;
     const order: GuardOrder = {
       target: this.#target,

@@ -30,7 +30,7 @@ const NOT_FREE: ReadonlySet<ErrorCode> = new Set<ErrorCode>(['locked', 'lock-tim
 
 /** The exit code that `--conflict-exit-code` names. */
 export function conflictCode(text: string | undefined): number {
-  if (text === undefined) return EXIT.refused;
+  if (text === undefined) return EXIT.rejected;
   const code = numberOption('--conflict-exit-code', text);
   if (code > LAST_CODE) throw usageError(`an exit code is at most ${LAST_CODE}, not ${code}`);
   return code;

@@ -36,12 +36,12 @@ export function signalAll(target: LockedProcesses, signal: NodeJS.Signals): void
     send(process.platform === 'win32' ? pid : -pid, signal);
     return;
   }
-  const told = new Set<number>();
+  const signalled = new Set<number>();
   for (let round = 0; round < MAX_ROUNDS; round++) {
-    const found = processesOf(target).filter((one) => !told.has(one));
+    const found = processesOf(target).filter((one) => !signalled.has(one));
     if (found.length === 0) return;
     for (const one of found) {
-      told.add(one);
+      signalled.add(one);
       send(one, signal);
     }
   }

@@ -54,14 +54,14 @@ export async function readLogin(command: Command, target: ConnectOptions): Promi
  * is of that kind, a trial login finds out which reading the cluster has.
  */
 async function storedForm(secret: Secret, target: ConnectOptions): Promise<string> {
-  const { text, undecoded, place } = secret;
+  const { text, undecoded, origin } = secret;
   const fault = encodingFault(secret);
   if (fault === undefined && undecoded === text) return text;
   let rejection = '';
   for (const password of new Set([text, undecoded])) {
     const error = await loginError({ ...target, password });
     if (error === undefined) {
-      if (password !== text || fault !== undefined) warnOfMisreading(place);
+      if (password !== text || fault !== undefined) warnOfMisreading(origin);
       return password;
     }
     // The command itself reports a cluster that cannot be reached.
@@ -85,10 +85,10 @@ async function loginError(options: ConnectOptions): Promise<HoldfastError | unde
   }
 }
 
-function warnOfMisreading(place: string): void {
+function warnOfMisreading(origin: string): void {
   const rule = 'was stored with a byte order mark or in a wrong encoding';
   const remedy = 'set it again with `holdfast user password`';
-  process.stderr.write(`warning: the password ${place} ${rule}: ${remedy}\n`);
+  process.stderr.write(`warning: the password ${origin} ${rule}: ${remedy}\n`);
 }
 
 /** An empty variable counts as one that is not set. An env file of Windows leaves a CR behind. */

@@ -3,7 +3,7 @@ import { Option, type Command } from 'commander';
 import type { Consistency } from '../client/index.ts';
 import type { Page, PageRequest } from '../client/machines/inspection.ts';
 import type { MachineInspector } from '../client/machines/inspector.ts';
-import { withClient, type ClientNeeds } from './context.ts';
+import { withClient, type ClientSetup } from './context.ts';
 import type { Format } from './output.ts';
 
 const PAGE_ITEMS = 500;
@@ -19,7 +19,7 @@ export async function withMachine(
   command: Command,
   name: string,
   body: (inspector: MachineInspector, format: Format) => Promise<void>,
-  needs?: ClientNeeds,
+  setup?: ClientSetup,
 ): Promise<void> {
   const { inspectorOf } = await import('../client/machines/inspector.ts');
   const { consistency = 'linearizable' } = command.opts<{ consistency?: Consistency }>();
@@ -27,7 +27,7 @@ export async function withMachine(
   await withClient(
     command,
     ({ client, options }) => body(client.machine(definition), options.format),
-    needs,
+    setup,
   );
 }
 

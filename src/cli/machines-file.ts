@@ -91,6 +91,6 @@ function describe(error: unknown, file: string): string {
   if (!(error instanceof Error)) return messageOf(error);
   const text = `${error.name}: ${error.message}`;
   if (error instanceof SyntaxError) return `${text}; \`node --check ${file}\` shows the line`;
-  const place = error.stack?.split(pathToFileURL(absolute(file)).href)[1]?.match(/^:(\d+)/);
-  return place ? `${text} (line ${place[1]})` : text;
+  const location = error.stack?.split(pathToFileURL(absolute(file)).href)[1]?.match(/^:(\d+)/);
+  return location ? `${text} (line ${location[1]})` : text;
 }

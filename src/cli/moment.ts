@@ -2,7 +2,7 @@
 import { HoldfastError } from '../base/index.ts';
 import { parseDuration } from '../client/values/arguments.ts';
 import type { Registry, Timeline } from '../client/index.ts';
-import { refused, usageError } from './exit.ts';
+import { rejected, usageError } from './exit.ts';
 
 /** The option, for `command.option(...AT)`. */
 export const AT = [
@@ -93,7 +93,7 @@ export async function findMoment(
     const remedy =
       '`holdfast limits set historyMs=N` keeps more from now on, as far as historyRevisions and ' +
       'historyBytes allow';
-    throw refused('compacted', `${reach}, not to ${dateText(moment.to)}; ${remedy}`);
+    throw rejected('compacted', `${reach}, not to ${dateText(moment.to)}; ${remedy}`);
   }
 }
 

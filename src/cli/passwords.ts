@@ -34,7 +34,7 @@ async function ask(question: string): Promise<string> {
   const terminal = createInterface({ input: stdin, output: silence, terminal: true });
   // From now on the terminal shows nothing that is typed.
   stderr.write(question);
-  const answer = new Promise<string>((resolve, reject) => {
+  const input = new Promise<string>((resolve, reject) => {
     terminal.once('line', resolve);
     // Ctrl-C and Ctrl-D.
     for (const end of ['SIGINT', 'close']) {
@@ -42,7 +42,7 @@ async function ask(question: string): Promise<string> {
     }
   });
   try {
-    return await answer;
+    return await input;
   } finally {
     terminal.close();
     stderr.write('\n');
@@ -54,10 +54,10 @@ export async function agrees(question: string): Promise<boolean> {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) return false;
   const terminal = createInterface({ input: stdin, output: stderr });
-  const answer = await new Promise<string>((resolve) => {
+  const input = await new Promise<string>((resolve) => {
     terminal.once('close', () => resolve(''));
     terminal.question(question, resolve);
   });
   terminal.close();
-  return /^y(?:es)?$/i.test(answer.trim());
+  return /^y(?:es)?$/i.test(input.trim());
 }

@@ -11,23 +11,23 @@ const toStderr: Warn = (text) => void process.stderr.write(`warning: ${text}\n`)
 /**
  * Returns the path that was meant. One that exists as it is written stays in use, with a warning.
  *
- * @param place where the path comes from, such as `--data` or `node.yaml:7`
+ * @param origin where the path comes from, such as `--data` or `node.yaml:7`
  * @throws ExitError if it is unknown what was meant
  */
-export function meantPath(place: string, path: string, warn: Warn = toStderr): string {
+export function meantPath(origin: string, path: string, warn: Warn = toStderr): string {
   const doubt = doubtAbout(path);
   if (doubt === undefined) return path;
   const { description, meant, isLiteral } = doubt;
   if (isLiteral) {
     const other = meant === undefined ? '' : `, and not '${printable(meant)}'`;
     warn(
-      `${place}: ${description}, but a file or directory of that name exists: it is used${other}`,
+      `${origin}: ${description}, but a file or directory of that name exists: it is used${other}`,
     );
     return path;
   }
   if (meant !== undefined) return meant;
   const remedy = 'write the plain path, or create it first if that really is its name';
-  throw usageError(`${place}: ${description}, which cannot be resolved here: ${remedy}`);
+  throw usageError(`${origin}: ${description}, which cannot be resolved here: ${remedy}`);
 }
 
 /** The path in an environment variable. An empty variable counts as one that is not set. */
@@ -48,9 +48,9 @@ export function resolvePaths(command: Command): void {
   for (let one: Command | null = command; one !== null; one = one.parent) {
     for (const option of one.options.filter(({ flags }) => takesPath(flags))) {
       const name = option.attributeName();
-      const place = /--[\w-]+/.exec(option.flags)![0];
+      const origin = /--[\w-]+/.exec(option.flags)![0];
       if (one.getOptionValueSource(name) !== 'cli') continue;
-      one.setOptionValueWithSource(name, resolved(place, one.getOptionValue(name)), 'cli');
+      one.setOptionValueWithSource(name, resolved(origin, one.getOptionValue(name)), 'cli');
     }
   }
   for (const [at, argument] of command.registeredArguments.entries()) {
@@ -59,7 +59,7 @@ export function resolvePaths(command: Command): void {
   }
 }
 
-function resolved(place: string, value: unknown): unknown {
-  if (Array.isArray(value)) return value.map((one) => resolved(place, one));
-  return typeof value === 'string' ? meantPath(place, value) : value;
+function resolved(origin: string, value: unknown): unknown {
+  if (Array.isArray(value)) return value.map((one) => resolved(origin, one));
+  return typeof value === 'string' ? meantPath(origin, value) : value;
 }

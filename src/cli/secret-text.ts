@@ -9,7 +9,7 @@ import { decodeText, readText } from './text-file.ts';
 export interface Secret {
   readonly text: string;
   /** For messages, such as `in 'ada.txt'`. */
-  readonly place: string;
+  readonly origin: string;
   /** Release 0.3.0 kept byte order marks and UTF-16 from standard input: this is what it stored. */
   readonly undecoded: string;
 }
@@ -32,12 +32,12 @@ export async function secretIn(file: string, what: string): Promise<Secret> {
     process.stderr.write(`warning: everybody can read the ${what} in '${file}': ${remedy}\n`);
   }
   const undecoded = (piped?.toString() ?? whole).replace(/(?<![\r\n])[\r\n]+$/, '');
-  return { text, place: `in ${source}`, undecoded };
+  return { text, origin: `in ${source}`, undecoded };
 }
 
 /** A password from the prompt, where it may have been pasted with the mark of its file. */
 export function typedSecret(typed: string): Secret {
-  return { text: withoutMarks(typed), place: 'from the terminal', undecoded: typed };
+  return { text: withoutMarks(typed), origin: 'from the terminal', undecoded: typed };
 }
 
 /** PowerShell adds a byte order mark of its own to that of a file that it pipes. */
@@ -53,10 +53,10 @@ function isPublic(file: string): boolean {
 }
 
 /** Explains why the bytes of a password are not the text that was meant; undefined if they are. */
-export function encodingFault({ text, place }: Omit<Secret, 'undecoded'>): string | undefined {
+export function encodingFault({ text, origin }: Omit<Secret, 'undecoded'>): string | undefined {
   const fault = text.includes('\0') ? 'has zero bytes' : decodingFault(text);
   if (fault === undefined) return undefined;
-  return `the password ${place} ${fault}: use UTF-8, not a code page such as Windows-1252`;
+  return `the password ${origin} ${fault}: use UTF-8, not a code page such as Windows-1252`;
 }
 
 /**
@@ -65,13 +65,13 @@ export function encodingFault({ text, place }: Omit<Secret, 'undecoded'>): strin
  * @throws ExitError if it was saved in an encoding that cannot be recognised
  */
 export function newPasswordOf(secret: Omit<Secret, 'undecoded'>): string {
-  const { text, place } = secret;
+  const { text, origin } = secret;
   const fault = encodingFault(secret);
   if (fault !== undefined) throw usageError(fault);
   // `echo "secret" > file` of cmd.exe writes both.
   if (/^\s|\s$|^(["']).*\1$/.test(text)) {
     const rule = 'has spaces or quotes around it, which count as part of it';
-    process.stderr.write(`warning: the new password ${place} ${rule}\n`);
+    process.stderr.write(`warning: the new password ${origin} ${rule}\n`);
   }
   return text;
 }

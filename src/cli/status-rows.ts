@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { memberAt, namesMemberAt, type ReplicaSummary } from '../base/index.ts';
 import type { ConnectOptions, EndpointStatus } from '../client/index.ts';
 import { membersIn, replicasIn, withoutLogin, type KnownNode } from './cluster-status.ts';
-import { refused } from './exit.ts';
+import { rejected } from './exit.ts';
 
 export interface StatusRow extends EndpointStatus {
   /** For a node that does not respond, the id that other nodes list for its endpoint, if any. */
@@ -55,7 +55,7 @@ export async function readyRows(
   };
   const rows = await pollRows(target, all, waitMs, (now) => obstaclesIn(now).length === 0);
   const obstacles = obstaclesIn(rows);
-  if (obstacles.length > 0) throw refused('timeout', `not ready in time: ${obstacles.join('; ')}`);
+  if (obstacles.length > 0) throw rejected('timeout', `not ready in time: ${obstacles.join('; ')}`);
   return rows;
 }
 

@@ -52,7 +52,7 @@ export function durableKind(text: string | undefined, directory: string): Durabl
 }
 
 /** @throws ExitError for a node that would have no place for its data */
-export function refuseWithoutData(flags: {
+export function checkHasData(flags: {
   readonly store: StoreKind;
   readonly data?: string | undefined;
 }): void {

@@ -1,14 +1,14 @@
 import { withCaller } from './calls/caller-trace.ts';
 import { HoldfastError } from '../base/index.ts';
-import type { Examination, MemberStatus } from '../protocol/index.ts';
-import { refuseFakeTimers } from '../system/index.ts';
+import type { Diagnostic, MemberStatus } from '../protocol/index.ts';
+import { checkRealTimers } from '../system/index.ts';
 import { streamBackup } from './backup/backup-stream.ts';
 import { knownOptions } from './values/option-names.ts';
 import { ClusterPin } from './link/cluster-pin.ts';
 import { nodeTls, tcpEndpoints } from './link/tcp-endpoint.ts';
 import { credentialsOf } from './auth/credentials.ts';
 import { withLogin } from './auth/login-channel.ts';
-import { ClusterLink } from './link/retrying-link.ts';
+import { RetryingLink } from './link/retrying-link.ts';
 import { Endpoints } from './link/endpoints.ts';
 import { settledWithin } from './time/waiting.ts';
 import { MOST_PATIENCE } from './link/connector.ts';
@@ -21,7 +21,7 @@ import { RegistryClient } from './registry-client.ts';
 import { callOnce } from './link/node-link.ts';
 import { type EndpointStatus, probe } from './link/probe.ts';
 import { MemberCalls } from './link/member-calls.ts';
-import { Replicas } from './verify/repair.ts';
+import { ReplicaRepair } from './verify/repair.ts';
 import type { BackupOptions } from './api/backup.ts';
 import type { CallOptions } from './api/common.ts';
 import type { ConnectOptions, DiscoverOptions } from './api/connect.ts';
@@ -112,7 +112,7 @@ const STATUS_TIMEOUT_MS = 2_000;
  * await using lock = await client.registry.acquire('jobs/nightly', { wait: '5s' });
  */
 export async function connect(options: ConnectOptions | DiscoverOptions): Promise<HoldfastClient> {
-  refuseFakeTimers();
+  checkRealTimers();
   const settings = connectSettings(options);
   const client = new ClusterClient(settings);
   try {
@@ -199,18 +199,18 @@ function probeAll(
  *
  * @throws HoldfastError `wrong-version` from a node that is too old
  */
-export async function examineNode(
+export async function diagnoseNode(
   options: ConnectOptions | DiscoverOptions,
-  examination: Examination,
+  diagnostic: Diagnostic,
 ): Promise<Uint8Array> {
   const settings = await withDiscovered(connectSettings(options));
   const [address = ''] = settings.endpoints;
-  const lastsMs = 'durationMs' in examination ? examination.durationMs : 0;
+  const lastsMs = 'durationMs' in diagnostic ? diagnostic.durationMs : 0;
   const timeoutMs = settings.registry.requestTimeoutMs + lastsMs;
   const open = endpointsOf(settings, undefined, timeoutMs);
   const node = { address, open, environment: systemClientEnvironment };
   try {
-    const { response } = await callOnce(node, { type: 'examine', examination }, timeoutMs);
+    const { response } = await callOnce(node, { type: 'examine', diagnostic }, timeoutMs);
     return response.type === 'ok' ? response.payload : new Uint8Array(0);
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.code !== 'wrong-version') throw error;
@@ -250,7 +250,7 @@ function connectTimeoutMs({ endpoints, registry }: ConnectSettings): number {
 
 class ClusterClient implements HoldfastClient {
   readonly registry: RegistryClient;
-  readonly #replicas: Replicas;
+  readonly #replicas: ReplicaRepair;
   readonly #link: Link;
   readonly #settings: ConnectSettings;
   readonly #open: OpenEndpoint;
@@ -267,7 +267,7 @@ class ClusterClient implements HoldfastClient {
       settings.discovery,
     );
     void this.#endpoints.rediscover();
-    this.#link = new ClusterLink({
+    this.#link = new RetryingLink({
       endpoints: this.#endpoints,
       open,
       pin,
@@ -285,7 +285,7 @@ class ClusterClient implements HoldfastClient {
     });
     const { registry } = settings;
     this.registry = new RegistryClient(this.#link, systemClientEnvironment, registry, members);
-    this.#replicas = new Replicas(this.registry, members, registry);
+    this.#replicas = new ReplicaRepair(this.registry, members, registry);
   }
 
   machine<Calls>(definition: NamedMachine<Calls>): Calls {

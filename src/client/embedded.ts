@@ -2,7 +2,7 @@ import type { OpenChannel, StatusReport } from '../protocol/index.ts';
 import { streamBackup } from './backup/backup-stream.ts';
 import { knownOptions } from './values/option-names.ts';
 import { nodeTls, tcpEndpoints } from './link/tcp-endpoint.ts';
-import { ClusterLink } from './link/retrying-link.ts';
+import { RetryingLink } from './link/retrying-link.ts';
 import { SILENCE_MS } from './link/connection.ts';
 import { parseDuration } from './values/arguments.ts';
 import { programNamed, type ClientEnvironment } from './time/environment.ts';
@@ -12,7 +12,7 @@ import { credentialsOf, nodeCredentials } from './auth/credentials.ts';
 import { withLogin } from './auth/login-channel.ts';
 import type { RegistrySettings } from './values/settings.ts';
 import { RegistryClient } from './registry-client.ts';
-import { Replicas } from './verify/repair.ts';
+import { ReplicaRepair } from './verify/repair.ts';
 import type { BackupOptions } from './api/backup.ts';
 import type { ClientTls } from './api/connect.ts';
 import type { LoginKeys } from '../wire/index.ts';
@@ -45,7 +45,7 @@ export interface ActingUser {
 export interface EmbeddedParts {
   readonly registry: RegistryClient;
   /** Compares and repairs the replicas of the cluster. */
-  readonly replicas: Replicas;
+  readonly replicas: ReplicaRepair;
   /** Asks one member for its status. */
   readonly statusOf: (id: string, timeoutMs: number) => Promise<StatusReport>;
   /**
@@ -73,7 +73,7 @@ export function embeddedRegistry(given: EmbeddedOptions): EmbeddedParts {
     events.opened(nodeId);
     return channel;
   };
-  const link = new ClusterLink({
+  const link = new RetryingLink({
     endpoints: [THIS_NODE],
     open: openHere,
     environment,
@@ -91,7 +91,7 @@ export function embeddedRegistry(given: EmbeddedOptions): EmbeddedParts {
   const registry = new RegistryClient(link, environment, settings, members);
   return {
     registry,
-    replicas: new Replicas(registry, members, settings),
+    replicas: new ReplicaRepair(registry, members, settings),
     statusOf: (id, timeoutMs) => {
       const deadline = { deadlineMs: environment.now() + timeoutMs, signal: undefined };
       return members.status(id, deadline);
@@ -110,7 +110,7 @@ function throughLeader(
   const { environment, settings } = options;
   const proof = token === undefined ? undefined : credentialsOf({ token });
   const open = withLogin(openOthers(options), proof ?? { way: 'actFor', login });
-  const link = new ClusterLink({
+  const link = new RetryingLink({
     endpoints,
     open,
     environment,

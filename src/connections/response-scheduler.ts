@@ -33,7 +33,7 @@ interface Queue extends Reserved {
  * Lets large responses begin while the budgets have capacity for them, so that they wait instead of
  * getting connections cut. One response may always begin, and connections take turns.
  */
-export class ResponseTurns {
+export class ResponseScheduler {
   readonly #backlog: ConnectionBudget;
   readonly #heap: ConnectionBudget;
   /** By connection, in the order of their next turns. */

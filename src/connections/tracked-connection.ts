@@ -8,7 +8,7 @@ import type { ConnectionLimits } from './limits.ts';
 import type { Account, ConnectionBudget } from './connection-budget.ts';
 import type { PacedRequests } from './paced-requests.ts';
 import { PacedWork } from './paced-work.ts';
-import type { LargeResponse, ResponseTurns } from './response-scheduler.ts';
+import type { LargeResponse, ResponseScheduler } from './response-scheduler.ts';
 import { queuedWrites, sentBytes } from './socket-queue.ts';
 
 /** The heap that a write takes while it waits in a socket. */
@@ -25,7 +25,7 @@ export interface ConnectionOwner {
   readonly backlog: ConnectionBudget;
   readonly heap: ConnectionBudget;
   readonly pace: PacedRequests;
-  readonly responses: ResponseTurns;
+  readonly responses: ResponseScheduler;
   /** Returns why the client is rejected; undefined if it counts as a client now. */
   admit(connection: TrackedConnection): string | undefined;
   admitPeer(connection: TrackedConnection): void;
@@ -74,7 +74,7 @@ export class TrackedConnection {
   #opening: 'handshake' | 'hello' | 'busy';
   #isPeer = false;
   #isRejected = false;
-  #refusal: string | undefined = undefined;
+  #rejection: string | undefined = undefined;
   #queuedWrites = 0;
   #willEnforce = false;
   #isClosed = false;
@@ -155,8 +155,8 @@ export class TrackedConnection {
   /** Counts the connection as a client, or returns why it was rejected. May be repeated. */
   admit(): string | undefined {
     if (this.#isClosed) return 'the connection is closed';
-    this.#refusal ??= this.#owner.admit(this);
-    return this.#refusal;
+    this.#rejection ??= this.#owner.admit(this);
+    return this.#rejection;
   }
 
   /**
@@ -192,7 +192,7 @@ export class TrackedConnection {
   }
 
   /** Queues a large response. Returns what has to be called once it is sent, or given up. */
-  awaitTurn(response: LargeResponse): () => void {
+  awaitAdmission(response: LargeResponse): () => void {
     const { responses } = this.#owner;
     if (this.#isClosed) response.abort();
     else responses.add(this, response);
@@ -203,7 +203,7 @@ export class TrackedConnection {
    * Why the client may not open another watch; undefined if it may. One connection gets half of
    * the heap budget at most. Unlike `account`, this cuts no connection before it returns.
    */
-  heapRefusal(): string | undefined {
+  checkHeap(): string | undefined {
     this.measure();
     const { heap } = this.#owner;
     if (heap.isExceeded && !this.#willEnforce) {

@@ -18,7 +18,7 @@ import type { CutCause } from './handler.ts';
 import { withDefaults, type ConnectionLimits } from './limits.ts';
 import { ConnectionBudget } from './connection-budget.ts';
 import { PacedRequests } from './paced-requests.ts';
-import { ResponseTurns } from './response-scheduler.ts';
+import { ResponseScheduler } from './response-scheduler.ts';
 import { TrackedConnection, type ConnectionOwner } from './tracked-connection.ts';
 
 const MAX_CHECK_INTERVAL_MS = 250;
@@ -34,7 +34,7 @@ export class ConnectionTracker implements ConnectionOwner {
   readonly pace: PacedRequests = new PacedRequests();
   /** Called for each connection that shows a certificate which is not trusted. */
   onUntrusted: ((socket: TLSSocket) => void) | undefined = undefined;
-  readonly responses: ResponseTurns;
+  readonly responses: ResponseScheduler;
   readonly #log: CutLog;
   readonly #all = new Set<TrackedConnection>();
   readonly #pending = new AddressGroups<TrackedConnection>();
@@ -46,7 +46,7 @@ export class ConnectionTracker implements ConnectionOwner {
   readonly #intervalMs: number;
   #timer: NodeJS.Timeout | undefined = undefined;
   #isEnforcing = false;
-  #refused = 0;
+  #rejected = 0;
 
   /** @param limits those for clients are infinite if they are left out */
   constructor(log: Log, limits: Partial<ConnectionLimits> = {}) {
@@ -60,7 +60,7 @@ export class ConnectionTracker implements ConnectionOwner {
       maxHeapBytes,
       `the streams, requests and watches of all clients take over ${maxHeapBytes} bytes of heap`,
     );
-    this.responses = new ResponseTurns(this.backlog, this.heap);
+    this.responses = new ResponseScheduler(this.backlog, this.heap);
     this.#log = new CutLog(log);
     const shortestMs = Math.min(clientStallMs, clientIdleMs, this.limits.handshakeTimeoutMs);
     const wantedMs = Math.max(MIN_CHECK_INTERVAL_MS, shortestMs / CHECKS_PER_DEADLINE);
@@ -73,8 +73,8 @@ export class ConnectionTracker implements ConnectionOwner {
   }
 
   /** How many clients were rejected because of `maxClients` or `maxClientsPerAddress`. */
-  get refused(): number {
-    return this.#refused;
+  get rejectedCount(): number {
+    return this.#rejected;
   }
 
   /** Begins to track a new TCP connection. Afterwards `connectionOf` finds it. */
@@ -94,19 +94,19 @@ export class ConnectionTracker implements ConnectionOwner {
   admit(connection: TrackedConnection): string | undefined {
     if (this.#clients.has(connection)) return undefined;
     const { host } = connection;
-    if (this.#refusalFor(host) !== undefined) this.#displaceHanging(host);
-    const refusal = this.#refusalFor(host);
-    if (refusal === undefined) {
+    if (this.#rejectionFor(host) !== undefined) this.#displaceHanging(host);
+    const rejection = this.#rejectionFor(host);
+    if (rejection === undefined) {
       this.#pending.delete(connection);
       this.#clients.add(connection);
     } else {
-      this.#refused += 1;
-      connection.reject(`refused a client from ${host}: ${refusal}`);
+      this.#rejected += 1;
+      connection.reject(`refused a client from ${host}: ${rejection}`);
     }
-    return refusal;
+    return rejection;
   }
 
-  #refusalFor(host: string): string | undefined {
+  #rejectionFor(host: string): string | undefined {
     const { maxClients, maxClientsPerAddress } = this.limits;
     if (this.#clients.size >= maxClients) {
       return `this node has ${maxClients} clients, the limit (maxClients): use another node`;

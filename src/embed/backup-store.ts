@@ -1,7 +1,7 @@
 /** Backs up what a stopped node's store holds, when there is no cluster left to ask. */
 import { HoldfastError, WrongProgramError } from '../base/index.ts';
 import { saveBackup } from '../client/index.ts';
-import { KeptLog, systemEnvironment, type NodeId } from '../node/index.ts';
+import { NodeLogger, systemEnvironment, type NodeId } from '../node/index.ts';
 import { encodeBackup } from '../protocol/index.ts';
 import { readStoredRegistry, type ServerOptions } from '../server/index.ts';
 
@@ -57,7 +57,7 @@ export interface StoreBackup {
 export async function backupStore(options: StoreBackupOptions): Promise<StoreBackup> {
   const { store, file, force = false, clusterName = 'holdfast' } = options;
   try {
-    const stored = await readStoredRegistry(options, systemEnvironment(new KeptLog(options)));
+    const stored = await readStoredRegistry(options, systemEnvironment(new NodeLogger(options)));
     const { storeId, membership, revision, term, index, time, chunks } = stored;
     const members = Object.entries(membership?.members ?? {});
     const self = members.find(([, member]) => member.storeId === storeId);

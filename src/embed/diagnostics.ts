@@ -1,20 +1,20 @@
-/** Answers what an operator asks to find out what is wrong with a node: see `Examination`. */
+/** Answers what an operator asks to find out what is wrong with a node: see `Diagnostic`. */
 import { unreachable } from '../base/index.ts';
-import type { CompareOptions, KeptLog, StateVerification } from '../node/index.ts';
+import type { CompareOptions, NodeLogger, StateVerification } from '../node/index.ts';
 import { formatMetrics, type Metric } from '../metrics/index.ts';
-import type { Examine } from '../server/index.ts';
+import type { Diagnose } from '../server/index.ts';
 import { cpuProfile } from './cpu-profile.ts';
 import { processReport } from './process-report.ts';
 
-export interface ExaminedNode {
-  readonly log: KeptLog;
+export interface DiagnosedNode {
+  readonly log: NodeLogger;
   metrics(): readonly Metric[];
   /** The options that the node runs with, without secrets. */
   configuration(): object;
   compareMachines(options: CompareOptions): Promise<StateVerification>;
 }
 
-export function examinationOf(node: ExaminedNode): Examine {
+export function diagnosticsOf(node: DiagnosedNode): Diagnose {
   return async (asked) => {
     switch (asked.type) {
       case 'logLevel':
@@ -40,7 +40,7 @@ export function examinationOf(node: ExaminedNode): Examine {
   };
 }
 
-function textOf(log: KeptLog): string {
+function textOf(log: NodeLogger): string {
   return log
     .lines()
     .map(({ at, level, text }) => `${new Date(at).toISOString()} ${level} ${text}\n`)

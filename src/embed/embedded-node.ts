@@ -1,10 +1,5 @@
 /** The interface and the code that all embedded nodes share, whatever they replicate. */
-import {
-  HoldfastError,
-  optionNames,
-  refuseUnknownOptions,
-  type OptionNames,
-} from '../base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions, type OptionNames } from '../base/index.ts';
 import {
   parseDuration,
   type Duration,
@@ -13,7 +8,7 @@ import {
 } from '../client/index.ts';
 import type {
   CallOptions,
-  KeptLog,
+  NodeLogger,
   LogLevel,
   MembershipChange,
   NodeId,
@@ -116,7 +111,7 @@ export interface EmbeddedNode extends AsyncDisposable {
 export interface NodeSurroundings {
   readonly leaderships: Leaderships;
   readonly tls: RenewableTls | undefined;
-  readonly log: KeptLog;
+  readonly log: NodeLogger;
   readonly connections: ConnectionTracker;
 }
 
@@ -127,7 +122,7 @@ export abstract class NodeControls implements AsyncDisposable {
   readonly #current: () => RaftNode;
   readonly #leaderships: Leaderships;
   readonly #tls: RenewableTls | undefined;
-  readonly #log: KeptLog;
+  readonly #log: NodeLogger;
   readonly #connections: ConnectionTracker;
   #stopping: Promise<void> | undefined = undefined;
 
@@ -242,7 +237,7 @@ export function renewCertificates(
   next: CertificateTexts,
   owner: Parameters<RenewableTls['renew']>[1],
 ): void {
-  refuseUnknownOptions('renewCertificates', next, TEXT_NAMES);
+  checkKnownOptions('renewCertificates', next, TEXT_NAMES);
   if (present === undefined) {
     throw new HoldfastError('invalid-argument', 'this node was started without TLS');
   }
@@ -254,7 +249,7 @@ export function callOptions(
   options: WaitOptions | undefined,
   known: OptionNames = WAIT_NAMES,
 ): CallOptions {
-  if (options !== undefined) refuseUnknownOptions('options', options, known);
+  if (options !== undefined) checkKnownOptions('options', options, known);
   if (options?.timeout === undefined) return {};
   return { timeoutMs: parseDuration(options.timeout, 'timeout') };
 }

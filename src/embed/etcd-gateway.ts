@@ -1,11 +1,11 @@
 /** Lets etcd's clients in at the node's own port. */
 import { HoldfastError } from '../base/index.ts';
 import { connectionOf } from '../connections/index.ts';
-import type { EtcdDoor, EtcdNode } from '../gateways/etcd/index.ts';
+import type { EtcdApiServer, EtcdNode } from '../gateways/etcd/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 import { reportedEtcdVersion } from '../protocol/index.ts';
-import { clientOn, VisitorBacklog, type RunningServer } from '../server/index.ts';
+import { clientOn, GatewayBackpressure, type RunningServer } from '../server/index.ts';
 import { gateways } from './gateways.ts';
 
 /**
@@ -13,13 +13,13 @@ import { gateways } from './gateways.ts';
  *
  * @throws HoldfastError `invalid-argument`
  */
-export async function etcdDoor(option: boolean | undefined): Promise<EtcdDoor | undefined> {
+export async function etcdServer(option: boolean | undefined): Promise<EtcdApiServer | undefined> {
   if (option !== undefined && typeof option !== 'boolean') {
     throw new HoldfastError('invalid-argument', 'etcd: true or false is expected');
   }
   if (option !== true) return undefined;
   const etcd = await gateways.etcd();
-  return new etcd.EtcdDoor();
+  return new etcd.EtcdApiServer();
 }
 
 /**
@@ -28,9 +28,9 @@ export async function etcdDoor(option: boolean | undefined): Promise<EtcdDoor | 
  */
 export function withEtcdNames(
   own: readonly Metric[],
-  door: EtcdDoor | undefined,
+  server: EtcdApiServer | undefined,
 ): readonly Metric[] {
-  return door === undefined ? own : [...own, ...door.metrics(own)];
+  return server === undefined ? own : [...own, ...server.metrics(own)];
 }
 
 function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {
@@ -44,7 +44,7 @@ function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {
 /** The node as its door for etcd sees it. Uses the present service; see `startRegistryNode`. */
 export function etcdView(server: RunningServer, usesTls: boolean, version?: string): EtcdNode {
   // A proxy may send gRPC and JSON over one connection.
-  const backlogs = new WeakMap<object, VisitorBacklog>();
+  const backlogs = new WeakMap<object, GatewayBackpressure>();
   return {
     usesTls,
     version: reportedEtcdVersion(version),
@@ -74,11 +74,12 @@ export function etcdView(server: RunningServer, usesTls: boolean, version?: stri
     openChannel: (events) => server.service.openChannel(events),
     admit: (socket) => {
       const connection = connectionOf(socket);
-      const refusal = connection.admit();
-      if (refusal !== undefined) return refusal;
+      const rejection = connection.admit();
+      if (rejection !== undefined) return rejection;
       // The socket forgets its address when it is closed.
       const client = clientOn(socket);
-      const backlog = backlogs.get(socket) ?? new VisitorBacklog(connection, server.service.limits);
+      const backlog =
+        backlogs.get(socket) ?? new GatewayBackpressure(connection, server.service.limits);
       backlogs.set(socket, backlog);
       return {
         connection,
@@ -87,7 +88,7 @@ export function etcdView(server: RunningServer, usesTls: boolean, version?: stri
         },
         channelsFor: (login, software) => {
           const named = { ...client, software };
-          return (events) => server.service.openVisitorChannel(events, named, backlog, login);
+          return (events) => server.service.openGatewayChannel(events, named, backlog, login);
         },
       };
     },

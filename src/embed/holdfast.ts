@@ -1,6 +1,6 @@
-import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import type { RegistryOptions } from '../client/index.ts';
-import { httpPlace, type HttpOptions } from './http-options.ts';
+import { httpBinding, type HttpOptions } from './http-options.ts';
 import { startRegistryNode, type HoldfastNode } from './registry-node.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServerOptions, type ServiceLimits } from '../server/index.ts';
 import { addressSchema, nodeIdSchema } from '../protocol/index.ts';
@@ -230,7 +230,7 @@ function isReplica(what: string, options: AnyOptions | ReplicaOptions): options 
         : `replicas get their ids by themselves and find each other, so leave ${other} out`;
     throw new HoldfastError('invalid-argument', `${other} with discover or create: ${rule}`);
   }
-  refuseUnknownOptions(what, options, REPLICA_NAMES);
+  checkKnownOptions(what, options, REPLICA_NAMES);
   return true;
 }
 
@@ -246,7 +246,7 @@ function namedOptions(what: string, options: AnyOptions): NamedOptions {
       'stateMachine takes the place of the registry. Name all state machines in machines';
     throw new HoldfastError('invalid-argument', `machines and stateMachine: ${rule}`);
   }
-  refuseUnknownOptions(what, options, isRegistry ? REGISTRY_NAMES : MACHINE_NAMES);
+  checkKnownOptions(what, options, isRegistry ? REGISTRY_NAMES : MACHINE_NAMES);
   if (!isRegistry && registry !== undefined) {
     const rule = 'a node has the registry or a state machine of your own, not both';
     throw new HoldfastError('invalid-argument', `registry and stateMachine: ${rule}`);
@@ -296,7 +296,7 @@ function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
   } else {
     const named = namedOptions('Holdfast.check', options);
     resolved = resolveOptions(named);
-    httpPlace(named.http, named.listen);
+    httpBinding(named.http, named.listen);
   }
   const { address, settings, serviceLimits } = resolved;
   return { address, settings, serviceLimits: { ...DEFAULT_SERVICE_LIMITS, ...serviceLimits } };

@@ -1,15 +1,21 @@
 /** Opens HTTP for a node, where its options ask for it. */
 import type { ConnectionTracker } from '../connections/index.ts';
 import { hostOf } from '../wire/index.ts';
-import type { DoorOptions, GuestApi, HttpDoor, HttpNode, OwnPort } from '../gateways/http/index.ts';
-import type { KeptLog, RaftNode } from '../node/index.ts';
+import type {
+  HttpApiOptions,
+  MountedApi,
+  HttpApiServer,
+  HttpNode,
+  OwnPort,
+} from '../gateways/http/index.ts';
+import type { NodeLogger, RaftNode } from '../node/index.ts';
 import { reportedEtcdVersion } from '../protocol/index.ts';
 import { trackConnections, type ServerTls, type ServiceLimits } from '../server/index.ts';
 import type { HttpHandler } from '../transport/index.ts';
 import { gateways } from './gateways.ts';
-import { httpPlace, type HttpOptions } from './http-options.ts';
+import { httpBinding, type HttpOptions } from './http-options.ts';
 
-export interface FrontOptions {
+export interface ListenerOptions {
   readonly http?: boolean | Partial<HttpOptions>;
   readonly etcdVersion?: string;
   readonly listen: string;
@@ -19,7 +25,7 @@ export interface FrontOptions {
 }
 
 /** Answers HTTP from before the node's start, which may wait for other nodes, until its end. */
-export interface HttpFront {
+export interface HttpListener {
   /** For the node's own port, too: all ports share their limits. */
   readonly connections: ConnectionTracker;
   /** Receives the requests to the node's own port; undefined when they are not wanted. */
@@ -32,52 +38,52 @@ export interface HttpFront {
 }
 
 /**
- * @param guest another API, whose clients come to the node's own port wherever HTTP is
+ * @param mounted another API, whose clients come to the node's own port wherever HTTP is
  * @throws HoldfastError `invalid-argument`, `address-in-use`
  */
-export async function openFront(
-  options: FrontOptions,
-  { write: log }: Pick<KeptLog, 'write'>,
-  guest?: GuestApi,
-): Promise<HttpFront> {
+export async function openHttpListener(
+  options: ListenerOptions,
+  { write: log }: Pick<NodeLogger, 'write'>,
+  mounted?: MountedApi,
+): Promise<HttpListener> {
   const { listen, advertise = listen } = options;
-  const place = httpPlace(options.http, listen);
+  const binding = httpBinding(options.http, listen);
   const etcdVersion = reportedEtcdVersion(options.etcdVersion);
   const names = [listen, advertise].flatMap((address) => hostOf(address) ?? []);
   const connections = trackConnections(log, options.serviceLimits);
-  const doors: HttpDoor[] = [];
-  const openDoor = async (more: Partial<DoorOptions>): Promise<HttpHandler> => {
+  const servers: HttpApiServer[] = [];
+  const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
     const http = await gateways.http();
-    const door = new http.HttpDoor({ names, log, etcdVersion, ...more });
-    doors.push(door);
+    const server = new http.HttpApiServer({ names, log, etcdVersion, ...more });
+    servers.push(server);
     return (socket, rejection) => {
-      if (rejection === undefined) door.serve(socket);
+      if (rejection === undefined) server.serve(socket);
       else http.rejectRequests(socket, rejection);
     };
   };
-  const shown = place.type !== 'off' && place.hasPage ? 'page' : 'programs';
-  let onHttp: HttpFront['onHttp'];
-  if (place.type === 'node') onHttp = await openDoor({ shown, guest });
-  else if (guest !== undefined) onHttp = await openDoor({ shown: 'etcd', guest });
+  const shown = binding.type !== 'off' && binding.hasPage ? 'page' : 'programs';
+  let onHttp: HttpListener['onHttp'];
+  if (binding.type === 'node') onHttp = await openServer({ shown, mounted });
+  else if (mounted !== undefined) onHttp = await openServer({ shown: 'etcd', mounted });
   let port: OwnPort | undefined;
-  if (place.type === 'own') {
-    const tls = place.tls === false ? undefined : options.tls;
+  if (binding.type === 'own') {
+    const tls = binding.tls === false ? undefined : options.tls;
     const { openPort } = await gateways.http();
-    port = await openPort(place.listen, tls, connections, await openDoor({ shown }));
+    port = await openPort(binding.listen, tls, connections, await openServer({ shown }));
     log('info', `answers HTTP on ${port.address}${tls === undefined ? '' : ' with TLS'}`);
   }
   return {
     connections,
     onHttp,
     starting: (node) => {
-      for (const door of doors) door.starting(() => node.status().unhealthy);
+      for (const server of servers) server.starting(() => node.status().unhealthy);
     },
     started: (node) => {
-      for (const door of doors) door.started(node);
+      for (const server of servers) server.started(node);
     },
     close: () => {
       port?.close();
-      for (const door of doors) door.close();
+      for (const server of servers) server.close();
       connections.flushLog();
     },
   };

@@ -27,7 +27,7 @@ const schema = z.union(
 );
 
 /** Where to answer: nowhere, on the node's port, or on another one. */
-export type HttpPlace =
+export type HttpBinding =
   | { readonly type: 'off' }
   | { readonly type: 'node'; readonly hasPage: boolean }
   | {
@@ -41,10 +41,10 @@ export type HttpPlace =
  * @param node where the node itself listens
  * @throws HoldfastError `invalid-argument`
  */
-export function httpPlace(
+export function httpBinding(
   http: boolean | Partial<HttpOptions> | undefined,
   node: string,
-): HttpPlace {
+): HttpBinding {
   if (http === undefined || http === false) return { type: 'off' };
   const checked = schema.safeParse(http);
   if (!checked.success) {

@@ -1,6 +1,6 @@
 /** Tells the user's program when this node leads: see `EmbeddedNode.leaderships`. */
 import { setMaxListeners } from 'node:events';
-import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import { addAbortListener, checkOnRead, removeAbortListener } from '../system/index.ts';
 
 /** One leadership of a node. */
@@ -68,7 +68,7 @@ export class Leaderships {
   }
 
   read(options: LeadershipOptions = {}): AsyncIterableIterator<NodeLeadership> {
-    refuseUnknownOptions('options', options, NAMES);
+    checkKnownOptions('options', options, NAMES);
     const { signal } = options;
     const end = (): void => reader.end();
     const reader = new Reader(() => {

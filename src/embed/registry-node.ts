@@ -24,11 +24,11 @@ import {
   type NodeSurroundings,
   renewableTls,
 } from './embedded-node.ts';
-import { examinationOf } from './diagnostics.ts';
-import type { EtcdDoor } from '../gateways/etcd/index.ts';
-import { etcdDoor, etcdView, withEtcdNames } from './etcd-gateway.ts';
-import { openFront, type FrontOptions, type HttpFront } from './http-listener.ts';
-import { KeptLog, type RaftNode } from '../node/index.ts';
+import { diagnosticsOf } from './diagnostics.ts';
+import type { EtcdApiServer } from '../gateways/etcd/index.ts';
+import { etcdServer, etcdView, withEtcdNames } from './etcd-gateway.ts';
+import { openHttpListener, type ListenerOptions, type HttpListener } from './http-listener.ts';
+import { NodeLogger, type RaftNode } from '../node/index.ts';
 import { recordDigests } from './last-digests.ts';
 import { registryView } from './http-view.ts';
 import { Leaderships } from './leaderships.ts';
@@ -37,7 +37,7 @@ import { PageRegistries } from './page-registries.ts';
 import { processMetrics } from './process-metrics.ts';
 import {
   startServer,
-  type Examine,
+  type Diagnose,
   type RunningServer,
   type ServerHooks,
   type ServerOptions,
@@ -75,17 +75,17 @@ export interface HoldfastNode extends EmbeddedNode, ReplicaCare {
 const NOTHING_COMPARED: StateVerification = { index: 0, diverged: false, members: [] };
 
 export type RegistryNodeSetup = ServerOptions &
-  FrontOptions & {
+  ListenerOptions & {
     readonly registry?: RegistryOptions;
     readonly etcd?: boolean;
   };
 
 /** What a process has from before its node starts. In a replica it outlives the nodes. */
-export interface Fronts {
+export interface Listeners {
   readonly tls: RenewableTls | undefined;
-  readonly log: KeptLog;
-  readonly front: HttpFront;
-  readonly etcd: EtcdDoor | undefined;
+  readonly log: NodeLogger;
+  readonly http: HttpListener;
+  readonly etcd: EtcdApiServer | undefined;
 }
 
 /** What a replica adds to its node. */
@@ -104,25 +104,28 @@ export interface ServedRegistry {
   readonly stopRemoved: () => Promise<void>;
 }
 
-export async function openFronts(options: RegistryNodeSetup, log: KeptLog): Promise<Fronts> {
-  const etcd = await etcdDoor(options.etcd);
-  const front = await openFront(options, log, etcd);
-  return { tls: renewableTls(options.tls), log, front, etcd };
+export async function openListeners(
+  options: RegistryNodeSetup,
+  log: NodeLogger,
+): Promise<Listeners> {
+  const etcd = await etcdServer(options.etcd);
+  const listener = await openHttpListener(options, log, etcd);
+  return { tls: renewableTls(options.tls), log, http: listener, etcd };
 }
 
 export async function startRegistryNode(given: RegistryNodeSetup): Promise<ServedRegistry> {
   const tls = renewableTls(given.tls);
-  const log = new KeptLog(given);
+  const log = new NodeLogger(given);
   const options = { ...given, ...(tls && { tls }) };
   const settings = registrySettings(options.registry ?? {});
-  const fronts = await openFronts(options, log);
-  const { front } = fronts;
-  const served = await serveRegistry(options, settings, fronts).catch((error: unknown) => {
-    front.close();
+  const listeners = await openListeners(options, log);
+  const { http: listener } = listeners;
+  const served = await serveRegistry(options, settings, listeners).catch((error: unknown) => {
+    listener.close();
     throw error;
   });
-  void served.server.stopped.then(() => front.close());
-  front.started(served.view);
+  void served.server.stopped.then(() => listener.close());
+  listener.started(served.view);
   return served;
 }
 
@@ -130,20 +133,20 @@ export async function startRegistryNode(given: RegistryNodeSetup): Promise<Serve
 export async function serveRegistry(
   options: RegistryNodeSetup,
   settings: RegistrySettings,
-  { tls, log, front, etcd }: Fronts,
+  { tls, log, http: listener, etcd }: Listeners,
   ofReplica?: ReplicaHooks,
 ): Promise<ServedRegistry> {
   const leaderships = new Leaderships(options.id);
   /** Undefined until the node takes part in its cluster. */
   let started: ServedRegistry | undefined;
-  const { connections } = front;
+  const { connections } = listener;
   const server = await startServer(options, {
     log,
     connections,
-    examine: examineOf(options, { tls, log }, () => started),
+    diagnose: diagnoseOf(options, { tls, log }, () => started),
     onLeadership: (term: number | undefined) => leaderships.changed(term),
-    onHttp: front.onHttp,
-    onStarting: (node: RaftNode) => front.starting(node),
+    onHttp: listener.onHttp,
+    onStarting: (node: RaftNode) => listener.starting(node),
     ...ofReplica,
   });
   void server.stopped.then(() => etcd?.close());
@@ -164,12 +167,12 @@ export async function serveRegistry(
   return started;
 }
 
-function examineOf(
+function diagnoseOf(
   options: RegistryNodeSetup,
-  { tls, log }: Pick<Fronts, 'tls' | 'log'>,
+  { tls, log }: Pick<Listeners, 'tls' | 'log'>,
   started: () => ServedRegistry | undefined,
-): Examine {
-  return examinationOf({
+): Diagnose {
+  return diagnosticsOf({
     log,
     metrics: () => started()?.view.metrics() ?? processMetrics(tls?.expiresAt),
     configuration: () => ({
@@ -195,14 +198,14 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   readonly #server: RunningServer;
   readonly #parts: EmbeddedParts;
   readonly #machines: LocalMachines;
-  readonly #etcd: EtcdDoor | undefined;
+  readonly #etcd: EtcdApiServer | undefined;
   readonly #hurry: AbortSignal | undefined;
 
   constructor(
     server: RunningServer,
     parts: EmbeddedParts,
     around: NodeSurroundings,
-    etcd: EtcdDoor | undefined,
+    etcd: EtcdApiServer | undefined,
     hurry: AbortSignal | undefined,
   ) {
     super(() => server.node, around);

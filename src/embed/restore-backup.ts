@@ -1,9 +1,9 @@
 /** Restores a backup as the beginning of a new cluster. */
 import { createHash, randomUUID } from 'node:crypto';
 import { z } from 'zod';
-import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import type { BackupSource } from '../client/index.ts';
-import { leadOf, plantSeed, type NodeId, type Seed } from '../node/index.ts';
+import { leadOf, writeSeed, type NodeId, type Seed } from '../node/index.ts';
 import { addressSchema, describeIssues, nodeIdSchema, plainRules } from '../protocol/index.ts';
 import type { ServerOptions } from '../server/index.ts';
 import { loadSource, type EtcdImport, type RestoreSource } from './restore-source.ts';
@@ -130,7 +130,7 @@ export function restoreForReplica(options: RestoreOptions): Promise<RestoredBack
 }
 
 async function restore(options: RestoreOptions, leadFor: typeof leadOf): Promise<RestoredBackup> {
-  refuseUnknownOptions('restoreBackup', options, NAMES);
+  checkKnownOptions('restoreBackup', options, NAMES);
   const { file, store, passwords } = options;
   const parsed = schema.safeParse(options, plainRules);
   if (!parsed.success) throw invalid(describeIssues(parsed.error));
@@ -153,7 +153,7 @@ async function restore(options: RestoreOptions, leadFor: typeof leadOf): Promise
     time: state.summary.time,
     lead: leadFor(Math.max(index, state.summary.revision), source.savedAt),
   };
-  await plantSeed(store, seed, inTurns(state.chunks()), { newStoreId: randomUUID() });
+  await writeSeed(store, seed, asAsync(state.chunks()), { newStoreId: randomUUID() });
   return {
     digest: seed.digest,
     clusterName: seed.clusterName,
@@ -189,7 +189,7 @@ function digestOf(
   return hash.digest('hex');
 }
 
-async function* inTurns(chunks: Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+async function* asAsync(chunks: Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   yield* chunks;
 }
 

@@ -11,10 +11,10 @@ import {
 } from './embedded-node.ts';
 import {
   createNode,
-  KeptLog,
-  MachinePace,
+  NodeLogger,
+  SlowMachineMonitor,
   systemEnvironment,
-  type Answer,
+  type CallResult,
   type Environment,
   type NodeOptions,
   type RaftNode,
@@ -22,7 +22,7 @@ import {
   type StateVerification,
 } from '../node/index.ts';
 import { guardedMachine } from './guarded-machine.ts';
-import { openFront, type FrontOptions, type HttpFront } from './http-listener.ts';
+import { openHttpListener, type ListenerOptions, type HttpListener } from './http-listener.ts';
 import { machineView } from './http-view.ts';
 import { Leaderships } from './leaderships.ts';
 import { describeIssues } from '../protocol/index.ts';
@@ -32,7 +32,7 @@ import {
   type ServerOptions,
 } from '../server/lifecycle/server-options.ts';
 import { StartLog } from '../server/lifecycle/start-log.ts';
-import { refuseAborted, resolvePort, startError } from '../server/lifecycle/start-server.ts';
+import { checkNotAborted, resolvePort, startError } from '../server/lifecycle/start-server.ts';
 import { TcpTransport, type RenewableTls, type TcpTransportOptions } from '../transport/index.ts';
 
 export interface QueryOptions extends WaitOptions {
@@ -72,7 +72,7 @@ export interface StateMachineNode extends EmbeddedNode {
 const VERIFY_NAMES = optionNames<StateVerifyOptions>({ timeout: true, values: true });
 const QUERY_NAMES = optionNames<QueryOptions>({ timeout: true, consistency: true });
 
-type Options = ServerOptions & FrontOptions & { readonly stateMachine: StateMachine };
+type Options = ServerOptions & ListenerOptions & { readonly stateMachine: StateMachine };
 
 const callable = z.custom<() => unknown>(
   (value) => typeof value === 'function',
@@ -99,29 +99,29 @@ export async function startStateMachineNode(given: Options): Promise<StateMachin
   const options = { ...given, ...(tls && { tls }) };
   const { signal, stateMachine } = options;
   checkMachine(stateMachine);
-  refuseAborted(signal);
+  checkNotAborted(signal);
   const resolved = await resolvePort(resolveOptions(options));
-  refuseAborted(signal);
-  const log = new KeptLog(options);
-  const front = await openFront(options, log);
+  checkNotAborted(signal);
+  const log = new NodeLogger(options);
+  const listener = await openHttpListener(options, log);
   const leaderships = new Leaderships(resolved.id);
-  const around = { leaderships, tls, log, connections: front.connections };
+  const around = { leaderships, tls, log, connections: listener.connections };
   let node: MachineNode;
   try {
     // It reads the configuration of the user's machine.
-    node = new MachineNode(options, resolved, front.onHttp, around);
+    node = new MachineNode(options, resolved, listener.onHttp, around);
   } catch (error) {
-    front.close();
+    listener.close();
     throw error;
   }
   const startLog = new StartLog(resolved.id, log, options);
-  void node.stopped.then(() => front.close());
+  void node.stopped.then(() => listener.close());
   const abort = (): void => void node.stop();
   addAbortListener(signal, abort);
   try {
     // The signal may have been aborted while the port for HTTP was opened.
-    refuseAborted(signal);
-    await node.begin(front);
+    checkNotAborted(signal);
+    await node.begin(listener);
   } catch (error) {
     await node.stop();
     throw startError(error, signal);
@@ -129,7 +129,7 @@ export async function startStateMachineNode(given: Options): Promise<StateMachin
     startLog.end();
     removeAbortListener(signal, abort);
   }
-  node.showOn(front, resolved.clusterName, tls);
+  node.showOn(listener, resolved.clusterName, tls);
   return node;
 }
 
@@ -139,13 +139,13 @@ class MachineNode extends NodeControls implements StateMachineNode {
   readonly #node: RaftNode;
   readonly stateMachine: StateMachine;
   readonly #environment: Environment;
-  readonly #pace: MachinePace;
+  readonly #pace: SlowMachineMonitor;
   #over: (why: HoldfastError | undefined) => void = () => {};
 
   constructor(
     options: Options,
     resolved: ResolvedOptions,
-    onHttp: HttpFront['onHttp'],
+    onHttp: HttpListener['onHttp'],
     around: NodeSurroundings,
   ) {
     const { leaderships, tls, log, connections } = around;
@@ -159,7 +159,7 @@ class MachineNode extends NodeControls implements StateMachineNode {
     this.#node = node;
     this.stateMachine = options.stateMachine;
     this.#environment = environment;
-    this.#pace = new MachinePace({ environment, settings: resolved.settings });
+    this.#pace = new SlowMachineMonitor({ environment, settings: resolved.settings });
     this.address = resolved.address;
     this.stopped = new Promise((resolve) => {
       this.#over = resolve;
@@ -167,21 +167,21 @@ class MachineNode extends NodeControls implements StateMachineNode {
     void this.stopped.then(() => leaderships.end());
   }
 
-  begin(front: HttpFront): Promise<void> {
-    front.starting(this.#node);
+  begin(listener: HttpListener): Promise<void> {
+    listener.starting(this.#node);
     return this.#node.start();
   }
 
-  showOn(front: HttpFront, clusterName: string, tls: RenewableTls | undefined): void {
+  showOn(listener: HttpListener, clusterName: string, tls: RenewableTls | undefined): void {
     const view = machineView(this.#node, clusterName, tls);
-    front.started({ ...view, metrics: () => this.metrics() });
+    listener.started({ ...view, metrics: () => this.metrics() });
   }
 
   propose(command: Uint8Array, options?: WaitOptions): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
-      const done = (answer: Answer): void => {
-        if (answer.type === 'ok') resolve(answer.payload);
-        else reject(answer.error);
+      const done = (result: CallResult): void => {
+        if (result.type === 'ok') resolve(result.payload);
+        else reject(result.error);
       };
       const copy = new Uint8Array(bytes(command, 'a command'));
       this.#node.propose(copy, done, callOptions(options));
@@ -194,14 +194,14 @@ class MachineNode extends NodeControls implements StateMachineNode {
       const waiting = callOptions(options, QUERY_NAMES);
       const done = (error: HoldfastError | undefined): void => {
         if (error !== undefined) reject(error);
-        else resolve(this.#answer(copy));
+        else resolve(this.#serve(copy));
       };
       this.#node.readBarrier(options.consistency ?? 'linearizable', done, waiting);
     });
   }
 
   /** Calls the state machine at once. */
-  async #answer(request: Uint8Array): Promise<Uint8Array> {
+  async #serve(request: Uint8Array): Promise<Uint8Array> {
     const machine = this.stateMachine;
     const begunAt = this.#environment.now();
     try {

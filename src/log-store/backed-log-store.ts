@@ -13,7 +13,7 @@ import type {
 import { closedStore, invalidArgument, writeFailure } from './errors.ts';
 import { conflictWithSnapshot, LogSummary } from './recovery.ts';
 import type { StoredSnapshot } from './record-codec.ts';
-import { SnapshotShelf } from './snapshot-catalog.ts';
+import { SnapshotCatalog } from './snapshot-catalog.ts';
 import { checkDeleteRange, checkWrite, emptyLog } from './write-check.ts';
 import type { CheckedWrite, LogPosition } from './write-check.ts';
 import { WriteQueue } from './write-queue.ts';
@@ -24,7 +24,7 @@ const NEW_METADATA: Metadata = { term: 0 as Term, votedFor: undefined };
 interface OpenState {
   readonly storeId: string;
   readonly queue: WriteQueue;
-  readonly snapshots: SnapshotShelf;
+  readonly snapshots: SnapshotCatalog;
   log: LogPosition;
   metadata: Metadata | undefined;
   /** The present commit, if it removes entries: reads wait for it. */
@@ -102,7 +102,7 @@ export class BackedLogStore implements LogStore {
     this.#state = {
       storeId: stored.storeId,
       queue: new WriteQueue(),
-      snapshots: new SnapshotShelf(this.#backend, stored.snapshot, stored.nextSnapshotId),
+      snapshots: new SnapshotCatalog(this.#backend, stored.snapshot, stored.nextSnapshotId),
       log,
       metadata: stored.metadata,
       removal: undefined,
@@ -263,7 +263,7 @@ export class BackedLogStore implements LogStore {
     const { snapshots } = state;
     try {
       if (state.failure !== undefined) throw state.failure;
-      snapshots.refuseOlder(staged.meta);
+      snapshots.checkNotOlder(staged.meta);
     } catch (error) {
       return snapshots.drop(staged.id).then(() => {
         throw error;

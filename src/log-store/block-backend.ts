@@ -24,7 +24,7 @@ import {
   STORED_CHUNK_BYTES,
 } from './record-codec.ts';
 import type { StoredSnapshot, StoreHead } from './record-codec.ts';
-import { Rests } from './scan-pauses.ts';
+import { ScanPauses } from './scan-pauses.ts';
 import { chunkCount } from './snapshot-catalog.ts';
 
 /** Two snapshots may be written at the same time. */
@@ -205,12 +205,12 @@ export class BlockBackend implements LogBackend {
   }
 
   async #verifySnapshot(snapshot: StoredSnapshot): Promise<void> {
-    const rests = new Rests();
+    const pauses = new ScanPauses();
     let size = 0;
     for (let position = 0; position < chunkCount(snapshot.size); position++) {
       const { length } = readingRecord('snapshot', () => this.readChunk(snapshot.id, position));
       size += length;
-      const rest = rests.after(length);
+      const rest = pauses.after(length);
       if (rest !== undefined) await rest;
     }
     if (size !== snapshot.size) {
@@ -271,7 +271,7 @@ export class BlockBackend implements LogBackend {
     return this.#medium.ownershipLost?.();
   }
 
-  #refuseIfLost(): void {
+  #checkNotLost(): void {
     const loss = this.ownershipLost();
     if (loss !== undefined) throw loss;
   }
@@ -282,9 +282,9 @@ export class BlockBackend implements LogBackend {
    * after the write, every next owner will find what was written.
    */
   #write(change: BlockChange): void | Promise<void> {
-    this.#refuseIfLost();
+    this.#checkNotLost();
     const pending = this.#medium.commit(change);
-    return pending === undefined ? this.#refuseIfLost() : pending.then(() => this.#refuseIfLost());
+    return pending === undefined ? this.#checkNotLost() : pending.then(() => this.#checkNotLost());
   }
 
   #head({ first, last }: LogBounds): StoredRecord {
@@ -314,7 +314,7 @@ export class BlockBackend implements LogBackend {
   }
 
   putChunk(id: number, position: number, data: Uint8Array): void | Promise<void> {
-    this.#refuseIfLost();
+    this.#checkNotLost();
     if (this.#medium.copiesChunks !== true || data.length < CHUNK_BYTES) {
       return this.#medium.putChunk(id, position, encodeChunk(id, position, data));
     }
@@ -346,7 +346,7 @@ export class BlockBackend implements LogBackend {
   }
 
   deleteChunks(id: number): void | Promise<void> {
-    this.#refuseIfLost();
+    this.#checkNotLost();
     return this.#medium.deleteChunks(id);
   }
 

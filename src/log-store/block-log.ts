@@ -86,7 +86,7 @@ function packBlocks(entries: readonly Entry[], into: Block[]): void {
 }
 
 /** The part of a block from `first` through `last`; every record of it is verified. */
-function cutBlock(block: Block, first: number, last: number): Block {
+function sliceBlock(block: Block, first: number, last: number): Block {
   const reader = new RecordReader(block.bytes);
   let begin = 0;
   for (let index = block.first; index <= last; index++) {
@@ -164,15 +164,15 @@ export class BlockLog {
     return low;
   }
 
-  #load(place: number): Block {
-    const { first, last } = this.#blocks[place]!;
+  #load(position: number): Block {
+    const { first, last } = this.#blocks[position]!;
     return { first, last, bytes: this.#readBlock(first) };
   }
 
   /** Blocks from the one that holds `from` through the one that holds `through`. */
   *blocks(from: number, through: number): Generator<Block> {
     const end = this.#find(through);
-    for (let place = this.#find(from); place <= end; place++) yield this.#load(place);
+    for (let position = this.#find(from); position <= end; position++) yield this.#load(position);
   }
 
   /** The keys of the blocks at positions `from` to `to`, exclusive. */
@@ -189,7 +189,7 @@ export class BlockLog {
       const { first } = this.#blocks[keptTo]!;
       removed.push(rangeOf(this.#keys(keptTo, this.#blocks.length)));
       if (first < change.truncateFrom) {
-        added.push(cutBlock(this.#load(keptTo), first, change.truncateFrom - 1));
+        added.push(sliceBlock(this.#load(keptTo), first, change.truncateFrom - 1));
       }
     }
     packBlocks(change.entries, added);
@@ -216,12 +216,13 @@ export class BlockLog {
     if (keptFrom < keptTo) {
       const { first, last } = this.#blocks[keptFrom]!;
       if (first > through) return keptFrom;
-      added.unshift(cutBlock(this.#load(keptFrom), through + 1, last));
+      added.unshift(sliceBlock(this.#load(keptFrom), through + 1, last));
       return keptFrom + 1;
     }
     while (added.length > 0 && added[0]!.last <= through) added.shift();
-    const cut = added[0];
-    if (cut !== undefined && cut.first <= through) added[0] = cutBlock(cut, through + 1, cut.last);
+    const sliced = added[0];
+    if (sliced !== undefined && sliced.first <= through)
+      added[0] = sliceBlock(sliced, through + 1, sliced.last);
     return keptFrom;
   }
 

@@ -78,7 +78,7 @@ export function encodeRecord(entry: Entry): Uint8Array {
     const bytes = new Uint8Array(length);
     writeRecord(entry, bytes, viewOf(bytes), 0);
   }
-  return new Uint8Array(entry.data.buffer, placeOf(entry), length);
+  return new Uint8Array(entry.data.buffer, offsetOf(entry), length);
 }
 
 /** The length of the entry's record in bytes. */
@@ -91,7 +91,7 @@ function isRecorded(entry: Entry): boolean {
 }
 
 /** Where in the buffer of its data an encoded entry's record begins. */
-function placeOf(entry: Entry): number {
+function offsetOf(entry: Entry): number {
   return entry.data.byteOffset - RECORD_OVERHEAD_BYTES;
 }
 
@@ -137,13 +137,13 @@ export function recordRuns(
   for (let i = from; i < to; i++) {
     const entry = entries[i]!;
     if (!isRecorded(entry)) encodeRecord(entry);
-    const place = placeOf(entry);
-    if (entry.data.buffer !== buffer || place !== end) {
+    const offset = offsetOf(entry);
+    if (entry.data.buffer !== buffer || offset !== end) {
       if (buffer !== undefined) runs.push(new Uint8Array(buffer, begin, end - begin));
       buffer = entry.data.buffer;
-      begin = place;
+      begin = offset;
     }
-    end = place + recordLength(entry);
+    end = offset + recordLength(entry);
   }
   if (buffer !== undefined) runs.push(new Uint8Array(buffer, begin, end - begin));
   return runs;

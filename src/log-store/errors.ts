@@ -11,10 +11,10 @@ export function corruptData(
 ): HoldfastError {
   const details: CorruptionDetails =
     index === undefined ? { record } : { record, index: index as LogIndex };
-  const place = index === undefined ? record : `${record} ${index}`;
+  const location = index === undefined ? record : `${record} ${index}`;
   return new HoldfastError(
     'corrupt-data',
-    `the stored ${place} is damaged (${found}); let this node rejoin with an empty store`,
+    `the stored ${location} is damaged (${found}); let this node rejoin with an empty store`,
     { cause: details },
   );
 }

@@ -15,7 +15,7 @@ export type {
 export type { OwnershipCheck } from './ownership-check.ts';
 export { verifyBlock, verifyChunk, verifyRecord } from './block-verify.ts';
 export { makeDirectory, syncDirectory, unusablePlace } from './directory.ts';
-export { lockPlace, type PlaceLock } from './lock/path-lock.ts';
+export { lockPath, type PathLock } from './lock/path-lock.ts';
 export { lockDirectory, type DirectoryLock } from './lock/directory-lock.ts';
 export { corruptData, driverFailure, isFull, writeFailure } from './errors.ts';
 export { BackedLogStore, mayKeepChunks } from './backed-log-store.ts';
@@ -44,7 +44,7 @@ export {
   type StoreLayout,
 } from './store-directory.ts';
 export { checkStoreKind, storePath } from './data-directory.ts';
-export { Rests } from './scan-pauses.ts';
+export { ScanPauses } from './scan-pauses.ts';
 export { contentOf } from './snapshot-content.ts';
 export { SnapshotFiles } from './snapshot-files.ts';
 export { MemoryLogStore } from './memory.ts';

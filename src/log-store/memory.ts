@@ -33,12 +33,12 @@ class MemoryMedium implements BlockMedium {
   }
 
   readBlock(first: number): Uint8Array | undefined {
-    const block = this.#blocks[this.#placeOf(first)];
+    const block = this.#blocks[this.#positionOf(first)];
     return block?.first === first ? block.bytes : undefined;
   }
 
   /** How many blocks begin before `first`. */
-  #placeOf(first: number): number {
+  #positionOf(first: number): number {
     let low = 0;
     let high = this.#blocks.length;
     while (low < high) {
@@ -51,11 +51,11 @@ class MemoryMedium implements BlockMedium {
 
   commit({ records, removed, added }: BlockChange): undefined {
     for (const { name, bytes } of records) this.#records.set(name, bytes);
-    for (const { from, keys } of removed) this.#blocks.splice(this.#placeOf(from), keys.length);
+    for (const { from, keys } of removed) this.#blocks.splice(this.#positionOf(from), keys.length);
     for (const block of added) {
       // The rest of a block that compaction has cut belongs at the front.
       if (block.first > (this.#blocks.at(-1)?.first ?? 0)) this.#blocks.push(block);
-      else this.#blocks.splice(this.#placeOf(block.first), 0, block);
+      else this.#blocks.splice(this.#positionOf(block.first), 0, block);
     }
   }
 

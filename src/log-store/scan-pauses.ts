@@ -5,7 +5,7 @@ const { setImmediate } = globalThis;
 /** Read within some ms. */
 const BETWEEN_RESTS_BYTES = 8 * 1024 * 1024;
 
-export class Rests {
+export class ScanPauses {
   #readBytes = 0;
 
   /** To be awaited after so many bytes were read, if it returns a promise. */

@@ -37,7 +37,7 @@ export function chunkCount(size: number): number {
   return Math.ceil(size / CHUNK_BYTES);
 }
 
-export class SnapshotShelf {
+export class SnapshotCatalog {
   readonly #backend: LogBackend;
   #current: StoredSnapshot | undefined;
   #nextId: number;
@@ -60,7 +60,7 @@ export class SnapshotShelf {
   }
 
   /** Throws when `meta` is older than the current snapshot, or the store is closing. */
-  refuseOlder(meta: SnapshotMeta): void {
+  checkNotOlder(meta: SnapshotMeta): void {
     if (!this.#open) throw closedStore();
     const current = this.#current?.meta;
     if (current !== undefined && meta.index < current.index) {
@@ -73,7 +73,7 @@ export class SnapshotShelf {
    * written. Leaves nothing behind when it rejects.
    */
   async stage(meta: SnapshotMeta, source: AsyncIterable<Uint8Array>): Promise<StoredSnapshot> {
-    this.refuseOlder(meta);
+    this.checkNotOlder(meta);
     const id = this.#nextId++;
     let size = 0;
     let position = 0;

@@ -45,7 +45,7 @@ function created({ kind, version }: StoreLayout): string {
 /** `unfinished`: nothing was ever acknowledged, so the content may be deleted. */
 export type DirectoryState = 'absent' | 'unfinished' | 'store';
 
-function refuse(path: string, found: string, advice: string): never {
+function reject(path: string, found: string, advice: string): never {
   throw new HoldfastError('data-directory', `${path} ${found}; ${advice}`);
 }
 
@@ -68,14 +68,14 @@ export function directoryState(path: string, layout: StoreLayout): DirectoryStat
       return 'unfinished';
     case undefined:
       checkStoreKind(path, layout.kind);
-      return refuse(path, 'holds files of something else', 'name an empty directory');
+      return reject(path, 'holds files of something else', 'name an empty directory');
     default:
-      refuseNewerLayout(path, text, layout);
-      return refuse(path, `is marked "${text.trim()}"`, 'use the program it was written by');
+      checkLayoutVersion(path, text, layout);
+      return reject(path, `is marked "${text.trim()}"`, 'use the program it was written by');
   }
 }
 
-function refuseNewerLayout(path: string, text: string, { kind, version }: StoreLayout): void {
+function checkLayoutVersion(path: string, text: string, { kind, version }: StoreLayout): void {
   const beginning = `holdfast log store, ${kind}, layout `;
   const found = text.startsWith(beginning) ? Number(text.slice(beginning.length)) : 0;
   if (!(found > version)) return;

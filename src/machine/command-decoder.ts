@@ -4,7 +4,7 @@ import { readsJson } from '../client/values/codecs.ts';
 import { unawaited } from '../system/index.ts';
 import { MAX_BATCH, MAX_ERROR_CHARS, type EffectFailure } from './effects/effect.ts';
 import { CHECKED_LEVEL, checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
-import { decodeMessage, refuseUnlessJson, type CommandCodec } from './messages.ts';
+import { decodeMessage, checkIsJson, type CommandCodec } from './messages.ts';
 import { MAX_DEPTH } from './state/json.ts';
 
 export class CommandDecoder<C> {
@@ -54,7 +54,7 @@ export class CommandDecoder<C> {
     this.#check(bytes, MAX_DEPTH);
     const value = decodeMessage(bytes);
     // `1e999` is parsed as Infinity, and no bytes as undefined.
-    refuseUnlessJson(value, 'the command');
+    checkIsJson(value, 'the command');
     return value;
   }
 

@@ -1,5 +1,5 @@
 /** The registry's keys and locks within `apply`. */
-import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import { parseTtl } from '../client/values/arguments.ts';
 import { readsJson } from '../client/values/codecs.ts';
 import {
@@ -9,7 +9,7 @@ import {
   viewToReadRecord,
 } from '../client/values/records.ts';
 import type { Codec, Duration, Key, RegistryRecord, Value } from '../client/index.ts';
-import type { ByteString, FencingToken, GuestCall } from '../registry/index.ts';
+import type { ByteString, FencingToken, MachineCall } from '../registry/index.ts';
 import { CHECKED_LEVEL, checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
 import type { OpenCommand } from './open-command.ts';
 import { addChange, Change, hashOfBytes, hashOfNumber, hashOfText, mix } from './state/digest.ts';
@@ -72,7 +72,7 @@ export class OpenKeys implements CommandKeys {
     this.#writes = writes.map(encodePrefix);
   }
 
-  get #registry(): GuestCall {
+  get #registry(): MachineCall {
     return this.#command.registryFor('keys');
   }
 
@@ -86,7 +86,7 @@ export class OpenKeys implements CommandKeys {
   }
 
   put(key: Key, value: Value, options: CommandPutOptions = {}): void {
-    refuseUnknownOptions('keys.put', options, PUT_OPTIONS);
+    checkKnownOptions('keys.put', options, PUT_OPTIONS);
     const { ttl, ephemeral = false } = options;
     const ttlMs = ttl === undefined ? 0 : parseTtl(ttl);
     const registry = this.#registry;

@@ -3,7 +3,7 @@ import { HoldfastError, utf8ToByteString } from '../base/index.ts';
 import { parseTtl } from '../client/values/arguments.ts';
 import type { Duration } from '../client/index.ts';
 import { CALENDAR_LEVEL, scheduleId, type ByteString } from '../registry/index.ts';
-import { encodeCommand, refuseUnlessJson, type CommandCodec } from './messages.ts';
+import { encodeCommand, checkIsJson, type CommandCodec } from './messages.ts';
 import type { OpenCommand } from './open-command.ts';
 import { scheduleRule, type ScheduleOptions } from './schedules.ts';
 import { addChange, Change, hashOfBytes, hashOfNumber, hashOfText } from './state/digest.ts';
@@ -36,7 +36,7 @@ export class OpenTimers<C, Event> {
     if (typeof topic !== 'string') {
       throw new HoldfastError('invalid-value', 'emit takes an event, or a topic and an event');
     }
-    refuseUnlessJson(event, 'the event');
+    checkIsJson(event, 'the event');
     const json = JSON.stringify(event);
     registry.emit(utf8ToByteString(topic), utf8ToByteString(json));
     addChange(Change.event, hashOfText(topic), hashOfText(json));

@@ -1,9 +1,9 @@
-import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import { encodePrefix } from '../client/values/records.ts';
 import type { StateMachine } from '../node/index.ts';
 import type { NamedMachine } from '../client/index.ts';
 import type { LocalDefinition } from '../embed/index.ts';
-import { DefinedGuest } from './hosted-machine.ts';
+import { DefinedHostedMachine } from './hosted-machine.ts';
 import { DefinedMachine } from './machine.ts';
 import { NodeMachineCalls, type NodeMachine } from './node-machine.ts';
 import type { StateMachineOptions } from './options.ts';
@@ -74,7 +74,7 @@ export function defineStateMachine<
   I = C,
   V = never,
 >(options: StateMachineOptions<S, I, C, R, Q, A, E, V>): StateMachineDefinition<I, R, Q, A, E, V> {
-  refuseUnknownOptions('defineStateMachine', options, NAMES);
+  checkKnownOptions('defineStateMachine', options, NAMES);
   const { name, version = 1, state, apply, command, needs, writes = [] } = options;
   if (typeof state !== 'function' || typeof apply !== 'function') {
     throw new HoldfastError(
@@ -111,7 +111,7 @@ export function defineStateMachine<
   }
   return {
     name,
-    guest: () => new DefinedGuest(options),
+    guest: () => new DefinedHostedMachine(options),
     callsOver: (machine) => new MachineCalls(options, machine),
     callsOn: (machine, local) => new NodeMachineCalls(options, machine, local),
     create: () => new DefinedMachine(options),

@@ -10,10 +10,10 @@ import type { ApplyContext } from '../node/index.ts';
 import {
   CALENDAR_LEVEL,
   OWN_PROGRAM,
-  RefusedCall,
-  type Guest,
-  type GuestCall,
-  type GuestReader,
+  RejectedCall,
+  type HostedMachine,
+  type MachineCall,
+  type MachineReader,
 } from '../registry/index.ts';
 import { CommandDecoder } from './command-decoder.ts';
 import { OpenKeys } from './command-keys.ts';
@@ -24,10 +24,10 @@ import { inspect } from './inspection.ts';
 import {
   CommandKind,
   decodeQuery,
-  encodeAnswer,
+  encodeQueryResponse,
   encodeApplied,
   QueryKind,
-  refuseUnlessJson,
+  checkIsJson,
 } from './messages.ts';
 import { OpenCommand } from './open-command.ts';
 import type { CommandContext, StateMachineOptions, StateOf } from './options.ts';
@@ -43,10 +43,10 @@ import { resetSources } from './state/strings.ts';
 const FIRST_VERSION = 1;
 
 /** A state machine made of the functions of a definition. */
-export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Guest {
+export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> implements HostedMachine {
   readonly version: number;
   readonly options: StateMachineOptions<S, I, C, R, Q, A, E, V>;
-  /** The cluster's level, for a machine in place of the registry. A `GuestCall` has its own. */
+  /** The cluster's level, for a machine in place of the registry. A `MachineCall` has its own. */
   level: number = FIRST_LEVEL;
   digest = 0;
   readonly nextRun: typeof nextRun = nextRun;
@@ -98,7 +98,7 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
   }
 
   /** Unless `isAwaited`, the encoding of the result is saved. The state comes out the same. */
-  run(command: Uint8Array, context: ApplyContext | GuestCall, isAwaited = true): Uint8Array {
+  run(command: Uint8Array, context: ApplyContext | MachineCall, isAwaited = true): Uint8Array {
     this.#command.context = context;
     this.#command.randomCount = 0;
     if (!this.#isOpen) this.#decoder.reset();
@@ -107,12 +107,12 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     try {
       const result = this.#execute(command, context);
       if (result !== undefined) {
-        refuseUnlessJson(result, 'the result');
+        checkIsJson(result, 'the result');
         addChange(Change.result, lastHash());
       }
-      const answered = isAwaited ? encodeApplied(context.index, result) : NO_ANSWER;
+      const encoded = isAwaited ? encodeApplied(context.index, result) : NO_RESULT;
       this.#state.check();
-      return answered;
+      return encoded;
     } catch (error) {
       throw isFrozen(error) ? frozen(error) : error;
     } finally {
@@ -131,7 +131,7 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
       for (const [version, step] of Object.entries(this.options.migrate ?? {})) {
         if (Number(version) <= from || Number(version) > to) continue;
         const result: unknown = step(this.#fields);
-        if (isPromise(result)) refuseAsync(result, 'migrate');
+        if (isPromise(result)) rejectAsync(result, 'migrate');
         this.#state.check();
       }
     } finally {
@@ -158,14 +158,14 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     this.stored.commit();
   }
 
-  takeBack(): void {
+  rollBack(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
-    this.#state.takeBack();
-    this.stored.takeBack();
+    this.#state.rollBack();
+    this.stored.rollBack();
   }
 
-  #execute(command: Uint8Array, context: ApplyContext | GuestCall): unknown {
+  #execute(command: Uint8Array, context: ApplyContext | MachineCall): unknown {
     const level = 'level' in context ? context.level : this.level;
     const [kind] = command;
     if (kind === CommandKind.own)
@@ -185,21 +185,21 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     throw new HoldfastError('invalid-command', 'propose commands through `use(node)`');
   }
 
-  #apply(command: C, call: ApplyContext | GuestCall): R {
+  #apply(command: C, call: ApplyContext | MachineCall): R {
     const { options } = this;
     const context = this.#contextOf(call);
     if (options.internal !== undefined && !('due' in context.caller) && options.internal(command)) {
       const text = 'this command is internal: only timers and schedules of the machine may give it';
-      throw new RefusedCall({ type: 'error', code: 'denied', message: text });
+      throw new RejectedCall({ type: 'error', code: 'denied', message: text });
     }
     this.#effects = 0;
     const result = options.apply(this.#fields, command, context);
-    if (isPromise(result)) refuseAsync(result, 'apply');
+    if (isPromise(result)) rejectAsync(result, 'apply');
     return result;
   }
 
   /** Retries or discards dead letters, and returns how many it found. */
-  #settle(ids: readonly string[], isRetry: boolean, call: GuestCall): number {
+  #settle(ids: readonly string[], isRetry: boolean, call: MachineCall): number {
     let found = 0;
     for (const id of ids.map((text) => utf8ToByteString(text))) {
       const letter = call.takeDeadLetter(id);
@@ -215,7 +215,7 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     return this.#state.fields as StateOf<S>;
   }
 
-  #contextOf(call: ApplyContext | GuestCall): CommandContext<E, C, V> {
+  #contextOf(call: ApplyContext | MachineCall): CommandContext<E, C, V> {
     const { index, term, time, version = FIRST_VERSION } = call;
     const { emit, after, at, schedule, unschedule, cancel } = this.#timers;
     const [effect, keys, random] = [this.#effect, this.#keys, this.#random];
@@ -238,7 +238,7 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
   };
 
   drop(): void {
-    this.takeBack();
+    this.rollBack();
     this.#state.first()();
     this.stored.dropped();
   }
@@ -246,8 +246,9 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
   query(request: Uint8Array): Uint8Array {
     const asked = decodeQuery(request);
     const [kind] = request;
-    if (kind === QueryKind.own) return encodeAnswer(this.#ask(asked as Q));
-    if (kind === QueryKind.pending) return encodeAnswer(firstEffects(this.#state, Number(asked)));
+    if (kind === QueryKind.own) return encodeQueryResponse(this.#ask(asked as Q));
+    if (kind === QueryKind.pending)
+      return encodeQueryResponse(firstEffects(this.#state, Number(asked)));
     const inspected = inspect(this.options, this.#state, kind, asked);
     if (inspected !== undefined) return inspected;
     throw new HoldfastError('invalid-argument', 'query through `use(node)`');
@@ -261,14 +262,14 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     keepDecoded(QUERY_KEPT_BYTES);
     try {
       const found = query.call(this.options, this.#fields, request);
-      if (isPromise(found)) refuseAsync(found, 'query');
+      if (isPromise(found)) rejectAsync(found, 'query');
       return found;
     } finally {
       keepDecoded(0);
     }
   }
 
-  cut(): Iterable<Uint8Array> {
+  capture(): Iterable<Uint8Array> {
     return this.#state.snapshot();
   }
 
@@ -276,14 +277,14 @@ export class DefinedGuest<S extends object, I, C, R, Q, A, E, V> implements Gues
     return this.#state.entries();
   }
 
-  reader(): GuestReader {
+  reader(): MachineReader {
     let reader: StateReader | undefined;
     return {
       push: (piece) => (reader ??= this.#state.reader()).push(piece),
       finish: () => {
         const replace = reader?.finish() ?? this.#state.first();
         return () => {
-          this.takeBack();
+          this.rollBack();
           replace();
         };
       },
@@ -309,7 +310,7 @@ function frozen(cause: TypeError): TypeError {
 }
 
 /** Replicas would continue such a command at different places of the log. */
-function refuseAsync(result: Promise<unknown>, name: 'apply' | 'migrate' | 'query'): never {
+function rejectAsync(result: Promise<unknown>, name: 'apply' | 'migrate' | 'query'): never {
   // What it still does is refused by the state, and must not end the process.
   Promise.resolve(result).catch(() => undefined);
   const text = `\`${name}\` returned a promise: it must not be async`;
@@ -318,4 +319,4 @@ function refuseAsync(result: Promise<unknown>, name: 'apply' | 'migrate' | 'quer
   throw new HoldfastError('invalid-command', `${text}. ${remedy}`);
 }
 
-const NO_ANSWER: Uint8Array = new Uint8Array(0);
+const NO_RESULT: Uint8Array = new Uint8Array(0);

@@ -1,24 +1,24 @@
 import type { StateEntry } from '../base/index.ts';
 import type { ApplyContext, StateMachine } from '../node/index.ts';
-import { DefinedGuest } from './hosted-machine.ts';
+import { DefinedHostedMachine } from './hosted-machine.ts';
 import { needsRegistry } from './open-command.ts';
 import type { StateMachineOptions } from './options.ts';
 
 /** A defined state machine that has a node to itself. */
 export class DefinedMachine<S extends object, I, C, R, Q, A, E, V> implements StateMachine {
-  readonly guest: DefinedGuest<S, I, C, R, Q, A, E, V>;
+  readonly hosted: DefinedHostedMachine<S, I, C, R, Q, A, E, V>;
 
   constructor(options: StateMachineOptions<S, I, C, R, Q, A, E, V>) {
     if (options.migrate !== undefined) throw needsRegistry('migrate');
-    this.guest = new DefinedGuest(options);
+    this.hosted = new DefinedHostedMachine(options);
   }
 
   get version(): number {
-    return this.guest.version;
+    return this.hosted.version;
   }
 
   levelRaised(level: number): void {
-    this.guest.level = level;
+    this.hosted.level = level;
   }
 
   apply(command: Uint8Array, context: ApplyContext): Uint8Array {
@@ -30,36 +30,36 @@ export class DefinedMachine<S extends object, I, C, R, Q, A, E, V> implements St
   }
 
   #apply(command: Uint8Array, context: ApplyContext, isAwaited: boolean): Uint8Array {
-    const { guest } = this;
-    let answer: Uint8Array;
+    const { hosted } = this;
+    let result: Uint8Array;
     try {
-      answer = guest.run(command, context, isAwaited);
+      result = hosted.run(command, context, isAwaited);
     } catch (error) {
-      guest.takeBack();
+      hosted.rollBack();
       throw error;
     }
-    guest.commit();
-    return answer;
+    hosted.commit();
+    return result;
   }
 
   query(request: Uint8Array): Uint8Array {
-    return this.guest.query(request);
+    return this.hosted.query(request);
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
-    return later(this.guest.cut());
+    return later(this.hosted.capture());
   }
 
   entriesToCompare(): Iterable<StateEntry> {
-    return this.guest.entries();
+    return this.hosted.entries();
   }
 
   get snapshotBytes(): number {
-    return this.guest.bytes;
+    return this.hosted.bytes;
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const reader = this.guest.reader();
+    const reader = this.hosted.reader();
     // Without a single piece a guest begins anew. Here it means that the snapshot is damaged.
     reader.push(new Uint8Array(0));
     for await (const chunk of chunks) reader.push(chunk);

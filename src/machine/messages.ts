@@ -17,14 +17,14 @@ export { CommandKind, QueryKind } from '../registry/index.ts';
 export function decodeQuery(bytes: Uint8Array): unknown {
   checkJsonLimits(bytes, 'the query', MAX_DEPTH);
   const query = decodeMessage(bytes);
-  if (query !== undefined) refuseUnlessJson(query, 'the query');
+  if (query !== undefined) checkIsJson(query, 'the query');
   return query;
 }
 
 /** @throws HoldfastError `invalid-value` for a command that its codec or JSON cannot express */
 export function encodeCommand<C>(command: C, codec: CommandCodec<C> | undefined): Uint8Array {
   if (codec === undefined) {
-    refuseUnlessJson(command, 'the command');
+    checkIsJson(command, 'the command');
     return encodeMessage(CommandKind.own, command);
   }
   const body = unawaited('a codec', codec.encode(command));
@@ -38,7 +38,7 @@ export function encodeCommand<C>(command: C, codec: CommandCodec<C> | undefined)
 }
 
 /** @throws HoldfastError `invalid-value` that names the part that JSON cannot express */
-export function refuseUnlessJson(value: unknown, what: string): void {
+export function checkIsJson(value: unknown, what: string): void {
   try {
     checkJson(value);
   } catch (cause) {
@@ -52,8 +52,8 @@ export function encodeApplied(index: number, result: unknown): Uint8Array {
 }
 
 /** The answer to a query. It has no bytes if there is none. */
-export function encodeAnswer(value: unknown): Uint8Array {
+export function encodeQueryResponse(value: unknown): Uint8Array {
   if (value === undefined) return new Uint8Array(0);
-  refuseUnlessJson(value, 'the answer');
+  checkIsJson(value, 'the answer');
   return Buffer.from(JSON.stringify(value));
 }

@@ -7,8 +7,8 @@ import type { EffectFailure, ListedEffect } from './effects/effect.ts';
 import { handleForThread, handlingOver, type Handling } from './effects/handler-thread.ts';
 import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
 import { effectSettings, type EffectHandler, type EffectOptions } from './effects/options.ts';
-import { DefinedGuest } from './hosted-machine.ts';
-import { CommandKind, decodeAnswer, encodeMessage, QueryKind } from './messages.ts';
+import { DefinedHostedMachine } from './hosted-machine.ts';
+import { CommandKind, decodeQueryResponse, encodeMessage, QueryKind } from './messages.ts';
 import type { StateMachineOptions } from './options.ts';
 import { MachineCalls, type TypedMachine } from './typed-machine.ts';
 
@@ -40,7 +40,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
 
   async pendingEffects(limit: number = MANY_EFFECTS): Promise<readonly ListedEffect<E>[]> {
     const { payload } = await this.#machine.query(encodeMessage(QueryKind.pending, limit));
-    return decodeAnswer(payload) as ListedEffect<E>[];
+    return decodeQueryResponse(payload) as ListedEffect<E>[];
   }
 
   async acknowledge(ids: readonly string[]): Promise<void> {
@@ -62,7 +62,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
   }
 
   async #handle(handling: Handling<E>): Promise<void> {
-    this.#guest();
+    this.#hosted();
     const { leaderships, beforeStop, warn, isServed, timers } = this.#local;
     await handleOnce(this.#local, {
       leaderships,
@@ -71,7 +71,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
       isServed,
       timers,
       ...handling,
-      source: () => this.#guest().stored,
+      source: () => this.#hosted().stored,
       acknowledge: (ids) => this.acknowledge(ids),
       reportFailures: (failures) => this.#reportFailures(failures),
     });
@@ -82,9 +82,10 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
     await this.#machine.propose({ body, needs: NEEDS });
   }
 
-  #guest(): DefinedGuest<S, I, C, R, Q, A, E, V> {
-    const guest = this.#local.guest();
-    if (guest instanceof DefinedGuest && guest.options === this.#definition) return guest;
+  #hosted(): DefinedHostedMachine<S, I, C, R, Q, A, E, V> {
+    const hosted = this.#local.guest();
+    if (hosted instanceof DefinedHostedMachine && hosted.options === this.#definition)
+      return hosted;
     const remedy = 'give `Holdfast.start` the same definition in `machines`';
     throw new HoldfastError('invalid-argument', `the node has another state machine: ${remedy}`);
   }

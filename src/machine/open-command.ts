@@ -1,11 +1,11 @@
 import { HoldfastError } from '../base/index.ts';
 import type { ApplyContext } from '../node/index.ts';
-import type { GuestCall } from '../registry/index.ts';
+import type { MachineCall } from '../registry/index.ts';
 
 /** The command that a state machine carries out now, for what `apply` may ask of the registry. */
 export class OpenCommand {
   /** Undefined between commands. */
-  context: ApplyContext | GuestCall | undefined = undefined;
+  context: ApplyContext | MachineCall | undefined = undefined;
   /** How many random values the command has taken. */
   randomCount = 0;
 
@@ -13,13 +13,13 @@ export class OpenCommand {
    * @param what what `apply` asks for, such as `keys`
    * @throws HoldfastError `invalid-command` between commands
    */
-  current(what: string): ApplyContext | GuestCall {
+  current(what: string): ApplyContext | MachineCall {
     if (this.context !== undefined) return this.context;
     throw new HoldfastError('invalid-command', `\`${what}\` is there only while \`apply\` runs`);
   }
 
   /** Like `current`. Also throws on nodes without the registry. */
-  registryFor(what: string): GuestCall {
+  registryFor(what: string): MachineCall {
     const context = this.current(what);
     if ('change' in context) return context;
     throw needsRegistry(what);

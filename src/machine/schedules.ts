@@ -3,7 +3,7 @@
  * finds.
  */
 import { Cron } from 'croner';
-import { HoldfastError, optionNames, refuseUnknownOptions } from '../base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import type { MissedRuns, ScheduleRule } from '../registry/index.ts';
 
 /** When a schedule runs. */
@@ -36,7 +36,7 @@ const MAX_CACHED_RULES = 1000;
  */
 export function scheduleRule(options: string | ScheduleOptions): ScheduleRule {
   const given = typeof options === 'string' ? { cron: options } : options;
-  refuseUnknownOptions('schedule', given, NAMES);
+  checkKnownOptions('schedule', given, NAMES);
   const { timeZone = 'UTC', missed = 'once' } = given;
   const cron = typeof given.cron === 'string' ? given.cron.trim().replaceAll(/\s+/g, ' ') : '';
   if (cron.length > MAX_RULE_CHARS || !CRON.test(cron)) {

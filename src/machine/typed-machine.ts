@@ -11,11 +11,11 @@ import type {
 import { Backlog, type BacklogCalls } from '../client/machines/backlog.ts';
 import { requestOf } from './command-body.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeApplied,
   encodeMessage,
   QueryKind,
-  refuseUnlessJson,
+  checkIsJson,
   type Applied,
   type CommandCodec,
 } from './messages.ts';
@@ -112,10 +112,10 @@ export class MachineCalls<S extends object, I, C, R, Q, A, E, V>
   }
 
   async read(...[request, options]: QueryArguments<Q, ReadOptions>): Promise<Reading<A>> {
-    if (request !== undefined) refuseUnlessJson(request, 'the query');
+    if (request !== undefined) checkIsJson(request, 'the query');
     const body = encodeMessage(QueryKind.own, request);
     const { payload, revision } = await this.#machine.query(body, options);
-    return { answer: decodeAnswer(payload) as A, revision };
+    return { answer: decodeQueryResponse(payload) as A, revision };
   }
 
   watch(options?: MachineWatchOptions): MachineWatch<V> {

@@ -10,15 +10,15 @@ import type { PendingEffect } from './effects/effect.ts';
 import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
 import { effectSettings, type EffectHandler, type EffectOptions } from './effects/options.ts';
 import { requestOf } from './command-body.ts';
-import type { DefinedGuest } from './hosted-machine.ts';
+import type { DefinedHostedMachine } from './hosted-machine.ts';
 import { DefinedMachine } from './machine.ts';
 import {
   CommandKind,
-  decodeAnswer,
+  decodeQueryResponse,
   decodeApplied,
   encodeMessage,
   QueryKind,
-  refuseUnlessJson,
+  checkIsJson,
   type Applied,
 } from './messages.ts';
 import { needsRegistry } from './open-command.ts';
@@ -74,7 +74,7 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
   }
 
   async query(...[request, options]: QueryArguments<Q>): Promise<A> {
-    if (request !== undefined) refuseUnlessJson(request, 'the query');
+    if (request !== undefined) checkIsJson(request, 'the query');
     return await this.#ask<A>(QueryKind.own, request, options);
   }
 
@@ -93,23 +93,23 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     if (host.leaderships === undefined) {
       throw new HoldfastError('invalid-argument', 'effects need a node of Holdfast.start');
     }
-    const guest = this.#guest();
+    const hosted = this.#hosted();
     const leaderships = host.leaderships.bind(host);
     const acknowledge = (ids: readonly string[]): Promise<void> => this.acknowledge(ids);
-    const parts = { leaderships, source: () => guest.stored, acknowledge, handler, options };
-    await handleOnce(guest, { ...parts, settings, warn: (text) => process.emitWarning(text) });
+    const parts = { leaderships, source: () => hosted.stored, acknowledge, handler, options };
+    await handleOnce(hosted, { ...parts, settings, warn: (text) => process.emitWarning(text) });
   }
 
-  #guest(): DefinedGuest<S, I, C, R, Q, A, E, V> {
+  #hosted(): DefinedHostedMachine<S, I, C, R, Q, A, E, V> {
     const machine = this.#host.stateMachine;
-    if (machine instanceof DefinedMachine && machine.guest.options === this.#definition) {
-      return machine.guest as DefinedGuest<S, I, C, R, Q, A, E, V>;
+    if (machine instanceof DefinedMachine && machine.hosted.options === this.#definition) {
+      return machine.hosted as DefinedHostedMachine<S, I, C, R, Q, A, E, V>;
     }
     throw new HoldfastError('invalid-argument', 'the node has another state machine');
   }
 
   async #ask<T>(kind: number, request: unknown, options?: QueryOptions): Promise<T> {
-    const answer = await this.#host.query(encodeMessage(kind, request), options);
-    return decodeAnswer(answer) as T;
+    const result = await this.#host.query(encodeMessage(kind, request), options);
+    return decodeQueryResponse(result) as T;
   }
 }

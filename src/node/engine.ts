@@ -9,10 +9,10 @@ import { ClusterClock } from './runtime/cluster-clock.ts';
 import { ClusterLevel } from './members/cluster-level.ts';
 import { ClusterTimeout } from './members/cluster-timeout.ts';
 import { CommitDelay } from './calls/commit-delay.ts';
-import type { Answer, NodeOptions } from './runtime/contract.ts';
+import type { CallResult, NodeOptions } from './runtime/contract.ts';
 import { DiskHealth } from './disk/disk-health.ts';
 import { DiskWriter } from './disk/disk-writer.ts';
-import { EarlierRuns } from './disk/replay-target.ts';
+import { ReplayTarget } from './disk/replay-target.ts';
 import { EntryReader } from './disk/entry-reader.ts';
 import { EntrySkips } from './disk/entry-skips.ts';
 import { SkipSnapshot } from './disk/skip-snapshot.ts';
@@ -23,12 +23,12 @@ import { LeaderSideRunner } from './calls/leader-side-runner.ts';
 import { LogNotes } from './calls/log-notes.ts';
 import { MachineVersions } from './members/machine-versions.ts';
 import { MemberChanges } from './members/member-changes.ts';
-import { MemberUpkeep } from './members/member-updater.ts';
+import { MemberUpdater } from './members/member-updater.ts';
 import { OwnMembership } from './members/own-membership.ts';
 import { PeerSender } from './members/peer-sender.ts';
 import type { Peers } from './members/peers.ts';
-import { Presence } from './members/missing-members.ts';
-import { Relief } from './members/suspect-handover.ts';
+import { MissingMembers } from './members/missing-members.ts';
+import { SuspectHandover } from './members/suspect-handover.ts';
 import { Proposals } from './calls/proposals.ts';
 import { Reads } from './calls/reads.ts';
 import type { Runtime } from './runtime/runtime.ts';
@@ -37,11 +37,11 @@ import { SnapshotReceiver } from './snapshots/snapshot-receiver.ts';
 import { SnapshotSaver, type AppliedPosition } from './snapshots/snapshot-saver.ts';
 import { SnapshotSender } from './snapshots/snapshot-sender.ts';
 import { StateComparisons } from './comparison/state-comparison.ts';
-import { StateRoom } from './members/state-capacity.ts';
+import { StateCapacity } from './members/state-capacity.ts';
 import { Transfers } from './calls/transfers.ts';
-import { unavailableAnswer } from './members/unavailable.ts';
+import { unavailableResult } from './members/unavailable.ts';
 import { failure } from './runtime/waiter.ts';
-import type { UnavailableAnswer } from './runtime/waiter.ts';
+import type { UnavailableResult } from './runtime/waiter.ts';
 
 export interface EngineContext {
   readonly runtime: Runtime;
@@ -83,17 +83,17 @@ export class Engine {
   readonly health: DiskHealth;
   readonly applier: Applier;
   readonly catchUp: CatchUp;
-  readonly earlierRuns: EarlierRuns;
+  readonly earlierRuns: ReplayTarget;
   readonly entryReader: EntryReader;
   readonly proposals: Proposals;
   readonly delay: CommitDelay;
   readonly reads: Reads;
-  readonly room: StateRoom;
+  readonly capacity: StateCapacity;
   readonly changes: MemberChanges;
   readonly transfers: Transfers;
-  readonly upkeep: MemberUpkeep;
-  readonly presence: Presence;
-  readonly relief: Relief;
+  readonly memberUpdater: MemberUpdater;
+  readonly missingMembers: MissingMembers;
+  readonly suspectHandover: SuspectHandover;
   readonly ownMembership: OwnMembership;
   readonly autopilot: Autopilot | undefined;
   readonly level: ClusterLevel;
@@ -110,7 +110,7 @@ export class Engine {
   constructor(context: EngineContext) {
     const { runtime, options, raft, peers } = context;
     const { store, transport } = options;
-    const unavailable = (outcome: Outcome): Answer => this.#unavailable(outcome);
+    const unavailable = (outcome: Outcome): CallResult => this.#unavailable(outcome);
     const stamp = (): number => this.clock.stamp();
     this.context = context;
     this.raft = raft;
@@ -129,7 +129,7 @@ export class Engine {
     this.health = this.#part(new DiskHealth(runtime, raft, this.writer, this.permit));
     this.applier = this.#createApplier();
     this.catchUp = new CatchUp(runtime, raft, this.applier);
-    this.earlierRuns = new EarlierRuns(runtime, raft, this.applier, store, context.storeId);
+    this.earlierRuns = new ReplayTarget(runtime, raft, this.applier, store, context.storeId);
     this.entryReader = this.#part(
       new EntryReader(runtime, raft, store, {
         applierBusy: () => this.applier.hasBacklog,
@@ -137,7 +137,7 @@ export class Engine {
       }),
     );
     this.proposals = this.#part(new Proposals(runtime, raft, stamp, unavailable));
-    this.room = this.#part(this.#createRoom());
+    this.capacity = this.#part(this.#createCapacity());
     this.delay = new CommitDelay(runtime);
     this.reads = this.#part(new Reads(runtime, raft, unavailable));
     this.autopilot = this.#createAutopilot(stamp);
@@ -156,9 +156,9 @@ export class Engine {
     this.transfers = this.#part(new Transfers(raft, unavailable));
     const self = { id: options.id, address: options.address, storeId: context.storeId };
     this.ownMembership = new OwnMembership(raft, options.id, context.storeId);
-    this.upkeep = this.#part(new MemberUpkeep(runtime, raft, peers, self, stamp));
-    this.presence = this.#part(new Presence(runtime, raft, peers, options.address));
-    this.relief = this.#part(this.#createRelief());
+    this.memberUpdater = this.#part(new MemberUpdater(runtime, raft, peers, self, stamp));
+    this.missingMembers = this.#part(new MissingMembers(runtime, raft, peers, options.address));
+    this.suspectHandover = this.#part(this.#createRelief());
     this.leaderSide = this.#part(this.#createLeaderSide(stamp));
     this.calls = this.#part(this.#createCalls(unavailable));
     this.saver = this.#part(this.#createSaver());
@@ -199,11 +199,11 @@ export class Engine {
     for (const part of this.parts) part.stop?.();
   }
 
-  #unavailable(outcome: Outcome): Answer {
-    const { raft, peers, presence, ownMembership, catchUp } = this;
+  #unavailable(outcome: Outcome): CallResult {
+    const { raft, peers, missingMembers, ownMembership, catchUp } = this;
     const { id } = this.context.runtime;
-    const known = { id, raft, peers, presence, ownMembership, work: catchUp.work };
-    return unavailableAnswer(known, outcome);
+    const known = { id, raft, peers, missingMembers, ownMembership, work: catchUp.work };
+    return unavailableResult(known, outcome);
   }
 
   #createWriter(): DiskWriter {
@@ -232,17 +232,17 @@ export class Engine {
     return this.#part(new Autopilot(options, options.autopilot.voters, raft, peers, stamp));
   }
 
-  #createRoom(): StateRoom {
+  #createCapacity(): StateCapacity {
     const { runtime, peers, options } = this.context;
-    return new StateRoom(runtime, peers, options.stateMachine, () => ({
-      commands: this.raft.lastIndex - this.applier.index + this.proposals.joined,
+    return new StateCapacity(runtime, peers, options.stateMachine, () => ({
+      commands: this.raft.lastIndex - this.applier.index + this.proposals.batched,
       bytes: this.raft.unappliedBytes + this.applier.queuedBytes,
     }));
   }
 
-  #createRelief(): Relief {
+  #createRelief(): SuspectHandover {
     const { runtime, raft, options } = this.context;
-    return new Relief(runtime, raft, {
+    return new SuspectHandover(runtime, raft, {
       isSuspect: () => options.stateMachine.isSuspect === true,
       appliedIndex: () => this.applier.index,
       mayCampaign: () => this.permit.isGranted,
@@ -260,7 +260,7 @@ export class Engine {
     });
   }
 
-  #createComparisons(unavailable: UnavailableAnswer): StateComparisons {
+  #createComparisons(unavailable: UnavailableResult): StateComparisons {
     const { runtime, raft, peers, options } = this.context;
     return new StateComparisons(runtime, raft, peers, options.stateMachine, {
       send: (hash) => this.sender.send(hash),
@@ -301,7 +301,7 @@ export class Engine {
   #batchApplied(index: LogIndex): void {
     this.raft.applied(index);
     this.saver.serveRequests();
-    this.delay.answered(this.proposals.takeAnswered());
+    this.delay.onSettled(this.proposals.takeSettled());
     this.proposals.tidy();
     this.reads.applied(index);
     this.leaderSide.tick();
@@ -335,19 +335,19 @@ export class Engine {
       },
       machines: () => this.machines.ready(),
       isAgreed: () => this.peers.agree,
-      stateShare: () => this.room.share,
-      memoryLimit: () => this.room.limit,
+      stateShare: () => this.capacity.share,
+      memoryLimit: () => this.capacity.limit,
       isReadable: () => this.applier.isReadable,
     });
   }
 
-  #createCalls(unavailable: UnavailableAnswer): LeaderCalls {
+  #createCalls(unavailable: UnavailableResult): LeaderCalls {
     const { runtime, startTerm } = this.context;
-    const { raft, peers, proposals, room, leaderSide, changes, transfers } = this;
+    const { raft, peers, proposals, capacity, leaderSide, changes, transfers } = this;
     // Commands that the leader proposes by itself need no room: they go past this.
     const propose: LeaderService = {
-      lead: (waiters) => proposals.lead(room.admit(leaderSide.admit(waiters))),
-      failAll: (answer) => proposals.failAll(answer),
+      lead: (waiters) => proposals.lead(capacity.admit(leaderSide.admit(waiters))),
+      failAll: (result) => proposals.failAll(result),
       delay: this.delay,
     };
     return new LeaderCalls(runtime, raft, {

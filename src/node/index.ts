@@ -5,18 +5,18 @@ export { defaultSettings, NODE_SETTING_TABLE, type NodeSettings } from './runtim
 export { replayStore, type ReplayedLog } from './disk/replay.ts';
 export { SKIP_TOKEN } from './disk/skip-token.ts';
 export { isToBeEmptied } from './members/member-updater.ts';
-export { KeptLog } from './runtime/node-logger.ts';
+export { NodeLogger } from './runtime/node-logger.ts';
 export { createNode } from './node.ts';
 export {
   EMPTY_SEED_INDEX,
   isBlank,
   isSeed,
   leadOf,
-  plantSeed,
+  writeSeed,
   type Seed,
 } from './bootstrap/seed.ts';
-export { CallClock, type CallStages } from './runtime/call-timing.ts';
+export { CallTiming, type CallStages } from './runtime/call-timing.ts';
 export type { ClusterView, LeaderSide } from './runtime/leader-side.ts';
-export { MachinePace } from './runtime/slow-machine.ts';
+export { SlowMachineMonitor } from './runtime/slow-machine.ts';
 export * from './runtime/state-machine.ts';
 export { systemEnvironment } from './runtime/system-environment.ts';

@@ -19,30 +19,30 @@ import type { RecoveredLog } from '../log-store/index.ts';
 import { FIRST_MACHINE_VERSION, NO_TERM, Raft } from '../raft/index.ts';
 import type { Membership, SnapshotMeta } from '../raft/index.ts';
 import type { StorePosition, TransportHandlers } from '../transport/index.ts';
-import { tellVersions } from './disk/restore.ts';
+import { notifyVersions } from './disk/restore.ts';
 import { openStore, OPENS_STORE } from './disk/open-store.ts';
-import { beginCluster, withFirstTerm } from './bootstrap/initialize-cluster.ts';
+import { initializeCluster, withFirstTerm } from './bootstrap/initialize-cluster.ts';
 import type { NodeOptions } from './runtime/contract.ts';
 import { Engine } from './engine.ts';
-import { Founding } from './bootstrap/bootstrap.ts';
-import type { FoundingOutcome } from './bootstrap/bootstrap.ts';
+import { Bootstrap } from './bootstrap/bootstrap.ts';
+import type { BootstrapOutcome } from './bootstrap/bootstrap.ts';
 import { storedAgreement, withoutAgreement } from './bootstrap/bootstrap-agreement.ts';
 import { LoopStalls } from './runtime/loop-stalls.ts';
-import { Loop } from './runtime/loop-scheduler.ts';
+import { LoopScheduler } from './runtime/loop-scheduler.ts';
 import { OwnIdentity } from './members/own-identity.ts';
 import { PeerAdmission } from './members/peer-admission.ts';
 import { checkConfiguration } from './bootstrap/peer-list-check.ts';
 import { Peers } from './members/peers.ts';
 import { raftOptions } from './runtime/raft-options.ts';
-import { FollowedSettings } from './runtime/effective-settings.ts';
+import { EffectiveSettings } from './runtime/effective-settings.ts';
 import { Instruments } from './runtime/instruments.ts';
 import { noteAt } from './calls/log-notes.ts';
-import type { CallClock } from './runtime/call-timing.ts';
+import type { CallTiming } from './runtime/call-timing.ts';
 import type { Runtime } from './runtime/runtime.ts';
 import { checkSeed, findSeed, isBlank, withoutSeed, type Seed } from './bootstrap/seed.ts';
 import { checkVersion } from './runtime/machine-version.ts';
-import { markOutdated, refuseOutdated, type OutdatedBy } from './members/outdated-store.ts';
-import { Turn } from './main-loop.ts';
+import { markOutdated, checkNotOutdated, type OutdatedBy } from './members/outdated-store.ts';
+import { MainLoop } from './main-loop.ts';
 
 /**
  * A node that stops spends at most this many election timeouts on handing leadership over, and as
@@ -52,13 +52,13 @@ const STOP_TIMEOUTS = 3;
 
 export class Lifecycle {
   readonly #options: NodeOptions;
-  readonly #loop: Loop;
+  readonly #scheduler: LoopScheduler;
   readonly #runtime: Runtime;
   #phase: 'new' | 'starting' | 'running' | 'stopping' | 'stopped' = 'new';
   #starting: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
-  #founding: Founding | undefined;
-  #foundingRecord: SnapshotMeta | undefined;
+  #bootstrap: Bootstrap | undefined;
+  #bootstrapRecord: SnapshotMeta | undefined;
   /** The id of the cluster this node has decided to join, while it knows nothing else of it. */
   #joined = '';
   #abortStart: ((error: HoldfastError) => void) | undefined;
@@ -68,24 +68,24 @@ export class Lifecycle {
   #peers: Peers | undefined;
   #admission: PeerAdmission | undefined;
   #engine: Engine | undefined;
-  #turn: Turn | undefined;
+  #mainLoop: MainLoop | undefined;
   #fatal: HoldfastError | undefined;
   #sitsOut: string | undefined;
   /** Set when a peer knows that this store is out of date. */
   #outdatedBy: OutdatedBy | undefined;
 
-  constructor(options: NodeOptions, clock: CallClock) {
+  constructor(options: NodeOptions, clock: CallTiming) {
     this.#options = options;
     const { id, environment, settings, stateMachine } = options;
     const instruments = new Instruments();
     const stalls = new LoopStalls(environment);
-    this.#loop = new Loop(environment, instruments.delays, {
+    this.#scheduler = new LoopScheduler(environment, instruments.delays, {
       late: (lateMs) => stalls.late(lateMs),
-      turn: () => this.#turn?.run(),
-      nextTurnAt: () => this.#turn?.nextTurnAt ?? Infinity,
+      iterate: () => this.#mainLoop?.run(),
+      nextIterationAt: () => this.#mainLoop?.nextIterationAt ?? Infinity,
       failed: (error) => this.#die(fatalError(error)),
     });
-    const followed = new FollowedSettings(
+    const followed = new EffectiveSettings(
       settings,
       () => this.#engine?.raft.membership.electionTimeoutMs,
     );
@@ -100,8 +100,8 @@ export class Lifecycle {
       },
       joinedIn: (command) => stateMachine.joinedIn?.(command),
       sentAs: (command) => stateMachine.sentAs?.(command) ?? command,
-      post: (completion) => this.#loop.post(completion),
-      schedule: () => this.#loop.schedule(),
+      post: (completion) => this.#scheduler.post(completion),
+      schedule: () => this.#scheduler.schedule(),
     };
   }
 
@@ -133,18 +133,18 @@ export class Lifecycle {
   }
 
   /** The founding record, until a newer snapshot replaces it. */
-  get founding(): SnapshotMeta | undefined {
-    return this.#foundingRecord;
+  get bootstrap(): SnapshotMeta | undefined {
+    return this.#bootstrapRecord;
   }
 
   /** The error that calls get now; undefined while calls are accepted. */
-  get refusal(): HoldfastError | undefined {
+  get rejection(): HoldfastError | undefined {
     const { id } = this.#options;
     if (this.#phase === 'running') return undefined;
     if (this.#phase === 'starting') {
       const work = this.#engine?.catchUp.work ?? this.opening;
       if (work !== undefined) return new HoldfastError('no-leader', `${id} ${work}`);
-      const missing = this.#founding?.missing() ?? [];
+      const missing = this.#bootstrap?.missing() ?? [];
       const waiting = missing.length === 0 ? '' : `: waiting for ${missing.join(', ')}`;
       return new HoldfastError('no-leader', `${id} has not found its cluster yet${waiting}`);
     }
@@ -198,7 +198,7 @@ export class Lifecycle {
     this.#checkStillStarting();
     this.#storeId = recovered.storeId;
     for (const line of recovered.repaired) environment.log('warn', line);
-    refuseOutdated(recovered.metadata);
+    checkNotOutdated(recovered.metadata);
     const seed = findSeed(recovered);
     if (seed !== undefined) checkSeed(seed, this.#options);
     this.#introduce(seed, recovered);
@@ -216,7 +216,7 @@ export class Lifecycle {
     if (!seeksCluster) await transport.start(this.#handlers());
     this.#checkStillStarting();
     this.#peers!.announce();
-    this.#loop.schedule();
+    this.#scheduler.schedule();
     await this.#restore(recovered.snapshot);
     this.#checkStillStarting();
     this.#hasRestored = true;
@@ -235,7 +235,7 @@ export class Lifecycle {
     isNew: boolean,
   ): Promise<RecoveredLog> {
     const { environment } = this.#options;
-    const outcome = await new Promise<FoundingOutcome>((resolve, reject) => {
+    const outcome = await new Promise<BootstrapOutcome>((resolve, reject) => {
       this.#abortStart = reject;
       const self = {
         storeId: this.#storeId,
@@ -244,14 +244,14 @@ export class Lifecycle {
         agreed: storedAgreement(recovered.metadata),
         connectAnew: () => this.#options.transport.identityChanged(),
       };
-      this.#founding = new Founding(this.#options, self, resolve);
+      this.#bootstrap = new Bootstrap(this.#options, self, resolve);
       this.#peers!.announce();
-      const missing = this.#founding.missing();
+      const missing = this.#bootstrap.missing();
       if (missing.length > 0) environment.log('info', `waiting for ${missing.join(', ')}`);
       const { id, address, peers, joins } = this.#options;
       if (peers.size === 0 && !joins)
         environment.log('info', `waits to be added as ${id}=${address}`);
-      this.#founding.begin();
+      this.#bootstrap.begin();
     });
     if (outcome.type === 'refused') throw outcome.error;
     environment.log('info', outcome.how);
@@ -260,7 +260,7 @@ export class Lifecycle {
       this.#joined = outcome.from.clusterId;
       return seed === undefined ? recovered : withoutSeed(recovered);
     }
-    return beginCluster(this.#options, recovered, seed, outcome.record);
+    return initializeCluster(this.#options, recovered, seed, outcome.record);
   }
 
   /** Other nodes and clients reach this node while it restores a large state. */
@@ -270,7 +270,7 @@ export class Lifecycle {
     this.#engine!.restore(snapshot);
     await new Promise<void>((resolve, reject) => {
       this.#abortStart = reject;
-      this.#turn!.until(() => {
+      this.#mainLoop!.until(() => {
         if (applier.restored === undefined) resolve();
         return applier.restored === undefined;
       });
@@ -281,7 +281,7 @@ export class Lifecycle {
     const { stateMachine, environment, notes } = this.#options;
     const peers = this.#peers!;
     const { snapshot } = recovered;
-    if (snapshot?.term === NO_TERM) this.#foundingRecord = snapshot;
+    if (snapshot?.term === NO_TERM) this.#bootstrapRecord = snapshot;
     const metadata = withoutAgreement(recovered.metadata);
     const start = { ...recovered, metadata };
     const settings = raftOptions(this.#options, this.#storeId, isNew, peers);
@@ -293,8 +293,8 @@ export class Lifecycle {
     }
     checkVersion(stateMachine, raft.membership);
     // After any other snapshot, the state machine learns its level once it is restored.
-    const isFounding = snapshot?.index === 0;
-    const version = isFounding ? tellVersions(stateMachine, snapshot) : FIRST_MACHINE_VERSION;
+    const isBootstrap = snapshot?.index === 0;
+    const version = isBootstrap ? notifyVersions(stateMachine, snapshot) : FIRST_MACHINE_VERSION;
     const engine = new Engine({
       runtime: this.#runtime,
       options: this.#options,
@@ -308,7 +308,7 @@ export class Lifecycle {
     });
     this.#engine = engine;
     const leaderChanged = (): void => this.#options.onLeaderChanged?.();
-    this.#turn = new Turn(engine, this.#loop, { leaderChanged });
+    this.#mainLoop = new MainLoop(engine, this.#scheduler, { leaderChanged });
   }
 
   #position({ lastIndex, termRuns, metadata }: RecoveredLog): StorePosition {
@@ -322,16 +322,16 @@ export class Lifecycle {
 
   #introduce(seed: Seed | undefined, recovered: RecoveredLog): void {
     const membership = (): Membership | undefined =>
-      this.#engine?.raft.membership ?? this.#foundingRecord?.membership;
+      this.#engine?.raft.membership ?? this.#bootstrapRecord?.membership;
     const self = new OwnIdentity(this.#options, this.#storeId, seed, {
       membership,
-      founding: () =>
+      bootstrap: () =>
         this.#engine === undefined ||
-        this.#engine.raft.snapshotIndex === this.#foundingRecord?.index
-          ? this.#foundingRecord
+        this.#engine.raft.snapshotIndex === this.#bootstrapRecord?.index
+          ? this.#bootstrapRecord
           : undefined,
       joined: () => this.#joined,
-      agreement: () => this.#founding?.agreement ?? '',
+      agreement: () => this.#bootstrap?.agreement ?? '',
       position: () => this.#position(recovered),
       pendingSkips: () => this.#engine?.skipSnapshot.pending,
     });
@@ -341,7 +341,7 @@ export class Lifecycle {
     this.#admission = new PeerAdmission(this.#options, self, {
       membership,
       isLeader: () => this.#engine?.raft.role === 'leader',
-      disagreement: (text) => this.#founding?.disagreement(text),
+      disagreement: (text) => this.#bootstrap?.disagreement(text),
       connected: (id) => peers.connected(id),
       isSilent: (id) => peers.isSilent(id),
     });
@@ -355,24 +355,24 @@ export class Lifecycle {
       admit: (peer) => admission.admit(peer),
       peerSeen: (peer) => {
         peers.seen(peer);
-        this.#founding?.peerSeen(peer);
+        this.#bootstrap?.peerSeen(peer);
         this.#engine?.calls.forwardSender.reached(peer.id);
-        this.#loop.schedule();
+        this.#scheduler.schedule();
       },
       message: (message, peer) => {
-        if (peers.isOfThisCluster(peer)) this.#turn?.received(message, peer);
+        if (peers.isOfThisCluster(peer)) this.#mainLoop?.received(message, peer);
       },
       arriving: (peer) => {
-        if (peers.isOfThisCluster(peer)) this.#turn?.arriving(peer);
+        if (peers.isOfThisCluster(peer)) this.#mainLoop?.arriving(peer);
       },
       transferred: (way, id, bytes) => this.instruments[way].add(id, bytes),
       peerLost: (id) => {
         peers.lost(id);
-        this.#founding?.peerLost(id);
-        this.#turn?.peerLost(id);
+        this.#bootstrap?.peerLost(id);
+        this.#mainLoop?.peerLost(id);
       },
       staysConnected: (present, newcomer) => admission.staysConnected(present, newcomer),
-      refuseStore: (peer) => peers.positions.refuse(peer),
+      refuseStore: (peer) => peers.positions.check(peer),
       refused: ({ code, reason }) => {
         if (code !== 'data-in-use' && code !== 'corrupt-data') return;
         this.#outdatedBy = code;
@@ -393,7 +393,7 @@ export class Lifecycle {
     if (phase === 'starting') {
       // `start` notices this at its next step, releases everything and rejects.
       this.#phase = 'stopping';
-      this.#founding?.abandon();
+      this.#bootstrap?.abandon();
       this.#abortStart?.(new HoldfastError('stopped', `node ${id} was stopped`));
       await this.#starting?.catch(() => {});
       return;
@@ -403,7 +403,7 @@ export class Lifecycle {
       return;
     }
     this.#phase = 'stopping';
-    this.#engine?.presence.leaves();
+    this.#engine?.missingMembers.leaves();
     await this.#handOver();
     await this.#finishPending();
     this.#end(`node ${id} was stopped`);
@@ -439,19 +439,19 @@ export class Lifecycle {
     return new Promise((resolve) => {
       const timeoutMs = STOP_TIMEOUTS * settings.electionTimeoutMs;
       const cancel = environment.setTimer(timeoutMs, resolve);
-      this.#turn!.until(() => {
+      this.#mainLoop!.until(() => {
         if (this.#phase === 'stopping' && !check()) return false;
         cancel();
         resolve();
         return true;
       });
-      this.#loop.schedule();
+      this.#scheduler.schedule();
     });
   }
 
   #end(message: string): void {
     this.#phase = 'stopped';
-    this.#loop.stop();
+    this.#scheduler.stop();
     this.#engine?.failAll(message);
     this.#engine?.stop();
   }
@@ -476,7 +476,7 @@ export class Lifecycle {
     this.#fatal = error;
     this.#options.environment.log('error', `the node stops: ${error.message}`);
     this.#end(`the node stopped: ${error.message}`);
-    this.#founding?.abandon();
+    this.#bootstrap?.abandon();
     this.#abortStart?.(error);
     this.#stopping ??= this.#release();
     this.#options.onFatal?.(error);

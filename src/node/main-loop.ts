@@ -8,10 +8,10 @@ import type { Membership, Message, NodeId, Output, RaftEvent, Term } from '../ra
 import type { PeerIdentity, PeerMessage } from '../transport/index.ts';
 import type { Engine } from './engine.ts';
 import { entriesCommitted } from './runtime/command-events.ts';
-import type { Loop } from './runtime/loop-scheduler.ts';
-import { MessageLog } from './runtime/message-logger.ts';
+import type { LoopScheduler } from './runtime/loop-scheduler.ts';
+import { MessageLogger } from './runtime/message-logger.ts';
 
-export interface TurnHooks {
+export interface MainLoopHooks {
   readonly leaderChanged: () => void;
 }
 
@@ -29,32 +29,32 @@ interface Arrival {
   readonly peer: PeerIdentity;
 }
 
-export class Turn {
+export class MainLoop {
   readonly #engine: Engine;
-  readonly #loop: Loop;
-  readonly #hooks: TurnHooks;
+  readonly #scheduler: LoopScheduler;
+  readonly #hooks: MainLoopHooks;
   #tickedAt: number;
-  readonly #messages: MessageLog;
+  readonly #messages: MessageLogger;
   #inbox: Arrival[] = [];
   #lostPeers: NodeId[] = [];
-  #afterTurn: (() => void)[] = [];
+  #afterIteration: (() => void)[] = [];
   /** The last term whose leader this node knew. A term has only one. */
   #ledTerm: Term | undefined;
 
-  constructor(engine: Engine, loop: Loop, hooks: TurnHooks) {
+  constructor(engine: Engine, scheduler: LoopScheduler, hooks: MainLoopHooks) {
     this.#engine = engine;
-    this.#loop = loop;
+    this.#scheduler = scheduler;
     this.#hooks = hooks;
     const { environment } = engine.context.runtime;
     this.#tickedAt = environment.now();
-    this.#messages = new MessageLog(environment);
+    this.#messages = new MessageLogger(environment);
   }
 
   received(message: PeerMessage, peer: PeerIdentity): void {
     this.#inbox.push({ message, peer });
     this.#engine.peers.alive(peer);
     this.#engine.peers.positions.received(message, peer);
-    this.#loop.schedule();
+    this.#scheduler.schedule();
   }
 
   /** Takes effect at once, without a turn: it only puts off what a later tick would do. */
@@ -65,13 +65,13 @@ export class Turn {
 
   peerLost(id: NodeId): void {
     this.#lostPeers.push(id);
-    this.#loop.schedule();
+    this.#scheduler.schedule();
   }
 
   /** Runs `check` at the end of every turn until it returns true. */
   until(check: () => boolean): void {
     const again = (): void => {
-      if (!check()) this.#afterTurn.push(again);
+      if (!check()) this.#afterIteration.push(again);
     };
     again();
   }
@@ -82,7 +82,7 @@ export class Turn {
    * after the longest rest or when the state machine wants one: it asks the state machine for
    * commands that are due. If its timer is late, the process stood still.
    */
-  get nextTurnAt(): number {
+  get nextIterationAt(): number {
     const { raft, context, leaderSide } = this.#engine;
     const { tickMs } = context.runtime.settings;
     if (this.#hasWaiting()) return this.#tickedAt + tickMs;
@@ -100,14 +100,14 @@ export class Turn {
 
   #hasWaiting(): boolean {
     const { calls, reads, writer } = this.#engine;
-    return calls.isWaiting || reads.length + this.#afterTurn.length > 0 || !writer.idle;
+    return calls.isWaiting || reads.length + this.#afterIteration.length > 0 || !writer.idle;
   }
 
   run(): void {
     const now = this.#engine.context.runtime.environment.now();
     // Ticks come first: a lease may only be trusted once all the time that has passed is counted.
     this.#passTime(now);
-    this.#loop.runCompletions();
+    this.#scheduler.runCompletions();
     this.#hearPeers();
     this.#submitCalls(now);
     this.#carryOutAndApply();
@@ -132,8 +132,8 @@ export class Turn {
     } while (!unfinished && raft.hasOutput());
     if (unfinished) this.#carryOut();
     // Committed entries make room for commands that had to wait.
-    const hasRoom = calls.queues.propose.length > 0 && applier.index > before;
-    if (unfinished || hasRoom) this.#loop.schedule();
+    const hasCapacity = calls.queues.propose.length > 0 && applier.index > before;
+    if (unfinished || hasCapacity) this.#scheduler.schedule();
   }
 
   #passTime(now: number): void {
@@ -196,7 +196,7 @@ export class Turn {
     } else if (message.type === 'stateHash' || message.type === 'stateDetail') {
       comparisons.received(message);
     } else if (message.type === 'relief') {
-      this.#engine.relief.received(message);
+      this.#engine.suspectHandover.received(message);
     } else if (!peers.counts(message, peer)) {
       this.#ignored(message, 'comes from another store than the one on record');
     } else {
@@ -209,8 +209,8 @@ export class Turn {
         peers.heard(peer.id);
         clock.heardLeader();
       }
-      if (message.type === 'heartbeatRequest') this.#loop.postpone();
-      if (message.type === 'preVoteRequest') this.#answerRemoved(message);
+      if (message.type === 'heartbeatRequest') this.#scheduler.postpone();
+      if (message.type === 'preVoteRequest') this.#respondToRemoved(message);
     }
   }
 
@@ -224,7 +224,7 @@ export class Turn {
     this.#messages.ignored(message, reason);
   }
 
-  #answerRemoved(message: Message): void {
+  #respondToRemoved(message: Message): void {
     const notice = this.#engine.ownMembership.noticeFor(message);
     if (notice !== undefined) this.#engine.sender.send(notice);
   }
@@ -243,7 +243,7 @@ export class Turn {
     while (raft.hasOutput()) {
       this.#perform(raft.takeOutput());
       // A write that blocked this thread has finished already.
-      this.#loop.runCompletions();
+      this.#scheduler.runCompletions();
     }
     if (!applier.hasBacklog) this.#engine.entryReader.resume();
   }
@@ -273,7 +273,7 @@ export class Turn {
     applier.add(output.committed);
     entriesCommitted(this.#engine.context.runtime, output.committed);
     // 5. The remaining outputs have no order among themselves.
-    for (const result of output.reads) reads.answered(result);
+    for (const result of output.reads) reads.onResult(result);
     for (const request of output.fetch) entryReader.wanted(request);
     for (const request of output.snapshotReads) snapshotSender.wanted(request);
     for (const chunk of output.snapshotChunks) snapshotReceiver.received(chunk);
@@ -323,8 +323,8 @@ export class Turn {
   }
 
   #runChecks(): void {
-    const checks = this.#afterTurn;
-    this.#afterTurn = [];
+    const checks = this.#afterIteration;
+    this.#afterIteration = [];
     for (const check of checks) check();
   }
 }

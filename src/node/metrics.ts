@@ -67,7 +67,7 @@ function ofStatus(status: NodeStatus): readonly Metric[] {
 }
 
 function ofEngine(engine: Engine, now: number): readonly Metric[] {
-  const { raft, peers, reads, saver, room } = engine;
+  const { raft, peers, reads, saver, capacity } = engine;
   const { id } = engine.context.runtime;
   const others = Object.keys(raft.membership.members).filter((one) => one !== id);
   const connected = others.map((peer) => {
@@ -79,7 +79,7 @@ function ofEngine(engine: Engine, now: number): readonly Metric[] {
   const lags = Object.entries(progress).map(([peer, { match }]) => {
     return { labels: { peer }, value: lastIndex - Math.max(match, first) };
   });
-  const state = room.status();
+  const state = capacity.status();
   const last = saver.last;
   return [
     gauge(

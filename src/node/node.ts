@@ -4,7 +4,7 @@ import type { Metric } from '../metrics/index.ts';
 import { levelOf, memberOf } from '../raft/index.ts';
 import type { Entry, Membership, NodeId } from '../raft/index.ts';
 import type {
-  Answer,
+  CallResult,
   AutopilotCalls,
   CallOptions,
   CompareOptions,
@@ -23,10 +23,10 @@ import type { ForwardKind } from './calls/forward-sender.ts';
 import { pollForLeader } from './calls/poll-for-leader.ts';
 import { Lifecycle } from './lifecycle.ts';
 import { nodeMetrics } from './metrics.ts';
-import { CallClock } from './runtime/call-timing.ts';
+import { CallTiming } from './runtime/call-timing.ts';
 import { timedEnvironment } from './runtime/timed-environment.ts';
 import { failure, tooManyPending } from './runtime/waiter.ts';
-import { saveLastSnapshot } from './snapshots/shutdown-snapshot.ts';
+import { saveShutdownSnapshot } from './snapshots/shutdown-snapshot.ts';
 
 export function createNode(options: NodeOptions): RaftNode {
   return new HoldfastNode(options);
@@ -34,7 +34,7 @@ export function createNode(options: NodeOptions): RaftNode {
 
 class HoldfastNode implements RaftNode {
   readonly id: NodeId;
-  readonly clock: CallClock = new CallClock();
+  readonly clock: CallTiming = new CallTiming();
   readonly #options: NodeOptions;
   readonly #lifecycle: Lifecycle;
 
@@ -89,12 +89,12 @@ class HoldfastNode implements RaftNode {
     return this.#lifecycle.engine?.writer.failure !== undefined;
   }
 
-  propose(command: Uint8Array, done: (answer: Answer) => void, options?: ProposeOptions): void {
+  propose(command: Uint8Array, done: (result: CallResult) => void, options?: ProposeOptions): void {
     const engine = this.#accepting(done);
     if (engine === undefined) return;
-    const refusal = this.#refusal(engine, command);
+    const rejection = this.#rejection(engine, command);
     commandReceived(engine.context.runtime, command);
-    if (refusal === undefined) {
+    if (rejection === undefined) {
       const now = this.#options.environment.now();
       engine.calls.queues.propose.add(
         command,
@@ -104,13 +104,13 @@ class HoldfastNode implements RaftNode {
         options?.holder,
       );
     } else {
-      this.#noteRefusal(refusal);
-      engine.calls.queues.propose.refuse(done, refusal);
+      this.#noteRejection(rejection);
+      engine.calls.queues.propose.reject(done, rejection);
     }
   }
 
   /** Why a command is refused before it is queued. */
-  #refusal(engine: Engine, command: Uint8Array): Answer | undefined {
+  #rejection(engine: Engine, command: Uint8Array): CallResult | undefined {
     const { maxCommandBytes } = this.#options.settings;
     if (command.length > maxCommandBytes) {
       const rule = `the limit is ${maxCommandBytes} (maxCommandBytes)`;
@@ -132,15 +132,15 @@ class HoldfastNode implements RaftNode {
     done: (error: HoldfastError | undefined) => void,
     options?: ReadOptions,
   ): void {
-    const engine = this.#accepting((answer) =>
-      done(answer.type === 'error' ? answer.error : undefined),
+    const engine = this.#accepting((result) =>
+      done(result.type === 'error' ? result.error : undefined),
     );
     if (engine === undefined) return;
     const { maxPendingReads } = this.#options.settings;
     if (engine.reads.length >= maxPendingReads) {
       const error = tooManyPending('maxPendingReads', maxPendingReads);
-      this.#noteRefusal({ type: 'error', error });
-      engine.reads.refuse(done, error);
+      this.#noteRejection({ type: 'error', error });
+      engine.reads.reject(done, error);
     } else {
       const deadline = this.#options.environment.now() + this.#timeoutMs(options);
       const isQuick = options?.isQuick === true;
@@ -148,20 +148,24 @@ class HoldfastNode implements RaftNode {
     }
   }
 
-  leaderQuery(request: Uint8Array, done: (answer: Answer) => void, options?: CallOptions): void {
+  leaderQuery(
+    request: Uint8Array,
+    done: (result: CallResult) => void,
+    options?: CallOptions,
+  ): void {
     const engine = this.#accepting(done);
     if (engine === undefined) return;
-    const refusal = engine.calls.overloadedByQueries(1);
-    if (refusal === undefined) {
+    const rejection = engine.calls.overloadedByQueries(1);
+    if (rejection === undefined) {
       engine.calls.queues.leaderQuery.add(request, done, this.#deadline(options));
     } else {
-      this.#noteRefusal(refusal);
-      engine.calls.queues.leaderQuery.refuse(done, refusal);
+      this.#noteRejection(rejection);
+      engine.calls.queues.leaderQuery.reject(done, rejection);
     }
   }
 
-  #noteRefusal(refusal: Answer): void {
-    if (refusal.type === 'error') this.#lifecycle.instruments.refused.add(refusal.error.code);
+  #noteRejection(rejection: CallResult): void {
+    if (rejection.type === 'error') this.#lifecycle.instruments.rejected.add(rejection.error.code);
   }
 
   async changeMembership(change: MembershipChange, options?: CallOptions): Promise<void> {
@@ -170,20 +174,20 @@ class HoldfastNode implements RaftNode {
   }
 
   saveSnapshot(): Promise<number> {
-    const { engine, refusal } = this.#lifecycle;
-    if (refusal !== undefined || engine === undefined) return Promise.reject(refusal);
+    const { engine, rejection } = this.#lifecycle;
+    if (rejection !== undefined || engine === undefined) return Promise.reject(rejection);
     return engine.saver.saveNow();
   }
 
   saveForRestart(signal?: AbortSignal): Promise<void> | undefined {
     const { engine, phase } = this.#lifecycle;
     if (phase !== 'running' || engine === undefined) return undefined;
-    return saveLastSnapshot(engine.context.runtime, engine.raft, engine.saver, signal);
+    return saveShutdownSnapshot(engine.context.runtime, engine.raft, engine.saver, signal);
   }
 
   async compareStates(options: CompareOptions = {}): Promise<StateVerification> {
-    const { engine, refusal } = this.#lifecycle;
-    if (refusal !== undefined || engine === undefined) throw refusal;
+    const { engine, rejection } = this.#lifecycle;
+    if (rejection !== undefined || engine === undefined) throw rejection;
     return engine.comparisons.compare({
       onlyEntries: options.onlyEntries ?? false,
       timeoutMs: options.timeoutMs ?? this.#options.settings.requestTimeoutMs,
@@ -198,19 +202,19 @@ class HoldfastNode implements RaftNode {
 
   #ask(kind: ForwardKind, command: Uint8Array, options?: CallOptions): Promise<void> {
     return new Promise((resolve, reject) => {
-      const done = (answer: Answer): void => {
-        if (answer.type === 'ok') resolve();
-        else reject(answer.error);
+      const done = (result: CallResult): void => {
+        if (result.type === 'ok') resolve();
+        else reject(result.error);
       };
       this.#accepting(done)?.calls.queues[kind].add(command, done, this.#deadline(options));
     });
   }
 
   /** Returns the engine while calls are accepted. Otherwise answers `done` with the reason. */
-  #accepting(done: (answer: Answer) => void): Engine | undefined {
-    const { engine, refusal } = this.#lifecycle;
-    if (refusal === undefined && engine !== undefined) return engine;
-    this.#refuseLater(done, refusal);
+  #accepting(done: (result: CallResult) => void): Engine | undefined {
+    const { engine, rejection } = this.#lifecycle;
+    if (rejection === undefined && engine !== undefined) return engine;
+    this.#rejectLater(done, rejection);
     return undefined;
   }
 
@@ -218,8 +222,8 @@ class HoldfastNode implements RaftNode {
    * A function of its own, because a function that contains a closure is slower even when it
    * creates none.
    */
-  #refuseLater(done: (answer: Answer) => void, refusal: HoldfastError | undefined): void {
-    const error = refusal ?? new HoldfastError('stopped', `node ${this.id} is not running`);
+  #rejectLater(done: (result: CallResult) => void, rejection: HoldfastError | undefined): void {
+    const error = rejection ?? new HoldfastError('stopped', `node ${this.id} is not running`);
     this.#options.environment.defer(() => done({ type: 'error', error }));
   }
 
@@ -239,8 +243,8 @@ class HoldfastNode implements RaftNode {
       deadlineMs: this.#deadline(options),
       intervalMs: settings.tickMs,
       leader: () => {
-        const { engine, refusal } = this.#lifecycle;
-        if (refusal !== undefined) throw refusal;
+        const { engine, rejection } = this.#lifecycle;
+        if (rejection !== undefined) throw rejection;
         return engine?.raft.leader;
       },
     });
@@ -259,20 +263,20 @@ class HoldfastNode implements RaftNode {
     const { id } = this;
     const { address, store } = this.#options;
     if (engine === undefined) {
-      return { id, address, storeId, store: store.kind, ...foundingStatus(this.#lifecycle) };
+      return { id, address, storeId, store: store.kind, ...bootstrapStatus(this.#lifecycle) };
     }
     const { raft, applier, clock } = engine;
     const catchUp = engine.catchUp.work;
     const { membership, leader, role } = raft;
     const isMember = memberOf(membership, id)?.storeId === storeId;
-    const state = engine.room.status();
+    const state = engine.capacity.status();
     const snapshotFailure = engine.saver.failure;
     const machine = engine.level.machineStatus();
     const machines = engine.machines.status();
     const droppedMachines = engine.machines.dropped();
     const { slowDisk, unhealthy } = engine.health;
     const blockedLoop = engine.context.runtime.stalls?.recent;
-    const missing = engine.presence.missing ?? engine.presence.fault;
+    const missing = engine.missingMembers.missing ?? engine.missingMembers.fault;
     const fault = leader === undefined ? engine.ownMembership.fault : undefined;
     const trouble =
       this.#lifecycle.sitsOut ?? unhealthy ?? engine.catchUp.restoring ?? fault?.reason;
@@ -320,15 +324,15 @@ class HoldfastNode implements RaftNode {
 }
 
 /** The status of a node that does not take part in a cluster yet. */
-function foundingStatus({
+function bootstrapStatus({
   phase,
-  founding,
+  bootstrap,
   opening,
-}: Pick<Lifecycle, 'phase' | 'founding' | 'opening'>): Omit<
+}: Pick<Lifecycle, 'phase' | 'bootstrap' | 'opening'>): Omit<
   NodeStatus,
   'id' | 'address' | 'storeId' | 'store'
 > {
-  const membership: Membership | undefined = founding?.membership;
+  const membership: Membership | undefined = bootstrap?.membership;
   return {
     role: phase === 'starting' ? 'joining' : 'stopped',
     term: 0,

@@ -1,8 +1,8 @@
 export { parseBoundedJson } from './bounded-json.ts';
 export {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeEvents,
-  decodeLeaseAnswer,
+  decodeLeaseResponse,
   decodeResult,
   encodeCommand,
   encodeLeaseQuery,
@@ -14,9 +14,9 @@ export * from './channel.ts';
 export { frameRequest, frameResponse, REQUEST_FRAME, RESPONSE_FRAME } from './framing.ts';
 export * from './limits.ts';
 export {
-  decodeLoginAnswer,
-  encodeLoginAnswer,
-  type LoginAnswer,
+  decodeLoginResponse,
+  encodeLoginResponse,
+  type LoginResponse,
   type LoginStep,
   type SecretType,
 } from './login-codec.ts';

@@ -6,7 +6,7 @@ import { isFirstVersion } from './message-header.ts';
 export const MAX_REQUEST_TIMEOUT_MS = 86_400_000;
 
 /** The longest examination of a node. */
-export const MAX_EXAMINATION_MS = 60_000;
+export const MAX_DIAGNOSTIC_MS = 60_000;
 
 /** Bytes of watch events that a server sends before it waits for `watchCredit`. */
 export const WATCH_WINDOW_BYTES: number = MIB;

@@ -20,7 +20,7 @@ export type LoginStep =
   | { readonly type: 'actFor'; readonly login: number };
 
 /** The payload of the response to a step. */
-export type LoginAnswer =
+export type LoginResponse =
   /** `hash`: how to hash the password; undefined for a token. */
   | {
       readonly type: 'challenge';
@@ -52,10 +52,10 @@ export function readLoginStep(reader: ByteReader): LoginStep | undefined {
   return { type: 'begin', way, name: reader.text(), nonce: reader.bytes() };
 }
 
-export function encodeLoginAnswer(answer: LoginAnswer): Uint8Array {
+export function encodeLoginResponse(response: LoginResponse): Uint8Array {
   const writer = new ByteWriter();
-  if (answer.type === 'accepted') return writer.u8(ACCEPTED).bytes(answer.proof).finish();
-  const { nonce, hash } = answer;
+  if (response.type === 'accepted') return writer.u8(ACCEPTED).bytes(response.proof).finish();
+  const { nonce, hash } = response;
   writer
     .u8(CHALLENGE)
     .bytes(nonce)
@@ -66,7 +66,7 @@ export function encodeLoginAnswer(answer: LoginAnswer): Uint8Array {
 }
 
 /** Throws `MalformedBytesError`. */
-export function decodeLoginAnswer(bytes: Uint8Array): LoginAnswer {
+export function decodeLoginResponse(bytes: Uint8Array): LoginResponse {
   const reader = new ByteReader(bytes);
   const type = reader.u8();
   if (type === ACCEPTED) return { type: 'accepted', proof: reader.bytes() };

@@ -23,8 +23,8 @@ export function readReplicaStatus(reader: ByteReader): ReplicaStatus {
   const wantedVoters = reader.varint();
   const replicas: ReplicaSummary[] = [];
   for (let count = reader.varint(); count > 0; count--) {
-    const place = { id: line(), address: line(), zone: line() };
-    replicas.push({ ...place, role: choice(REPLICA_ROLES), state: choice(REPLICA_STATES) });
+    const identity = { id: line(), address: line(), zone: line() };
+    replicas.push({ ...identity, role: choice(REPLICA_ROLES), state: choice(REPLICA_STATES) });
   }
   return { ...own, wantedVoters, replicas };
 }

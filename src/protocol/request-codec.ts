@@ -34,13 +34,7 @@ import {
   writeBeforePayload,
   writeHeader,
 } from './message-header.ts';
-import type {
-  Examination,
-  MaintainAction,
-  MemberChange,
-  Request,
-  WatchFilter,
-} from './requests.ts';
+import type { Diagnostic, MaintainAction, MemberChange, Request, WatchFilter } from './requests.ts';
 
 const PROPOSE = 1;
 const QUERY = 2;
@@ -55,7 +49,7 @@ const MAINTAIN = 12;
 const BACKUP = 10;
 const WATCH_PROGRESS = 13;
 const AWAIT_GRANT = 14;
-const EXAMINE = 15;
+const DIAGNOSE = 15;
 const LOGIN = 16;
 
 const WATCHED_TYPES: readonly WatchFilter['types'][] = ['all', 'put', 'delete'];
@@ -71,7 +65,7 @@ const CHANGES: readonly MemberChange['type'][] = [
 
 const ACTIONS: readonly MaintainAction[] = ['quarantine', 'endQuarantine', 'reinstall'];
 
-const EXAMINATIONS: readonly Examination['type'][] = [
+const DIAGNOSTICS: readonly Diagnostic['type'][] = [
   'logLevel',
   'log',
   'metrics',
@@ -147,8 +141,8 @@ function writeFields(writer: ByteWriter, request: Request, version: number): voi
       writer.u8(ACTIONS.indexOf(request.action));
       return;
     case 'examine':
-      writeHeader(writer, version, EXAMINE, request.id);
-      writeExamination(writer, request.examination);
+      writeHeader(writer, version, DIAGNOSE, request.id);
+      writeDiagnostic(writer, request.diagnostic);
       return;
     case 'login':
       writeHeader(writer, version, LOGIN, request.id);
@@ -298,10 +292,10 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
       if (action === undefined) throw new MalformedBytesError('unknown maintenance');
       return { type: 'maintain', id, timeoutMs, action };
     }
-    case EXAMINE: {
-      const examination = readExamination(reader);
-      if (examination === undefined) throw new UnknownRequestError(tag, id);
-      return { type: 'examine', id, examination };
+    case DIAGNOSE: {
+      const diagnostic = readDiagnostic(reader);
+      if (diagnostic === undefined) throw new UnknownRequestError(tag, id);
+      return { type: 'examine', id, diagnostic };
     }
     case LOGIN: {
       const step = readLoginStep(reader);
@@ -318,19 +312,19 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
   }
 }
 
-function writeExamination(writer: ByteWriter, examination: Examination): void {
-  writer.u8(EXAMINATIONS.indexOf(examination.type));
-  if (examination.type === 'logLevel') writer.text(examination.level ?? '');
-  else if ('durationMs' in examination) writer.varint(examination.durationMs);
-  else if (examination.type === 'machines') {
-    writeTimeout(writer, examination.timeoutMs);
-    writer.boolean(examination.values);
+function writeDiagnostic(writer: ByteWriter, diagnostic: Diagnostic): void {
+  writer.u8(DIAGNOSTICS.indexOf(diagnostic.type));
+  if (diagnostic.type === 'logLevel') writer.text(diagnostic.level ?? '');
+  else if ('durationMs' in diagnostic) writer.varint(diagnostic.durationMs);
+  else if (diagnostic.type === 'machines') {
+    writeTimeout(writer, diagnostic.timeoutMs);
+    writer.boolean(diagnostic.values);
   }
 }
 
 /** Returns undefined for what a later release has added. */
-function readExamination(reader: ByteReader): Examination | undefined {
-  const type = EXAMINATIONS[reader.u8()];
+function readDiagnostic(reader: ByteReader): Diagnostic | undefined {
+  const type = DIAGNOSTICS[reader.u8()];
   if (type === undefined) return undefined;
   if (type === 'process' || type === 'profile') return { type, durationMs: reader.varint() };
   if (type === 'machines') {

@@ -142,7 +142,7 @@ export type Request =
       readonly action: MaintainAction;
     }
   /** Concerns the node that receives it. The response is `ok` with a text in UTF-8. */
-  | { readonly type: 'examine'; readonly id: number; readonly examination: Examination }
+  | { readonly type: 'examine'; readonly id: number; readonly diagnostic: Diagnostic }
   /** Logs the client of this connection in. The response is `ok` with a `LoginAnswer`. */
   | { readonly type: 'login'; readonly id: number; readonly step: LoginStep };
 
@@ -150,7 +150,7 @@ export type Request =
  * What helps to find out what is wrong with a node. No answer contains keys or values, except that
  * lines of the log may name keys, and that of `machines`.
  */
-export type Examination =
+export type Diagnostic =
   /** Returns the level of the node's log, and changes it before if `level` is there. */
   | { readonly type: 'logLevel'; readonly level: LogLevel | undefined }
   /**

@@ -8,7 +8,7 @@ import { HoldfastError, messageOf, oneLine, unknownOptions, unreachable } from '
 import { hostOf } from '../wire/index.ts';
 import {
   MAX_ADDRESS_BYTES,
-  MAX_EXAMINATION_MS,
+  MAX_DIAGNOSTIC_MS,
   MAX_LOGIN_NAME_CHARS,
   MAX_NODE_ID_BYTES,
   MAX_WATCH_BOUND_BYTES,
@@ -98,10 +98,10 @@ const lockNameSchema = z
   .min(1, 'the name of a lock must not be empty')
   .max(MAX_WATCH_BOUND_BYTES, `the name of a lock ${BOUND_RULE}`);
 
-const examinationSchema = z.looseObject({
+const diagnosticSchema = z.looseObject({
   durationMs: z
     .number()
-    .max(MAX_EXAMINATION_MS, `an examination takes at most ${MAX_EXAMINATION_MS / 1000} s`)
+    .max(MAX_DIAGNOSTIC_MS, `an examination takes at most ${MAX_DIAGNOSTIC_MS / 1000} s`)
     .optional(),
 });
 
@@ -125,17 +125,17 @@ const loginSchema = z.looseObject({
 export function checkRequest(request: Request): HoldfastError | undefined {
   switch (request.type) {
     case 'member':
-      return refusal(changeSchema.safeParse(request.change));
+      return rejection(changeSchema.safeParse(request.change));
     case 'transfer':
-      return refusal(transferTargetSchema.safeParse(request.to));
+      return rejection(transferTargetSchema.safeParse(request.to));
     case 'watch':
-      return refusal(watchSchema.safeParse(request));
+      return rejection(watchSchema.safeParse(request));
     case 'awaitGrant':
-      return refusal(lockNameSchema.safeParse(request.name));
+      return rejection(lockNameSchema.safeParse(request.name));
     case 'examine':
-      return refusal(examinationSchema.safeParse(request.examination));
+      return rejection(diagnosticSchema.safeParse(request.diagnostic));
     case 'login':
-      return refusal(loginSchema.safeParse(request.step));
+      return rejection(loginSchema.safeParse(request.step));
     case 'propose':
     case 'query':
     case 'leaderQuery':
@@ -151,7 +151,7 @@ export function checkRequest(request: Request): HoldfastError | undefined {
   }
 }
 
-function refusal(result: z.ZodSafeParseResult<unknown>): HoldfastError | undefined {
+function rejection(result: z.ZodSafeParseResult<unknown>): HoldfastError | undefined {
   if (result.success) return undefined;
   return new HoldfastError('invalid-argument', describeIssues(result.error));
 }

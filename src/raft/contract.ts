@@ -14,7 +14,7 @@ export interface Paces {
 }
 
 /** For how long other nodes refuse their votes after they heard a leader, as they have told. */
-export interface ToldPromises {
+export interface AnnouncedPromises {
   /** Undefined for a node that has not told. */
   ticksOf(voter: NodeId): number | undefined;
   readonly longestTicks: number;
@@ -51,7 +51,7 @@ export interface RaftOptions extends Paces {
    */
   readonly isRestarted?: boolean;
   /** Used only while the membership names no election timeout: see `told-promises.ts`. */
-  readonly toldPromises?: ToldPromises;
+  readonly announcedPromises?: AnnouncedPromises;
   /** Returns the data of the first entry of a term that this node leads; absent: none. */
   readonly openingNote?: (time: number) => Uint8Array;
   /** Check invariants after every input; for tests and simulation. */

@@ -85,7 +85,7 @@ export class Core {
   /** The connection to the leader was lost, and the leader not heard since. */
   #missesLeader = false;
   campaignAllowed = true;
-  /** See `noteNeed`. */
+  /** See `noteIfNeeded`. */
   isNeeded = false;
   /** See `Raft.timeReached`. */
   reachedTime = 0;

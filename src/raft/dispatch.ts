@@ -9,15 +9,20 @@ import {
   handleTimeoutNow,
   handleVoteRequest,
   handleVoteResponse,
-  refusePreVote,
-  refuseVote,
+  rejectPreVote,
+  rejectVote,
 } from './elections.ts';
-import { answerHeartbeat, handleAppend, handleHeartbeat, refuseAppend } from './following.ts';
+import {
+  respondToHeartbeat,
+  handleAppend,
+  handleHeartbeat,
+  rejectStaleAppend,
+} from './following.ts';
 import { isMember } from './membership.ts';
-import { acceptForwardedRead, handleReadIndexResponse, refuseForwardedRead } from './reads.ts';
+import { acceptForwardedRead, handleReadIndexResponse, rejectForwardedRead } from './reads.ts';
 import { handleAppendResponse, handleHeartbeatResponse } from './replication.ts';
 import type { RoleState } from './roles.ts';
-import { handleSnapshotChunk, refuseSnapshotChunk } from './snapshot-receiving.ts';
+import { handleSnapshotChunk, rejectSnapshotChunk } from './snapshot-receiving.ts';
 import { handleSnapshotChunkResponse } from './snapshot-sending.ts';
 import { becomeFollower } from './transitions.ts';
 import type { Message, Role } from './types.ts';
@@ -67,7 +72,7 @@ const yielding = {
     handleTimeoutNow(core, m);
   },
   readIndexRequest: (core: Core, _: RoleState, m: MessageOf<'readIndexRequest'>): void =>
-    refuseForwardedRead(core, m),
+    rejectForwardedRead(core, m),
   appendResponse: notAsked,
   heartbeatResponse: notAsked,
   snapshotChunkResponse: notAsked,
@@ -95,7 +100,7 @@ const candidate: Reactions<'candidate'> = {
 };
 
 const leader: Reactions<'leader'> = {
-  preVoteRequest: (core, _, m) => refusePreVote(core, m),
+  preVoteRequest: (core, _, m) => rejectPreVote(core, m),
   preVoteResponse: ignored('the election is over'),
   voteRequest: (core, _, m) => handleVoteRequest(core, m),
   voteResponse: ignored('the election is over'),
@@ -127,20 +132,20 @@ const ofOldTerm = ignored('belongs to a term that is over');
 const staleReactions: {
   readonly [T in Message['type']]: ((core: Core, message: MessageOf<T>) => void) | Ignored;
 } = {
-  preVoteRequest: refusePreVote,
+  preVoteRequest: rejectPreVote,
   preVoteResponse: (core, m) => {
     if (core.role.type === 'preCandidate' && !m.granted) handlePreVoteResponse(core, core.role, m);
   },
-  voteRequest: refuseVote,
+  voteRequest: rejectVote,
   voteResponse: ofOldTerm,
-  appendRequest: refuseAppend,
+  appendRequest: rejectStaleAppend,
   appendResponse: ofOldTerm,
-  heartbeatRequest: answerHeartbeat,
+  heartbeatRequest: respondToHeartbeat,
   heartbeatResponse: ofOldTerm,
-  snapshotChunkRequest: refuseSnapshotChunk,
+  snapshotChunkRequest: rejectSnapshotChunk,
   snapshotChunkResponse: ofOldTerm,
   timeoutNowRequest: ofOldTerm,
-  readIndexRequest: refuseForwardedRead,
+  readIndexRequest: rejectForwardedRead,
   readIndexResponse: ofOldTerm,
 };
 

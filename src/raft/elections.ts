@@ -5,7 +5,7 @@ import { startLeading } from './leading.ts';
 import { voteOutcome } from './quorum.ts';
 import type { CandidateRole, PreCandidateRole } from './roles.ts';
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './transitions.ts';
-import { isBehind, leadsInstead, noteNeed, yields } from './yielding.ts';
+import { isBehind, leadsInstead, noteIfNeeded, yields } from './yielding.ts';
 import type {
   NodeId,
   PreVoteRequest,
@@ -53,7 +53,7 @@ function countBallot(
   granted: boolean,
   win: () => void,
 ): void {
-  (granted ? role.votes.granted : role.votes.refused).add(from);
+  (granted ? role.votes.granted : role.votes.rejected).add(from);
   const { voters, outgoing } = core.membership;
   const outcome = voteOutcome(voters, outgoing, role.votes);
   switch (outcome) {
@@ -102,8 +102,8 @@ export function voteBecameDurable(core: Core, term: Term, votedFor: NodeId | und
 export function handlePreVoteRequest(core: Core, message: PreVoteRequest): void {
   const mayGrant = message.term > core.term && !core.hasLiveLeader && core.mayVote;
   const isUpToDate = core.isUpToDate(message.lastTerm, message.lastIndex);
-  if (mayGrant && !isUpToDate) noteNeed(core);
-  answerPreVote(core, message, mayGrant && isUpToDate && !hasPriorityOver(core, message));
+  if (mayGrant && !isUpToDate) noteIfNeeded(core);
+  respondToPreVote(core, message, mayGrant && isUpToDate && !hasPriorityOver(core, message));
 }
 
 /**
@@ -121,11 +121,11 @@ function hasPriorityOver(core: Core, message: PreVoteRequest): boolean {
 }
 
 /** Answers with this node's term, so that a node left behind learns of it. */
-export function refusePreVote(core: Core, message: PreVoteRequest): void {
-  answerPreVote(core, message, false);
+export function rejectPreVote(core: Core, message: PreVoteRequest): void {
+  respondToPreVote(core, message, false);
 }
 
-function answerPreVote(core: Core, message: PreVoteRequest, granted: boolean): void {
+function respondToPreVote(core: Core, message: PreVoteRequest, granted: boolean): void {
   const term = granted ? message.term : core.term;
   core.out.sendNow.push({
     type: 'preVoteResponse',
@@ -158,14 +158,14 @@ export function handleVoteRequest(core: Core, message: VoteRequest): void {
     if (core.votedFor === undefined) core.voteFor(message.from);
     core.electionElapsed = 0;
   }
-  answerVote(core, message, granted);
+  respondToVote(core, message, granted);
 }
 
-export function refuseVote(core: Core, message: VoteRequest): void {
-  answerVote(core, message, false);
+export function rejectVote(core: Core, message: VoteRequest): void {
+  respondToVote(core, message, false);
 }
 
-function answerVote(core: Core, message: VoteRequest, granted: boolean): void {
+function respondToVote(core: Core, message: VoteRequest, granted: boolean): void {
   // Sent once the vote is durable.
   core.out.sendAfterPersist.push({
     type: 'voteResponse',

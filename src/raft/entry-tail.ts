@@ -72,8 +72,8 @@ export class EntryTail {
     }
     invariant(index > this.#evictableThrough, 'truncation of applied entries', { index });
     if (index >= this.end) return;
-    const cut = this.#entries.splice(this.#head + index - this.#first);
-    for (const entry of cut) this.#bytes -= entry!.data.length;
+    const removed = this.#entries.splice(this.#head + index - this.#first);
+    for (const entry of removed) this.#bytes -= entry!.data.length;
   }
 
   reset(first: LogIndex): void {

@@ -33,7 +33,7 @@ export function handleAppend(core: Core, message: AppendRequest): void {
   // without a newer commit, or with new entries, and gets a response.
   if (onlyCommits && role.acknowledged === matchIndex) return;
   role.acknowledged = matchIndex;
-  answerAppend(core, message, { type: 'accepted', matchIndex });
+  respondToAppend(core, message, { type: 'accepted', matchIndex });
 }
 
 function isConsecutive(prevIndex: LogIndex, entries: readonly Entry[]): boolean {
@@ -94,10 +94,14 @@ function rejectAppend(core: Core, message: AppendRequest): void {
   const candidate = logIndex(Math.min(message.prevIndex, log.lastIndex));
   const hintIndex = log.lastAtMost(candidate, message.prevTerm);
   const hintTerm = log.termAt(hintIndex) ?? NO_TERM;
-  answerAppend(core, message, { type: 'rejected', hintIndex, hintTerm });
+  respondToAppend(core, message, { type: 'rejected', hintIndex, hintTerm });
 }
 
-function answerAppend(core: Core, message: AppendRequest, result: AppendResponse['result']): void {
+function respondToAppend(
+  core: Core,
+  message: AppendRequest,
+  result: AppendResponse['result'],
+): void {
   const { from: to, round, prevIndex } = message;
   const applied = core.machineIndex;
   // Sent once everything written so far is durable, so that an acknowledged entry cannot be lost.
@@ -115,8 +119,8 @@ function answerAppend(core: Core, message: AppendRequest, result: AppendResponse
 }
 
 /** Answers a deposed leader with the present term. */
-export function refuseAppend(core: Core, message: AppendRequest): void {
-  answerAppend(core, message, { type: 'rejected', hintIndex: NO_INDEX, hintTerm: NO_TERM });
+export function rejectStaleAppend(core: Core, message: AppendRequest): void {
+  respondToAppend(core, message, { type: 'rejected', hintIndex: NO_INDEX, hintTerm: NO_TERM });
 }
 
 /**
@@ -127,11 +131,11 @@ export function handleHeartbeat(core: Core, message: HeartbeatRequest): void {
   // An entry of the leader's own term shows that the log agrees up to there (section 5.3). What the
   // leader knows of this log is not enough: the disk may have been lost since.
   if (core.log.matches(message.commit, message.term)) followCommit(core, message.commit);
-  answerHeartbeat(core, message);
+  respondToHeartbeat(core, message);
 }
 
 /** Also answers a deposed leader with the present term. */
-export function answerHeartbeat(core: Core, message: HeartbeatRequest): void {
+export function respondToHeartbeat(core: Core, message: HeartbeatRequest): void {
   const { from: to, round } = message;
   const applied = core.machineIndex;
   core.out.sendNow.push({

@@ -3,8 +3,8 @@ export * from './types.ts';
 export { makeEntry, NO_BYTES, NO_INDEX, NO_TERM } from './entry.ts';
 export {
   emptyMembership,
-  foundingMembership,
-  foundingSnapshot,
+  initialMembership,
+  bootstrapSnapshot,
   givenUp,
   hasStore,
   isJoint,

@@ -66,7 +66,7 @@ function effectsOfMessages(core: Core): string {
 
 function effectsOnRole({ role }: Core): readonly unknown[] {
   if (role.type === 'follower') return [role.campaignWhenDurable];
-  if (role.type !== 'leader') return [role.votes.granted.size, role.votes.refused.size];
+  if (role.type !== 'leader') return [role.votes.granted.size, role.votes.rejected.size];
   return [...role.progress.values()].map(({ state, match, next, ackedRound, lastReplyTick }) =>
     [state.type, match, next, ackedRound, lastReplyTick].join('/'),
   );

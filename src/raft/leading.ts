@@ -1,6 +1,6 @@
 /** How a leadership begins, ticks and ends. */
 import { invariant } from '../base/index.ts';
-import { AnswerOrder } from './answer-order.ts';
+import { ResponseOrder } from './answer-order.ts';
 import { advanceCommit } from './commit.ts';
 import type { Core } from './core.ts';
 import { NO_BYTES, logIndex } from './entry.ts';
@@ -32,7 +32,7 @@ export function startLeading(core: Core): void {
     termStart,
     progress,
     rounds: new RoundClock(core.options.electionTicks),
-    answerOrder: new AnswerOrder(),
+    responseOrder: new ResponseOrder(),
     announceRoundTo: 'nobody',
     lastHeartbeatTick: core.tickCount,
     replicationDue: true,

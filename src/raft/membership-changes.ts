@@ -17,7 +17,7 @@ import { termHasCommitted } from './reads.ts';
 import type { LeaderRole } from './roles.ts';
 import type { Membership, MembershipResult, MembershipTarget, NodeId } from './types.ts';
 
-type Refusal = Extract<MembershipResult, { type: 'refused' }>['reason'];
+type Rejection = Extract<MembershipResult, { type: 'refused' }>['reason'];
 
 export function changeMembership(
   core: Core,
@@ -26,7 +26,7 @@ export function changeMembership(
 ): MembershipResult {
   const { role } = core;
   if (role.type !== 'leader' || role.retiring) return { type: 'refused', reason: 'notLeader' };
-  const reason = refusalOf(core, role, target);
+  const reason = rejectionOf(core, role, target);
   if (reason !== undefined) return { type: 'refused', reason };
   const step = firstStep(core.membership, target);
   if (sameMembership(step, core.membership)) return { type: 'refused', reason: 'unchanged' };
@@ -34,7 +34,11 @@ export function changeMembership(
   return { type: 'appended', index, term: core.term };
 }
 
-function refusalOf(core: Core, role: LeaderRole, target: MembershipTarget): Refusal | undefined {
+function rejectionOf(
+  core: Core,
+  role: LeaderRole,
+  target: MembershipTarget,
+): Rejection | undefined {
   const { membership } = core;
   if (role.transfer !== undefined) return 'transferring';
   if (isRaiseAlone(membership, target)) return isUnsettled(core) ? 'changeInProgress' : undefined;

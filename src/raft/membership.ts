@@ -47,7 +47,7 @@ function namedTimeout({ electionTimeoutMs }: Timeout): Timeout {
 }
 
 /** The first membership of a new cluster, in which every node votes. */
-export function foundingMembership(
+export function initialMembership(
   clusterId: string,
   members: Readonly<Record<NodeId, Member>>,
 ): Membership {
@@ -63,7 +63,7 @@ export function foundingMembership(
 }
 
 /** The snapshot at index 0 with which every founding node starts. */
-export function foundingSnapshot(membership: Membership): SnapshotMeta {
+export function bootstrapSnapshot(membership: Membership): SnapshotMeta {
   return { index: NO_INDEX, term: NO_TERM, time: 0, membership };
 }
 

@@ -14,7 +14,7 @@ interface WriteUnderWay {
 }
 
 /** What the next write does besides metadata and entries. */
-interface LogCut {
+interface LogTrim {
   readonly truncateFrom: LogIndex | undefined;
   readonly compactThrough: LogIndex | undefined;
 }
@@ -42,7 +42,7 @@ export class PersistTracker {
     return this.#persistedIndex;
   }
 
-  get cutPending(): boolean {
+  get trimPending(): boolean {
     return this.#truncateFrom !== undefined || this.#compactThrough !== undefined;
   }
 
@@ -83,14 +83,14 @@ export class PersistTracker {
   }
 
   /** Gives the next write its token; it makes the log durable through `lastIndex`. */
-  issue(metadata: Metadata | undefined, lastIndex: LogIndex): LogCut & { token: PersistToken } {
+  issue(metadata: Metadata | undefined, lastIndex: LogIndex): LogTrim & { token: PersistToken } {
     const token = ++this.#lastToken as PersistToken;
     this.#underWay.push({ token, metadata, covers: lastIndex });
     this.#issuedIndex = lastIndex;
-    const cut = { token, truncateFrom: this.#truncateFrom, compactThrough: this.#compactThrough };
+    const trim = { token, truncateFrom: this.#truncateFrom, compactThrough: this.#compactThrough };
     this.#truncateFrom = undefined;
     this.#compactThrough = undefined;
-    return cut;
+    return trim;
   }
 
   /** This write and all before it are durable. Returns the newest metadata among them. */

@@ -38,11 +38,11 @@ export type VoteOutcome = 'won' | 'lost' | 'pending';
 /** The answers in an election, one for each voter. */
 export interface VoteTally {
   readonly granted: Set<NodeId>;
-  readonly refused: Set<NodeId>;
+  readonly rejected: Set<NodeId>;
 }
 
 export function newTally(): VoteTally {
-  return { granted: new Set(), refused: new Set() };
+  return { granted: new Set(), rejected: new Set() };
 }
 
 function majorityOutcome(voters: readonly NodeId[], votes: VoteTally): VoteOutcome {
@@ -51,7 +51,7 @@ function majorityOutcome(voters: readonly NodeId[], votes: VoteTally): VoteOutco
   let open = 0;
   for (const id of voters) {
     if (votes.granted.has(id)) granted++;
-    else if (!votes.refused.has(id)) open++;
+    else if (!votes.rejected.has(id)) open++;
   }
   if (granted >= needed) return 'won';
   return granted + open >= needed ? 'pending' : 'lost';

@@ -188,7 +188,7 @@ export class RaftLog {
 
   /** Whether anything besides metadata has to be written. */
   get writePending(): boolean {
-    return this.#tracker.cutPending || this.#tracker.issuedIndex < this.lastIndex;
+    return this.#tracker.trimPending || this.#tracker.issuedIndex < this.lastIndex;
   }
 
   /** Whether all of the log is durable and nothing is being written. */

@@ -62,11 +62,11 @@ export function acceptForwardedRead(core: Core, role: LeaderRole, message: ReadI
 }
 
 /** Answers a request that this node cannot serve. */
-export function refuseForwardedRead(core: Core, message: ReadIndexRequest): void {
-  answer(core, { from: message.from, context: message.context }, undefined);
+export function rejectForwardedRead(core: Core, message: ReadIndexRequest): void {
+  completeRead(core, { from: message.from, context: message.context }, undefined);
 }
 
-function answer(core: Core, read: ReadOrigin, index: LogIndex | undefined): void {
+function completeRead(core: Core, read: ReadOrigin, index: LogIndex | undefined): void {
   const { context, from } = read;
   if (from !== undefined) {
     core.out.sendNow.push({
@@ -112,7 +112,7 @@ export function askedFirst(core: Core, role: LeaderRole): readonly NodeId[] | un
   const { voters, outgoing } = core.membership;
   if (outgoing.length > 0) return undefined;
   const needed = majority(voters.length) - (voters.includes(core.id) ? 1 : 0);
-  const quickest = role.answerOrder.quickest().filter((id) => voters.includes(id));
+  const quickest = role.responseOrder.quickest().filter((id) => voters.includes(id));
   return quickest.length < needed ? undefined : quickest.slice(0, needed);
 }
 
@@ -129,7 +129,7 @@ function confirmReads(core: Core, role: LeaderRole): void {
   let done = 0;
   while (done < batches.length && batches[done]!.round <= confirmed) {
     const batch = batches[done++]!;
-    for (const read of batch.reads) answer(core, read, batch.index);
+    for (const read of batch.reads) completeRead(core, read, batch.index);
   }
   if (done > 0) batches.splice(0, done);
 }
@@ -144,15 +144,15 @@ export function noteReply(core: Core, role: LeaderRole, progress: Progress, roun
 }
 
 /** Leadership is lost, so the waiting reads can no longer be confirmed. */
-export function refuseLeaderReads(core: Core, role: LeaderRole): void {
+export function rejectLeaderReads(core: Core, role: LeaderRole): void {
   const { early, fresh, batches } = role.reads;
-  for (const batch of batches) for (const read of batch.reads) answer(core, read, undefined);
-  for (const read of fresh) answer(core, read, undefined);
-  for (const read of early) answer(core, read, undefined);
+  for (const batch of batches) for (const read of batch.reads) completeRead(core, read, undefined);
+  for (const read of fresh) completeRead(core, read, undefined);
+  for (const read of early) completeRead(core, read, undefined);
 }
 
 /** The leader that these reads were sent to no longer leads. */
-export function refuseForwardedReads(core: Core, role: FollowerRole): void {
+export function rejectForwardedReads(core: Core, role: FollowerRole): void {
   for (const context of role.forwardedReads.keys()) {
     core.out.reads.push({ type: 'refused', context });
   }

@@ -38,7 +38,7 @@ export function flushLeader(core: Core, role: LeaderRole): void {
   if (role.announceRoundTo !== 'nobody') {
     const first = role.announceRoundTo === 'majority' ? askedFirst(core, role) : undefined;
     role.announceRoundTo = 'nobody';
-    if (first === undefined) role.answerOrder.toldAll(role.rounds.round);
+    if (first === undefined) role.responseOrder.sentToAll(role.rounds.round);
     for (const [id, progress] of role.progress) {
       const mayWait = first !== undefined && !first.includes(id);
       sendHeartbeat(core, role, id, progress, mayWait);
@@ -173,10 +173,10 @@ function toppedUp(core: Core, fetched: readonly Entry[]): EntryBatch {
   const batch = batchOf(fetched);
   const next = logIndex(fetched[fetched.length - 1]!.index + 1);
   if (next < log.memoryFirst || next > log.lastIndex) return batch;
-  const room = options.maxAppendBytes - batch.bytes;
+  const bytesLeft = options.maxAppendBytes - batch.bytes;
   const first = log.entryInMemory(next)!;
-  if (first.data.length > room) return batch;
-  const more = log.slice(next, log.lastIndex, room);
+  if (first.data.length > bytesLeft) return batch;
+  const more = log.slice(next, log.lastIndex, bytesLeft);
   return { entries: [...fetched, ...more.entries], bytes: batch.bytes + more.bytes };
 }
 
@@ -246,7 +246,7 @@ export function handleHeartbeatResponse(
 ): void {
   const progress = role.progress.get(message.from);
   if (progress === undefined) return;
-  role.answerOrder.answered(message.from, message.round);
+  role.responseOrder.onResponse(message.from, message.round);
   noteReply(core, role, progress, message.round);
   progress.applyDelay.note(message.applied, core.commitIndex, core.tickCount);
   const { state } = progress;

@@ -1,5 +1,5 @@
 /** The roles of a node, each with the data that only this role has. */
-import type { AnswerOrder } from './answer-order.ts';
+import type { ResponseOrder } from './answer-order.ts';
 import type { Progress } from './progress.ts';
 import type { VoteTally } from './quorum.ts';
 import type { RoundClock } from './round-clock.ts';
@@ -14,7 +14,7 @@ export interface FollowerRole {
    * For how many ticks nothing has come in which the leader may tell how much is committed, which
    * may be far beyond this node's log. Infinity once it has told.
    */
-  untoldTicks: number;
+  ticksWithoutCommit: number;
   /** The index that this node last acknowledged to this leader. */
   acknowledged: LogIndex | undefined;
   /** Reads sent to the leader: their context, and the tick in which they were sent. */
@@ -69,7 +69,7 @@ export interface LeaderRole {
   /** All other members, learners included. */
   readonly progress: Map<NodeId, Progress>;
   readonly rounds: RoundClock;
-  readonly answerOrder: AnswerOrder;
+  readonly responseOrder: ResponseOrder;
   /**
    * Whom to tell of a new round that no message has announced yet. Reads need the answers of a
    * majority only.
@@ -97,7 +97,7 @@ export function followerRole(leader: NodeId | undefined): FollowerRole {
     type: 'follower',
     leader,
     campaignWhenDurable: false,
-    untoldTicks: 0,
+    ticksWithoutCommit: 0,
     acknowledged: undefined,
     forwardedReads: new Map<number, number>(),
   };

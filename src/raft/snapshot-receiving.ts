@@ -10,7 +10,7 @@ export function handleSnapshotChunk(core: Core, message: SnapshotChunkRequest): 
   core.heardFromLeader();
   waitForCommit(core);
   if (message.snapshot.index <= core.commitIndex) {
-    answerChunk(core, message.from, message.snapshot.index, 0, true);
+    respondToChunk(core, message.from, message.snapshot.index, 0, true);
     return;
   }
   if (!message.last) {
@@ -37,11 +37,11 @@ export function handOutLastChunk(core: Core): void {
 }
 
 /** Answers a deposed leader with the present term. */
-export function refuseSnapshotChunk(core: Core, message: SnapshotChunkRequest): void {
-  answerChunk(core, message.from, message.snapshot.index, 0, false);
+export function rejectSnapshotChunk(core: Core, message: SnapshotChunkRequest): void {
+  respondToChunk(core, message.from, message.snapshot.index, 0, false);
 }
 
-function answerChunk(
+function respondToChunk(
   core: Core,
   to: NodeId,
   snapshotIndex: LogIndex,
@@ -69,7 +69,7 @@ export function handleChunkStaged(
   const { index } = chunk.snapshot;
   if (chunk.last) core.lastChunk = undefined;
   if (result.complete && index > core.commitIndex) install(core, chunk.snapshot);
-  answerChunk(core, chunk.from, index, result.nextOffset, index <= core.commitIndex);
+  respondToChunk(core, chunk.from, index, result.nextOffset, index <= core.commitIndex);
 }
 
 /** Adopts a durable snapshot that is newer than everything known to be committed here. */

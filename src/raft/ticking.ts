@@ -20,7 +20,7 @@ export function tick(core: Core): void {
       tickLeader(core, role);
       return;
     case 'follower':
-      role.untoldTicks++;
+      role.ticksWithoutCommit++;
       repeatForwardedRead(core, role);
       break;
     case 'preCandidate':

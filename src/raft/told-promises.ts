@@ -17,10 +17,11 @@ interface Voter {
  * setting, and does not know its former one then.
  */
 export function shortestPromise({ options, membership }: Voter): number {
-  const { electionTicks, toldPromises } = options;
+  const { electionTicks, announcedPromises } = options;
   let shortest = electionTicks;
   for (const voters of [membership.voters, membership.outgoing]) {
-    for (const id of voters) shortest = Math.min(shortest, toldPromises?.ticksOf(id) ?? shortest);
+    for (const id of voters)
+      shortest = Math.min(shortest, announcedPromises?.ticksOf(id) ?? shortest);
   }
   return shortest;
 }
@@ -31,5 +32,5 @@ export function shortestPromise({ options, membership }: Voter): number {
  */
 export function isBoundByFormerSettings({ options, membership, tickCount }: Voter): boolean {
   if (options.isRestarted !== true || membership.electionTimeoutMs !== undefined) return false;
-  return tickCount < (options.toldPromises?.longestTicks ?? 0);
+  return tickCount < (options.announcedPromises?.longestTicks ?? 0);
 }

@@ -2,7 +2,7 @@
 import { invariant } from '../base/index.ts';
 import type { Core } from './core.ts';
 import { newTally } from './quorum.ts';
-import { refuseForwardedReads, refuseLeaderReads } from './reads.ts';
+import { rejectForwardedReads, rejectLeaderReads } from './reads.ts';
 import type { CandidateRole, PreCandidateRole } from './roles.ts';
 import { followerRole } from './roles.ts';
 import { leaveTransfer, settleHandover } from './transfer.ts';
@@ -13,10 +13,10 @@ function leaveRole(core: Core): void {
   const { role } = core;
   switch (role.type) {
     case 'follower':
-      refuseForwardedReads(core, role);
+      rejectForwardedReads(core, role);
       return;
     case 'leader':
-      refuseLeaderReads(core, role);
+      rejectLeaderReads(core, role);
       leaveTransfer(core, role);
       return;
     case 'preCandidate':

@@ -18,7 +18,7 @@ const NEEDED_TICKS = 3;
  * A leader tells a connected node within so many election timeouts how much is committed. It tells
  * nothing to a node that only missed some heartbeats while nothing was written.
  */
-const TELLING_TIMEOUTS = 3;
+const COMMIT_WAIT_TIMEOUTS = 3;
 
 /** To be called with each tick. */
 export function noteApplied(core: Core): void {
@@ -32,15 +32,15 @@ export function noteApplied(core: Core): void {
 export function noteCommit(core: Core, commit: LogIndex): void {
   const { role, machineIndex } = core;
   if (commit > core.heardCommit) core.heardCommit = commit;
-  if (role.type !== 'follower' || role.untoldTicks === Infinity) return;
-  role.untoldTicks = Infinity;
+  if (role.type !== 'follower' || role.ticksWithoutCommit === Infinity) return;
+  role.ticksWithoutCommit = Infinity;
   // While it heard no leader, this node could not know that it was behind.
   if (machineIndex !== undefined && machineIndex < commit) core.applyDelay = new ApplyDelay();
 }
 
 /** Part of a long message has come from the leader, which tells how much is committed later. */
 export function waitForCommit({ role }: Core): void {
-  if (role.type === 'follower' && role.untoldTicks < Infinity) role.untoldTicks = 0;
+  if (role.type === 'follower' && role.ticksWithoutCommit < Infinity) role.ticksWithoutCommit = 0;
 }
 
 /** Whether a state machine lacks what was committed an election timeout ago. */
@@ -63,7 +63,7 @@ export function isBehind(core: Core): boolean {
 export function lacksEntries(core: Core): boolean {
   const { role, options } = core;
   if (role.type !== 'follower' || role.leader === undefined) return isBehind(core);
-  return role.untoldTicks < TELLING_TIMEOUTS * options.electionTicks || isBehind(core);
+  return role.ticksWithoutCommit < COMMIT_WAIT_TIMEOUTS * options.electionTicks || isBehind(core);
 }
 
 function othersMayLead({ sinceLeader, options }: Core): boolean {
@@ -90,7 +90,7 @@ export function leadsInstead(core: Core, { behind }: PreVoteRequest): boolean {
  *     b   1 2 3 4     campaigns, and c has to refuse its vote
  *     c   1 2 3 4 5   campaigns now, brings entry 5 to b, and hands over to b
  */
-export function noteNeed(core: Core): void {
+export function noteIfNeeded(core: Core): void {
   if (!yields(core)) return;
   core.isNeeded = true;
   core.electionTimeout = Math.min(core.electionTimeout, core.electionElapsed + NEEDED_TICKS);

@@ -1,16 +1,16 @@
 /** The value of the record that says which state machines of users are in force. */
 import type { ByteString } from './schema/basics.ts';
-import type { MachinesInForce } from './schema/machine-types.ts';
+import type { ActiveMachines } from './schema/machine-types.ts';
 
-export const NONE_IN_FORCE: MachinesInForce = { versions: new Map(), mayGrow: true };
+export const NONE_ACTIVE: ActiveMachines = { versions: new Map(), mayGrow: true };
 
 /** Parts end with a zero byte, which no name contains. The same machines give the same text. */
-export function inForceText({ versions, mayGrow }: MachinesInForce): ByteString {
+export function activeText({ versions, mayGrow }: ActiveMachines): ByteString {
   const parts = Array.from(versions, ([name, version]) => `${version} ${name}\0`);
   return `${mayGrow ? 'growing' : 'full'}\0${parts.toSorted().join('')}`;
 }
 
-export function readInForce(stored: ByteString): MachinesInForce {
+export function readActive(stored: ByteString): ActiveMachines {
   const [growth, ...parts] = stored.split('\0').slice(0, -1);
   const versions = parts.map((part): [ByteString, number] => {
     const end = part.indexOf(' ');

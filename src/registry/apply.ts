@@ -6,8 +6,8 @@ import {
   unreachable,
   WrongProgramError,
 } from '../base/index.ts';
-import type { Act } from './execution-context.ts';
-import { refuseLogin } from './login-checks.ts';
+import type { ExecutionContext } from './execution-context.ts';
+import { checkLogin } from './login-checks.ts';
 import { type DecodedCommand, isReservedForLeader } from './schema/codec/command.ts';
 import { atLevel } from './schema/codec/error-fields.ts';
 import { expireDue } from './commands/expiry.ts';
@@ -15,7 +15,7 @@ import { checkGrowth } from './commands/growth-estimate.ts';
 import { persist, put, remove } from './commands/keys.ts';
 import { breakLock, lock, unlock } from './commands/locks.ts';
 import { changeLimits } from './commands/change-limits.ts';
-import { checkLabel, refuse } from './limit-checks.ts';
+import { checkLabel, checkLimits } from './limit-checks.ts';
 import {
   claimSessions,
   closeSession,
@@ -28,11 +28,11 @@ import { compact } from './commands/compact.ts';
 import { fireOrSkipTimer } from './commands/skips.ts';
 import { changeMachine } from './commands/machine-commands.ts';
 import { changeMap } from './commands/maps.ts';
-import { PresentCircumstances } from './authorization/authorization-state.ts';
-import { judge } from './authorization/authorize.ts';
-import { needsOf } from './authorization/command-permissions.ts';
+import { CurrentAuthorizationState } from './authorization/authorization-state.ts';
+import { authorize } from './authorization/authorize.ts';
+import { permissionsForCommand } from './authorization/command-permissions.ts';
 import { changeRights } from './commands/rights.ts';
-import type { ReadCommand, RejectedCommand } from './parse-command.ts';
+import type { ParsedCommand, RejectedCommand } from './parse-command.ts';
 import type { RegistryState } from './state.ts';
 import { after, type Progress, type Steps } from './steps.ts';
 import type { Actor } from './store/key-version.ts';
@@ -56,7 +56,7 @@ const CLEANED_WHEN_SHORT = 4096;
  */
 export function beginCommand(
   state: RegistryState,
-  decoded: ReadCommand,
+  decoded: ParsedCommand,
   index: number,
   time: number,
 ): Progress {
@@ -70,7 +70,7 @@ export function beginCommand(
   return after(expireDue(state, command, fireOrSkipTimer), () => carryOut(state, decoded, index));
 }
 
-function carryOut(state: RegistryState, decoded: ReadCommand, index: number): Progress {
+function carryOut(state: RegistryState, decoded: ParsedCommand, index: number): Progress {
   const result = 'code' in decoded ? decoded : admit(state, decoded, index);
   if (result.type !== 'unfinished') return limitHistory(state, result);
   return after(result.steps, (done) => limitHistory(state, done));
@@ -95,14 +95,14 @@ function admit(
   const { login = GUEST } = header;
   const { rights } = state;
   // Nobody asks for what the leader does by itself.
-  const isJudged =
+  const isChecked =
     !rights.isOpen && login !== NODE && (command === undefined || !isReservedForLeader(command));
   const session = state.store.sessions.get(header.session);
-  const refusal =
+  const rejection =
     checkHeader(state, header, session) ??
-    (isJudged ? refuseLogin(rights, login, session) : undefined);
-  if (refusal !== undefined) return refusal;
-  const act: Act = {
+    (isChecked ? checkLogin(rights, login, session) : undefined);
+  if (rejection !== undefined) return rejection;
+  const context: ExecutionContext = {
     state,
     session: header.session,
     node: state.store.nodeNames.shared(header.node),
@@ -111,27 +111,27 @@ function admit(
     keepsResult: header.sequence !== 0,
   };
   state.store.actor = header.session === NO_SESSION ? userActing(rights, login) : header.session;
-  if (session === undefined || header.sequence === 0) return permitted(act, decoded, isJudged);
+  if (session === undefined || header.sequence === 0) return permitted(context, decoded, isChecked);
   const { memory } = state.store;
   const window = session.writableWindow();
   const before = window.heapBytes;
   window.acknowledge(header.acknowledged);
-  memory.answers(window.heapBytes - before);
-  const verdict = session.window.judge(header.sequence, state.limits);
+  memory.results(window.heapBytes - before);
+  const verdict = session.window.classify(header.sequence, state.limits);
   if (verdict.type === 'answered') return verdict.result;
-  if (verdict.type === 'refused') return refuse(verdict.code, verdict.message, verdict.fields);
+  if (verdict.type === 'refused') return checkLimits(verdict.code, verdict.message, verdict.fields);
   if (header.sequence > window.floor + 1 && !state.budget.admitsConcurrentWrites) {
     // Clients of release 0.3 repeat a write if the message names this limit.
     const rule = 'a session has one unacknowledged write at a time (maxWindowBytes)';
-    return refuse(
+    return checkLimits(
       'overloaded',
       `the nodes are short of memory for results, so ${rule}`,
       limitFields('maxStateBytes', state.budget.limit!.heapBytes),
     );
   }
-  const result = permitted(act, decoded, isJudged);
-  if (result.type !== 'unfinished') return keepAnswer(state, session, header, result);
-  return after(result.steps, (done) => keepAnswer(state, session, header, done));
+  const result = permitted(context, decoded, isChecked);
+  if (result.type !== 'unfinished') return keepResult(state, session, header, result);
+  return after(result.steps, (done) => keepResult(state, session, header, done));
 }
 
 function userActing(rights: Rights, login: number): Actor {
@@ -139,29 +139,29 @@ function userActing(rights: Rights, login: number): Actor {
 }
 
 function permitted(
-  act: Act,
+  context: ExecutionContext,
   decoded: DecodedCommand | RejectedCommand,
-  isJudged: boolean,
+  isChecked: boolean,
 ): Progress {
   if (decoded.command === undefined) return decoded.rejection;
   const { command } = decoded;
-  const denial = isJudged ? authorize(act, command) : undefined;
-  return denial ?? checkGrowth(act.state, command) ?? execute(act, command);
+  const denial = isChecked ? authorizeCommand(context, command) : undefined;
+  return denial ?? checkGrowth(context.state, command) ?? execute(context, command);
 }
 
 /** Judges by the request and the rights alone, so a refusal tells nothing of what is stored. */
-function authorize(
-  { state, login = GUEST }: Act,
+function authorizeCommand(
+  { state, login = GUEST }: ExecutionContext,
   command: RegistryCommand,
 ): RegistryResult | undefined {
   const isAllowedPut =
     command.type === 'put' && state.rights.mayUseKey(login, 'write', command.key);
   if (isAllowedPut) return undefined;
-  const needs = needsOf(command, new PresentCircumstances(state));
-  return judge(state.rights, login, needs);
+  const required = permissionsForCommand(command, new CurrentAuthorizationState(state));
+  return authorize(state.rights, login, required);
 }
 
-function keepAnswer(
+function keepResult(
   { store, level }: RegistryState,
   session: Session,
   { sequence }: CommandHeader,
@@ -171,7 +171,7 @@ function keepAnswer(
   session.window.record(sequence, atLevel<RegistryResult>(result, level));
   // A command that ended its own session has taken the answers with it.
   if (store.sessions.get(session.id) === session) {
-    store.memory.answers(session.window.heapBytes - kept);
+    store.memory.results(session.window.heapBytes - kept);
   }
   return result;
 }
@@ -185,10 +185,10 @@ function checkHeader(
   const { session, sequence, acknowledged } = header;
   if (session !== 0 && acting === undefined) return unknownSession(session);
   if (sequence !== 0 && session === 0) {
-    return refuse('invalid-argument', 'a sequence number needs a session');
+    return checkLimits('invalid-argument', 'a sequence number needs a session');
   }
   if (sequence !== 0 && acknowledged >= sequence) {
-    return refuse(
+    return checkLimits(
       'invalid-argument',
       `acknowledged ${acknowledged} must be below the command's own sequence ${sequence}`,
     );
@@ -197,42 +197,42 @@ function checkHeader(
 }
 
 // oxlint-disable-next-line max-lines-per-function -- one case for each command
-function execute(act: Act, command: RegistryCommand): Progress {
+function execute(context: ExecutionContext, command: RegistryCommand): Progress {
   switch (command.type) {
     case 'put':
-      return put(act, command);
+      return put(context, command);
     case 'delete':
-      return remove(act, command);
+      return remove(context, command);
     case 'persist':
-      return persist(act, command);
+      return persist(context, command);
     case 'lock':
-      return lock(act, command);
+      return lock(context, command);
     case 'unlock':
-      return unlock(act, command);
+      return unlock(context, command);
     case 'breakLock':
-      return breakLock(act, command);
+      return breakLock(context, command);
     case 'openSession':
-      return openSession(act, command);
+      return openSession(context, command);
     case 'openLease':
-      return openLease(act, command);
+      return openLease(context, command);
     case 'closeSession':
-      return closeSession(act, command);
+      return closeSession(context, command);
     case 'expireSessions':
-      return expireSessions(act, command);
+      return expireSessions(context, command);
     case 'claimSessions':
-      return claimSessions(act, command);
+      return claimSessions(context, command);
     case 'tick':
-      return { type: 'done', revision: act.state.commit() };
+      return { type: 'done', revision: context.state.commit() };
     case 'setLimits':
     case 'setMemoryLimit':
     case 'changeLimits':
-      return changeLimits(act, command);
+      return changeLimits(context, command);
     case 'compact':
-      return compact(act, command);
+      return compact(context, command);
     case 'joined':
-      return refuse('invalid-command', 'joined commands cannot be joined again');
+      return checkLimits('invalid-command', 'joined commands cannot be joined again');
     case 'txn':
-      return transact(act, command);
+      return transact(context, command);
     case 'machine':
     case 'setMachines':
     case 'dropMachine':
@@ -241,7 +241,7 @@ function execute(act: Act, command: RegistryCommand): Progress {
     case 'migrateMachine':
     case 'acceptMachine':
     case 'resetMachineDate':
-      return changeMachine(act, command);
+      return changeMachine(context, command);
     case 'openTable':
     case 'dropTable':
     case 'tableStore':
@@ -250,17 +250,17 @@ function execute(act: Act, command: RegistryCommand): Progress {
     case 'tableDisconnect':
     case 'tableDisconnectAll':
     case 'acknowledgeNotices':
-      return changeTable(act, command);
+      return changeTable(context, command);
     case 'openMap':
     case 'detachMap':
     case 'dropMap':
     case 'mapPut':
     case 'mapRemove':
-      return changeMap(act, command);
+      return changeMap(context, command);
     case 'lockTree':
     case 'updateTree':
     case 'releaseTree':
-      return changeTree(act, command);
+      return changeTree(context, command);
     case 'putRole':
     case 'dropRole':
     case 'putUser':
@@ -269,7 +269,7 @@ function execute(act: Act, command: RegistryCommand): Progress {
     case 'dropLogin':
     case 'setGuest':
     case 'putQuota':
-      return changeRights(act, command);
+      return changeRights(context, command);
     default:
       return unreachable(command);
   }

@@ -17,7 +17,7 @@ const MAX_RESULTS_BYTES = 8 * MIB;
  */
 export function* applyEach(
   commands: readonly Uint8Array[],
-  apply: (command: Uint8Array, hasRoom: boolean) => Uint8Array | Steps<Uint8Array>,
+  apply: (command: Uint8Array, hasCapacity: boolean) => Uint8Array | Steps<Uint8Array>,
   wasCostly: () => boolean,
 ): Steps<readonly Uint8Array[]> {
   const results: Uint8Array[] = [];

@@ -1,6 +1,6 @@
 /** Applies the entries of the log to a state: one command, or each command of a batch. */
 import type { CommandOf } from './execution-context.ts';
-import { refuseJoined } from './login-checks.ts';
+import { checkBatchLogin } from './login-checks.ts';
 import { beginCommand, notApplied } from './apply.ts';
 import { skipIfNamed } from './commands/skips.ts';
 import { applyEach } from './batch.ts';
@@ -11,7 +11,7 @@ import { encodeTxnResult, writePutResult, writeResult } from './schema/codec/res
 import { hasManyRecords } from './schema/codec/txn.ts';
 import type { CommandHeader, RegistryResult } from './schema/types.ts';
 import type { SessionLeases } from './leader/leases.ts';
-import { readCommand, type ReadCommand, readPart } from './parse-command.ts';
+import { parseCommand, type ParsedCommand, parsePart } from './parse-command.ts';
 import type { RegistryContext, RegistryCounts } from './node-contract.ts';
 import type { ResultPool } from './result-pool.ts';
 import { SHORT_TXN_LEVEL, shortTxnResult } from './short-txn-result.ts';
@@ -57,8 +57,8 @@ export class EntryApplier {
   ): Uint8Array | Steps<Uint8Array> {
     try {
       const state = this.#state;
-      const read = skipIfNamed(state, context, 0, command) ?? readCommand(state, command);
-      const decoded = refuseJoined(state.rights, read);
+      const read = skipIfNamed(state, context, 0, command) ?? parseCommand(state, command);
+      const decoded = checkBatchLogin(state.rights, read);
       const applied =
         'command' in decoded && decoded.command?.type === 'joined'
           ? begun(this.#applyEach(decoded.command, decoded.header, context, isNeeded))
@@ -91,37 +91,37 @@ export class EntryApplier {
     const state = this.#state;
     let part = 0;
     let isOfMachine = false;
-    const apply = (command: Uint8Array, hasRoom: boolean): Uint8Array | Steps<Uint8Array> => {
+    const apply = (command: Uint8Array, hasCapacity: boolean): Uint8Array | Steps<Uint8Array> => {
       const skipped = skipIfNamed(state, context, ++part, command, login);
-      const read = skipped ?? readPart(state, command, login);
+      const read = skipped ?? parsePart(state, command, login);
       // However short the command is, the machine may parse the longest value for it.
       isOfMachine = 'command' in read && read.command?.type === 'machine';
-      return this.#applyOne(read, context, isNeeded, hasRoom);
+      return this.#applyOne(read, context, isNeeded, hasCapacity);
     };
     const results = yield* applyEach(commands, apply, () => isOfMachine);
     return isNeeded ? this.#pool.encode(writeResults, results) : NO_RESULT;
   }
 
   #applyOne(
-    decoded: ReadCommand,
+    decoded: ParsedCommand,
     context: RegistryContext,
     isNeeded: boolean,
-    hasRoom = true,
+    hasCapacity = true,
   ): Uint8Array | Steps<Uint8Array> {
     const { revision } = this.#state.store;
     this.#state.term = context.term;
     const result = beginCommand(this.#state, decoded, context.index, context.time);
     // A refusal may not be kept, so its client could not ask for it again.
-    const answer = (done: RegistryResult): Uint8Array | Steps<Uint8Array> =>
-      this.#applied(decoded, revision, done, isNeeded && (hasRoom || done.type === 'error'));
-    const applied = result.type === 'unfinished' ? andThen(result.steps, answer) : answer(result);
+    const encode = (done: RegistryResult): Uint8Array | Steps<Uint8Array> =>
+      this.#applied(decoded, revision, done, isNeeded && (hasCapacity || done.type === 'error'));
+    const applied = result.type === 'unfinished' ? andThen(result.steps, encode) : encode(result);
     if (!(applied instanceof Uint8Array)) this.#before ??= { revision, counts: this.counts };
     return applied;
   }
 
   /** `before`: the revision before the command. */
   #applied(
-    decoded: ReadCommand,
+    decoded: ParsedCommand,
     before: Revision,
     result: RegistryResult,
     isNeeded: boolean,
@@ -142,7 +142,7 @@ export class EntryApplier {
   }
 
   #encodedTxn(
-    decoded: ReadCommand,
+    decoded: ParsedCommand,
     full: Extract<RegistryResult, { type: 'txn' }>,
   ): Uint8Array | Steps<Uint8Array> {
     // A command with a sequence number may get a kept answer.

@@ -1,8 +1,8 @@
 import type { Caller } from './hosted-machines.ts';
 import type { LockQueue } from './store/lock-queue.ts';
-import { refuse, show } from './limit-checks.ts';
+import { checkLimits, show } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
-import type { KeyView, RegistryCommand, RegistryRefusal } from './schema/types.ts';
+import type { KeyView, RegistryCommand, RegistryError } from './schema/types.ts';
 import type { ByteString, SessionId } from './schema/basics.ts';
 
 /** A command of one type. */
@@ -12,7 +12,7 @@ export type CommandOf<Type extends RegistryCommand['type']> = Extract<
 >;
 
 /** The context in which a command is carried out. */
-export interface Act {
+export interface ExecutionContext {
   readonly state: RegistryState;
   /** The acting session, which is open; 0 for none. */
   readonly session: SessionId;
@@ -30,20 +30,23 @@ export interface Act {
 }
 
 /** Returns a refusal when the lock of `name` keeps the acting session from writing that key. */
-export function refuseIfLocked(act: Act, name: ByteString): RegistryRefusal | undefined {
-  const queue = act.state.store.locks.queue(name);
+export function checkNotLocked(
+  context: ExecutionContext,
+  name: ByteString,
+): RegistryError | undefined {
+  const queue = context.state.store.locks.queue(name);
   if (queue?.first === undefined) return undefined;
-  const mayWrite = queue.first.terms.mode !== 'shared' && queue.granted.has(act.session);
+  const mayWrite = queue.first.terms.mode !== 'shared' && queue.granted.has(context.session);
   return mayWrite ? undefined : lockedBy(queue);
 }
 
 /** The refusal that names the holder of a lock. `queue` must not be empty. */
-export function lockedBy(queue: LockQueue): RegistryRefusal {
+export function lockedBy(queue: LockQueue): RegistryError {
   const { key, granted } = queue;
   const { session, token, terms } = queue.first!;
   const others = granted.size === 1 ? '' : ` and ${granted.size - 1} more`;
   const how = terms.mode === 'exclusive' ? 'locked' : `locked (${terms.mode})`;
-  return refuse(
+  return checkLimits(
     'locked',
     `${show(key)} is ${how} by session ${session} with token ${token}${others}`,
     granted.size === 1 ? { holder: session } : {},
@@ -51,7 +54,7 @@ export function lockedBy(queue: LockQueue): RegistryRefusal {
 }
 
 /** The key and its lock, with the changes under way. */
-export function viewOf(act: Act, key: ByteString): KeyView {
-  const { store } = act.state;
+export function viewOf(context: ExecutionContext, key: ByteString): KeyView {
+  const { store } = context.state;
   return { record: store.find(key)?.live, lock: store.locks.holder(key) };
 }

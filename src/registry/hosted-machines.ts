@@ -8,11 +8,11 @@ import {
   WrongProgramError,
   type StateEntry,
 } from '../base/index.ts';
-import { NONE_IN_FORCE } from './active-machines.ts';
+import { NONE_ACTIVE } from './active-machines.ts';
 import type { ByteString, SessionId } from './schema/basics.ts';
-import type { MachinesInForce } from './schema/machine-types.ts';
+import type { ActiveMachines } from './schema/machine-types.ts';
 import type { ScheduleRule, TimerHeader, TimerRecord } from './schema/timer-record.ts';
-import type { FencingToken, KeyView, RegistryRefusal, TxnOp } from './schema/types.ts';
+import type { FencingToken, KeyView, RegistryError, TxnOp } from './schema/types.ts';
 import { MachineDigests } from './machine-digests.ts';
 import type { MvccStore } from './store/mvcc-store.ts';
 
@@ -32,7 +32,7 @@ export type Caller =
 export const OWN_PROGRAM: Caller = Object.freeze({ type: 'node' });
 
 /** What a machine knows of the command that it carries out: the same on every replica. */
-export interface GuestCall {
+export interface MachineCall {
   /** No other command of a machine has it, and later ones have higher ones. */
   readonly index: number;
   readonly term: number;
@@ -52,15 +52,15 @@ export interface GuestCall {
    * 0. The record is valid until the call ends.
    */
   find(key: ByteString): KeyView;
-  /** Changes a key once the command is kept. Throws `RefusedCall` where a put is refused. */
+  /** Changes a key once the command is kept. Throws `RejectedCall` where a put is refused. */
   change(change: KeyChange): void;
-  /** Throws `RefusedCall` unless a session holds the lock with this token. */
+  /** Throws `RejectedCall` unless a session holds the lock with this token. */
   demand(lock: ByteString, token: FencingToken): void;
   /** Tells those who watch the topic of this event in JSON, once the command is kept. */
   emit(topic: ByteString, event: ByteString): void;
   /**
    * Has the machine carry out another command after so many ms of cluster time, at least 1. Returns
-   * the timer's id. Throws `RefusedCall` beyond `maxMachineTimers`.
+   * the timer's id. Throws `RejectedCall` beyond `maxMachineTimers`.
    */
   after(ms: number, body: Uint8Array): ByteString;
   /** Like `after`, for a date in ms since 1970. */
@@ -78,22 +78,22 @@ export interface GuestCall {
 }
 
 /** The registry refuses what a machine asks for. */
-export class RefusedCall extends HoldfastError {
-  readonly refusal: RegistryRefusal;
+export class RejectedCall extends HoldfastError {
+  readonly rejection: RegistryError;
 
-  constructor(refusal: RegistryRefusal) {
-    super(refusal.code, refusal.message, { fields: refusal.fields });
-    this.refusal = refusal;
+  constructor(rejection: RegistryError) {
+    super(rejection.code, rejection.message, { fields: rejection.fields });
+    this.rejection = rejection;
   }
 }
 
-/** Throws `RefusedCall` if there is a rejection. */
-export function refuseFor(refusal: RegistryRefusal | undefined): void {
-  if (refusal !== undefined) throw new RefusedCall(refusal);
+/** Throws `RejectedCall` if there is a rejection. */
+export function throwIfRejected(rejection: RegistryError | undefined): void {
+  if (rejection !== undefined) throw new RejectedCall(rejection);
 }
 
 /** A state machine of the user. */
-export interface Guest {
+export interface HostedMachine {
   /** The newest version that this program knows. */
   readonly version: number;
   /** The approximate size of its part of a snapshot. It depends on the state alone. */
@@ -115,10 +115,10 @@ export interface Guest {
   readonly unknownProperties?: readonly string[];
   /**
    * Carries out a command, and returns bytes that do not change later. The changes stay open until
-   * `commit` or `takeBack`; before that, further commands may follow, which see them. Throws to
-   * refuse the command: then `takeBack` follows.
+   * `commit` or `rollBack`; before that, further commands may follow, which see them. Throws to
+   * refuse the command: then `rollBack` follows.
    */
-  run(body: Uint8Array, call: GuestCall): Uint8Array;
+  run(body: Uint8Array, call: MachineCall): Uint8Array;
   /** The versions that need a migration. */
   readonly migrations?: readonly number[];
   /**
@@ -131,19 +131,19 @@ export interface Guest {
   nextRun?(cron: string, timeZone: string, after: number): number;
   commit(): void;
   /** Also after a command that threw, and without one. */
-  takeBack(): void;
+  rollBack(): void;
   query(body: Uint8Array): Uint8Array;
   /** The machine is no longer used: it forgets its state, and ends the work that it asked for. */
   drop(): void;
   /** Takes a snapshot of the present state. It is encoded as it is read, while commands go on. */
-  cut(): Iterable<Uint8Array>;
+  capture(): Iterable<Uint8Array>;
   /** Returns the entries of the present state, which are read later, while commands go on. */
   entries(): Iterable<StateEntry>;
-  reader(): GuestReader;
+  reader(): MachineReader;
 }
 
 /** Reads a part of a snapshot, while the machine keeps its state. */
-export interface GuestReader {
+export interface MachineReader {
   /** The piece is as long as it was when it was written. It may be overwritten after the call. */
   push(piece: Uint8Array): void;
   /**
@@ -154,10 +154,10 @@ export interface GuestReader {
 }
 
 /** The parts of a snapshot by the names of their machines, in the order of the names. */
-export type GuestParts = readonly (readonly [ByteString, Iterable<Uint8Array>])[];
+export type MachineParts = readonly (readonly [ByteString, Iterable<Uint8Array>])[];
 
 /** The versions of machines by their names. */
-export interface GuestVersions {
+export interface HostedVersions {
   /** The newest ones that this program has. */
   readonly known: ReadonlyMap<ByteString, number>;
   readonly inForce: ReadonlyMap<ByteString, number>;
@@ -166,7 +166,7 @@ export interface GuestVersions {
 }
 
 /** What a machine holds on one replica. */
-export interface GuestSize {
+export interface MachineSize {
   readonly name: ByteString;
   readonly bytes: number;
   readonly timers: number;
@@ -178,9 +178,9 @@ export interface GuestSize {
 }
 
 /** Notes what machines do on this replica, for monitoring. It must not change anything. */
-export interface GuestObserver {
+export interface HostedObserver {
   /** A machine has carried out a command, or it was refused. */
-  ran(machine: ByteString, isRefused: boolean): void;
+  ran(machine: ByteString, isRejected: boolean): void;
   /** A machine has thrown while it carried out a command, which was refused. */
   threw(machine: ByteString, error: unknown): void;
   /** Below level 4: the command of a timer was rejected, and the timer is gone. */
@@ -200,30 +200,30 @@ export interface GuestObserver {
 }
 
 /** The machines of one replica. */
-export class Guests {
+export class HostedMachines {
   /** Those that this program has. */
-  readonly known: ReadonlyMap<ByteString, Guest>;
+  readonly known: ReadonlyMap<ByteString, HostedMachine>;
   /**
    * The parts of others. A program that makes one snapshot of another, such as `holdfast snapshot
    * restore`, passes them on without the machines' code.
    */
   readonly carried: ReadonlyMap<ByteString, readonly Uint8Array[]>;
-  observer: GuestObserver | undefined;
+  observer: HostedObserver | undefined;
   /** The index that the last command of a machine had. */
   lastIndex = 0;
   /** The date that it had, from level 4 on. */
   lastDate = 0;
   readonly digests: MachineDigests = new MachineDigests();
   readonly #newest: ReadonlyMap<ByteString, number>;
-  #inForce = NONE_IN_FORCE;
+  #active = NONE_ACTIVE;
   #dropped: ReadonlySet<ByteString> = new Set();
-  #versions: GuestVersions;
+  #versions: HostedVersions;
   #hasNewer = false;
   /** The machines in force that this program has, in the order of their names. */
-  #used: readonly (readonly [ByteString, Guest])[] = [];
+  #used: readonly (readonly [ByteString, HostedMachine])[] = [];
 
   constructor(
-    known: ReadonlyMap<ByteString, Guest> = new Map(),
+    known: ReadonlyMap<ByteString, HostedMachine> = new Map(),
     carried: ReadonlyMap<ByteString, readonly Uint8Array[]> = new Map(),
   ) {
     this.known = known;
@@ -233,12 +233,12 @@ export class Guests {
   }
 
   /** What the log may use: the same on every replica, whatever their programs have. */
-  get inForce(): MachinesInForce {
-    return this.#inForce;
+  get inForce(): ActiveMachines {
+    return this.#active;
   }
 
-  set inForce(inForce: MachinesInForce) {
-    this.#inForce = inForce;
+  set inForce(active: ActiveMachines) {
+    this.#active = active;
     this.#versions = this.#follow();
   }
 
@@ -252,8 +252,8 @@ export class Guests {
     this.#versions = this.#follow();
   }
 
-  #follow(): GuestVersions {
-    const { versions } = this.#inForce;
+  #follow(): HostedVersions {
+    const { versions } = this.#active;
     this.#hasNewer = Array.from(this.#newest).some(
       ([name, own]) => own > (versions.get(name) ?? 0) && !this.#dropped.has(name),
     );
@@ -264,7 +264,7 @@ export class Guests {
   }
 
   /** A new object after each change of the machines in force. */
-  get versions(): GuestVersions {
+  get versions(): HostedVersions {
     return this.#versions;
   }
 
@@ -275,12 +275,12 @@ export class Guests {
 
   /** Whether the state of a machine in force has to be converted for this version. */
   needsMigration(name: ByteString, version: number): boolean {
-    const from = this.#inForce.versions.get(name) ?? Infinity;
+    const from = this.#active.versions.get(name) ?? Infinity;
     return this.known.get(name)?.migrations?.some((to) => to > from && to <= version) === true;
   }
 
   /** Throws a `WrongProgramError` that names what this program lacks of the machines in force. */
-  checkProgram({ versions }: MachinesInForce = this.#inForce): void {
+  checkProgram({ versions }: ActiveMachines = this.#active): void {
     const lacking = Array.from(versions).flatMap(([name, version]) => {
       const known = this.#newest.get(name) ?? 0;
       if (known >= version) return [];
@@ -292,18 +292,18 @@ export class Guests {
 
   get bytes(): number {
     let bytes = 0;
-    for (const [, guest] of this.#used) bytes += guest.bytes;
+    for (const [, hosted] of this.#used) bytes += hosted.bytes;
     return bytes;
   }
 
   get heapBytes(): number {
     let bytes = 0;
-    for (const [, guest] of this.#used) bytes += guest.heapBytes;
+    for (const [, hosted] of this.#used) bytes += hosted.heapBytes;
     return bytes;
   }
 
   /** The machines in force, by name. */
-  sizes(store: Pick<MvccStore, 'timers' | 'deadLetters'>): readonly GuestSize[] {
+  sizes(store: Pick<MvccStore, 'timers' | 'deadLetters'>): readonly MachineSize[] {
     return this.#used.map(([name, { bytes, effects, oldestEffectDate }]) => {
       const [timers, deadLetters] = [store.timers.of(name), store.deadLetters.of(name)];
       const divergedAt = this.digests.diverged.get(name);
@@ -321,11 +321,11 @@ export class Guests {
 
   /** For `verify`, the entries of all machines: `asks` of the machine `orders` is `orders.asks`. */
   entries(): Iterable<StateEntry> {
-    return namedEntries(this.#used.map(([name, guest]) => [name, guest.entries()]));
+    return namedEntries(this.#used.map(([name, hosted]) => [name, hosted.entries()]));
   }
 
-  cut(): GuestParts {
-    const used = this.#used.map(([name, guest]) => [name, guest.cut()] as const);
+  capture(): MachineParts {
+    const used = this.#used.map(([name, hosted]) => [name, hosted.capture()] as const);
     return [...used, ...this.carried].toSorted(byName);
   }
 }

@@ -7,7 +7,7 @@ import {
 } from '../base/index.ts';
 import { hasQueueShape } from './schema/lock-queue-keys.ts';
 import { isReserved, MAX_NAME_BYTES } from './schema/reserved-keys.ts';
-import type { LockTerms, RegistryErrorCode, RegistryRefusal } from './schema/types.ts';
+import type { LockTerms, RegistryErrorCode, RegistryError } from './schema/types.ts';
 import type { ByteString } from './schema/basics.ts';
 import type { RegistryLimits } from './schema/cluster-limits.ts';
 
@@ -19,11 +19,11 @@ const PRINTABLE_TO = 0x7e;
 export const LOG_IN = 'log in, with --user NAME or connect({ user, password })';
 
 /** A message that names a limit comes with `limitFields`: programs never parse messages. */
-export function refuse(
+export function checkLimits(
   code: RegistryErrorCode,
   message: string,
   fields: ErrorFields = {},
-): RegistryRefusal {
+): RegistryError {
   return { type: 'error', code, message, fields };
 }
 
@@ -60,7 +60,7 @@ interface KeyRules {
 }
 
 /** Returns a refusal when clients may not write this key. */
-export function checkKey(key: ByteString, rules: KeyRules): RegistryRefusal | undefined {
+export function checkKey(key: ByteString, rules: KeyRules): RegistryError | undefined {
   return checkEntryKey(key, rules.limits) ?? checkUnreserved(key, rules);
 }
 
@@ -72,19 +72,19 @@ export function checkKnownKey(
   key: ByteString,
   rules: KeyRules,
   isThere: boolean,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   return isThere ? checkUnreserved(key, rules) : checkKey(key, rules);
 }
 
-function checkUnreserved(key: ByteString, { level }: KeyRules): RegistryRefusal | undefined {
+function checkUnreserved(key: ByteString, { level }: KeyRules): RegistryError | undefined {
   if (isReserved(key)) {
-    return refuse(
+    return checkLimits(
       'invalid-key',
       `key ${show(key)} is reserved: keys that begin with a zero byte are the registry's own`,
     );
   }
   if (level === FIRST_LEVEL && hasQueueShape(key)) {
-    return refuse(
+    return checkLimits(
       'invalid-key',
       `key ${show(key)} is reserved: keys that end in "/" and 16 ` +
         'lowercase hex digits are lock queues, written by lock and unlock only',
@@ -97,29 +97,29 @@ function checkUnreserved(key: ByteString, { level }: KeyRules): RegistryRefusal 
 export function checkName(
   what: 'table' | 'map' | 'machine' | 'role' | 'user',
   name: ByteString,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   if (name.length > 0 && name.length <= MAX_NAME_BYTES && !name.includes('\0')) return undefined;
   const rule = `1 to ${MAX_NAME_BYTES} bytes, none of them zero`;
-  return refuse('invalid-argument', `a ${what}'s name has ${rule}, unlike ${show(name)}`);
+  return checkLimits('invalid-argument', `a ${what}'s name has ${rule}, unlike ${show(name)}`);
 }
 
 /** Checks the key of an entry in a map or table, where no keys are reserved. */
 export function checkEntryKey(
   key: ByteString,
   { maxKeyBytes }: RegistryLimits,
-): RegistryRefusal | undefined {
-  if (key.length === 0) return refuse('invalid-key', 'a key must not be empty');
+): RegistryError | undefined {
+  if (key.length === 0) return checkLimits('invalid-key', 'a key must not be empty');
   if (key.length <= maxKeyBytes) return undefined;
-  return refuse(
+  return checkLimits(
     'too-large',
     `key of ${key.length} bytes: the limit is ${maxKeyBytes} (maxKeyBytes)`,
     limitFields('maxKeyBytes', maxKeyBytes),
   );
 }
 
-export function checkValue(value: Uint8Array, limits: RegistryLimits): RegistryRefusal | undefined {
+export function checkValue(value: Uint8Array, limits: RegistryLimits): RegistryError | undefined {
   if (value.length <= limits.maxValueBytes) return undefined;
-  return refuse(
+  return checkLimits(
     'too-large',
     `value of ${value.length} bytes: the limit is ${limits.maxValueBytes} (maxValueBytes)`,
     limitFields('maxValueBytes', limits.maxValueBytes),
@@ -131,18 +131,18 @@ export function checkLabel(
   what: string,
   label: { readonly length: number },
   limits: RegistryLimits,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   if (label.length <= limits.maxLabelBytes) return undefined;
-  return refuse(
+  return checkLimits(
     'too-large',
     `${what} of ${label.length} bytes: the limit is ${limits.maxLabelBytes} (maxLabelBytes)`,
     limitFields('maxLabelBytes', limits.maxLabelBytes),
   );
 }
 
-export function checkTtl(ttlMs: number, limits: RegistryLimits): RegistryRefusal | undefined {
+export function checkTtl(ttlMs: number, limits: RegistryLimits): RegistryError | undefined {
   if (Number.isInteger(ttlMs) && ttlMs >= 0 && ttlMs <= limits.maxTtlMs) return undefined;
-  return refuse(
+  return checkLimits(
     'invalid-argument',
     'ttl must be a whole number of ms from 0 (never expires) to ' +
       `${limits.maxTtlMs} (maxTtlMs), not ${ttlMs}`,
@@ -155,11 +155,11 @@ export function checkSessionTtl(
   ttlMs: number,
   limits: RegistryLimits,
   longest: 'maxSessionTtlMs' | 'maxTtlMs',
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   const { minSessionTtlMs } = limits;
   const most = limits[longest];
   if (Number.isInteger(ttlMs) && ttlMs >= minSessionTtlMs && ttlMs <= most) return undefined;
-  return refuse(
+  return checkLimits(
     'invalid-argument',
     'session ttl must be a whole number of ms from ' +
       `${minSessionTtlMs} (minSessionTtlMs) to ${most} (${longest}), not ${ttlMs}`,
@@ -169,12 +169,12 @@ export function checkSessionTtl(
   );
 }
 
-export function checkTerms(terms: LockTerms, limits: RegistryLimits): RegistryRefusal | undefined {
+export function checkTerms(terms: LockTerms, limits: RegistryLimits): RegistryError | undefined {
   const { mode, permits, limit, delayMs } = terms;
   const { maxLockDelayMs } = limits;
   const fits = mode === 'semaphore' ? permits >= 1 && permits <= limit : permits + limit === 0;
   if (!fits) {
-    return refuse(
+    return checkLimits(
       'invalid-argument',
       mode === 'semaphore'
         ? `permits must be from 1 to the limit, not ${permits} of ${limit}`
@@ -182,7 +182,7 @@ export function checkTerms(terms: LockTerms, limits: RegistryLimits): RegistryRe
     );
   }
   if (Number.isInteger(delayMs) && delayMs >= 0 && delayMs <= maxLockDelayMs) return undefined;
-  return refuse(
+  return checkLimits(
     'invalid-argument',
     `lock-delay must be a whole number of ms from 0 to ${maxLockDelayMs} (maxLockDelayMs), ` +
       `not ${delayMs}`,

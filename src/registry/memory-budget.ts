@@ -4,8 +4,8 @@
  */
 import { KIB, MIB } from '../base/index.ts';
 import type { MemoryLimit } from './schema/cluster-limits.ts';
-import type { RegistryRefusal } from './schema/types.ts';
-import { refuse } from './limit-checks.ts';
+import type { RegistryError } from './schema/types.ts';
+import { checkLimits } from './limit-checks.ts';
 import type { StateMemory } from './store/state-memory.ts';
 
 /** Machines stop growing at this share of the limit. Keys and timers may use the rest. */
@@ -67,7 +67,7 @@ export class MemoryBudget {
   }
 
   /** Returns a rejection if a result that takes so much of the heap cannot be kept. */
-  checkResult(heapBytes: number): RegistryRefusal | undefined {
+  checkResult(heapBytes: number): RegistryError | undefined {
     if (heapBytes <= SMALL_RESULT_BYTES || heapBytes <= this.freeResultBytes) return undefined;
     return this.rejection('a result of this size, which is kept for retries', 'read less at once');
   }
@@ -102,13 +102,17 @@ export class MemoryBudget {
     return heapBytes > share * limit.heapBytes || heapBytes + valueBytes > share * limit.totalBytes;
   }
 
-  rejection(what: string, remedy = 'delete data'): RegistryRefusal {
+  rejection(what: string, remedy = 'delete data'): RegistryError {
     const { heapBytes, totalBytes } = this.limit!;
     const limit = (Math.min(heapBytes, totalBytes) / MIB).toFixed(1);
     const why = `the smallest node has ${limit} MiB for the state`;
     const more = 'start the nodes with more memory (--max-old-space-size) or another maxStateBytes';
-    return refuse('state-full', `there is no room for ${what}: ${why}; ${remedy}, or ${more}`, {
-      limit: 'maxStateBytes',
-    });
+    return checkLimits(
+      'state-full',
+      `there is no room for ${what}: ${why}; ${remedy}, or ${more}`,
+      {
+        limit: 'maxStateBytes',
+      },
+    );
   }
 }

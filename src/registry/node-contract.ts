@@ -1,5 +1,5 @@
 /** What a node exchanges with its replica of the registry, beside bytes. */
-import type { Guest, GuestObserver } from './hosted-machines.ts';
+import type { HostedMachine, HostedObserver } from './hosted-machines.ts';
 import type { ByteString, Revision } from './schema/basics.ts';
 import type { RegistryLimits } from './schema/cluster-limits.ts';
 import type { RevisionEvents } from './schema/types.ts';
@@ -37,6 +37,6 @@ export interface RegistryOptions {
    */
   readonly limits?: Partial<RegistryLimits>;
   /** State machines of users by their names. They belong to this replica from now on. */
-  readonly machines?: ReadonlyMap<ByteString, Guest> | undefined;
-  readonly observer?: GuestObserver | undefined;
+  readonly machines?: ReadonlyMap<ByteString, HostedMachine> | undefined;
+  readonly observer?: HostedObserver | undefined;
 }

@@ -4,12 +4,12 @@ import {
   decodeWithin,
   type DecodedCommand,
   hasHeader,
-  isJoinable,
+  isBatchable,
   levelForCommand,
 } from './schema/codec/command.ts';
 import { type OversizedCommand, SIZES_FIRST_LEVEL } from './schema/codec/item-limit.ts';
-import type { CommandHeader, RegistryRefusal } from './schema/types.ts';
-import { refuse } from './limit-checks.ts';
+import type { CommandHeader, RegistryError } from './schema/types.ts';
+import { checkLimits } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
 
 /**
@@ -19,26 +19,26 @@ import type { RegistryState } from './state.ts';
 export interface RejectedCommand {
   readonly header: CommandHeader;
   readonly command?: undefined;
-  readonly rejection: RegistryRefusal;
+  readonly rejection: RegistryError;
 }
 
 /** A plain rejection stands for bytes that are no command. */
-export type ReadCommand = DecodedCommand | RejectedCommand | RegistryRefusal;
+export type ParsedCommand = DecodedCommand | RejectedCommand | RegistryError;
 
 /**
  * At the first level, commands of later levels get the rejection that release 0.1.0 gives, which
  * carries on without them. Throws `NewerFormatError` for a command that only a newer release can
  * read: a replica that skipped it would differ from replicas that carry it out.
  */
-export function readCommand(
+export function parseCommand(
   { level, limits }: RegistryState,
   bytes: Uint8Array,
   loginOfBatch?: number,
-): ReadCommand {
+): ParsedCommand {
   const needed = levelForCommand(bytes);
   if (needed > level) {
     const why = `it takes a cluster of level ${needed}, this one is at ${level}`;
-    return refuse('invalid-command', `the command cannot be carried out yet: ${why}`);
+    return checkLimits('invalid-command', `the command cannot be carried out yet: ${why}`);
   }
   try {
     const read = decodeWithin(bytes, level < SIZES_FIRST_LEVEL ? undefined : limits, loginOfBatch);
@@ -47,15 +47,15 @@ export function readCommand(
     if (!(error instanceof MalformedBytesError)) throw error;
     // Without a readable header it is not a newer release's command either.
     if (error instanceof NewerFormatError && hasHeader(bytes)) throw error;
-    return refuse('invalid-command', `the command cannot be read: ${error.message}`);
+    return checkLimits('invalid-command', `the command cannot be read: ${error.message}`);
   }
 }
 
-/** Like `readCommand`, for a part of a joined command, which has the login of the whole. */
-export function readPart(state: RegistryState, bytes: Uint8Array, login: number): ReadCommand {
-  const read = readCommand(state, bytes, login);
-  if ('code' in read || read.command === undefined || isJoinable(read.command)) return read;
-  return refuse(
+/** Like `parseCommand`, for a part of a joined command, which has the login of the whole. */
+export function parsePart(state: RegistryState, bytes: Uint8Array, login: number): ParsedCommand {
+  const read = parseCommand(state, bytes, login);
+  if ('code' in read || read.command === undefined || isBatchable(read.command)) return read;
+  return checkLimits(
     'invalid-command',
     `a command of type ${read.command.type} is not joined to others`,
   );
@@ -65,7 +65,7 @@ export function readPart(state: RegistryState, bytes: Uint8Array, login: number)
  * Returns a rejection for a command that should not enter the log because of its lists. A retry of
  * a command that was carried out passes, since its result is kept.
  */
-export function checkItems(state: RegistryState, bytes: Uint8Array): RegistryRefusal | undefined {
+export function checkItems(state: RegistryState, bytes: Uint8Array): RegistryError | undefined {
   try {
     const read = decodeWithin(bytes, state.limits);
     return 'command' in read || state.hasResultFor(read.header) ? undefined : tooManyItems(read);
@@ -75,13 +75,13 @@ export function checkItems(state: RegistryState, bytes: Uint8Array): RegistryRef
   }
 }
 
-function tooManyItems({ isTxn, items, maxItems }: OversizedCommand): RegistryRefusal {
+function tooManyItems({ isTxn, items, maxItems }: OversizedCommand): RegistryError {
   if (!isTxn) {
     const rule = `the limit is ${maxItems}; send several commands`;
-    return refuse('too-large', `command with lists of at least ${items} items: ${rule}`);
+    return checkLimits('too-large', `command with lists of at least ${items} items: ${rule}`);
   }
   const rule = `the limit is ${maxItems} (maxTxnOps)`;
-  return refuse(
+  return checkLimits(
     'too-large',
     `transaction of at least ${items} compares and operations: ${rule}`,
     limitFields('maxTxnOps', maxItems),

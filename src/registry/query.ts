@@ -2,18 +2,18 @@ import { MalformedBytesError, unreachable, type ErrorFields } from '../base/inde
 import { askMachine } from './commands/machines.ts';
 import { checkSoughtKey } from './queries/key-limits.ts';
 import { decodeQuery, UnknownQueryError } from './schema/codec/query.ts';
-import { answerRange } from './queries/range-query.ts';
+import { runRangeQuery } from './queries/range-query.ts';
 import { type Leases, listLocks, lockPlace, lockQueue, timeOf } from './queries/locks.ts';
-import { PresentCircumstances } from './authorization/authorization-state.ts';
+import { CurrentAuthorizationState } from './authorization/authorization-state.ts';
 import { FIRST_CLIENT_KEY } from './schema/reserved-keys.ts';
-import { judge } from './authorization/authorize.ts';
-import { needsOfQuery } from './authorization/query-permissions.ts';
-import { refuse } from './limit-checks.ts';
+import { authorize } from './authorization/authorize.ts';
+import { permissionsForQuery } from './authorization/query-permissions.ts';
+import { checkLimits } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
 import type { Steps } from './steps.ts';
 import { sessionWithKeys } from './queries/session-keys.ts';
 import { shownRights } from './queries/rights.ts';
-import { answerTree } from './queries/hash-trees.ts';
+import { runTreeQuery } from './queries/hash-trees.ts';
 import { listChanges } from './queries/changes.ts';
 import { pastLocks, pastQueue } from './queries/past-locks.ts';
 import { Page } from './queries/page.ts';
@@ -26,20 +26,20 @@ import {
   sizeOfSession,
 } from './queries/past-sessions.ts';
 import { timeline } from './queries/revision-times.ts';
-import type { RegistryAnswer, RegistryQuery } from './schema/query-types.ts';
+import type { QueryResponse, RegistryQuery } from './schema/query-types.ts';
 import type { KeyView, SessionInfo } from './schema/types.ts';
 import type { ByteString } from './schema/basics.ts';
 
 /**
  * Answers a query of a login from the present state. It never throws because of the bytes of a
- * query. For a range it returns steps: see `answerRange`.
+ * query. For a range it returns steps: see `runRangeQuery`.
  */
-export function answerQuery(
+export function runQuery(
   state: RegistryState,
   leases: Leases,
   bytes: Uint8Array,
   login: number,
-): RegistryAnswer | Steps<RegistryAnswer> {
+): QueryResponse | Steps<QueryResponse> {
   let query: RegistryQuery;
   try {
     query = decodeQuery(bytes);
@@ -47,7 +47,7 @@ export function answerQuery(
     if (!(error instanceof MalformedBytesError)) throw error;
     const fields: ErrorFields =
       error instanceof UnknownQueryError ? { reason: 'unknown-query' } : {};
-    return refuse('invalid-command', `the query cannot be read: ${error.message}`, fields);
+    return checkLimits('invalid-command', `the query cannot be read: ${error.message}`, fields);
   }
   const { rights } = state;
   const isAllowed =
@@ -55,27 +55,27 @@ export function answerQuery(
     (query.type === 'get' &&
       query.key >= FIRST_CLIENT_KEY &&
       rights.mayUseKey(login, 'read', query.key));
-  const refusal = isAllowed
+  const rejection = isAllowed
     ? undefined
-    : judge(rights, login, needsOfQuery(query, new PresentCircumstances(state)));
-  if (refusal !== undefined) return refusal;
-  if (query.type !== 'rights') return answer(state, leases, query, login);
+    : authorize(rights, login, permissionsForQuery(query, new CurrentAuthorizationState(state)));
+  if (rejection !== undefined) return rejection;
+  if (query.type !== 'rights') return dispatch(state, leases, query, login);
   return shownRights(state, timeOf(state, leases), login, query);
 }
 
-function answer(
+function dispatch(
   state: RegistryState,
   leases: Leases,
   query: Exclude<RegistryQuery, { type: 'rights' }>,
   login: number,
-): RegistryAnswer | Steps<RegistryAnswer> {
+): QueryResponse | Steps<QueryResponse> {
   const { store } = state;
   const { revision } = store;
   switch (query.type) {
     case 'get':
       return get(state, timeOf(state, leases), query.key);
     case 'range':
-      return answerRange(state, timeOf(state, leases), query);
+      return runRangeQuery(state, timeOf(state, leases), query);
     case 'lockQueue':
       return lockQueue(state, leases, query);
     case 'lockPlace':
@@ -118,22 +118,22 @@ function answer(
     case 'treeBucket':
     case 'treeKeys':
     case 'resetTree':
-      return answerTree(state, query);
+      return runTreeQuery(state, query);
     default:
       return unreachable(query);
   }
 }
 
-function get(state: RegistryState, time: number, key: ByteString): RegistryAnswer {
+function get(state: RegistryState, time: number, key: ByteString): QueryResponse {
   const { store } = state;
-  if (key.length === 0) return refuse('invalid-key', 'a key must not be empty');
+  if (key.length === 0) return checkLimits('invalid-key', 'a key must not be empty');
   const entry = store.find(key);
   const live = entry?.live;
   const record = live === undefined || store.isDue(live) ? undefined : live;
   const view: KeyView = { record, lock: store.locks.holder(key) };
-  const refusal =
+  const rejection =
     entry === undefined && view.lock === undefined ? checkSoughtKey(state, key) : undefined;
-  if (refusal !== undefined) return refusal;
+  if (rejection !== undefined) return rejection;
   return { type: 'get', revision: store.revision, time, view };
 }
 
@@ -142,7 +142,7 @@ function listSessions(
   { store, rights }: RegistryState,
   query: Extract<RegistryQuery, { type: 'sessions' }>,
   login: number,
-): RegistryAnswer {
+): QueryResponse {
   const page = new Page<SessionInfo>(query.limit);
   for (const session of store.sessions.after(query.after)) {
     if (!page.add(openSession(session), sizeOfSession(session))) break;

@@ -13,7 +13,7 @@ export class ResultPool {
 
   /** Returns the bytes that `write` writes. They do not change later. */
   encode<T>(write: (writer: ByteWriter, value: T) => void, value: T): Uint8Array {
-    if (this.#writer.room < MAX_POOLED) this.#writer = new ByteWriter(SLAB_BYTES);
+    if (this.#writer.spareBytes < MAX_POOLED) this.#writer = new ByteWriter(SLAB_BYTES);
     const writer = this.#writer;
     const from = writer.length;
     write(writer, value);
@@ -21,7 +21,7 @@ export class ResultPool {
     if (written.length <= MAX_POOLED) return written;
     const hasGrown = writer.length > SLAB_BYTES;
     if (hasGrown) this.#writer = new ByteWriter(SLAB_BYTES);
-    else writer.cutTo(from);
+    else writer.truncate(from);
     // An output that outgrew the slab can keep its buffer if it was alone in there: the buffer
     // is then little larger than the output.
     return hasGrown && from === 0 ? written : written.slice();

@@ -1,13 +1,14 @@
 import { finish, FIRST_LEVEL, type StateEntry } from '../base/index.ts';
 import { EntryApplier } from './entry-applier.ts';
-import { refuseDiverged } from './commands/machines.ts';
+import { checkDiverged } from './commands/machines.ts';
 import { machineOfEvents } from './schema/reserved-keys.ts';
 import { skippedEntries } from './commands/skips.ts';
 import { checkBounds, checkLockName } from './queries/key-limits.ts';
-import { type Guest, Guests, type GuestSize, type GuestVersions } from './hosted-machines.ts';
+import type { HostedMachine, HostedVersions, MachineSize } from './hosted-machines.ts';
+import { HostedMachines } from './hosted-machines.ts';
 import { raiseLevel } from './level-upgrade.ts';
-import { writeAnswer } from './schema/codec/query-response.ts';
-import { joinedIn } from './schema/codec/command.ts';
+import { writeQueryResponse } from './schema/codec/query-response.ts';
+import { commandsInBatch } from './schema/codec/command.ts';
 import { atLevel } from './schema/codec/error-fields.ts';
 import { withoutLogin } from './schema/codec/login.ts';
 import type { EventsSince } from './store/history.ts';
@@ -18,32 +19,28 @@ import { RangeReader } from './queries/range-reader.ts';
 import { placeInKey } from './schema/lock-queue-keys.ts';
 import { INITIAL_LIMITS, type RegistryLimits } from './schema/cluster-limits.ts';
 import { limitsAt, limitsText, resolveLimits } from './schema/limits.ts';
-import { answerQuery } from './query.ts';
+import { runQuery } from './query.ts';
 import { checkItems } from './parse-command.ts';
 import { beginningAt } from './snapshot/seed.ts';
 import { drain, SnapshotReader } from './snapshot/snapshot-reader.ts';
-import { SnapshotCuts } from './snapshot/open-snapshots.ts';
+import { OpenSnapshots } from './snapshot/open-snapshots.ts';
 import { toAsyncIterable, writeInPlace, writeSnapshot } from './snapshot/snapshot-writer.ts';
 import type { LoginEnds } from './store/login-ends.ts';
-import type { NotedDates } from './store/leader-dates.ts';
+import type { LeaderDates } from './store/leader-dates.ts';
 import { ResultPool } from './result-pool.ts';
 import type { LimitedUse } from './store/quota-tallies.ts';
 import { NODE, type Rights } from './store/rights.ts';
 import { RegistryState, type WallClock } from './state.ts';
-import type {
-  LargeRevision,
-  RegistryContext,
-  RegistryCounts,
-  RegistryOptions,
-} from './node-contract.ts';
+import type { LargeRevision, RegistryContext } from './node-contract.ts';
+import type { RegistryCounts, RegistryOptions } from './node-contract.ts';
 import type { Steps } from './steps.ts';
-import type { RegistryAnswer } from './schema/query-types.ts';
+import type { QueryResponse } from './schema/query-types.ts';
 import type {
   FencingToken,
   KeyRange,
   LockPlaceRef,
   LockStanding,
-  RegistryRefusal,
+  RegistryError,
   RevisionEvents,
 } from './schema/types.ts';
 import { NO_SESSION, type ByteString, type Revision, type SessionId } from './schema/basics.ts';
@@ -60,7 +57,7 @@ const CLEANED_TOGETHER = 1024;
 export class RegistryStateMachine {
   readonly leaderSide: RegistryLeaderSide;
   /** See `StateMachine.joinedIn`. */
-  readonly joinedIn: typeof joinedIn = joinedIn;
+  readonly joinedIn: typeof commandsInBatch = commandsInBatch;
   readonly sentAs: typeof withoutLogin = withoutLogin;
   /**
    * The limits in this node's options, as release 0.1.0 reports them. That release refuses nodes
@@ -74,7 +71,7 @@ export class RegistryStateMachine {
   readonly proposedConfiguration: string;
   #state: RegistryState;
   readonly #pool = new ResultPool();
-  readonly #cuts = new SnapshotCuts();
+  readonly #snapshots = new OpenSnapshots();
   #treeListener: (() => void) | undefined;
   #placeListener: (token: FencingToken | undefined) => void = () => undefined;
   /** The last revision whose events were taken. */
@@ -85,9 +82,9 @@ export class RegistryStateMachine {
   constructor({ limits = {}, machines, observer }: RegistryOptions = {}) {
     this.proposedConfiguration = limitsText(resolveLimits(limits));
     this.configuration = limitsText(limitsAt(FIRST_LEVEL, limits));
-    const guests = new Guests(machines);
-    guests.observer = observer;
-    this.#state = new RegistryState(INITIAL_LIMITS, undefined, undefined, undefined, guests);
+    const hosted = new HostedMachines(machines);
+    hosted.observer = observer;
+    this.#state = new RegistryState(INITIAL_LIMITS, undefined, undefined, undefined, hosted);
     this.#taken = this.#state.store.revision;
     this.#keepUntaken(this.#state);
     this.leaderSide = new RegistryLeaderSide(() => this.#state, limits);
@@ -130,7 +127,7 @@ export class RegistryStateMachine {
 
   /** Only those of users' machines: keys are compared by their hash trees. */
   entriesToCompare(): Iterable<StateEntry> {
-    return this.#state.guests.entries();
+    return this.#state.machines.entries();
   }
 
   /**
@@ -179,9 +176,9 @@ export class RegistryStateMachine {
   }
 
   /** What the state machines of users hold. */
-  get machineSizes(): readonly GuestSize[] {
-    const { guests, store } = this.#state;
-    return guests.sizes(store);
+  get machineSizes(): readonly MachineSize[] {
+    const { machines: hosted, store } = this.#state;
+    return hosted.sizes(store);
   }
 
   /** The cluster's level at the last applied entry. */
@@ -190,13 +187,13 @@ export class RegistryStateMachine {
   }
 
   /** See `StateMachine.machines`. */
-  get machines(): GuestVersions {
-    return this.#state.guests.versions;
+  get machines(): HostedVersions {
+    return this.#state.machines.versions;
   }
 
   /** False for a machine that differs from the digests in the log. */
   serves(machine: ByteString): boolean {
-    return !this.#state.guests.digests.diverged.has(machine);
+    return !this.#state.machines.digests.diverged.has(machine);
   }
 
   /** See `StateMachine.permissionsRevision`. */
@@ -206,7 +203,7 @@ export class RegistryStateMachine {
 
   /** See `StateMachine.isSuspect`. */
   get isSuspect(): boolean {
-    return this.#state.guests.digests.diverged.size > 0;
+    return this.#state.machines.digests.diverged.size > 0;
   }
 
   /** See `StateMachine.skippedEntries`. */
@@ -215,8 +212,8 @@ export class RegistryStateMachine {
   }
 
   /** One of the `machines` that it was made with. */
-  machineOf(name: ByteString): Guest | undefined {
-    return this.#state.guests.known.get(name);
+  machineOf(name: ByteString): HostedMachine | undefined {
+    return this.#state.machines.known.get(name);
   }
 
   /** Says who may do what, as of the last applied command. */
@@ -265,7 +262,7 @@ export class RegistryStateMachine {
     this.#state.clock = clock;
   }
 
-  get dates(): NotedDates {
+  get dates(): LeaderDates {
     return this.#state.dates;
   }
 
@@ -280,7 +277,7 @@ export class RegistryStateMachine {
     raiseLevel(state, level);
   }
 
-  /** Answers an encoded query with an encoded `RegistryAnswer`, which may be an error. */
+  /** Answers an encoded query with an encoded `QueryResponse`, which may be an error. */
   query(request: Uint8Array, login: number = NODE): Uint8Array {
     return finish(this.#querySteps(request, login));
   }
@@ -291,21 +288,21 @@ export class RegistryStateMachine {
    * during one. A caller that gives up has to call `return`.
    */
   queryInSteps(request: Uint8Array, login: number): Uint8Array | Steps<Uint8Array> {
-    const answer = answerQuery(this.#state, this.leaderSide.leases, request, login);
-    if ('type' in answer) return this.#encoded(answer);
-    const first = answer.next();
+    const response = runQuery(this.#state, this.leaderSide.leases, request, login);
+    if ('type' in response) return this.#encoded(response);
+    const first = response.next();
     if (first.done === true) return this.#encoded(first.value);
-    answer.return(undefined as never);
+    response.return(undefined as never);
     return this.#querySteps(request, login);
   }
 
   *#querySteps(request: Uint8Array, login: number): Steps<Uint8Array> {
-    const answer = answerQuery(this.#state, this.leaderSide.leases, request, login);
-    return this.#encoded('type' in answer ? answer : yield* answer);
+    const response = runQuery(this.#state, this.leaderSide.leases, request, login);
+    return this.#encoded('type' in response ? response : yield* response);
   }
 
-  #encoded(answer: RegistryAnswer): Uint8Array {
-    return this.#pool.encode(writeAnswer, atLevel(answer, this.level));
+  #encoded(response: QueryResponse): Uint8Array {
+    return this.#pool.encode(writeQueryResponse, atLevel(response, this.level));
   }
 
   /** Opens a reader for ranges at these revisions. Undefined while a command is unfinished. */
@@ -344,19 +341,19 @@ export class RegistryStateMachine {
   }
 
   /** Returns a rejection for a watch with too long bounds, or of a machine that is not served. */
-  refuseRange(range: KeyRange): RegistryRefusal | undefined {
+  checkRange(range: KeyRange): RegistryError | undefined {
     const machine = machineOfEvents(range.start);
-    if (machine !== undefined && !this.serves(machine)) return refuseDiverged(this.#state, machine);
+    if (machine !== undefined && !this.serves(machine)) return checkDiverged(this.#state, machine);
     return checkBounds(this.#state, range);
   }
 
   /** Returns a rejection for a command whose lists are too long for the log. */
-  checkItems(command: Uint8Array): RegistryRefusal | undefined {
+  checkItems(command: Uint8Array): RegistryError | undefined {
     return checkItems(this.#state, command);
   }
 
   /** Returns a refusal when no lock can have this name. */
-  refuseLockName(name: ByteString): RegistryRefusal | undefined {
+  checkLockName(name: ByteString): RegistryError | undefined {
     return checkLockName(this.#state, name);
   }
 
@@ -449,13 +446,13 @@ export class RegistryStateMachine {
    * requested. Each is overwritten once the next one is requested.
    */
   snapshot(): AsyncIterable<Uint8Array> {
-    const cut = this.#cuts.take(this.#state);
-    return toAsyncIterable(writeInPlace(cut), () => cut.close('its reader left'));
+    const view = this.#snapshots.take(this.#state);
+    return toAsyncIterable(writeInPlace(view), () => view.close('its reader left'));
   }
 
   /** The same as `snapshot`, for synchronous readers, which may keep the chunks. */
   snapshotChunks(): IterableIterator<Uint8Array> {
-    return writeSnapshot(this.#cuts.take(this.#state));
+    return writeSnapshot(this.#snapshots.take(this.#state));
   }
 
   /**
@@ -477,7 +474,7 @@ export class RegistryStateMachine {
 
   /** The same as `restore`, for synchronous callers: push every chunk, then finish. */
   restorer(): { push(chunk: Uint8Array): void; finish(): void } {
-    const reader = new SnapshotReader(this.#state.guests.known);
+    const reader = new SnapshotReader(this.#state.machines.known);
     return {
       push: (chunk) => reader.push(chunk),
       finish: () => this.#replaceState(reader.finishWithMachines()),
@@ -487,9 +484,9 @@ export class RegistryStateMachine {
   #replaceState(state: RegistryState): void {
     state.clock = this.#state.clock;
     state.loginEnds.inherit(this.#state.loginEnds);
-    state.guests.observer = this.#state.guests.observer;
+    state.machines.observer = this.#state.machines.observer;
     state.ended.knownAfter = state.store.revision;
-    state.guests.reportRestored();
+    state.machines.reportRestored();
     this.#state = state;
     this.#entries = new EntryApplier(state, this.#pool, this.leaderSide.leases);
     state.tree.onWork = this.#treeListener;

@@ -1,5 +1,5 @@
 import { FIRST_LEVEL } from '../base/index.ts';
-import { Guests } from './hosted-machines.ts';
+import { HostedMachines } from './hosted-machines.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import type { RegistryContext } from './node-contract.ts';
 import { Compaction } from './store/compaction.ts';
@@ -8,7 +8,7 @@ import { HashTree } from './hash-tree/hash-tree.ts';
 import { LoginEnds } from './store/login-ends.ts';
 import type { KeyEntry } from './store/key-version.ts';
 import { MvccStore, RECORD_OVERHEAD_BYTES } from './store/mvcc-store.ts';
-import { NotedDates } from './store/leader-dates.ts';
+import { LeaderDates } from './store/leader-dates.ts';
 import { Rights } from './store/rights.ts';
 import type { LeaseId, Revision, SessionId } from './schema/basics.ts';
 import { TAKEOVER_LEVEL } from './schema/codec/compact.ts';
@@ -41,7 +41,7 @@ export class RegistryState {
    */
   configuredLimits: RegistryLimits;
   #level: number = FIRST_LEVEL;
-  dates: NotedDates = new NotedDates();
+  dates: LeaderDates = new LeaderDates();
   readonly store: MvccStore;
   readonly compaction: Compaction;
   readonly budget: MemoryBudget = new MemoryBudget(this);
@@ -53,7 +53,7 @@ export class RegistryState {
   readonly loginEnds: LoginEnds = new LoginEnds(this);
   clock: WallClock = UNDATED;
   /** State machines of users. */
-  readonly guests: Guests;
+  readonly machines: HostedMachines;
   /** The term of the log entry that is applied. */
   term = 0;
   /** The parts of that entry, and which of them is the command under way: see `skips.ts`. */
@@ -66,9 +66,9 @@ export class RegistryState {
     revision: Revision = 0 as Revision,
     time: number = 0,
     level: number = FIRST_LEVEL,
-    guests: Guests = new Guests(),
+    machines: HostedMachines = new HostedMachines(),
   ) {
-    this.guests = guests;
+    this.machines = machines;
     this.limits = limits;
     this.configuredLimits = limits;
     this.store = new MvccStore(revision, time);
@@ -97,7 +97,7 @@ export class RegistryState {
 
   /** The date that machines get: the leader's clock, but never before one that they have seen. */
   get date(): number {
-    return Math.max(this.leaderClock, this.guests.lastDate);
+    return Math.max(this.leaderClock, this.machines.lastDate);
   }
 
   /** The oldest key or timer that is due. */
@@ -126,10 +126,10 @@ export class RegistryState {
 
   /** The approximate size of a snapshot taken now, history included: follows from the state. */
   get snapshotBytes(): number {
-    const { store, compaction, guests, rights } = this;
+    const { store, compaction, machines, rights } = this;
     const changes = store.revision - compaction.compactRevision;
     const ofKeys = store.liveBytes + compaction.historyBytes + RECORD_OVERHEAD_BYTES * changes;
-    return ofKeys + guests.bytes + rights.bytes;
+    return ofKeys + machines.bytes + rights.bytes;
   }
 
   /** What it takes in memory, about; see `StateMachine.memory`. */
@@ -142,14 +142,14 @@ export class RegistryState {
 
   /** The heap that machines and permissions take. It depends on the state alone. */
   get heapBesideStore(): number {
-    const { guests, rights } = this;
-    return guests.heapBytes + (rights.at === 0 ? 0 : HEAP_PER_BYTE * rights.bytes);
+    const { machines, rights } = this;
+    return machines.heapBytes + (rights.at === 0 ? 0 : HEAP_PER_BYTE * rights.bytes);
   }
 
   /** Whether the command with this header was carried out, and its result is still kept. */
   hasResultFor({ session, sequence }: CommandHeader): boolean {
     const window = sequence === 0 ? undefined : this.store.sessions.get(session)?.window;
-    return window?.judge(sequence, this.limits).type === 'answered';
+    return window?.classify(sequence, this.limits).type === 'answered';
   }
 
   /** The lease id that a key of this session shows, also in history. */

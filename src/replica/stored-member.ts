@@ -6,7 +6,7 @@ import {
   EMPTY_SEED_INDEX,
   isBlank,
   isSeed,
-  plantSeed,
+  writeSeed,
   type Environment,
   type NodeId,
 } from '../node/index.ts';
@@ -76,5 +76,5 @@ export function plantEmptySeed(
     index: EMPTY_SEED_INDEX,
     time: 0,
   };
-  return plantSeed(store, seed, state, { newStoreId: environment.newId() });
+  return writeSeed(store, seed, state, { newStoreId: environment.newId() });
 }

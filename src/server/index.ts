@@ -1,8 +1,8 @@
 /** Serves a node's registry to clients, in process and over the network. */
 export { DEFAULT_SERVICE_LIMITS, SERVICE_LIMIT_TABLE, type ServiceLimits } from './limits.ts';
-export type { Examine } from './requests/handler-context.ts';
+export type { Diagnose } from './requests/handler-context.ts';
 export { clientOn } from './requests/connected-client.ts';
-export { VisitorBacklog } from './connections/gateway-backpressure.ts';
+export { GatewayBackpressure } from './connections/gateway-backpressure.ts';
 export { RegistryService, type RegistryServiceOptions } from './registry-service.ts';
 export type { ServerOptions, ServerTls } from './lifecycle/server-options.ts';
 export { membersOf, reportOf } from './monitoring/status-report.ts';

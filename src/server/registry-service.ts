@@ -18,17 +18,17 @@ import { Backups } from './requests/backups.ts';
 import { ClientUsers } from './requests/client-users.ts';
 import { describeClient, type ConnectedClient } from './requests/connected-client.ts';
 import type { ClientEnd } from './requests/request-handler.ts';
-import type { ConversationContext, Examine, Maintain } from './requests/handler-context.ts';
+import type { HandlerContext, Diagnose, Maintain } from './requests/handler-context.ts';
 import { LongQueries } from './requests/long-queries.ts';
 import { Grants } from './requests/lock-grants.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServiceLimits } from './limits.ts';
-import { LimitRefusals } from './monitoring/limit-rejections.ts';
+import { LimitRejections } from './monitoring/limit-rejections.ts';
 import { LoginExpiry } from './auth/login-expiry.ts';
 import { Logins } from './auth/logins.ts';
 import { WebLogins } from './auth/web-logins.ts';
 import { LocalChannel, type LocalChannelHooks } from './connections/local-channel.ts';
 import { MemberConnections } from './connections/member-connections.ts';
-import { isMember, openDoor, refuseOwnMember } from './connections/member-rules.ts';
+import { isMember, openPortWarning, checkOwnMember } from './connections/member-rules.ts';
 import {
   limitTexts,
   nearLimits,
@@ -41,11 +41,11 @@ import type { UnhandledEffects } from './monitoring/unhandled-effects.ts';
 import { registryMetrics } from './monitoring/registry-metrics.ts';
 import { RequestLog } from './monitoring/request-log.ts';
 import { SocketClient, type MemberRequest } from './connections/socket-client.ts';
-import type { VisitorBacklog } from './connections/gateway-backpressure.ts';
+import type { GatewayBackpressure } from './connections/gateway-backpressure.ts';
 import { membersOf, reportOf, voterAddresses } from './monitoring/status-report.ts';
-import { type NodeRoom, UserShares } from './requests/user-limits.ts';
+import { type NodeCapacity, UserLimiter } from './requests/user-limits.ts';
 import { WatchHub } from './watches/watch-hub.ts';
-import { refuseHello, showsSameNames, type LoginKeys } from '../wire/index.ts';
+import { rejectHello, showsSameNames, type LoginKeys } from '../wire/index.ts';
 
 export interface RegistryServiceOptions {
   readonly node: RaftNode;
@@ -57,11 +57,11 @@ export interface RegistryServiceOptions {
   >;
   readonly limits?: Partial<ServiceLimits>;
   /** For metrics; undefined without a network. */
-  readonly connections?: Pick<ConnectionTracker, 'clients' | 'refused'>;
+  readonly connections?: Pick<ConnectionTracker, 'clients' | 'rejectedCount'>;
   /** What the node has room for; its defaults if it is left out. */
-  readonly room?: NodeRoom;
+  readonly capacity?: NodeCapacity;
   readonly maintain: Maintain;
-  readonly examine?: Examine | undefined;
+  readonly diagnose?: Diagnose | undefined;
   /** Which certificates are accepted from nodes; undefined when none are required. */
   readonly peerRule?: PeerCertificates | undefined;
   /** The level that the node had applied before it was reinstalled; undefined if it was not. */
@@ -80,7 +80,7 @@ export interface RegistryServiceOptions {
 /** How long clients have to read their last answers when the service closes. */
 const CLOSE_TIMEOUT_MS = 1000;
 /** Clients are told of changes for about so long in a turn. */
-const TELLING_MS = 5;
+const NOTIFY_MS = 5;
 /** Room for what surrounds the payload in a message of events. */
 const MESSAGE_OVERHEAD_BYTES = 1024;
 
@@ -93,11 +93,11 @@ export class RegistryService {
   /** Logs in those who send their secrets: clients of HTTP and of etcd. */
   readonly webLogins: WebLogins;
   readonly #options: RegistryServiceOptions;
-  readonly #context: ConversationContext;
+  readonly #context: HandlerContext;
   readonly #writes: PacedWrites;
   readonly #requests: RequestLog;
-  readonly #shares: UserShares;
-  readonly #refusals = new LimitRefusals();
+  readonly #shares: UserLimiter;
+  readonly #rejections = new LimitRejections();
   readonly #clients = new Set<ClientEnd>();
   readonly #ofMembers: MemberConnections;
   readonly #expiry: LoginExpiry;
@@ -111,7 +111,7 @@ export class RegistryService {
   /** Its permissions at the last check. */
   #rights: Rights | undefined = undefined;
   /** Some changes are still to be told. */
-  #tellsLater = false;
+  #notifiesLater = false;
   #state: 'open' | 'stopping' | 'closed' = 'open';
 
   constructor(options: RegistryServiceOptions) {
@@ -135,8 +135,10 @@ export class RegistryService {
     const logins = new Logins(options);
     this.webLogins = new WebLogins(logins, (socket) => this.#isMember(socket));
     this.#expiry = new LoginExpiry(logins, options.environment, () => this.#reauthorize());
-    const { room = defaultSettings } = options;
-    this.#shares = new UserShares(options.registry, limits, room, () => options.environment.now());
+    const { capacity = defaultSettings } = options;
+    this.#shares = new UserLimiter(options.registry, limits, capacity, () =>
+      options.environment.now(),
+    );
     this.#context = {
       node: options.node,
       registry: options.registry,
@@ -148,7 +150,7 @@ export class RegistryService {
       limits,
       users: this.#shares,
       ended: (open, response, client) => {
-        this.#refusals.answered(open, response);
+        this.#rejections.onResponse(open, response);
         this.#requests.ended(open, response, client);
         options.audit?.ended(open, response, client);
       },
@@ -156,14 +158,14 @@ export class RegistryService {
       watches: (range, client) => options.audit?.watches(range, client),
       unheard: (open, response, client) => options.audit?.ended(open, response, client),
       query: (request, login) => {
-        const answer = options.registry.queryInSteps(request, login);
+        const response = options.registry.queryInSteps(request, login);
         options.node.clock.read(options.environment.now());
-        return answer;
+        return response;
       },
       statusReport: (login) => this.statusReport(login),
       keepsAccessOpen: options.replica !== undefined && options.peerRule === undefined,
       maintain: options.maintain,
-      examine: options.examine,
+      diagnose: options.diagnose,
       quarantined: () => this.#quarantined,
       backupOrigin: () => this.#backupOrigin(),
       leaderAddress: () => this.#leaderAddress,
@@ -185,7 +187,7 @@ export class RegistryService {
     events: ChannelEvents,
     login: number | undefined,
     client: ConnectedClient | undefined,
-    backlog?: VisitorBacklog,
+    backlog?: GatewayBackpressure,
   ): Channel {
     const hooks: LocalChannelHooks = {
       backlog,
@@ -207,10 +209,10 @@ export class RegistryService {
    * @param backlog counts what the client has not read yet
    * @param login undefined for the login of its certificate, or that of guests
    */
-  openVisitorChannel(
+  openGatewayChannel(
     events: ChannelEvents,
     client: ConnectedClient,
-    backlog: VisitorBacklog,
+    backlog: GatewayBackpressure,
     login?: number,
   ): Channel {
     return this.#openLocal(events, login, client, backlog);
@@ -225,7 +227,7 @@ export class RegistryService {
     const reason = connectionOf(client.socket).admit();
     if (reason !== undefined) {
       const hello = { streamKind: 'client', version: client.version } as const;
-      refuseHello(client.socket, hello, { code: 'overloaded', reason });
+      rejectHello(client.socket, hello, { code: 'overloaded', reason });
       return;
     }
     this.#reportMembers();
@@ -235,7 +237,7 @@ export class RegistryService {
       isMember: isNode,
       writes: this.#writes,
       now: () => environment.now(),
-      refuseChange: (request) => this.#refuseChange(request, connection, client),
+      checkChange: (request) => this.#checkChange(request, connection, client),
       onClosed: (end, fault) => {
         this.#clients.delete(end);
         this.#ofMembers.delete(end);
@@ -268,18 +270,18 @@ export class RegistryService {
     return isMember(socket, peerRule, node.status().membership?.members ?? {});
   }
 
-  #refuseChange(
+  #checkChange(
     request: MemberRequest,
     { client }: SocketClient,
     { socket }: ClientConnection,
   ): HoldfastError | undefined {
     const { node, peerRule, environment, audit } = this.#options;
     const members = node.status().membership?.members ?? {};
-    const refusal = refuseOwnMember(request, socket, peerRule, members);
-    if (refusal === undefined) return undefined;
-    environment.log('warn', `${describeClient(client)} may not add a member: ${refusal.message}`);
-    audit?.refused(request, refusal, client);
-    return refusal;
+    const rejection = checkOwnMember(request, socket, peerRule, members);
+    if (rejection === undefined) return undefined;
+    environment.log('warn', `${describeClient(client)} may not add a member: ${rejection.message}`);
+    audit?.rejected(request, rejection, client);
+    return rejection;
   }
 
   /** `fault` names what was wrong with the connection. The tracker logs clients that it cuts. */
@@ -319,14 +321,14 @@ export class RegistryService {
   metrics(): readonly Metric[] {
     const served = registryMetrics(this.#options.registry, {
       connected: this.#options.connections?.clients ?? 0,
-      refused: this.#options.connections?.refused ?? 0,
+      rejected: this.#options.connections?.rejectedCount ?? 0,
       watches: this.#context.hub.size,
       lastBackupAt: this.#context.backups.lastAt,
     });
     const { activity, audit, registry } = this.#options;
     const ofMachines = activity?.metrics(registry.machineSizes) ?? [];
     const near = nearLimitsMetric(nearLimits(registry, this.#shares));
-    return [...served, near, this.#refusals.metric, ...(audit?.metrics ?? []), ...ofMachines];
+    return [...served, near, this.#rejections.metric, ...(audit?.metrics ?? []), ...ofMachines];
   }
 
   /** The node applied a batch, or restored a snapshot. */
@@ -334,20 +336,20 @@ export class RegistryService {
     const { level, rights } = this.#options.registry;
     if (level !== this.#level || rights !== this.#rights) {
       this.#rights = rights;
-      for (const client of this.#clients) client.conversation.claims.claim();
+      for (const client of this.#clients) client.handler.claims.claim();
     }
     if (level !== this.#level) {
       const hadPlacesMoved = this.#level > FIRST_LEVEL;
       this.#level = level;
       for (const client of this.#clients) {
-        if (!hadPlacesMoved) client.conversation.placesMoved();
+        if (!hadPlacesMoved) client.handler.placesMoved();
         client.notify(this.#leaderNotice());
       }
     }
-    this.#ofMembers.judge();
+    this.#ofMembers.reverify();
     this.#reportMembers();
     this.#expiry.check();
-    this.#tellClients();
+    this.#notifyClients();
     this.#context.backups.applied();
   }
 
@@ -368,19 +370,19 @@ export class RegistryService {
   }
 
   /** Tells of changes, in several turns if there is very much to tell. */
-  #tellClients(): void {
+  #notifyClients(): void {
     const { environment, registry } = this.#options;
-    const until = environment.now() + TELLING_MS;
+    const until = environment.now() + NOTIFY_MS;
     do {
       this.#context.hub.dispatch();
-      this.#context.grants.answerDecided();
+      this.#context.grants.respondToDecided();
     } while (this.#isBehind && environment.now() < until);
-    if (!this.#isBehind || this.#tellsLater) return;
-    this.#tellsLater = true;
+    if (!this.#isBehind || this.#notifiesLater) return;
+    this.#notifiesLater = true;
     environment.defer(() => {
-      this.#tellsLater = false;
+      this.#notifiesLater = false;
       // Otherwise `applied` follows.
-      if (registry.isWhole) this.#tellClients();
+      if (registry.isWhole) this.#notifyClients();
     });
   }
 
@@ -414,7 +416,7 @@ export class RegistryService {
     const near = isAuthorized ? limitTexts(visibleLimits(registry, this.#shares, login)) : [];
     return {
       ...reportOf({ ...node.status(), ...(replica && { replica: replica() }) }, around),
-      ...openDoor(peerRule, registry.rights.isOpen),
+      ...openPortWarning(peerRule, registry.rights.isOpen),
       ...(near.length === 0 ? {} : { nearLimits: near }),
       ...(skippedEntries.length === 0 ? {} : { skippedEntries }),
     };
@@ -436,7 +438,7 @@ export class RegistryService {
     if (this.#state !== 'open') return;
     this.#state = 'stopping';
     this.#expiry.stop();
-    for (const client of this.#clients) client.conversation.stopAccepting();
+    for (const client of this.#clients) client.handler.stopAccepting();
     this.#context.hub.stop();
     this.#context.grants.stop('the node stops');
   }
@@ -469,7 +471,7 @@ export class RegistryService {
       client.finish('the node stopped');
       return;
     }
-    if (this.#state === 'stopping') client.conversation.stopAccepting();
+    if (this.#state === 'stopping') client.handler.stopAccepting();
     this.#clients.add(client);
   }
 }

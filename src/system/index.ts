@@ -10,7 +10,7 @@ export {
   dateNow,
   nextTick,
   queueMicrotask,
-  refuseFakeTimers,
+  checkRealTimers,
   setImmediate,
   setTimeout,
 } from './timers.ts';

@@ -26,7 +26,7 @@ const MARKS = ['clock', '_isMockFunction'];
  *
  * @throws HoldfastError `invalid-argument`
  */
-export function refuseFakeTimers(): void {
+export function checkRealTimers(): void {
   if (!MARKS.some((mark) => mark in setTimeout || mark in setImmediate)) return;
   const why = 'a test framework had replaced the timers before holdfast was imported';
   throw new HoldfastError(

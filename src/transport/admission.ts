@@ -3,7 +3,7 @@
  * node itself.
  */
 import type { NodeId } from '../raft/index.ts';
-import type { Refusal } from '../wire/index.ts';
+import type { Rejection } from '../wire/index.ts';
 import type { PeerIdentity } from './contract.ts';
 
 export interface AdmissionQuestion {
@@ -19,7 +19,7 @@ export interface AdmissionQuestion {
 }
 
 /** Why the two nodes may not be connected, or undefined. Both sides use the same rules. */
-export function refusePeer(question: AdmissionQuestion): Refusal | undefined {
+export function checkPeer(question: AdmissionQuestion): Rejection | undefined {
   const { own, peer, expected } = question;
   if (own.clusterName !== peer.clusterName) {
     const reason = `cluster '${peer.clusterName}' is not this one, '${own.clusterName}'`;
@@ -44,8 +44,8 @@ export function refusePeer(question: AdmissionQuestion): Refusal | undefined {
 }
 
 /** Makes the same checks for an existing connection after one side's identity has changed. */
-export function recheckPeer(own: PeerIdentity, peer: PeerIdentity): Refusal | undefined {
-  return refusePeer({ own, peer, expected: undefined, admit: () => undefined });
+export function recheckPeer(own: PeerIdentity, peer: PeerIdentity): Rejection | undefined {
+  return checkPeer({ own, peer, expected: undefined, admit: () => undefined });
 }
 
 function sameId(own: PeerIdentity, peer: PeerIdentity): string {

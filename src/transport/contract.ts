@@ -1,6 +1,6 @@
 /** The connection between the nodes of a cluster. */
 import type { LogIndex, Message, NodeId, SnapshotMeta } from '../raft/index.ts';
-import type { Refusal } from '../wire/index.ts';
+import type { Rejection } from '../wire/index.ts';
 import type { Credentials, MembersOnRecord } from './credentials.ts';
 
 /** What a node tells about its release. */
@@ -46,7 +46,7 @@ export interface StartIdentity {
   readonly electionTimeoutMs?: number;
   /** The founding agreement that the node has stored, as text; '' for none. */
   readonly agreement: string;
-  /** The log index at which a new cluster begins if this node proposes it: see `Founder`. */
+  /** The log index at which a new cluster begins if this node proposes it: see `InitialMember`. */
   readonly firstIndex: number;
   /**
    * The store id that this node's cluster has on record for the receiver of the hello: '' for a
@@ -208,11 +208,11 @@ export interface TransportHandlers {
    * Asked last, once no other process runs on the peer's store: why that store must not take part.
    * It may be an older copy, which lacks what it has acknowledged.
    */
-  refuseStore(peer: PeerIdentity): Refusal | undefined;
+  refuseStore(peer: PeerIdentity): Rejection | undefined;
   /**
    * Another node has refused this one. The reason is logged already, and the transport tries again.
    */
-  refused(refusal: Refusal): void;
+  refused(rejection: Rejection): void;
   /** One line for the log, such as the reason for a refused or broken connection. */
   notice(line: string): void;
 }

@@ -3,7 +3,7 @@
  * cloned. Both would vote and acknowledge in the name of one member, so only one of them may be
  * connected.
  */
-import type { Refusal } from '../wire/index.ts';
+import type { Rejection } from '../wire/index.ts';
 import type { PeerIdentity } from './contract.ts';
 
 /**
@@ -16,7 +16,7 @@ export function isSameStore(a: PeerIdentity, b: PeerIdentity): boolean {
 }
 
 /** The refusal for the process that has to end. */
-export function refuseRival({ id, storeId }: PeerIdentity): Refusal {
+export function duplicateNodeRejection({ id, storeId }: PeerIdentity): Rejection {
   const reason =
     `another process runs on a copy of the store ${storeId} of '${id}', and continues: the ` +
     `node runs twice. The data of this process are out of date: empty its data directory`;

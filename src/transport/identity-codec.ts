@@ -57,10 +57,10 @@ export function encodeIdentity(
     .text(Field.address, identity.address)
     .text(Field.foundingPeers, identity.foundingPeers)
     .text(Field.configuration, identity.configuration);
-  const { founding, release, start, stateBudget, skips } = identity;
-  if (founding !== undefined) {
+  const { founding: bootstrap, release, start, stateBudget, skips } = identity;
+  if (bootstrap !== undefined) {
     const writer = new ByteWriter();
-    writeSnapshotMeta(writer, founding);
+    writeSnapshotMeta(writer, bootstrap);
     fields.bytes(Field.founding, writer.finish());
   }
   if (release !== undefined) writeRelease(fields, release);
@@ -117,7 +117,7 @@ export function decodeIdentity(
     address: fields.text(Field.address),
     foundingPeers: fields.text(Field.foundingPeers),
     configuration: fields.text(Field.configuration),
-    founding: readFounding(fields),
+    founding: readBootstrap(fields),
     ...readCredentials(fields),
   };
   return {
@@ -129,7 +129,7 @@ export function decodeIdentity(
   };
 }
 
-function readFounding(fields: FieldReader): SnapshotMeta | undefined {
+function readBootstrap(fields: FieldReader): SnapshotMeta | undefined {
   if (!fields.has(Field.founding)) return undefined;
   return readSnapshotMeta(new ByteReader(fields.bytes(Field.founding)));
 }

@@ -1,5 +1,5 @@
 /** Logs a line once that would otherwise be repeated at every retry, and again when it changes. */
-export class RepeatedNotice {
+export class LogOnce {
   readonly #notice: (line: string) => void;
   #last: string | undefined = undefined;
 

@@ -1,7 +1,7 @@
 import type { PeerMessage } from './contract.ts';
 
 /** An answer up to this size delays a heartbeat by less than a tick, even at 3 Mbit/s. */
-const LONGEST_QUICK_ANSWER = 4 * 1024;
+const MAX_QUICK_RESPONSE = 4 * 1024;
 
 const BULK: ReadonlySet<PeerMessage['type']> = new Set([
   'appendRequest',
@@ -21,5 +21,5 @@ export function isBulk(message: PeerMessage): boolean {
   const { type } = message;
   if (type === 'forwardRequest') return message.kind === 'propose';
   if (type !== 'forwardResponse') return BULK.has(type);
-  return message.result.type === 'ok' && message.result.payload.length > LONGEST_QUICK_ANSWER;
+  return message.result.type === 'ok' && message.result.payload.length > MAX_QUICK_RESPONSE;
 }

@@ -8,7 +8,7 @@ import {
   oneLine,
 } from '../base/index.ts';
 import { readAddresses } from './address.ts';
-import { FIRST_PROTOCOL_VERSION, PROTOCOL_VERSION, type Refusal } from './hello.ts';
+import { FIRST_PROTOCOL_VERSION, PROTOCOL_VERSION, type Rejection } from './hello.ts';
 
 /** The newest version of requests and responses, including the registry's answers in them. */
 export const CLIENT_PROTOCOL_VERSION = 6;
@@ -183,7 +183,7 @@ export function decodeClientWelcome(
 }
 
 /** Why a client may not use a node of this cluster; undefined when it may. */
-export function refuseClient(hello: ClientHello, clusterName: string): Refusal | undefined {
+export function checkClient(hello: ClientHello, clusterName: string): Rejection | undefined {
   const { clientProtocolVersion } = hello;
   if (!isSpoken(clientProtocolVersion)) {
     const found = `client protocol version ${clientProtocolVersion}`;

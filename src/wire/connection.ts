@@ -12,7 +12,7 @@ import {
   type Hello,
   type HelloReply,
   type Opening,
-  type Refusal,
+  type Rejection,
 } from './hello.ts';
 
 /** Calls `callback` once, not before `delayMs` has passed; returns a function that cancels it. */
@@ -35,7 +35,7 @@ export interface HandshakeOptions extends HelloOptions {
 }
 
 export type AcceptResult =
-  /** Answer with `acceptHello` or `refuseHello`, then `receiveFrames`. */
+  /** Answer with `acceptHello` or `rejectHello`, then `receiveFrames`. */
   | { readonly type: 'hello'; readonly hello: Hello; readonly decoder: FrameDecoder }
   /** The caller closes the socket. `silent`: the other side has sent nothing. */
   | { readonly type: 'failed'; readonly error: WireError; readonly silent: boolean };
@@ -48,7 +48,7 @@ export type OfferResult =
       readonly decoder: FrameDecoder;
     }
   /** The socket is closed already. `version` is that of the refusal; see `otherVersion`. */
-  | ({ readonly type: 'refused'; readonly version: number } & Refusal)
+  | ({ readonly type: 'refused'; readonly version: number } & Rejection)
   | { readonly type: 'failed'; readonly error: WireError };
 
 type ReadResult =
@@ -151,19 +151,22 @@ export function readHello(
 }
 
 /** The fields of a hello that its answer needs. */
-export type Answered = Pick<Hello, 'streamKind' | 'version'>;
+export type AcceptedHello = Pick<Hello, 'streamKind' | 'version'>;
 
 /** For refusing a connection whose hello was not read: every release can read this. */
-export const UNKNOWN_HELLO: Answered = { streamKind: 'client', version: FIRST_PROTOCOL_VERSION };
+export const UNKNOWN_HELLO: AcceptedHello = {
+  streamKind: 'client',
+  version: FIRST_PROTOCOL_VERSION,
+};
 
 /** Accepts the dialer. Frames may follow at once. */
-export function acceptHello(socket: Socket, hello: Answered, payload: Uint8Array): void {
+export function acceptHello(socket: Socket, hello: AcceptedHello, payload: Uint8Array): void {
   socket.write(encodeHelloReply(hello, { type: 'accepted', payload }));
 }
 
 /** Refuses the dialer with a reason, and ends this side of the connection. */
-export function refuseHello(socket: Socket, hello: Answered, refusal: Refusal): void {
-  const reply: HelloReply = { type: 'refused', code: refusal.code, reason: refusal.reason };
+export function rejectHello(socket: Socket, hello: AcceptedHello, rejection: Rejection): void {
+  const reply: HelloReply = { type: 'refused', code: rejection.code, reason: rejection.reason };
   // Reads what still arrives: with unread bytes, closing would reset the connection, and the reason
   // could be lost.
   socket
@@ -185,14 +188,14 @@ export function offerHello(
 ): void {
   const reader = new HelloReader('helloReply', options.maxHelloBytes, hello.version);
   readOpening(socket, reader, options, (result) => {
-    const answer = result.type === 'opening' ? readAnswer(result.opening) : result;
-    if (answer.type !== 'accepted') socket.on('error', () => undefined).destroy();
-    done(answer);
+    const response = result.type === 'opening' ? readResponse(result.opening) : result;
+    if (response.type !== 'accepted') socket.on('error', () => undefined).destroy();
+    done(response);
   });
   socket.write(encodeHello(hello));
 }
 
-function readAnswer(opening: Opening): OfferResult {
+function readResponse(opening: Opening): OfferResult {
   try {
     const reply = decodeHelloReply(opening.frame.head);
     const { version, decoder } = opening;

@@ -1,9 +1,9 @@
 import { crc32 } from '../base/index.ts';
 import {
   FRAME_HEADER_BYTES,
-  JOINED_HEADER_BYTES,
+  BATCHED_HEADER_BYTES,
   readFrameHeader,
-  readJoinedFrame,
+  readBatchedFrame,
   WireError,
   type Frame,
   type FrameHeader,
@@ -38,9 +38,9 @@ export class FrameDecoder {
   #body: Uint8Array = NOTHING;
   #bodyFilled = 0;
   /** The verified rest of a series, still to be returned. */
-  #joined: Uint8Array = NOTHING;
-  #joinedAt = 0;
-  #joinedCount = 0;
+  #batch: Uint8Array = NOTHING;
+  #batchAt = 0;
+  #batchCount = 0;
 
   constructor(options: FrameDecoderOptions) {
     this.maxFrameBytes = options.maxFrameBytes;
@@ -58,7 +58,7 @@ export class FrameDecoder {
 
   /** All memory that is kept for frames which were not returned yet. */
   get heldBytes(): number {
-    return this.#body.length + this.#chunk.length + this.#joined.length;
+    return this.#body.length + this.#chunk.length + this.#batch.length;
   }
 
   /** Adds a chunk. The decoder keeps views of it, so the chunk must not be reused. */
@@ -79,7 +79,7 @@ export class FrameDecoder {
 
   /** The next complete frame, or undefined until more bytes arrive. */
   next(): Frame | undefined {
-    if (this.#joinedAt < this.#joined.length) return this.#nextJoined();
+    if (this.#batchAt < this.#batch.length) return this.#nextBatched();
     if (this.#header !== undefined) return this.#continueBody(this.#header);
     if (this.#headerFilled > 0) return this.#continueHeader();
     const rest = this.#chunk.length - this.#offset;
@@ -160,19 +160,19 @@ export class FrameDecoder {
     const head = bytes.subarray(at, headEnd);
     const rest = headEnd === end ? NOTHING : bytes.subarray(headEnd, end);
     if (!isSeries) return { kind, head, tail: rest };
-    this.#joined = rest;
-    this.#joinedAt = 0;
-    this.#joinedCount = 0;
+    this.#batch = rest;
+    this.#batchAt = 0;
+    this.#batchCount = 0;
     return { kind, head, tail: NOTHING };
   }
 
-  #nextJoined(): Frame {
-    if (++this.#joinedCount > MAX_SERIES_FRAMES) {
+  #nextBatched(): Frame {
+    if (++this.#batchCount > MAX_SERIES_FRAMES) {
       throw new WireError('too-large', `a series of more than ${MAX_SERIES_FRAMES} frames`);
     }
-    const frame = readJoinedFrame(this.#joined, this.#joinedAt);
-    this.#joinedAt += JOINED_HEADER_BYTES + frame.head.length;
-    if (this.#joinedAt === this.#joined.length) this.#joined = NOTHING;
+    const frame = readBatchedFrame(this.#batch, this.#batchAt);
+    this.#batchAt += BATCHED_HEADER_BYTES + frame.head.length;
+    if (this.#batchAt === this.#batch.length) this.#batch = NOTHING;
     return frame;
   }
 }

@@ -29,7 +29,7 @@ export const FRAME_HEADER_BYTES = 16;
 /** A bit of the kind: a series follows. */
 const SERIES = 0x80;
 /** Precedes each frame of a series but the first. */
-export const JOINED_HEADER_BYTES = 5;
+export const BATCHED_HEADER_BYTES = 5;
 
 /** The kinds that every stream shares. */
 export const FrameKind = {
@@ -145,14 +145,19 @@ export function readFrameHeader(bytes: Uint8Array, at: number, maxBytes: number)
 }
 
 /** Writes the header of a frame that is added to a series. */
-export function writeJoinedHeader(bytes: Uint8Array, at: number, kind: number, size: number): void {
+export function writeBatchedHeader(
+  bytes: Uint8Array,
+  at: number,
+  kind: number,
+  size: number,
+): void {
   setU32(bytes, at, size);
   bytes[at + 4] = kind;
 }
 
 /** Reads the frame at `at` in a verified series; throws `WireError` when it is malformed. */
-export function readJoinedFrame(bytes: Uint8Array, at: number): Frame {
-  const from = at + JOINED_HEADER_BYTES;
+export function readBatchedFrame(bytes: Uint8Array, at: number): Frame {
+  const from = at + BATCHED_HEADER_BYTES;
   const end = from + (from > bytes.length ? 0 : getU32(bytes, at));
   if (end > bytes.length) {
     throw new WireError('impossible-length', 'frame longer than the series it is in');

@@ -46,7 +46,7 @@ export interface Hello {
 }
 
 /** Why a connection is refused; `code` is an `ErrorCode`. */
-export interface Refusal {
+export interface Rejection {
   readonly code: string;
   /** One line for people. */
   readonly reason: string;
@@ -54,7 +54,7 @@ export interface Refusal {
 
 export type HelloReply =
   | { readonly type: 'accepted'; readonly payload: Uint8Array }
-  | ({ readonly type: 'refused' } & Refusal);
+  | ({ readonly type: 'refused' } & Rejection);
 
 /** Characters of another node's reason or message that are shown. */
 export const MAX_REASON_CHARS = 1_000;
@@ -99,7 +99,7 @@ export function decodeHelloReply(head: Uint8Array): HelloReply {
   return reply;
 }
 
-function describeStranger(opening: Uint8Array): string {
+function describeOtherProtocol(opening: Uint8Array): string {
   const text = String.fromCharCode(...opening);
   if (text.startsWith('PRI')) return ' (HTTP/2: a client of etcd? The option `etcd` is off)';
   if (/^(GET|POST|PUT|HEAD|OPTI|DELE)/.test(text)) return ' (an HTTP request?)';
@@ -175,7 +175,7 @@ export class HelloReader {
     const seen = this.#opening.subarray(0, this.#filled);
     for (let at = 0; at < Math.min(seen.length, MAGIC.length); at++) {
       if (seen[at] === MAGIC.charCodeAt(at)) continue;
-      throw new WireError('wrong-magic', `not Holdfast's protocol${describeStranger(seen)}`);
+      throw new WireError('wrong-magic', `not Holdfast's protocol${describeOtherProtocol(seen)}`);
     }
   }
 

@@ -49,7 +49,7 @@ export function readToken(token: string): ReadToken | undefined {
   if (version !== VERSION || more.length > 0) return undefined;
   try {
     const claims: unknown = JSON.parse(Buffer.from(payload, 'base64url').toString());
-    if (!isTold(claims) || claims.certificates.length > MAX_CERTIFICATES) return undefined;
+    if (!isTokenClaims(claims) || claims.certificates.length > MAX_CERTIFICATES) return undefined;
     const certificates = claims.certificates.map((one) => {
       return new X509Certificate(Buffer.from(one, 'base64'));
     });
@@ -100,7 +100,7 @@ function digestOf({ asymmetricKeyType }: KeyObject): string | null {
   return asymmetricKeyType === 'ed25519' || asymmetricKeyType === 'ed448' ? null : 'sha256';
 }
 
-function isTold(
+function isTokenClaims(
   value: unknown,
 ): value is TokenClaims & { readonly certificates: readonly string[] } {
   if (typeof value !== 'object' || value === null) return false;

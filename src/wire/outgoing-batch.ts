@@ -1,9 +1,9 @@
 import { ByteWriter, crc32 } from '../base/index.ts';
 import {
   FRAME_HEADER_BYTES,
-  JOINED_HEADER_BYTES,
+  BATCHED_HEADER_BYTES,
   writeFrameHeader,
-  writeJoinedHeader,
+  writeBatchedHeader,
 } from './frame.ts';
 
 /** Shorter pieces are copied into the buffer: that costs less than writing one piece more. */
@@ -20,7 +20,7 @@ const BATCHES_PER_BUFFER = 8;
 const NOTHING = new Uint8Array(0);
 const NO_TAIL: readonly Uint8Array[] = [];
 const HEADER_SPACE = new Uint8Array(FRAME_HEADER_BYTES);
-const JOINED_HEADER_SPACE = new Uint8Array(JOINED_HEADER_BYTES);
+const BATCHED_HEADER_SPACE = new Uint8Array(BATCHED_HEADER_BYTES);
 
 /** A part of the batch's own buffer, or bytes of the caller that are sent without a copy. */
 type Piece =
@@ -70,7 +70,7 @@ export class OutgoingBatch {
   /** Begins a frame. Write the fields of its head into the returned writer, then call `end`. */
   begin(): ByteWriter {
     if (this.#seriesBytes > LONG_SERIES_BYTES) this.#endSeries();
-    const writer = this.#writer.raw(this.#seriesFrom < 0 ? HEADER_SPACE : JOINED_HEADER_SPACE);
+    const writer = this.#writer.raw(this.#seriesFrom < 0 ? HEADER_SPACE : BATCHED_HEADER_SPACE);
     this.#fieldsFrom = writer.length;
     return writer;
   }
@@ -88,14 +88,14 @@ export class OutgoingBatch {
     if (this.#seriesBytes + payload.length > this.#maxFrameBytes) this.#standAlone();
     const { memory } = this.#writer.raw(payload);
     const isFirst = this.#seriesFrom < 0;
-    const headerBytes = isFirst ? FRAME_HEADER_BYTES : JOINED_HEADER_BYTES;
+    const headerBytes = isFirst ? FRAME_HEADER_BYTES : BATCHED_HEADER_BYTES;
     const headerFrom = this.#fieldsFrom - headerBytes;
     if (isFirst) {
       this.#seriesFrom = headerFrom;
       this.#firstKind = kind;
       this.#firstSize = headSize;
     } else {
-      writeJoinedHeader(memory, headerFrom, kind, headSize);
+      writeBatchedHeader(memory, headerFrom, kind, headSize);
     }
     this.#byteLength += headerBytes + headSize;
     return headerBytes + headSize;
@@ -126,7 +126,7 @@ export class OutgoingBatch {
   clear(): void {
     // The socket may still use chunks that were taken, so that part of the buffer is not reused.
     const used = this.#writer.length - this.#batchFrom;
-    if (this.#writer.room < used) {
+    if (this.#writer.spareBytes < used) {
       const capacity = Math.min(Math.max(used * BATCHES_PER_BUFFER, MIN_CAPACITY), MAX_CAPACITY);
       this.#writer = new ByteWriter(capacity);
     }
@@ -162,7 +162,7 @@ export class OutgoingBatch {
   #standAlone(): void {
     if (this.#seriesFrom < 0) return;
     const fields = this.#writer.finishFrom(this.#fieldsFrom).slice();
-    this.#writer.cutTo(this.#fieldsFrom - JOINED_HEADER_BYTES);
+    this.#writer.truncate(this.#fieldsFrom - BATCHED_HEADER_BYTES);
     this.#endSeries();
     this.#fieldsFrom = this.#writer.raw(HEADER_SPACE).length;
     this.#writer.raw(fields);
@@ -205,8 +205,8 @@ export class OutgoingBatch {
   }
 
   #leaveOutFrame(): 0 {
-    const headerBytes = this.#seriesFrom < 0 ? FRAME_HEADER_BYTES : JOINED_HEADER_BYTES;
-    this.#writer.cutTo(this.#fieldsFrom - headerBytes);
+    const headerBytes = this.#seriesFrom < 0 ? FRAME_HEADER_BYTES : BATCHED_HEADER_BYTES;
+    this.#writer.truncate(this.#fieldsFrom - headerBytes);
     return 0;
   }
 }

@@ -64,7 +64,7 @@ export function newPasswordHash(): PasswordHash {
  * How the password of a user who does not exist seems to be hashed: always in the same way, and in
  * both Unicode forms of the name, as for a user who exists.
  */
-export function strangersHash(secret: Uint8Array, name: string): PasswordHash {
+export function unknownUserHash(secret: Uint8Array, name: string): PasswordHash {
   return { salt: hmac(secret, composed(name)).subarray(0, SALT_BYTES), ...COST };
 }
 
@@ -73,7 +73,7 @@ export function strangersHash(secret: Uint8Array, name: string): PasswordHash {
  * what it seems could otherwise ask for a cheap hash, and then try passwords until one fits the
  * proof.
  */
-export function refuseHash(hash: PasswordHash): string | undefined {
+export function checkHash(hash: PasswordHash): string | undefined {
   const { log2N, blockSize, parallelism } = hash;
   if (log2N < COST.log2N || blockSize < COST.blockSize || parallelism < COST.parallelism) {
     return 'the node asks for a hash of the password that is too easy to guess';

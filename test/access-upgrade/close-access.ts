@@ -13,21 +13,21 @@ import { runSteps, type NamedStep } from '../upgrade/named-steps.ts';
 
 const IDS = ['a', 'b', 'c'];
 /** The certificates of clients: an admin, a user with few rights, and somebody without a login. */
-const [ADMIN, ADA, STRANGER] = ['me', 'ada', 'stranger'] as const;
+const [ADMIN, ADA, OUTSIDER] = ['me', 'ada', 'stranger'] as const;
 /** Clients have certificates for the same host as nodes, so only the names tell them apart. */
 const NEW_NODES = ['--peer-certificates', 'id', '--hold-level'];
 /** Code and message. Clients before 0.3.0 do not know these codes, and put them in the message. */
-const REFUSALS = [
+const REJECTIONS = [
   [ADA, /denied: user "ada" may not write key "other\/1"/],
-  [STRANGER, /not-logged-in: .*log in/],
+  [OUTSIDER, /not-logged-in: .*log in/],
 ] as const;
 const PATIENCE_MS = 30_000;
 const POLL_MS = 50;
 
-export async function closeAccess(from: Build, tell: (finding: Finding) => void): Promise<void> {
+export async function closeAccess(from: Build, report: (finding: Finding) => void): Promise<void> {
   await using cluster = new SecuredCluster(undefined);
   const clients = new AccessClients(cluster, from);
-  await runSteps(stepsOf(cluster, clients), tell);
+  await runSteps(stepsOf(cluster, clients), report);
   await clients.end();
 }
 
@@ -43,7 +43,7 @@ function stepsOf(cluster: SecuredCluster, clients: AccessClients): readonly Name
     ['their certificate stands for a user', () => addUsers(cluster)],
     ['clients begin anew, and access is closed', () => clients.closeAccess()],
     ['clients of both releases go on as that user', () => clients.goOn()],
-    [`clients of ${older.name} can read why they are refused`, () => clients.readRefusals()],
+    [`clients of ${older.name} can read why they are refused`, () => clients.readRejections()],
     ['nothing was lost or counted twice', () => clients.check()],
   ];
 }
@@ -52,7 +52,7 @@ async function found(cluster: SecuredCluster, older: Build): Promise<void> {
   cluster.authority('ca');
   cluster.trust('ca');
   for (const id of IDS) await cluster.move(id);
-  for (const name of [...IDS, ADMIN, ADA, STRANGER]) cluster.certify(name);
+  for (const name of [...IDS, ADMIN, ADA, OUTSIDER]) cluster.certify(name);
   cluster.program = cliOf(older);
   for (const id of IDS) cluster.serve(id, IDS);
   await cluster.votes(...IDS);
@@ -139,14 +139,14 @@ class AccessClients {
     await command(this.#cluster, 'access', 'close', '--yes');
   }
 
-  async readRefusals(): Promise<void> {
-    for (const [name, readable] of REFUSALS) {
+  async readRejections(): Promise<void> {
+    for (const [name, readable] of REJECTIONS) {
       await using client = await this.#connectOlder(name);
-      const refusal = await client.registry.put('other/1', 'x').then(
+      const rejection = await client.registry.put('other/1', 'x').then(
         () => 'nothing was refused',
         ({ code, message }: HoldfastError) => `${code}: ${message}`,
       );
-      if (!readable.test(refusal)) throw new Error(`${name} was told: ${refusal}`);
+      if (!readable.test(rejection)) throw new Error(`${name} was told: ${rejection}`);
     }
   }
 

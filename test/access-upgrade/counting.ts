@@ -15,8 +15,8 @@ export class AccessWork {
   #counted = 0;
   /** Calls of unknown outcome. */
   #unknown = 0;
-  #told = 0;
-  readonly #refusals = new Set<string>();
+  #reported = 0;
+  readonly #rejections = new Set<string>();
 
   constructor(name: string, connect: () => Promise<HoldfastClient>) {
     this.#key = `${PREFIX}${name}`;
@@ -51,7 +51,7 @@ export class AccessWork {
   async #watch({ registry }: HoldfastClient): Promise<void> {
     try {
       for await (const { key } of registry.watch({ prefix: PREFIX })) {
-        if (key === this.#key) this.#told += 1;
+        if (key === this.#key) this.#reported += 1;
       }
     } catch (error) {
       this.#failed(error as HoldfastError);
@@ -60,23 +60,23 @@ export class AccessWork {
 
   #failed({ code, outcome, message }: HoldfastError): void {
     if (this.#isStopped || outcome === 'unknown') this.#unknown += 1;
-    else this.#refusals.add(`${code}: ${message}`);
+    else this.#rejections.add(`${code}: ${message}`);
   }
 
   /** Waits until calls and events go on. @throws after a refusal, or when nothing happens */
   async goesOn(): Promise<void> {
-    const [counted, told] = [this.#counted, this.#told];
+    const [counted, reported] = [this.#counted, this.#reported];
     const endAt = performance.now() + 20_000;
-    while (this.#counted < counted + 20 || this.#told < told + 20) {
-      this.#refuse();
+    while (this.#counted < counted + 20 || this.#reported < reported + 20) {
+      this.#reject();
       if (performance.now() > endAt) throw new Error(`${this.#key} does not go on`);
       await sleep(PAUSE_MS);
     }
-    this.#refuse();
+    this.#reject();
   }
 
-  #refuse(): void {
-    if (this.#refusals.size > 0) throw new Error([...this.#refusals].join('; '));
+  #reject(): void {
+    if (this.#rejections.size > 0) throw new Error([...this.#rejections].join('; '));
   }
 
   /** @throws when an increment was lost or happened twice */

@@ -56,7 +56,7 @@ async function watch(directory, begin) {
     `--web.listen-address=${web}`,
     '--log.level=error',
   );
-  const ask = (path) => answerOf(`http://${web}/api/v1/${path}`);
+  const ask = (path) => resultOf(`http://${web}/api/v1/${path}`);
 
   const client = await connect({ endpoints, requestTimeout: LONGEST_MS });
   await client.registry.put('greeting', 'hello');
@@ -92,8 +92,8 @@ async function watch(directory, begin) {
 
   const [listen, http] = await freeAddresses(2);
   const files = certificates(directory);
-  const place = ['--listen', listen, '--http', `http://${http}`, '--store', 'memory'];
-  begin(process.execPath, 'dist/src/cli/main.js', 'serve', '--id', 'x', ...place, ...files);
+  const nodeFlags = ['--listen', listen, '--http', `http://${http}`, '--store', 'memory'];
+  begin(process.execPath, 'dist/src/cli/main.js', 'serve', '--id', 'x', ...nodeFlags, ...files);
   const config = join(directory, 'prometheus.yml');
   const targets = readFileSync(config, 'utf8').replace(
     `- ${endpoints[0]}`,
@@ -157,7 +157,7 @@ async function panelsWithoutData(ask) {
   return empty;
 }
 
-async function answerOf(url) {
+async function resultOf(url) {
   const response = await fetch(url).catch(() => undefined);
   const { status, data, error } = (await response?.json()) ?? { status: 'starting' };
   if (status === 'error') throw new Error(`${url}: ${error}`);

@@ -6,7 +6,7 @@ import { medians, ratio, type Row } from '../../bench/measure/figures.ts';
 import { vetted } from '../../bench/measure/plausibility.ts';
 import { median, percentiles } from '../../bench/measure/statistics.ts';
 import { cpuMsOfAll } from '../../bench/measure/usage.ts';
-import { inTurns } from '../../bench/measure/rounds.ts';
+import { inRounds } from '../../bench/measure/rounds.ts';
 
 function row(contestant: string, ...perSecond: readonly number[]): Row {
   const runs = perSecond.map((value) => ({ perSecond: value }));
@@ -88,7 +88,7 @@ test('contestants take turns, and one that fails is not measured again', async (
     },
     stop: async () => undefined,
   });
-  await inTurns({
+  await inRounds({
     family: 'f',
     points: [{ label: 'x' }, { label: 'y', x: 2 }],
     contestants: [contestant('a'), contestant('b')],

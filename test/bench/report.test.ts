@@ -109,12 +109,12 @@ function allRows(): Row[] {
   ];
   return FAMILIES.flatMap(({ name, columns }) => {
     const runs = [Object.fromEntries(columns.map(({ figure }) => [figure, 1]))];
-    const places = [
+    const refs = [
       ...[1000, 1024, 1_000_000].map((x) => ({ x, point: `${x}` })),
       ...COMPARISONS.map(({ point }) => ({ x: undefined, point })),
     ];
     return contestants.flatMap((contestant) =>
-      places.map((place) => ({ family: name, ...place, contestant, runs })),
+      refs.map((ref) => ({ family: name, ...ref, contestant, runs })),
     );
   });
 }

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers';
 import type {
   ChangesView,
   FolderView,
-  KeyAnswer,
+  KeyResponse,
   KeysView,
   KeyView,
   KeyWrite,
@@ -32,7 +32,7 @@ const MOST_SEARCHED = 20_000;
 /** Serves at most this long, should a test be killed. */
 const MOST_MS = 30 * MINUTE_MS;
 
-class Refused extends Error {
+class Rejected extends Error {
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -50,7 +50,7 @@ export interface Served {
 export async function serveMock(mock: Mock, port = 0): Promise<Served> {
   const page = livePage();
   const server = createServer((request, response) => {
-    void answer(mock, page, request, response);
+    void respond(mock, page, request, response);
   });
   const timer = setTimeout(() => server.close(), MOST_MS).unref();
   await new Promise<void>((resolve) => {
@@ -71,7 +71,7 @@ async function closed(server: Server): Promise<void> {
   });
 }
 
-async function answer(
+async function respond(
   mock: Mock,
   { html, policy }: ReturnType<typeof livePage>,
   request: IncomingMessage,
@@ -92,7 +92,7 @@ async function answer(
     response.writeHead(200, { 'content-type': 'application/json' });
     response.end(JSON.stringify(result));
   } catch (error) {
-    response.writeHead(error instanceof Refused ? error.status : 500, {
+    response.writeHead(error instanceof Rejected ? error.status : 500, {
       'content-type': 'text/plain; charset=utf-8',
     });
     response.end(error instanceof Error ? error.message : 'failed');
@@ -102,10 +102,10 @@ async function answer(
 function resultOf(mock: Mock, method: string, url: URL, body: string): unknown {
   const now = timeOf(mock);
   const query = url.searchParams;
-  if (mock.refusesView !== undefined) throw new Refused(403, mock.refusesView);
+  if (mock.rejectsView !== undefined) throw new Rejected(403, mock.rejectsView);
   const at = Number(query.get('at') ?? now);
   const oldest = now - PAST_MS;
-  if (at < oldest) throw new Refused(410, 'History no longer has that moment.');
+  if (at < oldest) throw new Rejected(410, 'History no longer has that moment.');
   const route = `${method} ${url.pathname.replace('/ui/', '')}`;
   switch (route) {
     case 'GET cluster':
@@ -134,7 +134,7 @@ function resultOf(mock: Mock, method: string, url: URL, body: string): unknown {
       const states = mock.keys.get(key)?.filter(({ value }) => (value?.revision ?? 0) <= revision);
       const version = stateAt(states, query.has('revision') ? now : at);
       const record = version && { ...keyView(key, version, mock, at), value: version.text };
-      const result: KeyAnswer = { revision: mock.revision, ...(record && { record }) };
+      const result: KeyResponse = { revision: mock.revision, ...(record && { record }) };
       return result;
     }
     case 'GET changes':
@@ -143,12 +143,12 @@ function resultOf(mock: Mock, method: string, url: URL, body: string): unknown {
     case 'DELETE key':
       return write(mock, method, query, body);
     default:
-      throw new Refused(404, `There is no ${route}.`);
+      throw new Rejected(404, `There is no ${route}.`);
   }
 }
 
 function write(mock: Mock, method: string, query: URLSearchParams, body: string): unknown {
-  if (mock.refusesChange !== undefined) throw new Refused(403, mock.refusesChange);
+  if (mock.rejectsChange !== undefined) throw new Rejected(403, mock.rejectsChange);
   const asked: KeyWrite =
     method === 'PUT'
       ? (JSON.parse(body) as KeyWrite)
@@ -156,7 +156,7 @@ function write(mock: Mock, method: string, query: URLSearchParams, body: string)
   const { key, value, modRevision } = asked;
   const present = stateAt(mock.keys.get(key as string), Infinity);
   if (modRevision !== undefined && (present?.revision ?? 0) !== modRevision) {
-    throw new Refused(409, 'The key has changed.');
+    throw new Rejected(409, 'The key has changed.');
   }
   return { revision: put(mock, key as string, method === 'PUT' ? (value as string) : undefined) };
 }

@@ -45,8 +45,8 @@ export interface Mock {
   /** A node that does not answer the others. */
   lost: string | undefined;
   /** Why requests are refused that look, and those that change something. */
-  refusesView: string | undefined;
-  refusesChange: string | undefined;
+  rejectsView: string | undefined;
+  rejectsChange: string | undefined;
 }
 
 export function stateAt<T>(states: readonly State<T>[] | undefined, at: number): T | undefined {
@@ -73,8 +73,8 @@ export function emptyMock(startedAt: number = today(12, 0)): Mock {
     sessions: new Map(),
     changes: [],
     lost: undefined,
-    refusesView: undefined,
-    refusesChange: undefined,
+    rejectsView: undefined,
+    rejectsChange: undefined,
   };
 }
 

@@ -76,9 +76,9 @@ test('[PAGE-2] the page says why a job does not start: a dead host has its lock'
   await using opened = await open();
   const { page } = opened;
   const note = page.getByRole('list', { name: 'Needs attention' });
-  const told =
+  const reported =
     /nightly-report: 10 sessions wait for session 81 of nightly\.js on host db-3, pid 4711/;
-  await note.getByText(told).waitFor();
+  await note.getByText(reported).waitFor();
   await page.getByRole('link', { name: 'nightly-report' }).click();
   const details = page.getByRole('complementary', { name: 'Details' });
   await details.getByText(/^Held by session 81 of .*, for \d+ min; not renewed/).waitFor();
@@ -337,14 +337,14 @@ test('[PAGE-11] when the node stops, the page says so, and goes on when it is ba
 test("[PAGE-12] a missing right is told in the node's own words", async () => {
   await using opened = await open('#keys?open=config/flags/mail');
   const { page, mock } = opened;
-  mock.refusesChange = 'To change something, connect with a client certificate.';
+  mock.rejectsChange = 'To change something, connect with a client certificate.';
   const value = page.getByRole('textbox', { name: 'Value' });
   await value.fill('mine');
   await page.getByRole('button', { name: 'Save' }).click();
-  await shows(page, '#details', `Not saved: ${mock.refusesChange}`);
+  await shows(page, '#details', `Not saved: ${mock.rejectsChange}`);
   assert.equal(await value.inputValue(), 'mine');
-  mock.refusesView = 'To look at this cluster, connect with a client certificate.';
-  await shows(page, '#sentence', mock.refusesView);
+  mock.rejectsView = 'To look at this cluster, connect with a client certificate.';
+  await shows(page, '#sentence', mock.rejectsView);
   assert.equal(await page.getByRole('main').isVisible(), false);
 });
 

@@ -11,7 +11,7 @@ import { runCli, startCli } from './run-cli.ts';
 
 const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 const cluster = oneNode();
-const { ok, refused } = cluster;
+const { ok, rejected } = cluster;
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-access-'));
 after(() => rmSync(directory, { recursive: true }));
@@ -61,8 +61,8 @@ test('[CLI-520] role list and user list show who may do what where', async () =>
 });
 
 test('[CLI-521] access is closed by an admin who has logged in, and only on purpose', async () => {
-  await refused(1, /log in as an admin.*--user NAME.*user add ops --role root/, 'access', 'close');
-  await refused(1, /ada is no admin.*`holdfast user grant ada root`/, 'access', 'close', ...ADA);
+  await rejected(1, /log in as an admin.*--user NAME.*user add ops --role root/, 'access', 'close');
+  await rejected(1, /ada is no admin.*`holdfast user grant ada root`/, 'access', 'close', ...ADA);
   const session = (await ok('session', 'open', '--ttl', '1m', '--label', 'of a guest')).trim();
   const asked = await cluster.start('access', 'close', ...OPS).result;
   assert.match(asked.stderr, /access stays open; with --yes/);
@@ -76,13 +76,13 @@ test('[CLI-521] access is closed by an admin who has logged in, and only on purp
 });
 
 test('[CLI-522] a refusal says which right is missing, and who gives it how', async () => {
-  await refused(1, /log in, with --user NAME/, 'put', 'billing/1', 'x');
-  await refused(1, /log in, with --user NAME/, 'get', 'billing/1');
+  await rejected(1, /log in, with --user NAME/, 'put', 'billing/1', 'x');
+  await rejected(1, /log in, with --user NAME/, 'get', 'billing/1');
   await ok('put', 'billing/1', 'x', ...ADA);
   const grant = /user "ada" may not write key "jobs\/1": .*role grant ROLE write jobs\/`/;
-  await refused(1, grant, 'put', 'jobs/1', 'x', ...ADA);
-  await refused(1, /may not read all keys that begin with "jobs\/"/, 'list', 'jobs/', ...ADA);
-  await refused(1, /lacks the right "admin": .*role grant ROLE admin`/, 'user', 'list', ...ADA);
+  await rejected(1, grant, 'put', 'jobs/1', 'x', ...ADA);
+  await rejected(1, /may not read all keys that begin with "jobs\/"/, 'list', 'jobs/', ...ADA);
+  await rejected(1, /lacks the right "admin": .*role grant ROLE admin`/, 'user', 'list', ...ADA);
 });
 
 test('[CLI-526] sessions, locks and changes show users to those who may see them', async () => {
@@ -113,13 +113,21 @@ test('[CLI-523] commands log in by options or variables, with a password or a to
   } finally {
     for (const name of Object.keys(set)) delete process.env[name];
   }
-  await refused(1, /no user 'ada' with this/, 'whoami', ...OPS_BY_PASSWORD, '--user', 'ada');
-  await refused(2, /two ways to log in/, 'whoami', ...ADA, '--user', 'ada');
-  await refused(2, /takes --user/, 'whoami', '--password-file', token);
+  await rejected(1, /no user 'ada' with this/, 'whoami', ...OPS_BY_PASSWORD, '--user', 'ada');
+  await rejected(2, /two ways to log in/, 'whoami', ...ADA, '--user', 'ada');
+  await rejected(2, /takes --user/, 'whoami', '--password-file', token);
   const asInEtcd = /^(?!.*secret).*never an argument: give the name 'ops' alone/s;
-  await refused(2, asInEtcd, 'whoami', '--user', 'ops:secret');
-  await refused(2, asInEtcd, 'user', 'add', 'ops:secret');
-  await refused(2, /no password in '/, 'whoami', '--user', 'a', '--password-file', file('e', '\n'));
+  await rejected(2, asInEtcd, 'whoami', '--user', 'ops:secret');
+  await rejected(2, asInEtcd, 'user', 'add', 'ops:secret');
+  await rejected(
+    2,
+    /no password in '/,
+    'whoami',
+    '--user',
+    'a',
+    '--password-file',
+    file('e', '\n'),
+  );
 });
 
 test('[CLI-528] a secret that everybody can read gives a warning', async () => {
@@ -140,11 +148,11 @@ test('[CLI-524] passwords of others and of oneself are told apart by their place
   await ok('user', 'add', 'eve', '--password-file', file('eve', 'e'), ...OPS_BY_PASSWORD);
   await ok('user', 'password', 'eve', ...OPS_BY_PASSWORD, `--password-file=${file('eve', 'f')}`);
   assert.match(await ok('whoami', '--user', 'eve', '--password-file', file('f', 'f')), /^eve, /);
-  await refused(2, /whose password is in --password-file/, ...adding, '--user', 'ops');
-  await refused(2, /no wildcard: 'jobs\/' stands/, 'role', 'grant', 'billing', 'read', 'jobs/*');
-  await refused(2, /'' stands for all names$/m, 'role', 'grant', 'billing', 'read', '*');
-  await refused(2, /no right 'delete'/, 'role', 'grant', 'billing', 'delete', 'jobs/');
-  await refused(2, /takes no prefix/, 'role', 'grant', 'billing', 'admin', 'jobs/');
+  await rejected(2, /whose password is in --password-file/, ...adding, '--user', 'ops');
+  await rejected(2, /no wildcard: 'jobs\/' stands/, 'role', 'grant', 'billing', 'read', 'jobs/*');
+  await rejected(2, /'' stands for all names$/m, 'role', 'grant', 'billing', 'read', '*');
+  await rejected(2, /no right 'delete'/, 'role', 'grant', 'billing', 'delete', 'jobs/');
+  await rejected(2, /takes no prefix/, 'role', 'grant', 'billing', 'admin', 'jobs/');
 });
 
 /** Types two lines on a terminal, each after a question, and prints what the terminal showed. */

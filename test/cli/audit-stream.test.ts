@@ -10,8 +10,8 @@ const tried = Object.entries(NAMES).slice(0, process.env['HOLDFAST_LONG'] === '1
 for (const [name, stream] of tried) {
   test(`[WHO-851] serve --audit ${name} writes its lines to ${stream}`, async (t) => {
     const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-    const place = ['--id', 'a', '--listen', address, '--store', 'memory'];
-    const node = startCli(['serve', ...place, '--audit', name]);
+    const nodeFlags = ['--id', 'a', '--listen', address, '--store', 'memory'];
+    const node = startCli(['serve', ...nodeFlags, '--audit', name]);
     t.after(() => node.kill('SIGKILL'));
     await node.printed(/level \d/);
     {

@@ -38,11 +38,11 @@ async function stop(one: RunningCli): Promise<void> {
   assert.equal((await one.result).code, 0);
 }
 
-async function refused(code: number, message: RegExp, ...args: string[]): Promise<void> {
-  assertRefused(code, message, await runCli(['serve', ...args]));
+async function rejected(code: number, message: RegExp, ...args: string[]): Promise<void> {
+  assertRejected(code, message, await runCli(['serve', ...args]));
 }
 
-function assertRefused(code: number, message: RegExp, result: CliResult): void {
+function assertRejected(code: number, message: RegExp, result: CliResult): void {
   assert.equal(result.code, code, result.stderr + result.stdout);
   assert.match(result.stderr, message);
   assert.equal(result.stderr.trim().split('\n').length, 1, `one line: ${result.stderr}`);
@@ -50,33 +50,33 @@ function assertRefused(code: number, message: RegExp, result: CliResult): void {
 
 test('[CLI-20] an unknown store, and a durable one without a directory', async () => {
   const at = await address();
-  await refused(
+  await rejected(
     2,
     /--store: it must be sqlite, level, file or memory, not 'redis'/,
     ...flags('a', at, 'redis'),
   );
-  await refused(2, /--data is needed/, ...flags('a', at, 'sqlite'));
+  await rejected(2, /--data is needed/, ...flags('a', at, 'sqlite'));
 });
 
 function flags(id: string, listen: string, store: string, data?: string): string[] {
-  const place = data === undefined ? [] : ['--data', join(directory, data)];
-  return ['--id', id, '--listen', listen, '--store', store, ...place];
+  const nodeFlags = data === undefined ? [] : ['--data', join(directory, data)];
+  return ['--id', id, '--listen', listen, '--store', store, ...nodeFlags];
 }
 
 for (const store of ['sqlite', 'level']) {
   test(`[CLI-21] ${store}: an unusable data directory is refused`, async () => {
     await writeFile(join(directory, `file-${store}`), 'not a directory');
     const at = await address();
-    await refused(1, /data-directory/, ...flags('a', at, store, `file-${store}/inside`));
+    await rejected(1, /data-directory/, ...flags('a', at, store, `file-${store}/inside`));
     // A directory cannot be created under /proc, and the error says that it is missing.
     const nowhere = ['--data', '/proc/holdfast/a'];
-    await refused(1, /data-directory/, ...flags('a', at, store), ...nowhere);
+    await rejected(1, /data-directory/, ...flags('a', at, store), ...nowhere);
   });
 
   test(`[CLI-22] ${store}: two nodes cannot share a data directory`, async () => {
     const first = start(...flags('a', await address(), store, `twice-${store}`));
     await first.printed(/a serves/);
-    await refused(1, /data-in-use/, ...flags('b', await address(), store, `twice-${store}`));
+    await rejected(1, /data-in-use/, ...flags('b', await address(), store, `twice-${store}`));
     await stop(first);
   });
 
@@ -86,7 +86,7 @@ for (const store of ['sqlite', 'level']) {
     const first = start(...flags('a', at, store, data));
     await first.printed(/a serves/);
     await stop(first);
-    await refused(1, /configuration-mismatch/, ...flags('b', at, store, data));
+    await rejected(1, /configuration-mismatch/, ...flags('b', at, store, data));
     const again = start(...flags('a', at, store, data));
     await again.printed(/a serves/);
     await stop(again);
@@ -97,7 +97,7 @@ test('[CLI-24] the directory of another kind of store is refused', async () => {
   const first = start(...flags('a', await address(), 'sqlite', 'kind'));
   await first.printed(/a serves/);
   await stop(first);
-  await refused(1, /sqlite store/, ...flags('a', await address(), 'level', 'kind'));
+  await rejected(1, /sqlite store/, ...flags('a', await address(), 'level', 'kind'));
 });
 
 test('[CLI-207] a node whose files were deleted under it says so when it ends', async () => {
@@ -121,7 +121,7 @@ test('[CLI-25] a port that is in use is refused', async () => {
   await new Promise<void>((resolve) => {
     server.listen(Number(at.split(':')[1]), '127.0.0.1', resolve);
   });
-  await refused(1, /address-in-use.*127\.0\.0\.1/, ...flags('a', at, 'memory'));
+  await rejected(1, /address-in-use.*127\.0\.0\.1/, ...flags('a', at, 'memory'));
   await new Promise((resolve) => server.close(resolve));
 });
 
@@ -132,16 +132,16 @@ test('[CLI-26] a peer list that differs from the membership on disk is refused',
   await stop(first);
   const peers = `a=${one},b=${two}`;
   const again = [...flags('a', one, 'sqlite', 'peers'), '--peers', peers];
-  await refused(1, /configuration-mismatch.*b/, ...again);
+  await rejected(1, /configuration-mismatch.*b/, ...again);
 });
 
 test('[CLI-27] invalid peer lists are refused', async () => {
   const at = await address();
   const node = flags('a', at, 'memory');
-  await refused(2, /--peers.*id=host:port/, ...node, '--peers', 'a');
-  await refused(2, /twice/, ...node, '--peers', `a=${at},a=${at}`);
-  await refused(2, /peers.*\ba\b/, ...node, '--peers', `b=${at}`);
-  await refused(2, /listen/, ...flags('a', 'nowhere', 'memory'));
+  await rejected(2, /--peers.*id=host:port/, ...node, '--peers', 'a');
+  await rejected(2, /twice/, ...node, '--peers', `a=${at},a=${at}`);
+  await rejected(2, /peers.*\ba\b/, ...node, '--peers', `b=${at}`);
+  await rejected(2, /listen/, ...flags('a', 'nowhere', 'memory'));
 });
 
 test('[CLI-28] without a quorum a read times out with no-quorum, and says so', async () => {
@@ -178,8 +178,8 @@ test('[CLI-29] two nodes with one id, and two clusters on one port, are told apa
   const impostor = start(...flags('a', two, 'memory'), '--peers', `a=${two},b=${one}`);
   await first.printed(/duplicate node id/);
   await impostor.printed(/duplicate node id/);
-  const stranger = [...flags('b', await address(), 'memory'), '--cluster', 'another'];
-  start(...stranger, '--peers', `a=${one},b=${two}`);
+  const outsider = [...flags('b', await address(), 'memory'), '--cluster', 'another'];
+  start(...outsider, '--peers', `a=${one},b=${two}`);
   await first.printed(/another/);
 });
 
@@ -201,7 +201,7 @@ test('[CLI-33] a store whose driver is not installed says what to install', asyn
     for (const [store, driver] of Object.entries(drivers)) {
       const message = new RegExp(`--store ${store} needs a driver.*npm install ${driver}@`);
       const without = start(...flags('a', await address(), store, `driver-${store}`));
-      assertRefused(2, message, await without.result);
+      assertRejected(2, message, await without.result);
     }
   } finally {
     delete process.env['NODE_OPTIONS'];
@@ -222,7 +222,7 @@ test('[CLI-186] a driver built for another Node.js says how to build it anew', a
     ] as const) {
       const message = new RegExp(`wrong-driver: .*npm run install --prefix node_modules/${driver}`);
       const other = start(...flags('a', await address(), store, `other-${store}`));
-      assertRefused(1, message, await other.result);
+      assertRejected(1, message, await other.result);
     }
     // A driver that does not load is none: new data are kept in files.
     const data = join(directory, 'usual');

@@ -19,7 +19,7 @@ interface Server {
   readonly child: ChildProcess;
   readonly endpoint: string;
   /** Resolves once it has answered a client, which made it write into its log, too. */
-  readonly answers: () => Promise<void>;
+  readonly responds: () => Promise<void>;
 }
 
 async function serve(stdout: number | 'pipe', launcher = 'sh'): Promise<Server> {
@@ -29,12 +29,12 @@ async function serve(stdout: number | 'pipe', launcher = 'sh'): Promise<Server> 
   // Shells set `_` to the command that they start.
   const env = { ...process.env, _: launcher };
   const child = spawn(process.execPath, args, { stdio: ['ignore', stdout, 'ignore'], env });
-  const answers = async (): Promise<void> => {
+  const responses = async (): Promise<void> => {
     const client = await connect({ endpoints: [endpoint], requestTimeout: '60s' });
     await client.registry.put('k', 'v');
     await client.close();
   };
-  return { child, endpoint, answers };
+  return { child, endpoint, responds: responses };
 }
 
 async function stop({ child }: Server, signal: NodeJS.Signals = 'SIGTERM'): Promise<unknown> {
@@ -53,16 +53,16 @@ test(
     const full = openSync('/dev/full', 'w');
     const server = await serve(full);
     closeSync(full);
-    for (let i = 0; i < 3; i++) await server.answers();
+    for (let i = 0; i < 3; i++) await server.responds();
     assert.equal(await stop(server), 0);
   },
 );
 
 test('[CLI-180] a node goes on when the reader of its log has gone', async () => {
   const server = await serve('pipe');
-  await server.answers();
+  await server.responds();
   server.child.stdout?.destroy();
-  for (let i = 0; i < 3; i++) await server.answers();
+  for (let i = 0; i < 3; i++) await server.responds();
   assert.equal(await stop(server), 0);
 });
 
@@ -105,12 +105,12 @@ test(
 
 test('[CLI-182] SIGHUP ends a node in order, and after nohup it goes on', async () => {
   const plain = await serve('pipe');
-  await plain.answers();
+  await plain.responds();
   assert.equal(await stop(plain, 'SIGHUP'), 0);
   const kept = await serve('pipe', '/usr/bin/nohup');
-  await kept.answers();
+  await kept.responds();
   kept.child.kill('SIGHUP');
-  await kept.answers();
+  await kept.responds();
   assert.equal(await stop(kept), 0);
 });
 

@@ -8,18 +8,20 @@ import { buildOf, cliOf } from '../upgrade/builds.ts';
 import { RELEASES } from '../upgrade/releases.ts';
 import { SecuredCluster } from './secured-cluster.ts';
 
-const FOUNDERS = ['a', 'b', 'c'];
+const INITIAL_MEMBERS = ['a', 'b', 'c'];
 /** By default these certificates lead to the rule `id`. */
 const RULES = [undefined, 'address', 'any'];
 
-async function founded(rule: string | undefined, program?: string): Promise<SecuredCluster> {
+async function bootstrapped(rule: string | undefined, program?: string): Promise<SecuredCluster> {
   const cluster = new SecuredCluster(rule);
   cluster.program = program;
   cluster.authority('ca');
   cluster.trust('ca');
-  for (const id of FOUNDERS) await cluster.move(id);
-  for (const id of [...FOUNDERS, 'me']) cluster.certify(id);
-  await Promise.all(FOUNDERS.map((id) => cluster.serve(id, FOUNDERS).printed(/ serves /)));
+  for (const id of INITIAL_MEMBERS) await cluster.move(id);
+  for (const id of [...INITIAL_MEMBERS, 'me']) cluster.certify(id);
+  await Promise.all(
+    INITIAL_MEMBERS.map((id) => cluster.serve(id, INITIAL_MEMBERS).printed(/ serves /)),
+  );
   await cluster.write();
   return cluster;
 }
@@ -28,10 +30,10 @@ for (const rule of RULES) {
   const by = `rule ${rule ?? 'by default'}`;
 
   test(`[NODE-114] after a snapshot, empty nodes get in over TLS, ${by}`, async () => {
-    await using cluster = await founded(rule);
+    await using cluster = await bootstrapped(rule);
     await cluster.kill('b');
     cluster.loseDisk('b');
-    cluster.serve('b', FOUNDERS);
+    cluster.serve('b', INITIAL_MEMBERS);
     await cluster.votes('a', 'b', 'c');
     {
       await using client = await cluster.connect();
@@ -46,61 +48,61 @@ for (const rule of RULES) {
   });
 
   test(`[NODE-114] after recover, empty nodes get in over TLS, ${by}`, async () => {
-    await using cluster = await founded(rule);
+    await using cluster = await bootstrapped(rule);
     await cluster.kill('a', 'b', 'c');
     for (const id of ['b', 'c']) cluster.loseDisk(id);
     await cluster.recover('a');
     await cluster.serve('a', []).printed(/ serves /);
     for (const id of ['b', 'c']) {
       const added = `${id}=${cluster.addresses.get(id)}`;
-      cluster.serve(id, id === 'b' ? [] : FOUNDERS, ...(id === 'b' ? ['--join'] : []));
+      cluster.serve(id, id === 'b' ? [] : INITIAL_MEMBERS, ...(id === 'b' ? ['--join'] : []));
       const { code, stderr } = await cluster.command('member', 'add', added);
       assert.equal(code, 0, stderr);
       await cluster.votes('a', id);
     }
-    await cluster.votes(...FOUNDERS);
+    await cluster.votes(...INITIAL_MEMBERS);
   });
 
   test(`[NODE-115] a node comes back from another host with its certificate, ${by}`, async () => {
-    await using cluster = await founded(rule);
+    await using cluster = await bootstrapped(rule);
     await cluster.kill('b');
     await cluster.move('b', '127.0.0.2');
     // The others check the host that they have on record until they know the new one.
     cluster.certify('b', 'ca', '127.0.0.1');
-    cluster.serve('b', FOUNDERS);
-    await cluster.votes(...FOUNDERS);
+    cluster.serve('b', INITIAL_MEMBERS);
+    await cluster.votes(...INITIAL_MEMBERS);
     cluster.certify('b');
     await cluster.kill('b');
-    cluster.serve('b', FOUNDERS);
-    await cluster.votes(...FOUNDERS);
+    cluster.serve('b', INITIAL_MEMBERS);
+    await cluster.votes(...INITIAL_MEMBERS);
   });
 
   test(`[NODE-115] the authority is replaced without a stop, ${by}`, async () => {
-    await using cluster = await founded(rule);
+    await using cluster = await bootstrapped(rule);
     cluster.authority('next');
     cluster.trust('ca', 'next');
     await cluster.haveRenewed(1);
-    for (const id of [...FOUNDERS, 'me']) cluster.certify(id, 'next');
+    for (const id of [...INITIAL_MEMBERS, 'me']) cluster.certify(id, 'next');
     await cluster.haveRenewed(2);
     cluster.trust('next');
     await cluster.haveRenewed(3);
-    await cluster.votes(...FOUNDERS);
+    await cluster.votes(...INITIAL_MEMBERS);
     // It needs new connections to all others.
     await cluster.kill('b');
     cluster.loseDisk('b');
-    cluster.serve('b', FOUNDERS);
-    await cluster.votes(...FOUNDERS);
+    cluster.serve('b', INITIAL_MEMBERS);
+    await cluster.votes(...INITIAL_MEMBERS);
   });
 }
 
 test('[NODE-114] an empty node gets into a cluster of release 0.2.0 after a snapshot', async () => {
   const released = cliOf(buildOf(RELEASES.at(-1)!, 'packed'));
-  await using cluster = await founded(undefined, released);
+  await using cluster = await bootstrapped(undefined, released);
   cluster.program = undefined;
-  for (const id of FOUNDERS) {
+  for (const id of INITIAL_MEMBERS) {
     await cluster.kill(id);
     if (id === 'b') cluster.loseDisk(id);
-    cluster.serve(id, FOUNDERS);
-    await cluster.votes(...FOUNDERS);
+    cluster.serve(id, INITIAL_MEMBERS);
+    await cluster.votes(...INITIAL_MEMBERS);
   }
 });

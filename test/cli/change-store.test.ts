@@ -49,7 +49,7 @@ async function withoutDriver<T>(run: () => Promise<T>): Promise<T> {
   }
 }
 
-async function kindInForce(data: string): Promise<unknown> {
+async function activeKind(data: string): Promise<unknown> {
   const flags = ['--id', 'a', '--listen', '127.0.0.1:7600', '--data', data];
   const { stdout } = await startCli(['config', ...flags, '-w', 'json']).result;
   const settings = JSON.parse(stdout) as { name: string; value: unknown }[];
@@ -58,19 +58,19 @@ async function kindInForce(data: string): Promise<unknown> {
 
 test('[CLI-503] without --store a node keeps its kind, and new data need no driver', async () => {
   const absent = join(directory, 'absent');
-  assert.equal(await kindInForce(absent), 'sqlite');
+  assert.equal(await activeKind(absent), 'sqlite');
   const data = join(directory, 'serves');
   await withoutDriver(async () => {
-    assert.equal(await kindInForce(absent), 'file');
+    assert.equal(await activeKind(absent), 'file');
     const [port] = await freePorts(1);
     const node = startCli(['serve', '--id', 'a', '--listen', `127.0.0.1:${port}`, '--data', data]);
     await node.printed(/a serves .* from file/);
     node.kill('SIGTERM');
     assert.equal((await node.result).code, 0);
   });
-  assert.equal(await kindInForce(data), 'file');
+  assert.equal(await activeKind(data), 'file');
   mkdirSync(join(directory, 'other', 'level'), { recursive: true });
-  assert.equal(await kindInForce(join(directory, 'other')), 'level');
+  assert.equal(await activeKind(join(directory, 'other')), 'level');
 });
 
 const VOTE = { term: 7 as Term, votedFor: 'b' as NodeId };
@@ -143,9 +143,9 @@ test('[CLI-504] a change that was interrupted between two stores is finished', a
   await more.storeEntries(entries(21, 21));
   await more.close();
   cpSync(join(directory, 'else'), data, { recursive: true });
-  const refused = await runCli(['change-store', '--data', data, '--to', 'file']);
+  const rejected = await runCli(['change-store', '--data', data, '--to', 'file']);
   assert.match(
-    refused.stderr,
+    rejected.stderr,
     /a sqlite and a file store with different data: move one of them away/,
   );
   assert.ok(existsSync(join(data, 'holdfast.db')) && existsSync(join(data, 'holdfast-log')));

@@ -11,8 +11,8 @@ const single = oneNode();
 const { holdfast, ok, start } = single;
 
 /** The command must print one matching line on stderr, and nothing on stdout. */
-async function refused(code: number, message: RegExp, ...args: string[]): Promise<void> {
-  const result = await single.refused(code, message, ...args);
+async function rejected(code: number, message: RegExp, ...args: string[]): Promise<void> {
+  const result = await single.rejected(code, message, ...args);
   assert.equal(result.stderr.trim().split('\n').length, 1, `one line: ${result.stderr}`);
   assert.equal(result.stdout, '');
 }
@@ -51,9 +51,9 @@ test('[CLI-1] put, get, delete: the value alone, and exit 1 when absent', async 
   assert.match(await ok('put', 'greeting', 'hello'), /^OK \d+\n$/);
   assert.equal(await ok('get', 'greeting'), 'hello\n');
   await ok('delete', 'greeting');
-  await refused(1, /not-found.*greeting/, 'get', 'greeting');
-  await refused(1, /not-found/, 'delete', 'greeting');
-  await refused(1, /not-found/, 'persist', 'greeting');
+  await rejected(1, /not-found.*greeting/, 'get', 'greeting');
+  await rejected(1, /not-found/, 'delete', 'greeting');
+  await rejected(1, /not-found/, 'persist', 'greeting');
 });
 
 test('[CLI-2] get -w json prints the whole record and nothing else', async () => {
@@ -93,14 +93,14 @@ test('[CLI-3] list prints keys under a prefix in order, in every format', async 
 
 test('[CLI-4] lock, refused attempts of other sessions, unlock', async () => {
   const held: LockOutput = JSON.parse(await ok('lock', 'jobs/x', '--ttl', '1m', '-w', 'json'));
-  await refused(1, /locked/, 'lock', 'jobs/x', '--try');
-  await refused(1, /lock-timeout|locked/, 'lock', 'jobs/x', '--wait', '50ms');
-  await refused(1, /locked.*jobs\/x/, 'put', 'jobs/x', 'mine');
+  await rejected(1, /locked/, 'lock', 'jobs/x', '--try');
+  await rejected(1, /lock-timeout|locked/, 'lock', 'jobs/x', '--wait', '50ms');
+  await rejected(1, /locked.*jobs\/x/, 'put', 'jobs/x', 'mine');
   await ok('put', 'jobs/x', 'by the holder', '--session', String(held.session));
   const record: { lock: LockOutput } = JSON.parse(await ok('get', 'jobs/x', '-w', 'json'));
   assert.deepEqual(record.lock, { session: held.session, token: held.token });
   const session = String(held.session);
-  await refused(1, /not-held/, 'unlock', 'jobs/x', '--session', session, '--token', '1');
+  await rejected(1, /not-held/, 'unlock', 'jobs/x', '--session', session, '--token', '1');
   await ok('unlock', 'jobs/x', '--session', session, '--token', String(held.token));
   const next = await ok('lock', 'jobs/x', '--try', '--ttl', '1m');
   const token = /^session=\d+ token=(\d+)\n$/.exec(next)?.[1];
@@ -114,7 +114,7 @@ test('[CLI-5] lock NAME -- command: its output, its exit code, and the token for
   assert.equal(result.stdout, 'token for jobs/command\n');
   const free = await start('lock', 'jobs/command', '--try', '--', 'true').result;
   assert.equal(free.code, 0, 'the lock is free once the command has ended');
-  await refused(127, /cannot run/, 'lock', 'jobs/command', '--', 'no-such-program-anywhere');
+  await rejected(127, /cannot run/, 'lock', 'jobs/command', '--', 'no-such-program-anywhere');
 });
 
 test('[CLI-5] nothing that lock -- command started outlives the lock', async () => {
@@ -168,7 +168,7 @@ test('[CLI-6] closing a session releases its lock', async () => {
   assert.ok(sessions.some((one) => one.id === held.session));
   await ok('session', 'close', String(held.session));
   await ok('lock', 'jobs/s', '--try', '--ttl', '5s');
-  await refused(1, /session-expired|not-found/, 'session', 'close', String(held.session));
+  await rejected(1, /session-expired|not-found/, 'session', 'close', String(held.session));
 });
 
 test('[CLI-7] import and export: TSV and JSON lines there and back', async () => {
@@ -250,28 +250,28 @@ test('[CLI-10] status shows every endpoint, including unreachable ones', async (
 });
 
 test('[CLI-11] input that the registry refuses as invalid is bad usage', async () => {
-  await refused(2, /ttl/, 'put', 'k', 'v', '--ttl', '0s');
-  await refused(2, /ttl/, 'put', 'k', 'v', '--ttl', 'soon');
-  await refused(2, /key/, 'put', '', 'v');
-  await refused(2, /key.*(bytes|long)/i, 'put', 'k'.repeat(100_000), 'v');
+  await rejected(2, /ttl/, 'put', 'k', 'v', '--ttl', '0s');
+  await rejected(2, /ttl/, 'put', 'k', 'v', '--ttl', 'soon');
+  await rejected(2, /key/, 'put', '', 'v');
+  await rejected(2, /key.*(bytes|long)/i, 'put', 'k'.repeat(100_000), 'v');
   const big = await startCli(
     ['put', 'big', '-', '--endpoints', single.endpoint],
     'x'.repeat(64 << 20),
   ).result;
   assert.equal(big.code, 2, big.stderr);
   assert.match(big.stderr, /value.*bytes/);
-  await refused(1, /not-found/, 'get', 'big');
+  await rejected(1, /not-found/, 'get', 'big');
 });
 
 test('[CLI-12] bad usage: one line, exit 2', async () => {
-  await refused(2, /format 'xml'.*json/, 'get', 'k', '-w', 'xml');
-  await refused(2, /missing required argument/, 'put', 'k');
-  await refused(2, /unknown command/, 'putt', 'k', 'v');
-  await refused(2, /--timeout/, 'get', 'k', '--timeout', 'never');
-  await refused(2, /exclude each other/, 'lock', 'k', '--try', '--wait', '1s');
-  await refused(2, /--limit/, 'list', '--limit', 'x');
-  await refused(2, /cannot read/, 'import', '/nonexistent/file');
-  await refused(2, /cannot read/, 'import', '/');
+  await rejected(2, /format 'xml'.*json/, 'get', 'k', '-w', 'xml');
+  await rejected(2, /missing required argument/, 'put', 'k');
+  await rejected(2, /unknown command/, 'putt', 'k', 'v');
+  await rejected(2, /--timeout/, 'get', 'k', '--timeout', 'never');
+  await rejected(2, /exclude each other/, 'lock', 'k', '--try', '--wait', '1s');
+  await rejected(2, /--limit/, 'list', '--limit', 'x');
+  await rejected(2, /cannot read/, 'import', '/nonexistent/file');
+  await rejected(2, /cannot read/, 'import', '/');
 });
 
 interface ErrorOutput {
@@ -347,8 +347,8 @@ test('[CLI-13] the help of every command has an example', () => {
 });
 
 test('[CLI-12] a usage error names the help of its command', async () => {
-  await refused(2, /got 2; see holdfast get --help\n$/, 'get', 'a', 'b');
-  await refused(2, /see holdfast member add --help\n$/, 'member', 'add');
+  await rejected(2, /got 2; see holdfast get --help\n$/, 'get', 'a', 'b');
+  await rejected(2, /see holdfast member add --help\n$/, 'member', 'add');
 });
 
 test('[CLI-203] session close ends all sessions of one client', async () => {
@@ -356,25 +356,25 @@ test('[CLI-203] session close ends all sessions of one client', async () => {
   const ids = [await ok('session', 'open'), await ok('session', 'open')].map((id) => id.trim());
   await ok('session', 'close', kept.trim());
   const client = ['--client', 'holdfast session open'];
-  await refused(1, /not-found/, 'session', 'close', ...client, '--host', 'another');
+  await rejected(1, /not-found/, 'session', 'close', ...client, '--host', 'another');
   const closed = await ok('session', 'close', ...client);
   for (const id of ids) assert.match(closed, new RegExp(`\\b${id}\\b`));
   const left = await ok('session', 'list');
   for (const id of ids) assert.doesNotMatch(left, new RegExp(`^${id}\\t`, 'm'));
-  await refused(2, /takes an id, --client or --host/, 'session', 'close');
-  await refused(2, /not both/, 'session', 'close', ids[0]!, ...client);
+  await rejected(2, /takes an id, --client or --host/, 'session', 'close');
+  await rejected(2, /not both/, 'session', 'close', ids[0]!, ...client);
 });
 
 test('[CLI-775] a value that begins with a dash is stored after --, as errors say', async () => {
   const wayOut = /is read as an option, .* write -- before arguments that begin with a dash/;
   for (const value of ['-Xmx2g', '--verbose', '-w', '-wide', '--version', '-h', '-----BEGIN\nx']) {
-    await refused(2, wayOut, 'put', 'dash', value);
+    await rejected(2, wayOut, 'put', 'dash', value);
     await ok('put', '--', 'dash', value);
     assert.equal(await ok('get', 'dash', '--raw'), value);
   }
-  await refused(2, /`holdfast cas \[options\] -- KEY OLD NEW`/, 'cas', 'dash', '-a', 'b');
-  await refused(2, wayOut, 'map', 'put', 'flags', 'key', '-x');
-  await refused(2, wayOut, 'get', '-key');
+  await rejected(2, /`holdfast cas \[options\] -- KEY OLD NEW`/, 'cas', 'dash', '-a', 'b');
+  await rejected(2, wayOut, 'map', 'put', 'flags', 'key', '-x');
+  await rejected(2, wayOut, 'get', '-key');
   await ok('put', 'dash', '-5');
   assert.match(await ok('put', '--help'), /^Usage/);
 });

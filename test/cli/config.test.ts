@@ -52,7 +52,7 @@ async function config(
   }
 }
 
-async function refused(rule: RegExp, args: string[], environment?: Record<string, string>) {
+async function rejected(rule: RegExp, args: string[], environment?: Record<string, string>) {
   const { code, stdout, stderr } = await config(args, environment);
   assert.match(stderr, rule);
   assert.deepEqual([code, stdout, stderr.split('\n').length], [2, '', 2]);
@@ -101,7 +101,7 @@ test('[CONF-3] settings that exclude each other: the stronger source decides', a
   ]);
   assert.deepEqual([values.join, values.peers], [true, undefined]);
   assert.deepEqual([values['log-level'], values.token], ['debug', undefined]);
-  await refused(/--join and --peers exclude each other/, [...OWN, '--join', '--peers', 'a=h:1']);
+  await rejected(/--join and --peers exclude each other/, [...OWN, '--join', '--peers', 'a=h:1']);
 });
 
 test('[CONF-4] the file is YAML or JSON, as editors and Windows save it', async () => {
@@ -146,18 +146,18 @@ test('[REPLICA-50] the settings of a replica come from flags, variables and the 
   // Flags move a node over whose file still has its fixed peers.
   const shown = await config([...right, '--config', save('fixed.yaml', SAMPLE)]);
   assert.match(shown.stdout, /^id\t-\t.*^discover\tdns:app:7400\t--discover$.*^voters\t3\t/ms);
-  await refused(/serve needs --create.*begins empty/, replica);
-  await refused(/--create: it must be true, false, or a date/, [
+  await rejected(/serve needs --create.*begins empty/, replica);
+  await rejected(/--create: it must be true, false, or a date/, [
     ...replica,
     '--create',
     '2030-02-30',
   ]);
-  await refused(/--create: it must be/, [...replica, '--create', '2030-01-31T18:00']);
-  await refused(/--discover: it must be dns:NAME:PORT/, [...right, '--discover', 'dns:app']);
-  await refused(/--voters: it must be 1, 3, 5 or 7/, [...right, '--voters', '4']);
-  await refused(/--hand-over: it must be 0 or a duration/, [...right, '--hand-over', 'soon']);
-  await refused(/--discover and --id exclude each other/, [...right, '--id', 'a']);
-  await refused(/--zone: zone is for replicas/, [...OWN, '--zone', 'x']);
+  await rejected(/--create: it must be/, [...replica, '--create', '2030-01-31T18:00']);
+  await rejected(/--discover: it must be dns:NAME:PORT/, [...right, '--discover', 'dns:app']);
+  await rejected(/--voters: it must be 1, 3, 5 or 7/, [...right, '--voters', '4']);
+  await rejected(/--hand-over: it must be 0 or a duration/, [...right, '--hand-over', 'soon']);
+  await rejected(/--discover and --id exclude each other/, [...right, '--id', 'a']);
+  await rejected(/--zone: zone is for replicas/, [...OWN, '--zone', 'x']);
 });
 
 test('[CONF-4] the example of the manual works as it stands', async () => {
@@ -169,38 +169,38 @@ test('[CONF-4] the example of the manual works as it stands', async () => {
 
 test('[CONF-5] a wrong name or value is refused with its place and the rule', async () => {
   const at = (text: string): string[] => [...OWN, '--config', save('wrong.yaml', text)];
-  await refused(
+  await rejected(
     /wrong\.yaml:2: there is no setting 'advertize'; did you mean 'adv/,
     at('\nadvertize: x'),
   );
-  await refused(/wrong\.yaml:1: tickMs: it must be a number above 0.*not '5s'/, at('tickMs: 5s'));
-  await refused(/wrong\.yaml:1: .* in YAML write 'id: host:port'/, at('peers:\n  a:h:1'));
-  await refused(/wrong\.yaml:1: advertise: it must be a single value/, at('advertise: { a: b }'));
-  await refused(/wrong\.yaml:1: maxKeyBytes: it must be a whole number/, at('maxKeyBytes: 1.5'));
-  await refused(/wrong\.yaml:1: advertise: an address is host:port/, at('advertise: [::1]'));
-  await refused(/wrong\.yaml:2: Map keys must be unique/, at('cluster: a\ncluster: b'));
-  await refused(/wrong\.yaml:1: .*write `name: value`, not/, at('cluster = "a"'));
-  await refused(
+  await rejected(/wrong\.yaml:1: tickMs: it must be a number above 0.*not '5s'/, at('tickMs: 5s'));
+  await rejected(/wrong\.yaml:1: .* in YAML write 'id: host:port'/, at('peers:\n  a:h:1'));
+  await rejected(/wrong\.yaml:1: advertise: it must be a single value/, at('advertise: { a: b }'));
+  await rejected(/wrong\.yaml:1: maxKeyBytes: it must be a whole number/, at('maxKeyBytes: 1.5'));
+  await rejected(/wrong\.yaml:1: advertise: an address is host:port/, at('advertise: [::1]'));
+  await rejected(/wrong\.yaml:2: Map keys must be unique/, at('cluster: a\ncluster: b'));
+  await rejected(/wrong\.yaml:1: .*write `name: value`, not/, at('cluster = "a"'));
+  await rejected(
     /heartbeatMs \(5\) is at least.*heartbeatMs comes from .*yaml:1/,
     at('heartbeatMs: 5'),
   );
-  await refused(/cannot read the configuration file.*no such file/, [
+  await rejected(/cannot read the configuration file.*no such file/, [
     ...OWN,
     '--config',
     'nowhere',
   ]);
-  await refused(/--store: it must be sqlite, level, file or memory, not 'x'/, [
+  await rejected(/--store: it must be sqlite, level, file or memory, not 'x'/, [
     ...OWN,
     '--store',
     'x',
   ]);
-  await refused(/HOLDFAST_STORE: it must be sqlite/, OWN.slice(0, 4), { HOLDFAST_STORE: 'x' });
-  await refused(/--set: there is no setting 'tickMS'; did you mean 'tickMs'/, [
+  await rejected(/HOLDFAST_STORE: it must be sqlite/, OWN.slice(0, 4), { HOLDFAST_STORE: 'x' });
+  await rejected(/--set: there is no setting 'tickMS'; did you mean 'tickMs'/, [
     ...OWN,
     '--set',
     'tickMS=5',
   ]);
-  await refused(/serve needs --listen.*HOLDFAST_LISTEN/, OWN.slice(0, 2));
+  await rejected(/serve needs --listen.*HOLDFAST_LISTEN/, OWN.slice(0, 2));
 });
 
 test('[CONF-6] a misspelt variable is refused; those of Kubernetes and of scripts are not', () => {
@@ -239,7 +239,7 @@ test('[CONF-8] config --check prints nothing, and reads the certificates as well
   assert.deepEqual(await config([...OWN, '--check']), { code: 0, stdout: '', stderr: '' });
   const tls = ['--tls-cert', 'package.json', '--tls-key', 'package.json'];
   assert.equal((await config([...OWN, ...tls])).code, 0);
-  await refused(/tls.cert is not a PEM text/, [...OWN, ...tls, '--check']);
+  await rejected(/tls.cert is not a PEM text/, [...OWN, ...tls, '--check']);
 });
 
 test('[CONF-9] serve takes the limits that a new cluster begins with', async () => {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { StatusReport } from '../../src/protocol/index.ts';
-import { readHello, refuseHello } from '../../src/wire/index.ts';
+import { readHello, rejectHello } from '../../src/wire/index.ts';
 import { serveAsNode } from './fake-node.ts';
 import { runCli } from './run-cli.ts';
 
@@ -30,7 +30,7 @@ const STATUS: StatusReport = {
 
 const servers: Server[] = [];
 let welcoming = '';
-let refusing = '';
+let rejecting = '';
 
 async function listen(greeted: (socket: Socket) => void): Promise<string> {
   const server = createServer(greeted);
@@ -51,10 +51,10 @@ function welcome(socket: Socket): void {
 
 before(async () => {
   welcoming = await listen(welcome);
-  refusing = await listen((socket) => {
+  rejecting = await listen((socket) => {
     readHello(socket, {}, (result) => {
       if (result.type !== 'hello') return;
-      refuseHello(socket, result.hello, { code: 'wrong-cluster', reason: EVIL });
+      rejectHello(socket, result.hello, { code: 'wrong-cluster', reason: EVIL });
     });
   });
 });
@@ -68,7 +68,7 @@ const COMMANDS = [['status'], ['member', 'list'], ['level'], ['log-level'], ['ge
 for (const format of ['simple', 'table', 'json']) {
   test(`[CLI-150] names and reasons of a node print as text, with -w ${format}`, async () => {
     for (const command of COMMANDS) {
-      for (const at of [welcoming, refusing]) {
+      for (const at of [welcoming, rejecting]) {
         const args = [...command, '--endpoints', at, '-w', format, '--timeout', '1s'];
         const { stdout, stderr } = await runCli(args);
         const what = `${args.join(' ')}: ${JSON.stringify(stdout + stderr)}`;

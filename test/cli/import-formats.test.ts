@@ -17,11 +17,11 @@ test('[CLI-7] import reads what Consul and etcd export', async () => {
   const empty = { key: 'config/', flags: 42, value: '' };
   const pairs = { 'config/rate': '100', 'config/': '' };
   await reads(JSON.stringify([rate, empty], undefined, '\t'), pairs);
-  const answer = [
+  const response = [
     { LockIndex: 0, Key: 'config/rate', Flags: 0, Value: base64('100'), CreateIndex: 7 },
     { LockIndex: 0, Key: 'config/', Flags: 0, Value: null, CreateIndex: 8 },
   ];
-  await reads(JSON.stringify(answer), pairs);
+  await reads(JSON.stringify(response), pairs);
   const header = { cluster_id: 1, member_id: 2, revision: 4, raft_term: 2 };
   const kvs = [
     { key: base64('config/rate'), create_revision: 2, value: base64('100') },

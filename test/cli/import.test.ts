@@ -32,7 +32,7 @@ function file(name: string, content: Uint8Array | string): string {
   return path;
 }
 
-function refuse(): Promise<never> {
+function reject(): Promise<never> {
   return Promise.reject(new HoldfastError('locked', 'by another'));
 }
 
@@ -82,7 +82,7 @@ test('[CLI-173] an import gives up once no put has succeeded for the time of --w
   const record = { key: 'a', value: '1' };
   await assert.rejects(patientPut(away, 500)(record), /two of three/);
   assert.ok(tries > 1, `${tries} tries`);
-  await assert.rejects(patientPut(refuse, 60_000)(record), /by another/);
+  await assert.rejects(patientPut(reject, 60_000)(record), /by another/);
 });
 
 test('[CLI-174] export keeps bytes and TTLs, and import puts them back', async () => {

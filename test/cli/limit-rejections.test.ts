@@ -80,7 +80,7 @@ test('[API-510] a key lives as long as the limit for TTLs allows', async () => {
   assert.ok(((await registry.put('k', 'v')).ttlMs ?? 0) > 499 * 86_400_000);
   const { message } = await failure(() => registry.put('k', 'v', { ttl: '4000d' }));
   assert.match(message, /\(maxTtlMs\).*`holdfast limits set maxTtlMs=N`/);
-  await node.refused(2, /--ttl takes a duration/, 'put', 'k', 'v', '--ttl', '40000d');
+  await node.rejected(2, /--ttl takes a duration/, 'put', 'k', 'v', '--ttl', '40000d');
 });
 
 test('[CLI-500] refusals that no setting can lift say so, with the value', async () => {

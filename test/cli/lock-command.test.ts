@@ -104,11 +104,11 @@ test('[CLI-200] words that look like options of holdfast reach the command', asy
 test('[CLI-201] a lock that is not free has an exit code of its own', async () => {
   await node.ok('lock', 'taken', '--ttl', '10m');
   const never = ['-E', '75', '--', 'true'];
-  await node.refused(75, /locked/, 'lock', 'taken', '--try', ...never);
-  await node.refused(75, /lock-timeout/, 'lock', 'taken', '--wait', '50ms', ...never);
-  await node.refused(75, /locked/, 'elect', 'taken', 'me', '--try', ...never);
-  await node.refused(1, /locked/, 'lock', 'taken', '--try', '--', 'true');
-  await node.refused(2, /at most 255/, 'lock', 'taken', '--try', '-E', '256', '--', 'true');
+  await node.rejected(75, /locked/, 'lock', 'taken', '--try', ...never);
+  await node.rejected(75, /lock-timeout/, 'lock', 'taken', '--wait', '50ms', ...never);
+  await node.rejected(75, /locked/, 'elect', 'taken', 'me', '--try', ...never);
+  await node.rejected(1, /locked/, 'lock', 'taken', '--try', '--', 'true');
+  await node.rejected(2, /at most 255/, 'lock', 'taken', '--try', '-E', '256', '--', 'true');
   const failed = await node.start('lock', 'free', '-E', '75', '--', 'sh', '-c', 'exit 1').result;
   assert.equal(failed.code, 1);
 });

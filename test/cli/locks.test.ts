@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { oneNode } from './one-node.ts';
 
-const { ok, refused, start } = oneNode();
+const { ok, rejected, start } = oneNode();
 
 interface LockJson {
   readonly name: string;
@@ -16,19 +16,27 @@ interface LockJson {
 test('[CLI-50] lock --shared: readers share the lock, writers wait', async () => {
   await ok('lock', 'cli/shared', '--shared', '--ttl', '1m');
   await ok('lock', 'cli/shared', '--shared', '--try', '--ttl', '1m');
-  await refused(1, /locked \(shared\)/, 'lock', 'cli/shared', '--try');
-  await refused(1, /locked/, 'put', 'cli/shared', 'v');
+  await rejected(1, /locked \(shared\)/, 'lock', 'cli/shared', '--try');
+  await rejected(1, /locked/, 'put', 'cli/shared', 'v');
 });
 
 test('[CLI-51] lock --limit sets the number of permits, which must be the same', async () => {
   const licences = ['lock', 'cli/permits', '--limit', '3'];
   await ok(...licences, '--permits', '2', '--ttl', '1m');
-  await refused(1, /locked/, ...licences, '--permits', '2', '--try');
+  await rejected(1, /locked/, ...licences, '--permits', '2', '--try');
   await ok(...licences, '--try', '--ttl', '1m');
-  await refused(1, /lock-conflict.*holdfast locks/, 'lock', 'cli/permits', '--limit', '4', '--try');
-  await refused(2, /--permits needs --limit/, 'lock', 'k', '--permits', '2');
-  await refused(2, /--shared and --limit/, 'lock', 'k', '--shared', '--limit', '2');
-  await refused(2, /permits must be from 1/, 'lock', 'k', '--limit', '2', '--permits', '3');
+  await rejected(
+    1,
+    /lock-conflict.*holdfast locks/,
+    'lock',
+    'cli/permits',
+    '--limit',
+    '4',
+    '--try',
+  );
+  await rejected(2, /--permits needs --limit/, 'lock', 'k', '--permits', '2');
+  await rejected(2, /--shared and --limit/, 'lock', 'k', '--shared', '--limit', '2');
+  await rejected(2, /permits must be from 1/, 'lock', 'k', '--limit', '2', '--permits', '3');
 });
 
 test('[CLI-52] locks prints held locks as lines, a table, or JSON', async () => {
@@ -63,8 +71,8 @@ test('[CLI-53] lock-break ends only the hold with this token, and records why', 
     await ok('lock', 'cli/break', '--ttl', '1m', '-w', 'json'),
   );
   const token = String(held.token);
-  await refused(1, /not-held/, 'lock-break', 'cli/break', '--token', '1', '--reason', 'wrong');
-  await refused(2, /reason/, 'lock-break', 'cli/break', '--token', token);
+  await rejected(1, /not-held/, 'lock-break', 'cli/break', '--token', '1', '--reason', 'wrong');
+  await rejected(2, /reason/, 'lock-break', 'cli/break', '--token', token);
   assert.equal(
     await ok('lock-break', 'cli/break', '--token', token, '--reason', 'it hangs'),
     'OK\n',
@@ -80,7 +88,7 @@ test('[CLI-54] elect leads while its command runs; --observe prints the leaders'
   assert.match(first.stdout, /^token \d+\n$/);
   const second = start('elect', 'cli/office', 'you');
   await second.printed(/^leading cli\/office session=\d+ token=\d+\n/);
-  await refused(1, /locked/, 'elect', 'cli/office', 'third', '--try');
+  await rejected(1, /locked/, 'elect', 'cli/office', 'third', '--try');
   await observer.printed(/elected\tyou\ttoken=\d+/);
   second.kill('SIGTERM');
   assert.equal((await second.result).code, 0, 'stopped, it resigns');
@@ -100,6 +108,6 @@ test('[CLI-55] a leader whose lock is broken ends with the reason', async () => 
   const { code, stderr } = await leader.result;
   assert.equal(code, 3);
   assert.match(stderr, /the leadership is lost/);
-  await refused(2, /needs a value/, 'elect', 'cli/lost');
-  await refused(2, /not both/, 'elect', 'cli/lost', 'me', '--observe');
+  await rejected(2, /needs a value/, 'elect', 'cli/lost');
+  await rejected(2, /not both/, 'elect', 'cli/lost', 'me', '--observe');
 });

@@ -6,7 +6,7 @@ import { oneNode } from './one-node.ts';
 import { runCli, startCli } from './run-cli.ts';
 
 const node = oneNode();
-const { ok, refused } = node;
+const { ok, rejected } = node;
 function client(): Promise<HoldfastClient> {
   return connect({ endpoints: [node.endpoint] });
 }
@@ -25,7 +25,7 @@ test('[CLI-70] map create, put, get, entries, remove and drop', async () => {
   assert.deepEqual([first.key, first.value], ['a', '"text"']);
   assert.equal(await ok('map', 'remove', 'flags', 'a'), 'OK\n');
   assert.equal(await ok('map', 'remove', 'flags', 'a'), 'OK (it was not there)\n');
-  await refused(1, /not-found: map 'flags' has no key 'a'/, 'map', 'get', 'flags', 'a');
+  await rejected(1, /not-found: map 'flags' has no key 'a'/, 'map', 'get', 'flags', 'a');
   assert.equal(await ok('map', 'drop', 'flags'), 'OK\n');
   assert.deepEqual(await registry.maps(), []);
 });
@@ -39,7 +39,7 @@ test('[CLI-71] map list shows every map, also those that programs created', asyn
   const list = `workers\tpersist=false\tprune=true\trevision=${createRevision}\n`;
   assert.equal(await ok('map', 'list'), list);
   assert.match(await ok('map', 'list', '-w', 'table'), /NAME +PERSIST[^]*workers +false +true/);
-  await refused(2, /map "workers" prunes/, 'map', 'put', 'workers', 'two', '{}');
+  await rejected(2, /map "workers" prunes/, 'map', 'put', 'workers', 'two', '{}');
   const session = await registry.openSession();
   await ok('map', 'put', 'workers', 'two', '{}', '--session', String(session.id));
   assert.deepEqual(await workers.fetch('two'), {});
@@ -71,16 +71,16 @@ test('[CLI-73] invalid input and absent maps or keys are refused by name', async
   await using connected = await client();
   const { registry } = connected;
   const absent = /no-such-map:.*"none".*holdfast map list/;
-  await refused(1, absent, 'map', 'put', 'none', 'k', '1');
-  await refused(1, /no-such-map/, 'map', 'watch', 'none', '--initial');
+  await rejected(1, absent, 'map', 'put', 'none', 'k', '1');
+  await rejected(1, /no-such-map/, 'map', 'watch', 'none', '--initial');
   const map = await registry.map('m');
-  await refused(2, /not JSON.*quotes/, 'map', 'put', 'm', 'k', 'on');
+  await rejected(2, /not JSON.*quotes/, 'map', 'put', 'm', 'k', 'on');
   await ok('map', 'put', 'm', 'k', 'on', '--raw');
   const fromStdin = ['map', 'put', 'm', 'in', '-', '--endpoints', node.endpoint];
   assert.equal((await startCli(fromStdin, '[1]').result).code, 0);
   assert.deepEqual(await map.fetch('in'), [1]);
-  await refused(2, /exclude each other/, 'map', 'watch', 'm', '--initial', '--from', '1');
-  await refused(1, /map-conflict:.*prune false, not true/, 'map', 'create', 'm', '--prune');
+  await rejected(2, /exclude each other/, 'map', 'watch', 'm', '--initial', '--from', '1');
+  await rejected(1, /map-conflict:.*prune false, not true/, 'map', 'create', 'm', '--prune');
   const help = await runCli(['map', 'put', '--help']);
   assert.match(help.stdout, /Examples:\n +holdfast map put flags/);
 });

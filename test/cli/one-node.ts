@@ -16,7 +16,7 @@ export interface OneNode {
   /** Runs a command that must succeed, and returns its output. */
   readonly ok: (...args: string[]) => Promise<string>;
   /** Runs a command that must end with this code and print this on stderr. */
-  readonly refused: (code: number, message: RegExp, ...args: string[]) => Promise<CliResult>;
+  readonly rejected: (code: number, message: RegExp, ...args: string[]) => Promise<CliResult>;
 }
 
 /** Starts the node before the file's tests and stops it after them. */
@@ -48,7 +48,7 @@ export function oneNode(): OneNode {
       assert.equal(code, 0, `${args.join(' ')}: ${stderr}`);
       return stdout;
     },
-    refused: async (code, message, ...args) => {
+    rejected: async (code, message, ...args) => {
       const result = await holdfast(...args);
       assert.equal(result.code, code, `${args.join(' ')}: ${result.stderr}`);
       assert.match(result.stderr, message);

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { parseMoment } from '../../src/cli/moment.ts';
 import { oneNode } from './one-node.ts';
 
-const { ok, refused, start } = oneNode();
+const { ok, rejected, start } = oneNode();
 
 test('[PAST-9] --at takes a time of day, a full time, or a duration ago', () => {
   const now = new Date(2026, 11, 20, 12, 30, 15);
@@ -57,8 +57,8 @@ test('[PAST-9] [PAST-10] locks, keys and changes are shown as of a time', async 
     /^\d+\t[\d: -]+\tput\tpast\/key\t.*\tnew\n\d+\t.*\tunlocked\tpast\/job\t.*\n.*\tlocked\t.*\n$/,
   );
   assert.match(await ok('changes', 'past/', '--at', then), /^\d+\t.*\twaits\tpast\/job\t/);
-  await refused(1, /compacted: history reaches back to .* historyMs/, 'locks', '--at', '1h');
-  await refused(2, /get takes --revision or --at/, 'get', 'k', '--at', '1m', '--revision', '1');
+  await rejected(1, /compacted: history reaches back to .* historyMs/, 'locks', '--at', '1h');
+  await rejected(2, /get takes --revision or --at/, 'get', 'k', '--at', '1m', '--revision', '1');
 });
 
 test('[PAST-10] changes --follow prints new ones as they come', async () => {

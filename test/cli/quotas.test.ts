@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { oneNode } from './one-node.ts';
 
-const { ok, refused } = oneNode();
+const { ok, rejected } = oneNode();
 
 test('[CLI-527] [SRV-84] quotas are set, shown with what is taken, and removed', async () => {
   await ok('put', 'billing/1', 'x');
   await ok('quota', 'set', 'billing/', '--keys', '1', '--bytes', '1000');
   await ok('quota', 'set', '', '--bytes', '100000');
   const full = /"billing\/" would be 2, and their quota is 1: delete some, .*`holdfast quota set`/;
-  await refused(1, full, 'put', 'billing/2', 'x');
+  await rejected(1, full, 'put', 'billing/2', 'x');
   assert.match(await ok('status'), /keys under 'billing\/': 1 of 1/);
   const shown = await ok('quota', 'list');
   assert.match(shown, /^billing\/ +1 +1 +10 +1000$/m);
@@ -22,14 +22,14 @@ test('[CLI-527] [SRV-84] quotas are set, shown with what is taken, and removed',
   await ok('put', 'billing/2', 'x');
   const left: unknown = JSON.parse(await ok('quota', 'list', '-w', 'json'));
   assert.deepEqual(left, [{ prefix: '', keys: 2, bytes: 20, maxBytes: 100_000 }]);
-  await refused(
+  await rejected(
     1,
     /there is no quota for keys that begin with "billing\/"/,
     'quota',
     'remove',
     'billing/',
   );
-  await refused(2, /say what to limit: --keys/, 'quota', 'set', 'billing/');
+  await rejected(2, /say what to limit: --keys/, 'quota', 'set', 'billing/');
 });
 
 test('[CLI-527] the limits of a user are set one by one', async () => {
@@ -38,7 +38,7 @@ test('[CLI-527] the limits of a user are set one by one', async () => {
   assert.match(await ok('user', 'list'), /^ada .* 0 of 20 +500$/m);
   await ok('user', 'limit', 'ada', '--max-sessions', 'none');
   assert.match(await ok('user', 'list'), /^ada .* 0 +500$/m);
-  await refused(2, /say what to limit: --max-sessions/, 'user', 'limit', 'ada');
+  await rejected(2, /say what to limit: --max-sessions/, 'user', 'limit', 'ada');
 });
 
 test('[SRV-84] with access closed, users see their own quotas and operators all', async (t) => {
@@ -67,7 +67,7 @@ test('[SRV-84] with access closed, users see their own quotas and operators all'
   assert.deepEqual(await named('status'), []);
   assert.deepEqual(await named('quota', 'list', ...bea), ['billing/']);
   assert.equal((await named('quota', 'list', ...ops)).length, 3);
-  await refused(1, /not-logged-in/, 'quota', 'list');
+  await rejected(1, /not-logged-in/, 'quota', 'list');
   assert.deepEqual(await named('status', '--user-token-file', join(directory, 'absent')), []);
   await ok('user', 'remove', 'bea', ...ops);
   assert.match(await ok('status', ...bea), /leader .* not logged in: /);

@@ -13,7 +13,7 @@ import {
   type Entry,
   type Term,
 } from '../../src/index.ts';
-import { encodeMembership, foundingMembership } from '../../src/raft/index.ts';
+import { encodeMembership, initialMembership } from '../../src/raft/index.ts';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { restoreBeside } from '../../src/cli/commands/snapshot.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';
@@ -29,8 +29,8 @@ test('[CLI-130] what a lone survivor has becomes a new cluster, only when told t
   const addressOf = (at: number): string => `127.0.0.1:${ports[at]}`;
   const peers = ['a', 'b', 'c'].map((id, at) => `${id}=${addressOf(at)}`).join(',');
   const serve = (id: string, at: number, ...args: readonly string[]): RunningCli => {
-    const place = ['--listen', addressOf(at), '--data', join(directory, id)];
-    return startCli(['serve', '--id', id, ...place, ...args]);
+    const nodeFlags = ['--listen', addressOf(at), '--data', join(directory, id)];
+    return startCli(['serve', '--id', id, ...nodeFlags, ...args]);
   };
   const nodes = ['a', 'b', 'c'].map((id, at) => serve(id, at, '--peers', peers));
   await Promise.all(nodes.map((node) => node.printed(/ serves/)));
@@ -47,9 +47,9 @@ test('[CLI-130] what a lone survivor has becomes a new cluster, only when told t
   const alone = serve('b', 1, '--peers', peers);
   await alone.printed(/connect ECONNREFUSED/);
   const local = ['snapshot', 'save', join(directory, 'local.hfb'), '--local', '--timeout', '20s'];
-  const refused = await runCli([...local, '--endpoints', addressOf(1)]);
-  assert.notEqual(refused.code, 0, 'a backup without the writes is no success');
-  assert.match(refused.stderr, /holdfast recover/);
+  const rejected = await runCli([...local, '--endpoints', addressOf(1)]);
+  assert.notEqual(rejected.code, 0, 'a backup without the writes is no success');
+  assert.match(rejected.stderr, /holdfast recover/);
   const data = ['--data', join(directory, 'b')];
   const inUse = await runCli(['recover', ...data]);
   assert.match(inUse.stderr, /data-in-use/);
@@ -88,7 +88,7 @@ async function survivor(id: string, terms: readonly number[], clusterId = 'one')
   const members = Object.fromEntries(
     ['a', 'b', 'c'].map((one) => [one, { address: `${one}:1`, storeId: one }]),
   );
-  const membership = { ...foundingMembership(clusterId, members), level: 2 };
+  const membership = { ...initialMembership(clusterId, members), level: 2 };
   const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: id };
   const entries = terms.map((term, i) => {
     const put = { key: `${term}/${i}`, value: new Uint8Array(1), ttlMs: 0 } as const;
@@ -109,8 +109,8 @@ test('[CLI-206] recover says that a node was started meanwhile, and keeps its da
   const kept = `${data}.before-recovery`;
   const replace = (supervisor: () => Promise<unknown>): Promise<unknown> => {
     const options = { id: 'a', peers: 'a=127.0.0.1:1', data, store: 'file' };
-    const makeRoom = (): Promise<unknown> => rename(data, kept).then(supervisor);
-    return restoreBeside(`${data}.rescued.hfb`, options, makeRoom, kept);
+    const clearTarget = (): Promise<unknown> => rename(data, kept).then(supervisor);
+    return restoreBeside(`${data}.rescued.hfb`, options, clearTarget, kept);
   };
   const startsNode = async (): Promise<void> => {
     await mkdir(data);

@@ -87,13 +87,13 @@ export class SecuredCluster {
     return ['--tls-ca', this.path('trusted'), ...files];
   }
 
-  /** Starts a node; `founders` are its `--peers`. */
-  serve(id: string, founders: readonly string[], ...more: readonly string[]): RunningCli {
-    const place = ['--listen', this.addresses.get(id)!, '--data', this.path(`data-${id}`)];
-    const peers = founders.map((one) => `${one}=${this.addresses.get(one)}`).join(',');
-    const found = founders.length > 0 ? ['--peers', peers] : [];
+  /** Starts a node; `initialMembers` are its `--peers`. */
+  serve(id: string, initialMembers: readonly string[], ...more: readonly string[]): RunningCli {
+    const nodeFlags = ['--listen', this.addresses.get(id)!, '--data', this.path(`data-${id}`)];
+    const peers = initialMembers.map((one) => `${one}=${this.addresses.get(one)}`).join(',');
+    const found = initialMembers.length > 0 ? ['--peers', peers] : [];
     const how = [...this.#tls(id), ...this.#rule, ...SNAPSHOTS, ...found, ...more];
-    const node = startCli(['serve', '--id', id, ...place, ...how], '', this.program);
+    const node = startCli(['serve', '--id', id, ...nodeFlags, ...how], '', this.program);
     this.#running.set(id, node);
     return node;
   }

@@ -29,7 +29,7 @@ function save(...args: readonly string[]): ReturnType<typeof runCli> {
 }
 
 /** Runs a command without a node; it must end with this code and print this. */
-async function refused(code: number, message: RegExp, ...args: readonly string[]): Promise<void> {
+async function rejected(code: number, message: RegExp, ...args: readonly string[]): Promise<void> {
   const result = await runCli(args);
   assert.equal(result.code, code, result.stderr);
   assert.match(result.stderr, message);
@@ -83,10 +83,10 @@ test('[CLI-122] the place of damage in a backup is named, and nothing is restore
   const bytes = await readFile(saved);
   bytes[bytes.length - 60]! ^= 1;
   await writeFile(damaged, bytes);
-  await refused(1, /corrupt-data: .*at byte \d+: the checksum/, 'snapshot', 'status', damaged);
+  await rejected(1, /corrupt-data: .*at byte \d+: the checksum/, 'snapshot', 'status', damaged);
   const data = join(directory, 'never', 'a');
   const options = ['--id', 'a', '--peers', 'a=127.0.0.1:7400', '--data', data];
-  await refused(1, /at byte \d+/, 'snapshot', 'restore', damaged, ...options);
+  await rejected(1, /at byte \d+/, 'snapshot', 'restore', damaged, ...options);
   assert.equal(existsSync(data), false);
   assert.deepEqual(await readdir(join(directory, 'never')).catch(() => []), []);
 });
@@ -96,12 +96,19 @@ test('[BACKUP-701] a restore from etcd names the users who need a password', asy
   // Each is a name and a password hash in protobuf.
   const authUsers = ['ada', 'bob'].map((name) => [name, `\x0a\x03${name}\x12\x01#`] as const);
   await writeFile(file, sealed(database({ authUsers, key: [], meta: [] })));
-  const place = ['--id', 'a', '--peers', 'a=127.0.0.1:7400', '--data', join(directory, 'moved')];
-  const options = [...place, '--passwords', passwords];
+  const nodeFlags = [
+    '--id',
+    'a',
+    '--peers',
+    'a=127.0.0.1:7400',
+    '--data',
+    join(directory, 'moved'),
+  ];
+  const options = [...nodeFlags, '--passwords', passwords];
   await writeFile(passwords, 'ada:hunter2');
-  await refused(2, /^(?!.*hunter2).*has to hold JSON/s, 'snapshot', 'restore', file, ...options);
+  await rejected(2, /^(?!.*hunter2).*has to hold JSON/s, 'snapshot', 'restore', file, ...options);
   await writeFile(passwords, '{"ada": "hunter2"}');
-  await refused(2, /keeps its passwords/, 'snapshot', 'restore', saved, ...options);
+  await rejected(2, /keeps its passwords/, 'snapshot', 'restore', saved, ...options);
   const { stdout } = await runCli(['snapshot', 'restore', file, ...options]);
   assert.match(
     stdout,
@@ -115,14 +122,22 @@ test('[CLI-123] restore refuses a directory in use and invalid options', async (
   await writeFile(join(used, 'notes'), 'precious');
   const restore = ['snapshot', 'restore', saved, '--id', 'a', '--data'];
   const peers = ['--peers', 'a=127.0.0.1:7400'];
-  await refused(1, /not an empty directory/, ...restore, used, ...peers);
-  await refused(1, /not an empty directory/, ...restore, saved, ...peers);
+  await rejected(1, /not an empty directory/, ...restore, used, ...peers);
+  await rejected(1, /not an empty directory/, ...restore, saved, ...peers);
   assert.deepEqual(await readdir(used), ['notes']);
   const free = join(directory, 'free');
-  await refused(2, /--store memory keeps nothing/, ...restore, free, ...peers, '--store', 'memory');
-  await refused(2, /'a' is not in b\n$/, ...restore, free, '--peers', 'b=127.0.0.1:7400');
-  await refused(2, /is not id=host:port/, ...restore, free, '--peers', 'a');
-  await refused(2, /--bump-revision takes/, ...restore, free, ...peers, '--bump-revision', '-1');
+  await rejected(
+    2,
+    /--store memory keeps nothing/,
+    ...restore,
+    free,
+    ...peers,
+    '--store',
+    'memory',
+  );
+  await rejected(2, /'a' is not in b\n$/, ...restore, free, '--peers', 'b=127.0.0.1:7400');
+  await rejected(2, /is not id=host:port/, ...restore, free, '--peers', 'a');
+  await rejected(2, /--bump-revision takes/, ...restore, free, ...peers, '--bump-revision', '-1');
   assert.equal(existsSync(free), false);
 });
 
@@ -132,8 +147,8 @@ for (const [kind, Store] of Object.entries(STORES)) {
   test(`[CLI-571] a program opens the ${kind} store of a restored directory`, async () => {
     const [port] = await freePorts(1);
     const [path, a] = [join(directory, `embedded-${kind}`), `127.0.0.1:${port}`];
-    const place = ['--id', 'a', '--peers', `a=${a}`, '--data', path, '--store', kind];
-    assert.equal((await runCli(['snapshot', 'restore', saved, ...place])).code, 0);
+    const nodeFlags = ['--id', 'a', '--peers', `a=${a}`, '--data', path, '--store', kind];
+    assert.equal((await runCli(['snapshot', 'restore', saved, ...nodeFlags])).code, 0);
     for (const Other of Object.values(STORES).filter((one) => one !== Store)) {
       const wrong = Holdfast.start({ id: 'a', peers: { a }, store: new Other({ path }) });
       await assert.rejects(wrong, {
@@ -166,12 +181,12 @@ test('[CLI-124] nodes restored into both stores serve the backup as one new clus
   const servers = [];
   for (const [id, port, store] of [['a', a, 'sqlite'] as const, ['b', b, 'level'] as const]) {
     const common = ['--id', id, '--peers', peers, '--store', store];
-    const place = ['--data', join(directory, 'new', id)];
-    const restored = await runCli(['snapshot', 'restore', saved, ...common, ...place]);
+    const nodeFlags = ['--data', join(directory, 'new', id)];
+    const restored = await runCli(['snapshot', 'restore', saved, ...common, ...nodeFlags]);
     assert.equal(restored.code, 0, restored.stderr);
     assert.match(restored.stdout, /2 keys at revision 100000000\d for cluster 'holdfast'/);
     const listen = ['--listen', `127.0.0.1:${port}`];
-    servers.push(startCli(['serve', ...common, ...place, ...listen]));
+    servers.push(startCli(['serve', ...common, ...nodeFlags, ...listen]));
   }
   assert.deepEqual((await readdir(join(directory, 'new'))).toSorted(), ['a', 'b']);
   try {

@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import { test } from 'node:test';
 import { oneNode } from './one-node.ts';
 
-const { ok, refused, start } = oneNode();
+const { ok, rejected, start } = oneNode();
 
 /** A session that outlives the tests. */
 async function openSession(...flags: string[]): Promise<string> {
@@ -12,15 +12,15 @@ async function openSession(...flags: string[]): Promise<string> {
 }
 
 test('[CLI-80] table store, find, list and erase: store needs a free key', async () => {
-  await refused(1, /no-such-table.*holdfast table open/, 'table', 'store', 'jobs', 'k', 'v');
+  await rejected(1, /no-such-table.*holdfast table open/, 'table', 'store', 'jobs', 'k', 'v');
   assert.equal(await ok('table', 'open', 'jobs'), 'OK\n');
   assert.equal(await ok('table', 'open', 'jobs'), 'OK (it was open)\n');
   assert.match(await ok('table', 'store', 'jobs', 'b', 'one'), /^OK \d+\n$/);
-  const again = await refused(1, /has an entry 'b' already/, 'table', 'store', 'jobs', 'b', 'two');
+  const again = await rejected(1, /has an entry 'b' already/, 'table', 'store', 'jobs', 'b', 'two');
   assert.equal(again.stdout, 'one\n', 'what is there instead');
   await ok('table', 'store', 'jobs', 'a', 'two');
   assert.equal(await ok('table', 'find', 'jobs', 'b'), 'one\n');
-  await refused(1, /not-found.*no entry 'c'/, 'table', 'find', 'jobs', 'c');
+  await rejected(1, /not-found.*no entry 'c'/, 'table', 'find', 'jobs', 'c');
   assert.equal(await ok('table', 'entries', 'jobs'), 'a\ttwo\nb\tone\n');
   const listed: { key: string; value: string }[] = JSON.parse(
     await ok('table', 'entries', 'jobs', 'b', '-w', 'json'),
@@ -31,7 +31,7 @@ test('[CLI-80] table store, find, list and erase: store needs a free key', async
   );
   assert.equal(await ok('table', 'erase', 'jobs', 'b'), 'OK\n');
   assert.equal(await ok('table', 'drop', 'jobs'), 'OK\n');
-  await refused(1, /no-such-table/, 'table', 'entries', 'jobs');
+  await rejected(1, /no-such-table/, 'table', 'entries', 'jobs');
 });
 
 test('[CLI-81] table connect, disconnect and notices: each notice comes once', async () => {
@@ -99,16 +99,16 @@ test('[CLI-82] linked tables end with sessions, and sessions with linked entries
   await ok('table', 'open', 'linked', '--link', '--session', session);
   await ok('table', 'store', 'linked', 'k', 'v', '--connect', 'link', '--peer', session);
   await ok('table', 'erase', 'linked', 'k');
-  await refused(1, /no-such-table/, 'table', 'find', 'linked', 'k');
-  await refused(1, /session-expired/, 'table', 'notices', '--session', session);
+  await rejected(1, /no-such-table/, 'table', 'find', 'linked', 'k');
+  await rejected(1, /session-expired/, 'table', 'notices', '--session', session);
 });
 
 test('[CLI-83] options that exclude each other are bad usage, with the rule', async () => {
   await ok('table', 'open', 'usage');
-  await refused(2, /--link needs --session/, 'table', 'open', 'usage', '--link');
-  await refused(2, /--connect and --peer/, 'table', 'store', 'usage', 'k', 'v', '--peer', '1');
-  await refused(2, /link, forward_link/, 'table', 'connect', 'usage', 'friend', '1', 'k');
-  await refused(2, /--session/, 'table', 'notices');
+  await rejected(2, /--link needs --session/, 'table', 'open', 'usage', '--link');
+  await rejected(2, /--connect and --peer/, 'table', 'store', 'usage', 'k', 'v', '--peer', '1');
+  await rejected(2, /link, forward_link/, 'table', 'connect', 'usage', 'friend', '1', 'k');
+  await rejected(2, /--session/, 'table', 'notices');
   assert.match(await ok('table', 'connect', '--help'), /backward_link[^]*Examples:/);
 });
 
@@ -143,6 +143,6 @@ test('[SM-167] session show tells the time left and names the keys', async () =>
   assert.deepEqual(shown.keyNames, ['a', 'b']);
   assert.ok(shown.remainingMs > 500_000 && shown.remainingMs <= 600_000);
   assert.match(await ok('session', 'show', id, '-w', 'table'), /FIELD +VALUE[^]*key +b/);
-  await refused(1, /session-expired.*is not open/, 'session', 'show', '999999');
-  await refused(2, /maxSessionTtlMs/, 'session', 'open', '--ttl', '3000d');
+  await rejected(1, /session-expired.*is not open/, 'session', 'show', '999999');
+  await rejected(2, /maxSessionTtlMs/, 'session', 'open', '--ttl', '3000d');
 });

@@ -34,7 +34,7 @@ after(async () => {
   await Promise.all(nodes.map((node) => node.result));
 });
 
-async function refused(code: number, message: RegExp, ...args: string[]): Promise<void> {
+async function rejected(code: number, message: RegExp, ...args: string[]): Promise<void> {
   const result = await runCli(args);
   assert.match(result.stderr, message);
   assert.equal(result.code, code);
@@ -74,13 +74,13 @@ test('[CONF-17] commands take the certificates that variables name', async () =>
 
 test('[CLI-31] a command without the right certificate fails at once, with a reason', async () => {
   const at = ['get', 'k', '--endpoints', endpoints, '--timeout', '1h'];
-  await refused(1, /wrong-certificate.*your certificate is missing.*--tls-cert/, ...at, ...CA);
-  const stranger = [...at, ...CA, ...pair('stranger')];
-  await refused(1, /wrong-certificate.*your certificate is not trusted/, ...stranger);
+  await rejected(1, /wrong-certificate.*your certificate is missing.*--tls-cert/, ...at, ...CA);
+  const outsider = [...at, ...CA, ...pair('stranger')];
+  await rejected(1, /wrong-certificate.*your certificate is not trusted/, ...outsider);
   const distrusting = [...at, '--tls-ca', `${FIXTURES}/stranger-ca.pem`, ...PAIR];
-  await refused(1, /wrong-certificate.*its certificate is not trusted.*--tls-ca/, ...distrusting);
+  await rejected(1, /wrong-certificate.*its certificate is not trusted.*--tls-ca/, ...distrusting);
   const plain = ['get', 'k', '--endpoints', endpoints, '--timeout', '1s'];
-  await refused(1, /connection-lost.*a port that speaks TLS\?/, ...plain);
+  await rejected(1, /connection-lost.*a port that speaks TLS\?/, ...plain);
   await nodes[0]?.printed(/TLS failed: plain speech to a port with TLS/);
 });
 
@@ -89,19 +89,26 @@ test('[CLI-32] unusable TLS files are bad usage, for commands and nodes', async 
   const serve = ['serve', '--id', 'x', '--listen', `127.0.0.1:${port}`, '--store', 'memory'];
   const key = ['--tls-key', `${FIXTURES}/cluster.key`];
   for (const command of [['get', 'k', '--endpoints', endpoints], serve]) {
-    await refused(2, /--tls-cert and --tls-key go together/, ...command, ...key);
-    await refused(2, /cannot read.*'nothing.pem'/, ...command, ...key, '--tls-cert', 'nothing.pem');
+    await rejected(2, /--tls-cert and --tls-key go together/, ...command, ...key);
+    await rejected(
+      2,
+      /cannot read.*'nothing.pem'/,
+      ...command,
+      ...key,
+      '--tls-cert',
+      'nothing.pem',
+    );
     const noPem = ['--tls-cert', 'package.json', ...key];
-    await refused(2, /tls.cert is not a PEM text/, ...command, ...noPem);
+    await rejected(2, /tls.cert is not a PEM text/, ...command, ...noPem);
     const foreign = ['--tls-cert', `${FIXTURES}/stranger.pem`, ...key];
-    await refused(
+    await rejected(
       2,
       /the key belongs to another certificate: .*key values mismatch/,
       ...command,
       ...foreign,
     );
   }
-  await refused(2, /needs --tls-cert and --tls-key/, ...serve, ...CA);
+  await rejected(2, /needs --tls-cert and --tls-key/, ...serve, ...CA);
 });
 
 test('[CLI-31] TLS to a port without it fails with an error that says so', async () => {
@@ -111,7 +118,7 @@ test('[CLI-31] TLS to a port without it fails with an error that says so', async
   nodes.push(plain);
   await plain.printed(/a serves/);
   const get = ['get', 'k', '--endpoints', at, '--timeout', '1s', ...CA];
-  await refused(1, /connection-lost.*a port that does not speak TLS\?/, ...get);
+  await rejected(1, /connection-lost.*a port that does not speak TLS\?/, ...get);
   const pem = await readFile(`${FIXTURES}/cluster-ca.pem`, 'utf8');
   const error: unknown = await connect({
     endpoints: [at],

@@ -5,7 +5,7 @@ import { oneNode } from './one-node.ts';
 import { runCli, startCli } from './run-cli.ts';
 
 const node = oneNode();
-const { holdfast, ok, refused } = node;
+const { holdfast, ok, rejected } = node;
 
 test('[CLI-179] a script of more statements than a call has arguments is too large', async () => {
   const script = Array.from({ length: 150_000 }, () => 'then get a').join('\n');
@@ -76,18 +76,18 @@ test('[CLI-41] an invalid statement is named, and nothing is changed', async () 
     ['then put k v soon', /soon/],
   ];
   for (const [statement, message] of rows)
-    await refused(2, message, 'txn', 'then put x 1', statement);
-  await refused(2, /"x" is changed twice/, 'txn', 'then put x 1', 'then delete x');
+    await rejected(2, message, 'txn', 'then put x 1', statement);
+  await rejected(2, /"x" is changed twice/, 'txn', 'then put x 1', 'then delete x');
   const silent = await node.start('txn').result;
   assert.deepEqual([silent.code, /no statements/.test(silent.stderr)], [2, true], silent.stderr);
-  await refused(1, /not-found/, 'get', 'x');
+  await rejected(1, /not-found/, 'get', 'x');
 });
 
 test('[CLI-42] cas swaps only the given old value', async () => {
   await ok('put', 'c', 'one');
   assert.match(await ok('cas', 'c', 'one', 'two'), /^OK \d+\n$/);
-  await refused(1, /not-swapped: 'c' is 'two', not 'one'/, 'cas', 'c', 'one', 'three');
-  await refused(1, /'absent' is absent/, 'cas', 'absent', 'one', 'three');
+  await rejected(1, /not-swapped: 'c' is 'two', not 'one'/, 'cas', 'c', 'one', 'three');
+  await rejected(1, /'absent' is absent/, 'cas', 'absent', 'one', 'three');
   assert.equal(await ok('get', 'c'), 'two\n');
 });
 
@@ -96,10 +96,10 @@ test('[CLI-43] get --revision reads the past until compact has passed it', async
   const second = /OK (\d+)/.exec(await ok('put', 'r', 'new'))?.[1] ?? '';
   assert.equal(await ok('get', 'r', '--revision', first), 'old\n');
   assert.equal(await ok('compact', second), 'OK\n');
-  await refused(1, /compacted/, 'get', 'r', '--revision', first);
-  await refused(1, /compacted/, 'compact', first);
-  await refused(2, /yet to come/, 'compact', '999999');
-  await refused(2, /whole number above zero/, 'compact', 'all');
+  await rejected(1, /compacted/, 'get', 'r', '--revision', first);
+  await rejected(1, /compacted/, 'compact', first);
+  await rejected(2, /yet to come/, 'compact', '999999');
+  await rejected(2, /whole number above zero/, 'compact', 'all');
 });
 
 test('[CLI-44] delete --prefix removes a whole prefix; list --count counts it', async () => {

@@ -55,8 +55,8 @@ test('[CLI-91] watch --progress prints the revision it begins at, as the first l
 });
 
 test('[CLI-92] options of watch that exclude each other are bad usage', async () => {
-  await node.refused(2, /prefix or --range/, 'watch', 'r/', '--range', 'a', 'b');
-  await node.refused(2, /--range takes a first key/, 'watch', '--range', 'a', 'b', 'c');
-  await node.refused(2, /put or delete, not 'puts'/, 'watch', '--events', 'puts');
-  await node.refused(2, /ends after it starts/, 'watch', '--range', 'b', 'a');
+  await node.rejected(2, /prefix or --range/, 'watch', 'r/', '--range', 'a', 'b');
+  await node.rejected(2, /--range takes a first key/, 'watch', '--range', 'a', 'b', 'c');
+  await node.rejected(2, /put or delete, not 'puts'/, 'watch', '--events', 'puts');
+  await node.rejected(2, /ends after it starts/, 'watch', '--range', 'b', 'a');
 });

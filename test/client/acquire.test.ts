@@ -20,8 +20,8 @@ test('[LOCK-111] acquire excludes other calls of the same client, one after anot
   assert.ok(tokens[0]! < tokens[1]! && tokens[1]! < tokens[2]!);
   assert.equal((await time.until(registry.lockQueue('pay/7'))).length, 0);
   await using held = await time.until(registry.acquire('pay/7'));
-  const refused = await failure(time.until(registry.acquire('pay/7', { try: true })));
-  assert.equal(refused.code, 'locked');
+  const rejected = await failure(time.until(registry.acquire('pay/7', { try: true })));
+  assert.equal(rejected.code, 'locked');
   // A campaign or a wait that failed leaves no session behind.
   const sessions = await time.until(registry.sessions());
   assert.deepEqual(
@@ -105,9 +105,9 @@ test('[LOCK-91] breaking the lock of a leader with its own session removes its v
 test('[LOCK-114] a write under a lock of the same client says which session to pass', async () => {
   const { time, cluster, registry } = harness();
   const lock = await time.until(registry.acquire('pay/7'));
-  const refused = await failure(time.until(registry.put('pay/7', 'v')));
-  assert.equal(refused.code, 'locked');
-  assert.match(refused.message, new RegExp(`pass \\{ session: ${lock.session} \\}$`));
+  const rejected = await failure(time.until(registry.put('pay/7', 'v')));
+  assert.equal(rejected.code, 'locked');
+  assert.match(rejected.message, new RegExp(`pass \\{ session: ${lock.session} \\}$`));
   // The write is numbered, so it is sent again after its answer was lost.
   let lost = 0;
   cluster.fateOf = (request) =>
@@ -136,8 +136,8 @@ test('[API-163] a limit of 0 returns no records, in a page and one by one', asyn
 test('[LOCK-115] a campaign with a value that cannot be stored never waits', async () => {
   const { time, registry } = harness();
   const leader = await time.until(registry.election('office').campaign('me'));
-  const refused = await failure(time.until(registry.election('office').campaign(Number.NaN)));
-  assert.equal(refused.code, 'invalid-argument');
+  const rejected = await failure(time.until(registry.election('office').campaign(Number.NaN)));
+  assert.equal(rejected.code, 'invalid-argument');
   await time.until(leader.resign());
 });
 
@@ -145,8 +145,8 @@ test('[API-164] a map without rules refuses what JSON would leave out', async ()
   const { time, registry } = harness();
   const map = await time.until(registry.map<unknown>('m'));
   for (const value of [{ a: undefined }, { a: () => 1 }]) {
-    const refused = await failure(time.until(map.put('k', value as never)));
-    assert.equal(refused.code, 'invalid-value');
+    const rejected = await failure(time.until(map.put('k', value as never)));
+    assert.equal(rejected.code, 'invalid-value');
   }
 });
 

@@ -84,7 +84,7 @@ async function* brokenOff(): AsyncGenerator<Uint8Array> {
   throw new HoldfastError('connection-lost', 'the connection was lost');
 }
 
-async function refusal(bytes: Uint8Array): Promise<HoldfastError> {
+async function rejection(bytes: Uint8Array): Promise<HoldfastError> {
   const file = join(directory, 'damaged.hfb');
   await writeFile(file, bytes);
   const error = await inspectBackup(file).catch((thrown: unknown) => thrown);
@@ -118,7 +118,7 @@ test('[BACKUP-11] any flipped bit and any truncation is found, with the position
   for (const at of [0, 5, 9, 13, 20, 30, 60, bytes.length - 1, bytes.length - 40]) {
     const flipped = Buffer.from(bytes);
     flipped[at]! ^= 0x08;
-    const error = await refusal(flipped);
+    const error = await rejection(flipped);
     const isVersion = at >= 8 && at < 12;
     assert.equal(error.code, isVersion ? 'wrong-version' : 'corrupt-data', `${at}`);
     assert.match(error.message, isVersion ? /format version/ : /at byte \d+: /);
@@ -126,43 +126,43 @@ test('[BACKUP-11] any flipped bit and any truncation is found, with the position
   for (let at = 100; at < bytes.length; at += step) {
     const flipped = Buffer.from(bytes);
     flipped[at]! ^= 0x01;
-    assert.match((await refusal(flipped)).message, /at byte \d+: (the checksum|a part claims)/);
+    assert.match((await rejection(flipped)).message, /at byte \d+: (the checksum|a part claims)/);
   }
   for (let length = 0; length < bytes.length; length += step) {
-    assert.match((await refusal(bytes.subarray(0, length))).message, /cut off|too short/);
+    assert.match((await rejection(bytes.subarray(0, length))).message, /cut off|too short/);
   }
-  assert.match((await refusal(bytes.subarray(0, -1))).message, /cut off/);
+  assert.match((await rejection(bytes.subarray(0, -1))).message, /cut off/);
 });
 
 test('[BACKUP-11] valid parts in the wrong order are refused', async () => {
   const bytes = await whole();
-  assert.match((await refusal(Buffer.concat([bytes, bytes]))).message, /more after the end/);
+  assert.match((await rejection(Buffer.concat([bytes, bytes]))).message, /more after the end/);
   const opening = bytes.subarray(0, 12);
   const metadata = bytes.subarray(12, 12 + 9 + bytes.readUInt32LE(13));
   const rest = bytes.subarray(12 + metadata.length);
-  assert.match((await refusal(Buffer.concat([opening, rest]))).message, /part 2 out of place/);
+  assert.match((await rejection(Buffer.concat([opening, rest]))).message, /part 2 out of place/);
   const twice = Buffer.concat([opening, metadata, metadata, rest]);
-  assert.match((await refusal(twice)).message, /part 1 out of place/);
+  assert.match((await rejection(twice)).message, /part 1 out of place/);
   const other = await whole({ ...METADATA, node: 'c' });
   const forged = Buffer.concat([other.subarray(0, 12 + metadata.length), rest]);
-  assert.match((await refusal(forged)).message, /the SHA-256 at the end does not match/);
+  assert.match((await rejection(forged)).message, /the SHA-256 at the end does not match/);
   const first = rest.subarray(0, 9 + rest.readUInt32LE(1));
   const without = Buffer.concat([opening, metadata, rest.subarray(first.length)]);
-  assert.equal((await refusal(without)).code, 'corrupt-data');
+  assert.equal((await rejection(without)).code, 'corrupt-data');
   const chunks = snapshot();
-  assert.match((await refusal(await whole(METADATA, []))).message, /missing/);
+  assert.match((await rejection(await whole(METADATA, []))).message, /missing/);
   assert.match(
-    (await refusal(await whole(METADATA, chunks.slice(0, -1)))).message,
+    (await rejection(await whole(METADATA, chunks.slice(0, -1)))).message,
     /block|cut off/,
   );
 });
 
 test('[BACKUP-11] other files, and contents that contradict metadata, are refused', async () => {
-  assert.match((await refusal(Buffer.from('SQLite format 3'))).message, /begin like a backup/);
-  assert.match((await refusal(new Uint8Array(0))).message, /too short/);
+  assert.match((await rejection(Buffer.from('SQLite format 3'))).message, /begin like a backup/);
+  assert.match((await rejection(new Uint8Array(0))).message, /too short/);
   const ofEtcd = Buffer.from(`${'00'.repeat(16)}edda0ced02000000`, 'hex');
-  assert.match((await refusal(ofEtcd)).message, /snapshot of etcd.*holdfast snapshot restore/);
-  const other = await refusal(await whole({ ...METADATA, revision: 41 }));
+  assert.match((await rejection(ofEtcd)).message, /snapshot of etcd.*holdfast snapshot restore/);
+  const other = await rejection(await whole({ ...METADATA, revision: 41 }));
   assert.match(other.message, /says revision 41 .* its contents are revision 40/);
   const missing = await inspectBackup(join(directory, 'nowhere')).catch((error: unknown) => error);
   assert.ok(missing instanceof HoldfastError && missing.code === 'invalid-argument');

@@ -11,9 +11,9 @@ import { VirtualTime } from './support/virtual-time.ts';
 
 const ORIGINAL = `${'a'.repeat(32)}-01234567`;
 
-function restoredFrom(parent: string, foundedAt: number): string {
-  const lineage = formatLineage({ foundedAt, ancestors: ancestorsOfRestored(parent) });
-  return `${String(foundedAt).padEnd(32, 'f')}-${'d'.repeat(16)}-${lineage}-01234567`;
+function restoredFrom(parent: string, bootstrappedAt: number): string {
+  const lineage = formatLineage({ bootstrappedAt, ancestors: ancestorsOfRestored(parent) });
+  return `${String(bootstrappedAt).padEnd(32, 'f')}-${'d'.repeat(16)}-${lineage}-01234567`;
 }
 
 function welcome(clusterId: string, clusterName = 'orders'): ClientWelcome {
@@ -23,10 +23,10 @@ function welcome(clusterId: string, clusterName = 'orders'): ClientWelcome {
 /** Whether a client that has used these clusters, and lost the last, accepts this one. */
 function accepts([first = '', ...later]: readonly string[], next: ClientWelcome): boolean {
   const pin = new ClusterPin('');
-  pin.refusal(welcome(first));
+  pin.check(welcome(first));
   for (const id of later) assert.ok(pin.follow(id));
   pin.isClusterLost = true;
-  return pin.refusal(next) === undefined;
+  return pin.check(next) === undefined;
 }
 
 test('[API-940] a successor has the same name, descends from a used cluster, and is newer', () => {
@@ -54,13 +54,13 @@ test('[API-940] the id of a cluster names its last eight ancestors', () => {
 function connectorBetween(leaderOfOld: () => string) {
   const environment = new VirtualTime();
   const pin = new ClusterPin('');
-  pin.refusal(welcome(ORIGINAL));
+  pin.check(welcome(ORIGINAL));
   const closed: string[] = [];
   const open: OpenEndpoint = (address, events) => {
     const clusterId = address === 'old' ? ORIGINAL : restoredFrom(ORIGINAL, 1);
     environment.setTimer(1, () => {
-      const refusal = pin.refusal(welcome(clusterId));
-      if (refusal !== undefined) return events.closed(refusal.reason, refusal.code);
+      const rejection = pin.check(welcome(clusterId));
+      if (rejection !== undefined) return events.closed(rejection.reason, rejection.code);
       events.opened('a', undefined, clusterId);
       events.response({
         type: 'leader',

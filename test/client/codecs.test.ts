@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { z } from 'zod';
 import { codecs, HoldfastError, type Codec, type ErrorCode } from '../../src/client/index.ts';
 
-function refusal(work: () => unknown): HoldfastError {
+function rejection(work: () => unknown): HoldfastError {
   try {
     work();
   } catch (error) {
@@ -14,7 +14,7 @@ function refusal(work: () => unknown): HoldfastError {
 }
 
 function code(work: () => unknown): ErrorCode {
-  return refusal(work).code;
+  return rejection(work).code;
 }
 
 function same<T>(codec: Codec<T>, value: T): void {
@@ -59,7 +59,10 @@ test("[API-91] encoding and decoding refuse an invalid value with zod's issues",
   const codec = codecs.zod(user);
   const wrong = { name: '', age: 'old' as unknown as number, at: new Date(0) };
   const stored = bytesOf('{"name":"","age":"old","at":"1970-01-01T00:00:00.000Z"}');
-  for (const error of [refusal(() => codec.encode(wrong)), refusal(() => codec.decode(stored))]) {
+  for (const error of [
+    rejection(() => codec.encode(wrong)),
+    rejection(() => codec.decode(stored)),
+  ]) {
     assert.equal(error.code, 'invalid-value');
     assert.equal(error.outcome, 'not-applied');
     assert.deepEqual(
@@ -69,7 +72,7 @@ test("[API-91] encoding and decoding refuse an invalid value with zod's issues",
     assert.match(error.message, /name: .*; age: /);
     assert.ok(error.cause instanceof z.ZodError);
   }
-  const more = refusal(() => codec.decode(bytesOf('{"name":"Ada"')));
+  const more = rejection(() => codec.decode(bytesOf('{"name":"Ada"')));
   assert.match(more.message, /not JSON/);
 });
 
@@ -88,7 +91,7 @@ test('[API-91] encoding and decoding refuse what bytes, text or JSON cannot expr
     [() => codecs.zod(z.any()).encode([undefined]), /undefined/],
   ];
   for (const [work, message] of cases) {
-    const error = refusal(work);
+    const error = rejection(work);
     assert.equal(error.code, 'invalid-value');
     assert.match(error.message, message);
     assert.deepEqual(error.issues, [{ path: [], message: error.message }]);

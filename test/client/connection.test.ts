@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { mock, test } from 'node:test';
 import { Connection } from '../../src/client/link/connection.ts';
 import type { EndpointEvents, WatchSubscriber } from '../../src/client/link/link.ts';
-import { PlacedWatch } from '../../src/client/link/resumable-watch.ts';
+import { ResumableWatch } from '../../src/client/link/resumable-watch.ts';
 import type { ClientEnvironment } from '../../src/client/time/environment.ts';
 
 const ignore = (): void => {};
@@ -59,10 +59,10 @@ test('a response reaches its call once, and never after the call was given up', 
 
 test('a success resets the count of rejections in a row', () => {
   const { connection, send, respond } = connected();
-  assert.deepEqual([connection.countRefusal(), connection.countRefusal()], [1, 2]);
+  assert.deepEqual([connection.countRejection(), connection.countRejection()], [1, 2]);
   send();
   respond(1);
-  assert.equal(connection.countRefusal(), 1);
+  assert.equal(connection.countRejection(), 1);
 });
 
 test('a connection keeps the last level that its node has named', () => {
@@ -94,9 +94,13 @@ test('a watch whose node stops is detached, and placed again after a pause', () 
     request: (id: number) => ({ type: 'watch', id }),
     detached: () => void seen.push('detached'),
   } as WatchSubscriber;
-  const place = (one: PlacedWatch): void => connection.send(one);
+  const place = (one: ResumableWatch): void => connection.send(one);
   const random = { ...environment, random: () => 0 };
-  new PlacedWatch(subscriber, random, { place, refused: ignore, closed: ignore }).resume();
+  new ResumableWatch(subscriber, random, {
+    attach: place,
+    rejected: ignore,
+    closed: ignore,
+  }).resume();
   node.response({ type: 'watchEnded', id: 1, code: 'stopped', message: '', resumeFrom: 0 });
   assert.deepEqual(seen, ['watch 1', 'detached']);
   for (const fire of timers) fire();
@@ -107,17 +111,17 @@ test('a watch that is renewed or moves to another connection cancels its request
   const { connection, environment, seen } = connected();
   const subscriber = { request: (id: number) => ({ type: 'watch', id }) } as WatchSubscriber;
   const host = {
-    place: (one: PlacedWatch) => connection.send(one),
-    refused: ignore,
+    attach: (one: ResumableWatch) => connection.send(one),
+    rejected: ignore,
     closed: ignore,
   };
-  const watch = new PlacedWatch(subscriber, environment, host);
+  const watch = new ResumableWatch(subscriber, environment, host);
   watch.resume();
   watch.renew();
   watch.leave(connection);
   assert.deepEqual(seen.splice(0), ['watch 1', 'cancel 1', 'watch 2']);
   watch.leave(connected().connection);
-  assert.deepEqual([seen, watch.isPlaced], [['cancel 2'], false]);
+  assert.deepEqual([seen, watch.isAttached], [['cancel 2'], false]);
 });
 
 test('a connection that has ended ignores what still arrives', () => {

@@ -128,8 +128,8 @@ test('[LOCK-90] the signal of a disconnected leader aborts before another leads'
   const harnessed = harness();
   const { time, cluster, registry, another } = harnessed;
   const leadership = await time.until(registry.election('n').campaign('old', { ttl: '2s' }));
-  let toldAtMs = Infinity;
-  leadership.signal.addEventListener('abort', () => (toldAtMs = time.now()));
+  let reportedAtMs = Infinity;
+  leadership.signal.addEventListener('abort', () => (reportedAtMs = time.now()));
   const next = another().election('n').campaign('new');
   await time.advance(200);
   // Its renewals no longer arrive; those of other sessions do.
@@ -140,7 +140,7 @@ test('[LOCK-90] the signal of a disconnected leader aborts before another leads'
     return { type: ours ? 'lost' : 'served' };
   };
   const second = await time.until(next);
-  assert.ok(toldAtMs < time.now(), 'the old one knew first');
+  assert.ok(reportedAtMs < time.now(), 'the old one knew first');
   assert.ok(second.token > leadership.token);
   assert.equal((await time.until(another().election('n').leader()))?.text(), 'new');
 });

@@ -1,7 +1,7 @@
 /** The addresses that a client tries beside those that it was given. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ClusterLink } from '../../src/client/link/retrying-link.ts';
+import { RetryingLink } from '../../src/client/link/retrying-link.ts';
 import { Endpoints } from '../../src/client/link/endpoints.ts';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
 import { failure } from './support/harness.ts';
@@ -18,7 +18,7 @@ const QUERY = {
 function failureOver(endpoint: string, open: OpenEndpoint, time: VirtualTime) {
   const timing = { environment: time, connectTimeoutMs: 500, silenceMs: 0 };
   const endpoints = [endpoint];
-  const link = new ClusterLink({ endpoints, open, followLeader: true, maxInFlight: 1, ...timing });
+  const link = new RetryingLink({ endpoints, open, followLeader: true, maxInFlight: 1, ...timing });
   return failure(time.until(link.call(QUERY))).finally(() => link.close());
 }
 

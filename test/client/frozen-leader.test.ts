@@ -13,7 +13,7 @@ const IN_TIME_MS = 400;
 function freezeLeader(cluster: FakeCluster): void {
   const frozen = cluster.node('a:1');
   frozen.state = 'silent';
-  frozen.tellLeader = frozen.pump = () => undefined;
+  frozen.announceLeader = frozen.pump = () => undefined;
   cluster.time.setTimer(IN_TIME_MS - 100, () => cluster.elect('b:1'));
 }
 

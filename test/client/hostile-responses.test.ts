@@ -122,7 +122,7 @@ test('[API-141] a client connects to few of the leaders that a node names', asyn
   const dialed = garbler.dials;
   for (let i = 0; i < 1_000; i++) {
     cluster.leader = `elsewhere-${i}:1`;
-    node.tellLeader();
+    node.announceLeader();
     await time.advance(1);
   }
   assert.ok(garbler.dials - dialed <= 10, `it dialed ${garbler.dials - dialed} times`);

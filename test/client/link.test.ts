@@ -52,11 +52,11 @@ test('[API-12] an unnumbered write whose answer is lost is in doubt; reads repea
 
 test('[API-12] an unnumbered write that was certainly not applied is repeated', async () => {
   const { time, cluster, registry } = harness({ exactlyOnce: false });
-  let refusals = 5;
+  let rejections = 5;
   cluster.fateOf = () =>
-    refusals-- > 0 ? { type: 'refused', code: 'no-leader' } : { type: 'served' };
+    rejections-- > 0 ? { type: 'refused', code: 'no-leader' } : { type: 'served' };
   assert.equal((await time.until(registry.put('k', 'v'))).version, 1);
-  refusals = 1;
+  rejections = 1;
   cluster.fateOf = () => ({ type: 'refused', code: 'overloaded' });
   const error = await failure(time.until(registry.put('k', 'v')));
   assert.equal(error.code, 'overloaded');

@@ -81,10 +81,10 @@ test('[LOCK-81] a release of permits notifies only waiters it lets in; none poll
   const looks = countLooks(harnessed);
   await contenders.leave('b');
   assert.deepEqual(contenders.got, ['a', 'b', 'c']);
-  assert.equal(harnessed.cluster.grantsTold, 1);
+  assert.equal(harnessed.cluster.grantsSent, 1);
   await contenders.leave('a');
   assert.deepEqual(contenders.got, ['a', 'b', 'c', 'd']);
-  assert.equal(harnessed.cluster.grantsTold, 2);
+  assert.equal(harnessed.cluster.grantsSent, 2);
   assert.equal(looks(), 0);
 });
 
@@ -120,8 +120,8 @@ for (const [mode, holds, waits] of [
     assert.equal((await aborted).code, 'aborted');
     await time.advance(500);
     assert.equal(await queueLength(harnessed), 1);
-    const refused = await failure(time.until(another().lock('n', { ...waits, try: true })));
-    assert.equal(refused.code, 'locked');
+    const rejected = await failure(time.until(another().lock('n', { ...waits, try: true })));
+    assert.equal(rejected.code, 'locked');
     assert.equal(await queueLength(harnessed), 1);
   });
 

@@ -113,14 +113,14 @@ test('[LOCK-100] [SESS-90] long queues are read completely; waiters do not read 
 });
 
 test('[LOCK-120] a place given up is removed, although an earlier one was shared', async () => {
-  for (const isTold of [true, false]) {
+  for (const isReported of [true, false]) {
     const { time, registry, another } = harness();
     const other = another();
     const first = await time.until(registry.lock('n'));
     const second = await time.until(registry.lock('n'));
     assert.equal(first.token, second.token);
     await time.until(first.unlock());
-    if (isTold) await time.advance(200);
+    if (isReported) await time.advance(200);
     const held = await time.until(other.lock('n'));
     const late = await failure(time.until(registry.lock('n', { wait: 100 })));
     assert.equal(late.code, 'lock-timeout');
@@ -138,9 +138,9 @@ test('[LOCK-120] so is one whose last caller was certainly not served', async ()
   await time.advance(500);
   cluster.fateOf = (request) =>
     request.type === 'propose' ? { type: 'refused', code: 'no-leader' } : { type: 'served' };
-  const refused = failure(registry.lock('n', { wait: 2_000 }));
+  const rejected = failure(registry.lock('n', { wait: 2_000 }));
   assert.equal((await time.until(waiting)).code, 'lock-timeout');
-  assert.equal((await time.until(refused)).code, 'lock-timeout');
+  assert.equal((await time.until(rejected)).code, 'lock-timeout');
   cluster.fateOf = () => ({ type: 'served' });
   await time.until(held.unlock());
   await time.advance(2_000);

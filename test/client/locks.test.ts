@@ -64,8 +64,8 @@ test('[M2] a put can take the lock in the same step', async () => {
   const record = await time.until(registry.put('n', 'v', { lock: true }));
   assert.ok(record.lock !== undefined);
   const other = another();
-  const refused = await failure(time.until(other.put('n', 'w', { lock: true })));
-  assert.equal(refused.code, 'locked');
+  const rejected = await failure(time.until(other.put('n', 'w', { lock: true })));
+  assert.equal(rejected.code, 'locked');
   await time.until(registry.unlock('n', record.lock));
   await time.until(other.put('n', 'w', { lock: true }));
 });
@@ -128,7 +128,7 @@ test('[LOCK-54] a release notifies the next holder, which sends no further query
   await time.until(waiting[0] ?? Promise.resolve());
   await time.advance(1_000);
   assert.deepEqual(requests, ['propose', 'watch'], 'the release; the holder watches its lock');
-  assert.equal(cluster.grantsTold, 1);
+  assert.equal(cluster.grantsSent, 1);
 });
 
 test('[LOCK-55] a wait ended by time or signal leaves no place in the queue', async () => {
@@ -314,24 +314,24 @@ test('[LOCK-61] a waiter whose node is silent queries the cluster after a while'
   cluster.node('a:1').heldBackAt = cluster.registry.revision;
   await time.until(holder.unlock());
   const lock = await time.until(waiting, 30_000);
-  assert.equal(cluster.grantsTold, 0);
+  assert.equal(cluster.grantsSent, 0);
   assert.equal((await queueOf(harnessed, 'n'))[0]?.token, lock.token);
 });
 
 test('[LOCK-61] a waiter that its node refuses waits again, there or elsewhere', async () => {
   const { time, cluster, registry, another } = harness();
   const holder = await time.until(registry.lock('n'));
-  let refusals = 0;
+  let rejections = 0;
   cluster.fateOf = ({ type }) => {
-    if (type !== 'awaitGrant' || ++refusals > 3) return { type: 'served' };
+    if (type !== 'awaitGrant' || ++rejections > 3) return { type: 'served' };
     return { type: 'refused', code: 'stopped' };
   };
   const waiting = another().lock('n');
   await time.advance(2_000);
-  assert.equal(refusals, 4);
+  assert.equal(rejections, 4);
   await time.until(holder.unlock());
   await time.until(waiting);
-  assert.equal(cluster.grantsTold, 1);
+  assert.equal(cluster.grantsSent, 1);
   cluster.fateOf = ({ type }) => {
     return type === 'awaitGrant' ? { type: 'refused', code: 'overloaded' } : { type: 'served' };
   };
@@ -365,16 +365,16 @@ test('[LOCK-62] withLock holds while its body runs, and releases however that en
 
 test('[LOCK-63] withLock aborts its body when its session may have expired', async () => {
   const { time, cluster, registry } = harness();
-  let told = 0;
+  let received = 0;
   const working = registry.withLock('n', { ttl: '2s' }, async ({ signal }) => {
     cluster.fateOf = () => ({ type: 'lost' });
     await new Promise((resolve) => signal.addEventListener('abort', resolve));
     assert.equal(cluster.count('expireSessions'), 0);
-    told++;
+    received++;
     return 'too late';
   });
   const error = await failure(time.until(working));
-  assert.equal(told, 1);
+  assert.equal(received, 1);
   assert.equal(error.code, 'session-expired');
   assert.equal(error.outcome, 'unknown');
 });

@@ -93,8 +93,10 @@ function bad(revision: number): MapChange<number> {
 }
 
 test('[MAP-22] reads leave out an invalid value, and it is reported once', async () => {
-  const told: string[] = [];
-  const replica = new MapReplica<number>(({ key, revision }) => told.push(`${key}@${revision}`));
+  const received: string[] = [];
+  const replica = new MapReplica<number>(({ key, revision }) =>
+    received.push(`${key}@${revision}`),
+  );
   replica.replace([change('k', 1, 1)], 1);
   replica.applyWatched(bad(2), true);
   assert.deepEqual([replica.get('k'), replica.size, replica.keys()], [undefined, 0, []]);
@@ -102,7 +104,7 @@ test('[MAP-22] reads leave out an invalid value, and it is reported once', async
   replica.applyWatched(bad(6), true);
   replica.applyAhead(bad(6));
   await Promise.resolve();
-  assert.deepEqual(told, ['k@2', 'k@6']);
+  assert.deepEqual(received, ['k@2', 'k@6']);
   assert.equal(replica.invalid().length, 1);
   replica.applyWatched(change('k', 7, 3), true);
   assert.deepEqual([replica.get('k'), replica.invalid()], [3, []]);

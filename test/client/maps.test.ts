@@ -282,20 +282,20 @@ test('[MAP-41] invalid options and keys are refused, and nothing is sent', async
 test('[MAP-42] reads leave out binary keys and values that the codec refuses', async () => {
   const harnessed = harness();
   const { time, registry } = harnessed;
-  const told: string[] = [];
+  const received: string[] = [];
   const map = await time.until(
     registry.map('m', {
-      onInvalid: ({ key, issues }) => told.push(`${key}: ${issues[0]?.message}`),
+      onInvalid: ({ key, issues }) => received.push(`${key}: ${issues[0]?.message}`),
     }),
   );
   putRaw(harnessed, 'm', '\xff', '1');
   putRaw(harnessed, 'm', '\xfe', '2');
   await time.until(map.put('\ufffd', 3));
   putRaw(harnessed, 'm', 'torn', '{');
-  await eventually(time, 'all of them', () => told.length === 3);
+  await eventually(time, 'all of them', () => received.length === 3);
   assert.deepEqual(map.toList(), [['\ufffd', 3]]);
-  assert.deepEqual(told.slice(0, 2), Array(2).fill('\ufffd: the key is not UTF-8 text'));
-  assert.match(told[2] ?? '', /^torn: the value is not JSON/);
+  assert.deepEqual(received.slice(0, 2), Array(2).fill('\ufffd: the key is not UTF-8 text'));
+  assert.match(received[2] ?? '', /^torn: the value is not JSON/);
   assert.equal(map.invalid().length, 3);
 });
 
@@ -359,9 +359,9 @@ test('[MAP-45] opening again waits for the detaching before it', async () => {
   const options = { persist: false };
   const map = await time.until(registry.map<number>('m', options));
   await time.advance(100);
-  let refusals = 0;
+  let rejections = 0;
   cluster.fateOf = (request) =>
-    commanded(request) === 'detachMap' && refusals++ < 3
+    commanded(request) === 'detachMap' && rejections++ < 3
       ? { type: 'refused', code: 'no-leader' }
       : { type: 'served' };
   const detaching = map.detach();

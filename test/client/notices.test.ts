@@ -79,8 +79,8 @@ test('[TABLE-60] several calls of next are answered in order, then the end', asy
   await erase();
   await time.advance(1_000);
   await time.until(notices.close());
-  const answers = await time.until(asked);
-  const seen = answers.map(({ value }) => (value as Notice | undefined)?.connection.id);
+  const responses = await time.until(asked);
+  const seen = responses.map(({ value }) => (value as Notice | undefined)?.connection.id);
   assert.deepEqual(seen, [...ids, undefined, undefined]);
 });
 
@@ -119,9 +119,9 @@ test('[TABLE-63] a session has one consumer; the next begins where it ended', as
   await erase();
   const notices = registry.notices()[Symbol.asyncIterator]();
   await nextOf(harnessed, notices);
-  const refused = await time.until(failure(take(registry, 1)));
-  assert.equal(refused.code, 'invalid-argument');
-  assert.match(refused.message, /already has a consumer of its notices here/);
+  const rejected = await time.until(failure(take(registry, 1)));
+  assert.equal(rejected.code, 'invalid-argument');
+  assert.match(rejected.message, /already has a consumer of its notices here/);
   // Its last acknowledgement is in progress when the next consumer comes, and takes two attempts.
   let attempts = 0;
   cluster.fateOf = (request): Fate => {
@@ -330,11 +330,11 @@ test('[TABLE-69] a page and the answer to a disconnect may arrive together', asy
   const harnessed = harness();
   const { time, cluster, registry } = harnessed;
   const table = await time.until(registry.table('jobs'));
-  const told: (number | string)[] = [];
+  const received: (number | string)[] = [];
   const stop = new AbortController();
   const reading = (async () => {
     const notices = registry.notices({ signal: stop.signal });
-    for await (const { connection } of notices) told.push(connection.id);
+    for await (const { connection } of notices) received.push(connection.id);
   })();
   await time.advance(1_000);
   const outcomes = new Set<string>();
@@ -342,16 +342,16 @@ test('[TABLE-69] a page and the answer to a disconnect may arrive together', asy
     cluster.fateOf = holdBack;
     const connection = await time.until(table.connect('monitor', 'self', 'gone'));
     await eventually(time, 'the page is ready', () => cluster.held.length === 1);
-    const disconnecting = table.disconnect(connection).then(() => told.push('disconnected'));
+    const disconnecting = table.disconnect(connection).then(() => received.push('disconnected'));
     await eventually(time, 'both answers are ready', () => cluster.held.length === 2);
     cluster.fateOf = () => ({ type: 'served' });
-    const [page, answer] = cluster.held.splice(0);
+    const [page, response] = cluster.held.splice(0);
     page!();
     for (let turn = 0; turn < turns; turn++) await Promise.resolve();
-    answer!();
+    response!();
     await time.until(disconnecting);
     await time.advance(1_000);
-    const outcome = told.splice(0).map((one) => (one === connection.id ? 'notice' : one));
+    const outcome = received.splice(0).map((one) => (one === connection.id ? 'notice' : one));
     outcomes.add(outcome.join(', then '));
   }
   stop.abort();

@@ -7,19 +7,19 @@ import { VirtualTime } from './support/virtual-time.ts';
 
 test('[API-20] a write that waits for a first session ends when the registry closes', async () => {
   let asked = 0;
-  let refuse: ((error: HoldfastError) => void) | undefined;
+  let fail: ((error: HoldfastError) => void) | undefined;
   const open = (): Promise<never> => {
     // A call that is refused at once leaves no time for anything else.
     if (++asked > 2) throw new Error('asked for a session again and again');
     return new Promise((_resolve, reject) => {
-      refuse = reject;
+      fail = reject;
     });
   };
   const time = new VirtualTime();
   const own = new OwnSession(open, time);
   const waiting = own.acquire({ deadlineMs: time.now() + 5_000, signal: undefined });
   await own.close(1_000);
-  refuse?.(new HoldfastError('closed', 'this registry is closed'));
+  fail?.(new HoldfastError('closed', 'this registry is closed'));
   await assert.rejects(waiting, { code: 'closed', outcome: 'not-applied' });
   assert.equal(asked, 1);
   assert.equal(time.timers, 0);
@@ -32,9 +32,9 @@ test('[SESS-510] without room for another session writes that need none go on', 
   const client = another();
   await time.until(client.put('k', '1'));
   await time.until(client.txn().then(op.put('k', '2')).commit());
-  const refused = await time.until(failure(client.put('k', '3', { ephemeral: true })));
-  assert.equal(refused.code, 'overloaded');
-  assert.match(refused.message, /maxSessions/);
+  const rejected = await time.until(failure(client.put('k', '3', { ephemeral: true })));
+  assert.equal(rejected.code, 'overloaded');
+  assert.match(rejected.message, /maxSessions/);
   cluster.fateOf = ({ type }) => ({ type: type === 'propose' ? 'cutAfter' : 'served' });
   const doubtful = await time.until(failure(client.increment('n')));
   assert.equal(doubtful.outcome, 'unknown');

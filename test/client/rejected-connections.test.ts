@@ -1,7 +1,7 @@
 /** Nodes that accept a client and close the connection at once, as a stopping node does. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ClusterLink } from '../../src/client/link/retrying-link.ts';
+import { RetryingLink } from '../../src/client/link/retrying-link.ts';
 import type { OpenEndpoint } from '../../src/client/link/link.ts';
 import { failure } from './support/harness.ts';
 import { VirtualTime } from './support/virtual-time.ts';
@@ -12,8 +12,8 @@ import { VirtualTime } from './support/virtual-time.ts';
  */
 const MOST_OPENED = 1_000;
 
-function linkTo(endpoints: readonly string[], open: OpenEndpoint, time: VirtualTime): ClusterLink {
-  return new ClusterLink({
+function linkTo(endpoints: readonly string[], open: OpenEndpoint, time: VirtualTime): RetryingLink {
+  return new RetryingLink({
     endpoints,
     open,
     environment: time,
@@ -73,17 +73,17 @@ test('[API-22] the other endpoints are tried meanwhile', async () => {
   link.close();
 });
 
-/** Endpoints that answer after `answerMs`, and the times at which they were tried. */
+/** Endpoints that answer after `responseMs`, and the times at which they were tried. */
 function slowEndpoints(
   time: VirtualTime,
-  answerMs: number,
+  responseMs: number,
   isReached: boolean,
 ): { readonly open: OpenEndpoint; readonly triedAt: readonly number[] } {
   const triedAt: number[] = [];
   const open: OpenEndpoint = (address, events) => {
     triedAt.push(time.now());
     if (isReached) time.setTimer(1, () => events.reached?.());
-    const cancel = time.setTimer(answerMs, () => events.opened(address));
+    const cancel = time.setTimer(responseMs, () => events.opened(address));
     return {
       send: ({ type, id }) => {
         if (type === 'query') events.response({ type: 'ok', id, payload: new Uint8Array(0) });

@@ -45,7 +45,7 @@ test('a call that is told to wait is sent again once, after that time', () => {
   const pauses: (number | undefined)[] = [];
   const host = { now: () => 0, again: (_call, _pause, ms) => void pauses.push(ms) } as CallHost;
   const call = { request: { type: 'status' }, repeatable: true, timeoutMs: 1_000 } as const;
-  const outcome = { answered: () => assert.fail('answered'), failed: assert.fail };
+  const outcome = { onResponse: () => assert.fail('answered'), failed: assert.fail };
   const pending = new PendingCall(call, 1_000, host, outcome);
   const error = { code: 'overloaded', message: '', outcome: 'not-applied', leader: '' } as const;
   pending.response({ type: 'error', id: 1, ...error, fields: { retryAfterMs: 300 } });
@@ -69,7 +69,7 @@ test('a call is rejected at once if it would have to wait beyond its deadline', 
   const host = { now: () => 0, settled: () => {} } as unknown as CallHost;
   const call = { request: { type: 'status' }, repeatable: true, timeoutMs: 300 } as const;
   const failed = ({ code }: { code: string }): void => void codes.push(code);
-  const pending = new PendingCall(call, 300, host, { answered: () => assert.fail(), failed });
+  const pending = new PendingCall(call, 300, host, { onResponse: () => assert.fail(), failed });
   const error = { code: 'overloaded', message: '', outcome: 'not-applied', leader: '' } as const;
   pending.response({ type: 'error', id: 1, ...error, fields: { retryAfterMs: 300 } });
   pending.lost('it has ended already');

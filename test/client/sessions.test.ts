@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError, op, type RegistryRecord, type Session } from '../../src/client/index.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
-import { encodeLeaseAnswer } from '../../src/registry/index.ts';
+import { encodeLeaseResponse } from '../../src/registry/index.ts';
 import { failure, harness } from './support/harness.ts';
 
 test('[SESS-50] a session is renewed in the background every third of its TTL', async () => {
@@ -105,7 +105,7 @@ test('[SESS-53] after a stall the session expires before other events are handle
   // The answer is ready to be read when the loop continues; timers run after it.
   const channel = [...cluster.nodes.values()].flatMap((node) => [...node.channels])[0];
   time.stall(10_000);
-  channel?.tellLeader();
+  channel?.announceLeader();
   assert.deepEqual(order, ['aborted']);
   await time.until(read);
   assert.deepEqual(order, ['aborted', 'answered']);
@@ -299,7 +299,7 @@ test('[SM-167] a leader of an earlier release does not tell the time left', asyn
   const { time, cluster, registry } = harness();
   const session = await time.until(registry.openSession({ ttl: '9s', keepAlive: false }));
   // Leaders of earlier releases answer so.
-  cluster.leaseAnswer = encodeLeaseAnswer({ type: 'keepAlive', ttlMs: [] });
+  cluster.leaseResponse = encodeLeaseResponse({ type: 'keepAlive', ttlMs: [] });
   const shown = await time.until(registry.session(session.id));
   assert.deepEqual([shown?.id, shown?.remainingMs], [session.id, undefined]);
 });

@@ -150,7 +150,7 @@ test('[TABLE-59] a full table or session refuses a write at once', async () => {
   cluster.apply(encodeCommand(nobody, { type: 'changeLimits', limits }));
   await time.until(table.store('one', ''));
   const session = await time.until(harnessed.registry.openSession());
-  const refusedAtOnce = async (call: Promise<unknown>): Promise<string> => {
+  const rejectedAtOnce = async (call: Promise<unknown>): Promise<string> => {
     const begun = time.now();
     const { code, message } = await time.until(failure(call));
     assert.equal(code, 'overloaded');
@@ -159,9 +159,9 @@ test('[TABLE-59] a full table or session refuses a write at once', async () => {
   };
   await time.until(table.connect('monitor', session, 'one'));
   const again = table.connect('monitor', session, 'one');
-  assert.match(await refusedAtOnce(again), /maxSessionEdges/);
+  assert.match(await rejectedAtOnce(again), /maxSessionEdges/);
   await time.until(table.store('two', ''));
-  assert.match(await refusedAtOnce(table.store('three', '')), /maxTableRecords/);
+  assert.match(await rejectedAtOnce(table.store('three', '')), /maxTableRecords/);
 });
 
 test("[TABLE-55] calls act for the given session, else for the table's", async () => {

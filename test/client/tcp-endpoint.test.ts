@@ -20,7 +20,7 @@ import {
   encodeFrame,
   readHello,
   receiveFrames,
-  refuseHello,
+  rejectHello,
   UNKNOWN_HELLO,
 } from '../../src/wire/index.ts';
 import { VirtualTime } from './support/virtual-time.ts';
@@ -57,9 +57,9 @@ async function listen(serve: (socket: Socket) => void): Promise<Listening> {
   };
 }
 
-/** A node that accepts all clients and answers requests by `answer`. */
+/** A node that accepts all clients and answers requests by `respond`. */
 function node(
-  answer: (request: Request, socket: Socket) => Response | undefined,
+  respond: (request: Request, socket: Socket) => Response | undefined,
   clusterId = '',
   leaderAddress = 'n2:1',
 ): (socket: Socket) => void {
@@ -72,7 +72,7 @@ function node(
       acceptHello(socket, result.hello, encodeClientWelcome(welcome));
       receiveFrames(socket, result.decoder, {
         frame: ({ head }) => {
-          const response = answer(decodeRequest(head), socket);
+          const response = respond(decodeRequest(head), socket);
           if (response !== undefined) {
             socket.write(encodeFrame(RESPONSE_FRAME, encodeResponse(response)));
           }
@@ -88,7 +88,7 @@ interface Opened {
   readonly responses: Response[];
   readonly nodeId: Promise<string>;
   readonly closed: Promise<{ readonly reason: string; readonly code: string | undefined }>;
-  readonly answered: (count: number) => Promise<void>;
+  readonly responded: (count: number) => Promise<void>;
 }
 
 function connectTo(address: string, openIt: OpenEndpoint = open): Opened {
@@ -111,25 +111,25 @@ function connectTo(address: string, openIt: OpenEndpoint = open): Opened {
     channel = openIt(address, { ...events, closed: (reason, code) => resolve({ reason, code }) });
   });
   if (channel === undefined) throw new Error('no channel');
-  const answered = async (count: number): Promise<void> => {
+  const responded = async (count: number): Promise<void> => {
     while (responses.length < count) {
       await new Promise<void>((resolve) => {
         arrived = resolve;
       });
     }
   };
-  return { channel, responses, nodeId, closed, answered };
+  return { channel, responses, nodeId, closed, responded };
 }
 
 test('[API-70] a connection begins with a hello; the welcome names node and leader', async () => {
   await using server = await listen(
     node(({ id }) => ({ type: 'ok', id, payload: new Uint8Array() })),
   );
-  const { channel, responses, nodeId, answered } = connectTo(server.address);
+  const { channel, responses, nodeId, responded } = connectTo(server.address);
   assert.equal(await nodeId, 'n1');
   assert.deepEqual(responses, [{ type: 'leader', id: 0, address: 'n2:1' }]);
   channel.send({ type: 'transfer', id: 7, timeoutMs: 1, to: '' });
-  await answered(2);
+  await responded(2);
   assert.equal(responses[1]?.id, 7);
   channel.close();
 });
@@ -149,11 +149,11 @@ test('[API-71] requests of one turn are sent in one write, answered in any order
     })(socket);
     socket.on('data', () => chunks++);
   });
-  const { channel, nodeId, responses, answered } = connectTo(server.address);
+  const { channel, nodeId, responses, responded } = connectTo(server.address);
   await nodeId;
   chunks = 0;
   for (let id = 1; id <= 200; id++) channel.send({ type: 'status', id });
-  await answered(201);
+  await responded(201);
   assert.equal(chunks, 1);
   assert.deepEqual(
     responses.slice(1).map(({ id }) => id),
@@ -183,18 +183,18 @@ test('[API-128] a client stays with the first cluster it reaches', async () => {
 });
 
 test('[API-72] a refusal, unreadable data and a loss end a channel with a reason', async () => {
-  await using refusing = await listen((socket) => {
+  await using rejecting = await listen((socket) => {
     readHello(socket, {}, () => {
-      const refusal = { code: 'wrong-cluster', reason: "this is cluster 'other'" };
-      refuseHello(socket, UNKNOWN_HELLO, refusal);
+      const rejection = { code: 'wrong-cluster', reason: "this is cluster 'other'" };
+      rejectHello(socket, UNKNOWN_HELLO, rejection);
     });
   });
-  const refused = await connectTo(refusing.address).closed;
-  assert.deepEqual(refused, { reason: "this is cluster 'other'", code: 'wrong-cluster' });
+  const rejected = await connectTo(rejecting.address).closed;
+  assert.deepEqual(rejected, { reason: "this is cluster 'other'", code: 'wrong-cluster' });
 
   await using http = await listen((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n'));
-  const stranger = await connectTo(http.address).closed;
-  assert.match(stranger.reason, /not Holdfast's protocol \(an HTTP server\?\)/);
+  const outsider = await connectTo(http.address).closed;
+  assert.match(outsider.reason, /not Holdfast's protocol \(an HTTP server\?\)/);
 
   await using garbage = await listen(
     node((_request, socket) => {
@@ -275,12 +275,12 @@ test('[API-73] only the request that exceeds the frame limit is refused', async 
   await using server = await listen(
     node(({ id }) => ({ type: 'ok', id, payload: new Uint8Array() })),
   );
-  const { channel, nodeId, responses, answered } = connectTo(server.address);
+  const { channel, nodeId, responses, responded } = connectTo(server.address);
   await nodeId;
   const command = new Uint8Array(33 * 1_048_576);
   channel.send({ type: 'propose', id: 1, timeoutMs: 1, command });
   channel.send({ type: 'status', id: 2 });
-  await answered(3);
+  await responded(3);
   const [, tooLarge, other] = responses;
   assert.ok(tooLarge?.type === 'error' && tooLarge.code === 'too-large');
   assert.equal(tooLarge.outcome, 'not-applied');

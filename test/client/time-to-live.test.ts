@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewToReadRecord, putViewToReadRecord } from '../../src/client/values/records.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeResult,
   encodeCommand,
   encodeQuery,
@@ -24,7 +24,7 @@ function at(time: number, command: RegistryCommand) {
 }
 
 function ask(query: RegistryQuery) {
-  return decodeAnswer(machine.query(encodeQuery(query)));
+  return decodeQueryResponse(machine.query(encodeQuery(query)));
 }
 
 function ttlSeen(): readonly (number | undefined)[] {

@@ -29,7 +29,7 @@ test('[NET-40] a client checks certificates though the environment disables it',
       open(`127.0.0.1:${port}`, {
         opened: () => resolve('opened'),
         response: () => undefined,
-        closed: (_reason, refusal) => resolve(refusal),
+        closed: (_reason, rejection) => resolve(rejection),
       });
     });
     assert.equal(code, 'wrong-certificate');

@@ -137,8 +137,8 @@ test('[API-84] locks, default TTL and sessions apply in transactions', async () 
   const [registry, other] = [another(), another()];
   const run = <T>(promise: Promise<T>): Promise<T> => time.until(promise);
   await run(registry.lock('k'));
-  const refused = await failure(run(other.txn().then(op.put('x', ''), op.put('k', '')).commit()));
-  assert.equal(refused.code, 'locked');
+  const rejected = await failure(run(other.txn().then(op.put('x', ''), op.put('k', '')).commit()));
+  assert.equal(rejected.code, 'locked');
   assert.equal(await run(other.get('x')), undefined);
   const { results } = await run(
     registry

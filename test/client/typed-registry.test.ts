@@ -11,7 +11,7 @@ interface User {
 const users = codecs.zod(z.object({ name: z.string().min(1), age: z.number().int() }));
 const ada: User = { name: 'Ada', age: 36 };
 
-function refusal(work: () => unknown): HoldfastError {
+function rejection(work: () => unknown): HoldfastError {
   try {
     work();
   } catch (error) {
@@ -75,12 +75,12 @@ test('[API-95] a value that its codec refuses is not sent, and breaks no list', 
   await time.until(registry.put('u/1', 'no user'));
   await time.until(typed.put('u/2', ada));
   const { records } = await time.until(typed.list({ prefix: 'u/' }));
-  assert.equal(refusal(() => records[0]?.data).code, 'invalid-value');
+  assert.equal(rejection(() => records[0]?.data).code, 'invalid-value');
   assert.equal(records[0]?.record.text(), 'no user');
   assert.deepEqual(records[1]?.data, ada);
   const items = watch[Symbol.asyncIterator]();
   const bad = await time.until(items.next());
-  assert.equal(refusal(() => bad.value?.data).code, 'invalid-value');
+  assert.equal(rejection(() => bad.value?.data).code, 'invalid-value');
   const good = await time.until(items.next());
   assert.deepEqual(good.value?.data, ada);
 });
@@ -174,5 +174,5 @@ test('[API-96] unpaired surrogates are refused, and any bytes are kept', async (
     [record?.keyBytes, record?.value],
     [Uint8Array.of(0xed, 0xa0, 0x80), Uint8Array.of(0xff)],
   );
-  assert.equal(refusal(() => record?.as(codecs.text)).code, 'invalid-value');
+  assert.equal(rejection(() => record?.as(codecs.text)).code, 'invalid-value');
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { systemClientEnvironment } from '../../src/client/index.ts';
-import type { Link, LinkAnswer } from '../../src/client/link/link.ts';
+import type { Link, LinkResult } from '../../src/client/link/link.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
 import { NO_SESSION } from '../../src/client/calls/acting-session.ts';
 import { Sequencer } from '../../src/client/calls/write-sequencer.ts';
@@ -10,16 +10,16 @@ import { failure } from './support/harness.ts';
 import { callsOver } from './support/calls.ts';
 
 /** A link that answers every request with the same bytes. */
-function answering(payload: Uint8Array): Link {
-  const answer: LinkAnswer = {
+function responding(payload: Uint8Array): Link {
+  const response: LinkResult = {
     response: { type: 'ok', id: 1, payload },
     sentAtMs: 0,
     doubted: false,
   };
   return {
     nodeId: 'a',
-    call: () => Promise.resolve(answer),
-    begin: (_, outcome) => outcome.answered(answer),
+    call: () => Promise.resolve(response),
+    begin: (_, outcome) => outcome.onResponse(response),
     watch: () => assert.fail('nothing is watched'),
     onArrival: () => undefined,
     close: () => undefined,
@@ -27,7 +27,7 @@ function answering(payload: Uint8Array): Link {
 }
 
 test('[API-124] an unreadable answer is an error of its own, with the right outcome', async () => {
-  const calls = callsOver(answering(new Uint8Array([255, 1, 2])), systemClientEnvironment);
+  const calls = callsOver(responding(new Uint8Array([255, 1, 2])), systemClientEnvironment);
   const { requestTimeoutMs } = registrySettings({});
   const deadline = { deadlineMs: performance.now() + requestTimeoutMs, signal: undefined };
   const read = await failure(calls.query({ type: 'stats' }, 'linearizable', deadline));
@@ -41,7 +41,7 @@ test('[API-124] an unreadable answer is an error of its own, with the right outc
 
 test('[API-125] the number of a write that could not be sent is settled', async () => {
   const link: Link = {
-    ...answering(new Uint8Array(0)),
+    ...responding(new Uint8Array(0)),
     begin: () => {
       throw new TypeError('no such thing');
     },

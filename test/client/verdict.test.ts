@@ -1,7 +1,7 @@
 /** Which replicas are correct, judged by the state of each member's tree. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { judge, type Compared, type Reading } from '../../src/client/verify/majority-state.ts';
+import { verdictOf, type Compared, type Reading } from '../../src/client/verify/majority-state.ts';
 
 type Said = Compared['type'] | `${string}@${number}`;
 
@@ -71,7 +71,7 @@ const CASES: readonly [string, Readonly<Record<string, Said>>, string][] = [
 
 for (const [name, said, expected] of CASES) {
   test(`[TREE-48] ${name}`, () => {
-    const { members, diverged, majority } = judge(readings(said));
+    const { members, diverged, majority } = verdictOf(readings(said));
     const words = [diverged ? 'diverged' : '', majority ? 'majority' : ''].filter((one) => one);
     const states = members.map(({ id, state }) => `${id} ${state}`).join(', ');
     assert.equal(`${words.join(' ')}: ${states}`, expected);

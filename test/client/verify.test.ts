@@ -8,7 +8,7 @@ import type { Session } from '../../src/client/api/sessions.ts';
 import type { Verification } from '../../src/client/api/verify.ts';
 import { Verify, type VerifyHost } from '../../src/client/verify/verify.ts';
 import type { StatusReport } from '../../src/protocol/index.ts';
-import type { Revision, TreeAnswer } from '../../src/registry/index.ts';
+import type { Revision, TreeResponse } from '../../src/registry/index.ts';
 import { VirtualTime } from './support/virtual-time.ts';
 
 /** The answers of the trees' lock and of three members. */
@@ -16,7 +16,7 @@ interface Script {
   /** The answers to attempts to lock; the last one is repeated. */
   readonly locks: readonly TreeLocked[];
   /** Returns the answer of a member's tree at index 7. */
-  readonly tells: (id: string) => TreeReply;
+  readonly reports: (id: string) => TreeReply;
   readonly resets?: (id: string) => 'ok' | 'postponed';
   /** The state machines of users; by default there are none. */
   readonly machines?: VerifyHost['machines'];
@@ -35,17 +35,17 @@ const LOCKED: TreeLocked = { type: 'ok', index: 7, revision: 3 };
 
 function root(hash: string, index = 7, locked = true): TreeReply {
   const state = { type: 'ready', index, revision: REVISION, keys: 1, locked } as const;
-  const answer: TreeAnswer = {
+  const response: TreeResponse = {
     type: 'tree',
     revision: REVISION,
     state,
     hashes: [{ name: '', hash }],
     more: false,
   };
-  return { type: 'ok', state, answer };
+  return { type: 'ok', state, result: response };
 }
 
-function hostOf(time: VirtualTime, { locks, tells, resets, machines }: Script): VerifyHost {
+function hostOf(time: VirtualTime, { locks, reports, resets, machines }: Script): VerifyHost {
   let asked = 0;
   const status = { appliedIndex: 9 } as StatusReport;
   const members = ['a', 'b', 'c'].map((id) => ({ id, role: 'voter', address: `${id}:1` }) as const);
@@ -61,7 +61,7 @@ function hostOf(time: VirtualTime, { locks, tells, resets, machines }: Script): 
       lock: () => Promise.resolve(locks[Math.min(asked++, locks.length - 1)]!),
       release: () => Promise.resolve({ type: 'ok' }),
       reset: ({ node }) => Promise.resolve({ type: resets?.(node) ?? 'ok' }),
-      ask: (node) => Promise.resolve(tells(node)),
+      ask: (node) => Promise.resolve(reports(node)),
       compared: () => assert.fail('nothing differs, so nothing is compared'),
       record: () => assert.fail('nothing differs, so nothing is read'),
     },
@@ -96,19 +96,19 @@ test("[TREE-49] if the trees' lock is lost, no member counts as diverged", async
     { type: 'locked', holder: 5 },
   ];
   for (const now of lost) {
-    const found = await run({ locks: [LOCKED, now], tells: withoutC });
+    const found = await run({ locks: [LOCKED, now], reports: withoutC });
     assert.equal(shown(found), 'false a equal b equal c behind');
     assert.match(found.members[2]?.note ?? '', /lock .* lost/);
   }
 });
 
 test('[TREE-49] a member that refuses a lock held the whole time has diverged', async () => {
-  const found = await run({ locks: [LOCKED], tells: withoutC });
+  const found = await run({ locks: [LOCKED], reports: withoutC });
   assert.equal(shown(found), 'true a equal b equal c diverged');
 });
 
 test('[TREE-49] a member that lags behind an earlier lock does not stop a comparison', async () => {
-  const found = await run({ locks: [LOCKED], tells: cIsLate, resets: cPostpones });
+  const found = await run({ locks: [LOCKED], reports: cIsLate, resets: cPostpones });
   assert.equal(shown(found), 'false a equal b equal c behind');
 });
 
@@ -129,7 +129,7 @@ test('[TREE-59] a member with the same keys and another state machine has diverg
   const compared = { index: 8, diverged: true, members, differences: [DIFFERENCE] };
   const found = await run({
     locks: [LOCKED],
-    tells: () => root('x'),
+    reports: () => root('x'),
     machines: () => Promise.resolve(compared),
   });
   assert.equal(shown(found), 'true a equal b diverged c equal');
@@ -144,7 +144,7 @@ test('[TREE-59] a member whose state machines are not known is behind, not equal
     { id: 'c', problem: 'slow' },
   ];
   const asked: string[] = [];
-  const script = { locks: [LOCKED], tells: () => root('x') };
+  const script = { locks: [LOCKED], reports: () => root('x') };
   const found = await run({
     ...script,
     machines: (id) => {
@@ -165,7 +165,7 @@ test('[TREE-59] a member whose state machines are not known is behind, not equal
 
 test('[TREE-46] trees locked by another session are reported as locked', async () => {
   const time = new VirtualTime();
-  const host = hostOf(time, { locks: [{ type: 'locked', holder: 5 }], tells: () => root('x') });
+  const host = hostOf(time, { locks: [{ type: 'locked', holder: 5 }], reports: () => root('x') });
   let attempts = 0;
   const late = new HoldfastError('timeout', 'no answer in time');
   const lock: VerifyHost['hashTree']['lock'] = (options) => {

@@ -122,19 +122,19 @@ test('[API-93] progress resolves also when the watched keys do not change', asyn
   assert.equal(await time.until(quiet.progress()), latest);
   assert.deepEqual(await reading, [{ type: 'progress', revision: latest }]);
   // Events that were not consumed yet do not count as progress.
-  const told: string[] = [];
-  const asked = busy.progress().then((revision) => told.push(`all@${revision}`));
+  const received: string[] = [];
+  const asked = busy.progress().then((revision) => received.push(`all@${revision}`));
   await time.advance(100);
-  assert.equal(told.length, 0);
+  assert.equal(received.length, 0);
   const iterator = busy[Symbol.asyncIterator]();
   for (let i = 0; i < 3; i++) {
     const { value } = await time.until(iterator.next());
     await time.advance(100);
-    told.push(value?.key ?? 'nothing');
+    received.push(value?.key ?? 'nothing');
   }
   const next = iterator.next();
   await time.until(asked);
-  assert.deepEqual(told, ['busy/1', 'busy/2', 'busy/3', `all@${latest}`]);
+  assert.deepEqual(received, ['busy/1', 'busy/2', 'busy/3', `all@${latest}`]);
   assert.equal(await time.until(busy.progress()), latest, 'again, and nothing need be sent');
   await busy.close();
   assert.equal((await next).done, true);

@@ -72,7 +72,7 @@ test('[API-32] a watch continues after a lost connection without gap or repeat',
 });
 
 test('[API-32] a watch leaves a node that is cut off from the cluster', async () => {
-  for (const told of [true, false]) {
+  for (const received of [true, false]) {
     const harnessed = harness();
     const { time, cluster, registry } = harnessed;
     const watch = registry.watch({ prefix: 'w/' });
@@ -81,8 +81,8 @@ test('[API-32] a watch leaves a node that is cut off from the cluster', async ()
     // The node still answers, but applies nothing more and knows no leader.
     cluster.node('a:1').heldBackAt = cluster.registry.revision;
     cluster.leader = '';
-    cluster.node('a:1').tellLeader();
-    if (told) cluster.elect('b:1');
+    cluster.node('a:1').announceLeader();
+    if (received) cluster.elect('b:1');
     else cluster.leader = 'b:1';
     const other = harnessed.another();
     await time.until(other.put('w/2', '2'));

@@ -7,7 +7,7 @@ import type { FakeCluster } from './support/fake-cluster.ts';
 import { failure, harness, type Harness, type HarnessOptions } from './support/harness.ts';
 
 /** A client of a cluster that joins writes, with an open session. */
-async function joining(options: HarnessOptions = {}): Promise<Harness> {
+async function batching(options: HarnessOptions = {}): Promise<Harness> {
   const one = harness(options);
   one.cluster.raise();
   await one.time.until(one.registry.put('first', 'v'));
@@ -30,16 +30,16 @@ function commandsAt(cluster: FakeCluster): (string | string[])[] {
 }
 
 test('[API-523] writes of one tick are one request, and each has its own result', async () => {
-  const { time, cluster, registry } = await joining();
+  const { time, cluster, registry } = await batching();
   const calls = [
     registry.put('a', '1'),
     registry.put('', '2').catch((error: unknown) => error),
     registry.delete('first'),
     registry.put('a', '3'),
   ];
-  const [first, refused, removed, last] = await time.until(Promise.all(calls));
+  const [first, rejected, removed, last] = await time.until(Promise.all(calls));
   assert.deepEqual(commandsAt(cluster), [['put', 'delete', 'put']]);
-  assert.equal((refused as { code: string }).code, 'invalid-key');
+  assert.equal((rejected as { code: string }).code, 'invalid-key');
   assert.equal((removed as { key: string }).key, 'first');
   assert.deepEqual(
     [first, last].map((record) => (record as { version: number }).version),
@@ -48,7 +48,7 @@ test('[API-523] writes of one tick are one request, and each has its own result'
 });
 
 test('[API-523] a write alone, and one that opens a session, is sent as before', async () => {
-  const { time, cluster, registry } = await joining();
+  const { time, cluster, registry } = await batching();
   await time.until(registry.put('a', '1'));
   const session = registry.openSession();
   await time.until(Promise.all([registry.put('b', '1'), registry.put('c', '1')]));
@@ -57,7 +57,7 @@ test('[API-523] a write alone, and one that opens a session, is sent as before',
 });
 
 test('[API-19] a signal ends the wait of one write, whatever else is in its request', async () => {
-  const { time, cluster, registry } = await joining();
+  const { time, cluster, registry } = await batching();
   const [early, late] = [new AbortController(), new AbortController()];
   const never = failure(registry.put('a', '1', { signal: early.signal }));
   early.abort();
@@ -72,7 +72,7 @@ test('[API-19] a signal ends the wait of one write, whatever else is in its requ
 });
 
 test('[API-19] a write that was given up is not sent again with the others', async () => {
-  const { time, cluster, registry } = await joining();
+  const { time, cluster, registry } = await batching();
   cluster.fateOf = (request) =>
     request.type === 'propose' && decodeCommand(request.command).command.type === 'joined'
       ? { type: 'refused', code: 'no-leader' }
@@ -90,7 +90,7 @@ test('[API-19] a write that was given up is not sent again with the others', asy
 });
 
 test('[API-523] writes arrive in the order in which they were made', async () => {
-  const { time, cluster, registry } = await joining();
+  const { time, cluster, registry } = await batching();
   const long = 'x'.repeat(10_000);
   await time.until(
     Promise.all([
@@ -107,7 +107,7 @@ test('[API-523] writes arrive in the order in which they were made', async () =>
 });
 
 test('[API-523] if a node refuses the request, each write asks by itself', async () => {
-  const { time, cluster, registry } = await joining();
+  const { time, cluster, registry } = await batching();
   cluster.fateOf = (request) =>
     request.type === 'propose' && decodeCommand(request.command).command.type === 'joined'
       ? { type: 'refused', code: 'state-full' }
@@ -117,7 +117,7 @@ test('[API-523] if a node refuses the request, each write asks by itself', async
 });
 
 test('[API-524] results that are too long together arrive one by one', async () => {
-  const { time, cluster, registry } = await joining();
+  const { time, cluster, registry } = await batching();
   const value = new Uint8Array(1_000_000).fill(7);
   const keys = Array.from({ length: 12 }, (_, i) => `k${i}`);
   for (const key of keys) await time.until(registry.put(key, value));
@@ -133,7 +133,7 @@ test('[API-524] results that are too long together arrive one by one', async () 
 });
 
 test('[API-524] a write whose result never arrives may have been applied', async () => {
-  const { time, cluster, registry } = await joining({ requestTimeout: '1s' });
+  const { time, cluster, registry } = await batching({ requestTimeout: '1s' });
   const value = new Uint8Array(1_000_000).fill(7);
   const keys = Array.from({ length: 12 }, (_, i) => `k${i}`);
   for (const key of keys) await time.until(registry.put(key, value));
@@ -149,7 +149,7 @@ test('[API-524] a write whose result never arrives may have been applied', async
 });
 
 test('[API-523] a lost connection leaves each write with an outcome of its own', async () => {
-  const { time, cluster, registry } = await joining({ requestTimeout: '1s' });
+  const { time, cluster, registry } = await batching({ requestTimeout: '1s' });
   cluster.fateOf = () => ({ type: 'lost' });
   const calls = [registry.put('a', '1'), registry.put('b', '1')];
   const [one, other] = await time.until(Promise.all(calls.map(failure)));
@@ -158,7 +158,7 @@ test('[API-523] a lost connection leaves each write with an outcome of its own',
 });
 
 test('[API-18] each write counts for maxInFlight, also when it shares a request', async () => {
-  const { time, registry } = await joining({ maxInFlight: 3 });
+  const { time, registry } = await batching({ maxInFlight: 3 });
   const write = (i: number): Promise<unknown> => registry.put(`k${i}`, 'v');
   const results = await time.until(Promise.allSettled([0, 1, 2, 3, 4].map(write)));
   assert.equal(results.filter(({ status }) => status === 'fulfilled').length, 3);
@@ -167,7 +167,7 @@ test('[API-18] each write counts for maxInFlight, also when it shares a request'
 });
 
 test('[API-20] writes that still wait to be sent fail with the client', async () => {
-  const { time, registry, link } = await joining();
+  const { time, registry, link } = await batching();
   const writes = [registry.put('a', '1'), registry.put('b', '1')];
   link.close();
   const errors = await time.until(Promise.all(writes.map(failure)));
@@ -181,18 +181,18 @@ test('[API-20] writes that still wait to be sent fail with the client', async ()
 });
 
 test('[API-540] a write keeps its result when an earlier one aborts its signal', async () => {
-  const { time, registry, another } = await joining();
+  const { time, registry, another } = await batching();
   const session = await time.until(registry.openSession({ ttl: '60s' }));
   await time.until(another().closeSession(session.id));
-  const refused = failure(registry.put('progress', 'paying', { session }));
+  const rejected = failure(registry.put('progress', 'paying', { session }));
   const sum = registry.increment('balance', 40, { signal: session.signal });
   assert.equal(await time.until(sum), 40);
-  assert.equal((await refused).code, 'session-expired');
+  assert.equal((await rejected).code, 'session-expired');
   assert.ok(session.signal.aborted);
 });
 
 test('[API-540] a result that aborts a signal does not hide that a write was sent', async () => {
-  const { time, cluster, link } = await joining();
+  const { time, cluster, link } = await batching();
   cluster.fateOf = () => ({ type: 'held' });
   const controller = new AbortController();
   const outcomes: string[] = [];
@@ -202,7 +202,7 @@ test('[API-540] a result that aborts a signal does not hide that a write was sen
     link.begin(
       { request, repeatable: true, joins: true, timeoutMs: 100, signal },
       {
-        answered: () => assert.fail('the response is held back'),
+        onResponse: () => assert.fail('the response is held back'),
         failed: ({ outcome }) => {
           outcomes.push(outcome);
           controller.abort();
@@ -215,7 +215,7 @@ test('[API-540] a result that aborts a signal does not hide that a write was sen
 });
 
 test('[API-19] a write of a batch leaves no listener on its signal', async () => {
-  const { time, registry } = await joining();
+  const { time, registry } = await batching();
   const { signal } = new AbortController();
   await time.until(Promise.all(['a', 'b'].map((key) => registry.put(key, '1', { signal }))));
   assert.deepEqual(getEventListeners(signal, 'abort'), []);

@@ -4,7 +4,11 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { crc32 } from '../../src/base/index.ts';
 import { decodeRequest, encodeRequest, parseBoundedJson } from '../../src/protocol/index.ts';
-import { JOINED_HEADER_BYTES, writeFrameHeader, writeJoinedHeader } from '../../src/wire/frame.ts';
+import {
+  BATCHED_HEADER_BYTES,
+  writeFrameHeader,
+  writeBatchedHeader,
+} from '../../src/wire/frame.ts';
 import { FRAME_HEADER_BYTES, FrameDecoder, FrameKind } from '../../src/wire/index.ts';
 
 const BOUNDS = { maxDepth: 3, maxValues: 5, keepsLongNumbers: true };
@@ -45,10 +49,10 @@ test('[CONN-4] a native request without a payload is not decoded beyond 1 MiB', 
 });
 
 test('[CONN-4] a series cannot hold any number of frames', () => {
-  const size = 20_000 * JOINED_HEADER_BYTES;
+  const size = 20_000 * BATCHED_HEADER_BYTES;
   const bytes = new Uint8Array(FRAME_HEADER_BYTES + size);
-  for (let at = FRAME_HEADER_BYTES; at < bytes.length; at += JOINED_HEADER_BYTES) {
-    writeJoinedHeader(bytes, at, FrameKind.ping, 0);
+  for (let at = FRAME_HEADER_BYTES; at < bytes.length; at += BATCHED_HEADER_BYTES) {
+    writeBatchedHeader(bytes, at, FrameKind.ping, 0);
   }
   const headChecksum = crc32(bytes, FRAME_HEADER_BYTES, bytes.length);
   writeFrameHeader(bytes, 0, {

@@ -3,43 +3,43 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MIB } from '../../src/base/index.ts';
 import { ConnectionBudget } from '../../src/connections/connection-budget.ts';
-import { ResponseTurns } from '../../src/connections/response-scheduler.ts';
+import { ResponseScheduler } from '../../src/connections/response-scheduler.ts';
 
-function turnsOf(backlogBytes: number, heapBytes: number) {
+function schedulerOf(backlogBytes: number, heapBytes: number) {
   const budgets = [new ConnectionBudget(backlogBytes, ''), new ConnectionBudget(heapBytes, '')];
-  const turns = new ResponseTurns(budgets[0]!, budgets[1]!);
+  const scheduler = new ResponseScheduler(budgets[0]!, budgets[1]!);
   const log: string[] = [];
   const add = (connection: object, name: string, bytes = 0): (() => void) => {
     const begin = (): void => void log.push(name);
     const response = { heapBytes: bytes, begin, abort: () => void log.push(`no ${name}`) };
-    turns.add(connection, response);
-    return () => turns.remove(connection, response);
+    scheduler.add(connection, response);
+    return () => scheduler.remove(connection, response);
   };
-  return { turns, log, add };
+  return { scheduler, log, add };
 }
 
 const [a, b, c] = [{}, {}, {}];
 
 test('[CONN-9] large responses take half of the backlog, and connections alternate', () => {
-  const { turns, log, add } = turnsOf(8 * MIB, Infinity);
+  const { scheduler, log, add } = schedulerOf(8 * MIB, Infinity);
   const [endA1] = ['a1', 'a2', 'a3'].map((name) => add(a, name));
   add(b, 'b1');
   const endC1 = add(c, 'c1');
   assert.deepEqual(log.splice(0), ['a1', 'b1']);
   endA1!();
-  turns.closed(a);
+  scheduler.closed(a);
   endC1();
   assert.deepEqual(log, ['a2', 'no a2', 'no a3', 'c1']);
 });
 
 test('[CONN-9] large responses take half of the heap, and no small one overtakes', () => {
-  const { turns, log, add } = turnsOf(Infinity, 800);
+  const { scheduler, log, add } = schedulerOf(Infinity, 800);
   const ends = [add(a, 'a1', 60), add(a, 'a2', 40), add(a, 'a3', 1)];
   const endB = add(b, 'b', 400);
   add(c, 'c', 1);
-  assert.deepEqual([log.splice(0), turns.heapBytesOf(a)], [['a1', 'a2'], 100]);
+  assert.deepEqual([log.splice(0), scheduler.heapBytesOf(a)], [['a1', 'a2'], 100]);
   for (const end of ends.toReversed()) end();
-  assert.deepEqual([log.splice(0), turns.heapBytesOf(a)], [['b'], 0]);
+  assert.deepEqual([log.splice(0), scheduler.heapBytesOf(a)], [['b'], 0]);
   endB();
   assert.deepEqual(log, ['c']);
 });

@@ -77,9 +77,9 @@ test('[NODE-88] each supervisor waits for as long as it tells its nodes', () => 
   };
   for (const [path, grace] of Object.entries(graceOf)) {
     const text = readFileSync(join('deploy', path), 'utf8');
-    const [, told = ''] = /HOLDFAST_STOP_TIMEOUT_MS(?:=|: '|\s+value: ')(\d+)/.exec(text) ?? [];
-    assert.equal(Number(told), 1000 * Number(grace.exec(text)?.[1]), path);
-    check({ HOLDFAST_ID: 'a', HOLDFAST_LISTEN: 'a:7400', HOLDFAST_STOP_TIMEOUT_MS: told });
+    const [, reported = ''] = /HOLDFAST_STOP_TIMEOUT_MS(?:=|: '|\s+value: ')(\d+)/.exec(text) ?? [];
+    assert.equal(Number(reported), 1000 * Number(grace.exec(text)?.[1]), path);
+    check({ HOLDFAST_ID: 'a', HOLDFAST_LISTEN: 'a:7400', HOLDFAST_STOP_TIMEOUT_MS: reported });
   }
 });
 

@@ -69,9 +69,9 @@ function carryOut(name, rest, { stage, stages, context }) {
     case 'COPY': {
       const [, from, source, target] = /^(?:--from=(\S+)\s+)?(\S+)\s+(\S+)$/.exec(rest);
       const origin = join(from === undefined ? context : stages.get(from).root, source);
-      const place = join(root, target.startsWith('/') ? target : join(stage.workdir, target));
-      run('mkdir', ['-p', source === '.' ? place : join(place, '..')]);
-      run('cp', ['-a', '--no-preserve=ownership', source === '.' ? `${origin}/.` : origin, place]);
+      const path = join(root, target.startsWith('/') ? target : join(stage.workdir, target));
+      run('mkdir', ['-p', source === '.' ? path : join(path, '..')]);
+      run('cp', ['-a', '--no-preserve=ownership', source === '.' ? `${origin}/.` : origin, path]);
       return;
     }
     case 'RUN':
@@ -112,8 +112,8 @@ export function run(command, options, settings = {}) {
 }
 
 /**
- * Lets `npm install` in a stage find the driver that this checkout has compiled, in place of the one
- * that it would download. Compiling it anew takes minutes.
+ * Lets `npm install` in a stage find the driver that this checkout has compiled, in place of the
+ * one that it would download. Compiling it anew takes minutes.
  */
 function lendDriver(root) {
   const { version } = JSON.parse(readFileSync('node_modules/better-sqlite3/package.json', 'utf8'));

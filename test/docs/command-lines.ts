@@ -30,16 +30,16 @@ async function faultOf(words: readonly string[]): Promise<string | undefined> {
   if (program === 'holdfast') {
     const end = args.indexOf('--');
     const inner = end === -1 ? undefined : await faultOf(args.slice(end + 1));
-    return inner ?? (await refusal(createHoldfast(), args));
+    return inner ?? (await rejection(createHoldfast(), args));
   }
-  if (program === 'jepsen-lite') return await refusal(await createJepsenLite(), args);
+  if (program === 'jepsen-lite') return await rejection(await createJepsenLite(), args);
   if (program === 'npm') return scriptFault(args.filter((one) => one !== '-s'));
   if (program === 'node') return moduleFault(args);
   return undefined;
 }
 
 /** What the program's own parser says against the arguments. */
-async function refusal(program: Command, args: readonly string[]): Promise<string | undefined> {
+async function rejection(program: Command, args: readonly string[]): Promise<string | undefined> {
   let complaint = '';
   disarm(program, (text) => (complaint += text));
   try {

@@ -43,17 +43,17 @@ export async function inPackage<T>(work: (directory: string) => T | Promise<T>):
 
 /** The faults found, each with its page and line. */
 export function typeFaults(directory: string, blocks: readonly Block[]): string[] {
-  const places = new Map<string, Block>();
+  const locations = new Map<string, Block>();
   const write = (path: string, text: string, block: Block): void => {
     const file = join(directory, path);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);
-    places.set(path, block);
+    locations.set(path, block);
   };
   for (const block of blocks) {
     const text = `${block.text}export {};\n`;
     const [name, kind] = nameOf(block);
-    const isTaken = places.has(`types/${name}.${kind}ts`);
+    const isTaken = locations.has(`types/${name}.${kind}ts`);
     const path = isTaken ? `${name}-${block.line}.${kind}` : `${name}.${kind}`;
     write(`types/${path}ts`, text + block.declarations, block);
     // The compiler refuses types in a JavaScript file; it checks nothing else there.
@@ -69,7 +69,7 @@ export function typeFaults(directory: string, blocks: readonly Block[]): string[
     found = [...unreadable, ...compile(directory)];
   }
   const faults = found.flatMap(({ path, line, message }) => {
-    const block = places.get(path);
+    const block = locations.get(path);
     if (block === undefined) return [`${path}:${line}: ${message}`];
     if (block.language === 'js' && !STRICT.has(block.page) && UNTYPED.test(message)) return [];
     return [`${block.page}:${block.line + line - 1}: ${message}`];

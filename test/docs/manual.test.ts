@@ -99,8 +99,8 @@ test('programs of the manual that are run in one folder have separate data', () 
     if (page.startsWith('docs/reference/')) continue; // fragments, which nobody runs in turn
     // A program that copies a store takes it `from` another program on purpose.
     for (const [, path = ''] of text.matchAll(/(?<!from = )new \w+Store\(.*?['`](.+?)['`]/g)) {
-      const place = path.replace('${id}', 'a');
-      pagesOf.set(place, [...(pagesOf.get(place) ?? []), `${page}:${line}`]);
+      const location = path.replace('${id}', 'a');
+      pagesOf.set(location, [...(pagesOf.get(location) ?? []), `${page}:${line}`]);
     }
   }
   assert.ok(pagesOf.has('data/a'), 'the programs of the manual have stores');

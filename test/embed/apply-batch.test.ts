@@ -36,12 +36,12 @@ test('[OWN-12] a machine gets several commands at once, with equal results', asy
   const results: (string | undefined)[] = [];
   for (let round = 0; round < 10; round++) {
     const names = Array.from({ length: 20 }, (_, i) => ({ 7: 'no', 13: 'all' })[i] ?? `${i}`);
-    const answers = names.map(async (name) => {
+    const responses = names.map(async (name) => {
       if (name !== 'no') return text(await leader.propose(bytes(name)));
       assert.match((await failure(leader.propose(bytes(name)))).message, /refused/);
       return undefined;
     });
-    results.push(...(await Promise.all(answers)));
+    results.push(...(await Promise.all(responses)));
   }
   const numbers = results.filter((result) => result !== undefined);
   assert.deepEqual(

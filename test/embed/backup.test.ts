@@ -193,7 +193,7 @@ test('[BACKUP-11] a refused restore does not open the store', async () => {
   await node.stop();
   const peers = { a: '127.0.0.1:7400' };
   const store = new MemoryLogStore();
-  const refused: [Record<string, unknown>, string, RegExp][] = [
+  const rejected: [Record<string, unknown>, string, RegExp][] = [
     [{ file: join(directory, 'absent') }, 'invalid-argument', /ENOENT/],
     [{ id: 'not an id' }, 'invalid-argument', /id: a node id is made of/],
     [{ id: 'z' }, 'invalid-argument', /peers names every node of the new cluster: 'z' is not in a/],
@@ -201,7 +201,7 @@ test('[BACKUP-11] a refused restore does not open the store', async () => {
     [{ bumpRevision: 0 }, 'invalid-argument', /bumpRevision is at least 1/],
     [{ bumpRevision: 2 ** 53 - 1 }, 'invalid-argument', /above 2\^53 - 1/],
   ];
-  for (const [overrides, code, message] of refused) {
+  for (const [overrides, code, message] of rejected) {
     const options = { file, store, id: 'a', peers, ...overrides };
     const error = await failure(restoreBackup(options));
     assert.equal(error.code, code);
@@ -273,9 +273,9 @@ test('[BACKUP-500] a local backup is refused only while it may lack old writes',
   await all[0]!.registry.put('k', 'v');
   await stopAll(all);
   alone = await start('a');
-  const refused = await failure(keysOf(alone));
-  assert.equal(refused.code, 'no-quorum');
-  assert.match(refused.message, /whether entr(y|ies) \d+.* of its log .*holdfast recover/);
+  const rejected = await failure(keysOf(alone));
+  assert.equal(rejected.code, 'no-quorum');
+  assert.match(rejected.message, /whether entr(y|ies) \d+.* of its log .*holdfast recover/);
   const other = await start('b');
   assert.equal((await alone.registry.get('k'))?.text(), 'v');
   assert.equal(await keysOf(alone), 1);

@@ -52,8 +52,8 @@ for (const [name, call] of Object.entries(CALLS)) {
 test('an error stays what it is if the program makes no text of stacks', async () => {
   const former = Object.getOwnPropertyDescriptor(Error, 'prepareStackTrace');
   Error.prepareStackTrace = (_, sites) => sites;
-  const refused = client.registry.lock('held', { session: other, try: true });
-  const code = await refused.catch((error: HoldfastError) => error.code);
+  const rejected = client.registry.lock('held', { session: other, try: true });
+  const code = await rejected.catch((error: HoldfastError) => error.code);
   if (former === undefined) Reflect.deleteProperty(Error, 'prepareStackTrace');
   else Object.defineProperty(Error, 'prepareStackTrace', former);
   assert.equal(code, 'locked');

@@ -103,12 +103,12 @@ test('[CONF-18] after a renewal the end is that of the new certificate', () => {
 test('[CONF-13] a certificate that others would refuse is not taken, and the old one stays', () => {
   const tls = new RenewableTls({ ...first, ca });
   const owner = { id: 'a', address: '127.0.0.1:7400' };
-  const stranger = { key: read('stranger.key'), cert: read('stranger.pem') };
+  const outsider = { key: read('stranger.key'), cert: read('stranger.pem') };
   const cases: readonly (readonly [RegExp, CertificateTexts])[] = [
     [/the key belongs to another one/, { ...second, key: first.key }],
     [/it is not a PEM text/, { ...second, cert: 'x' }],
     [/cannot be used: .*(DECODER|decode|no start line)/i, { ...second, key: 'x' }],
-    [/the authority has not signed it/, stranger],
+    [/the authority has not signed it/, outsider],
     [/it does not name a, as the present one does/, pair('other-id')],
     [/it does not name 127\.0\.0\.1/, pair('other-host')],
     [/it has ended, on /, pair('ended')],

@@ -44,6 +44,6 @@ test('[API-128] a client with a cluster id skips endpoints of other clusters', a
     assert.equal((await client.registry.put('k', 'v')).version, i);
   }
   assert.equal(await foreign.registry.get('k'), undefined);
-  const refused = await failure(connect({ endpoints: [other], clusterId }));
-  assert.equal(refused.code, 'wrong-cluster');
+  const rejected = await failure(connect({ endpoints: [other], clusterId }));
+  assert.equal(rejected.code, 'wrong-cluster');
 });

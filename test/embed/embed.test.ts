@@ -21,8 +21,8 @@ test('[API-50] [M10] what one embedded node writes, the two others read', async 
     break;
   }
   const token = await b.registry.withLock('jobs/nightly', { wait: '5s' }, async (lock) => {
-    const refused = await failure(a.registry.lock('jobs/nightly', { try: true }));
-    assert.equal(refused.code, 'locked');
+    const rejected = await failure(a.registry.lock('jobs/nightly', { try: true }));
+    assert.equal(rejected.code, 'locked');
     assert.equal(lock.signal.aborted, false);
     return lock.token;
   });

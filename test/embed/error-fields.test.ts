@@ -51,7 +51,7 @@ test('[SRV-870] refusals by quotas and limits of users have fields, and are coun
   const { token } = await access.createToken('ada');
   await using client = await connect({ endpoints: [node.address], token });
   await client.registry.put('billing/1', '');
-  const refused = [
+  const rejected = [
     ['quotaKeys', 1, () => client.registry.put('billing/2', '')],
     ['quotaBytes', 20, () => client.registry.put('billing/1', 'x'.repeat(20))],
     ['sessionsOfUser', 1, () => client.registry.openSession()],
@@ -61,7 +61,7 @@ test('[SRV-870] refusals by quotas and limits of users have fields, and are coun
       .metrics()
       .find(({ name }) => name === 'holdfast_limit_refusals_total')!
       .samples.find(({ labels }) => labels?.['limit'] === limit)?.value;
-  for (const [limit, limitValue, call] of refused) {
+  for (const [limit, limitValue, call] of rejected) {
     assert.equal(count(limit), 0);
     const { code, message, fields } = await errorOf(call());
     assert.deepEqual(fields, { limit, limitValue });

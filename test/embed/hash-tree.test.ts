@@ -236,7 +236,7 @@ test('[TREE-47] bad input is refused with the rule', async () => {
     assert.match(bucket.message, /0 to 1023/);
     const segment = await failure(hashTree.keyHashes(['a', 'b'], -1, { node: 'a' }));
     assert.match(segment.message, /whole number/);
-    const stranger = await failure(hashTree.reset({ node: 'nobody' }));
-    assert.match(stranger.message, /nobody is no member/);
+    const outsider = await failure(hashTree.reset({ node: 'nobody' }));
+    assert.match(outsider.message, /nobody is no member/);
   });
 });

@@ -6,7 +6,12 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { afterEach, test } from 'node:test';
 import { connect as connectTls, TLSSocket } from 'node:tls';
 import { ConnectionTracker, type ConnectionLimits } from '../../src/connections/index.ts';
-import { HttpDoor, openPort, type GuestApi, type OwnPort } from '../../src/gateways/http/index.ts';
+import {
+  HttpApiServer,
+  openPort,
+  type MountedApi,
+  type OwnPort,
+} from '../../src/gateways/http/index.ts';
 
 const PROBE = 'GET /livez HTTP/1.1\r\nhost: here\r\n\r\n';
 const OK = /^HTTP\/1\.1 200 OK\r\n[^]*ok\n$/;
@@ -24,18 +29,17 @@ afterEach(() => {
 /** A door on a port, and a function that connects to it. */
 async function open(
   limits: Partial<ConnectionLimits>,
-  guest?: GuestApi,
+  mounted?: MountedApi,
 ): Promise<() => Promise<Socket>> {
-  const door = new HttpDoor({ names: [], log: () => undefined, guest });
+  const apiServer = new HttpApiServer({ names: [], log: () => undefined, mounted });
   const tracker = new ConnectionTracker(() => undefined, limits);
-  const server: Server = createServer((socket) => door.serve(tracker.accept(socket).socket)).listen(
-    0,
-    '127.0.0.1',
-  );
+  const server: Server = createServer((socket) =>
+    apiServer.serve(tracker.accept(socket).socket),
+  ).listen(0, '127.0.0.1');
   await once(server, 'listening');
   closing.push(() => {
     server.close();
-    door.close();
+    apiServer.close();
   });
   const { port } = server.address() as AddressInfo;
   return async () => {
@@ -46,7 +50,7 @@ async function open(
   };
 }
 
-async function answer(socket: Socket, request: string): Promise<string> {
+async function result(socket: Socket, request: string): Promise<string> {
   socket.write(request);
   const [data] = (await once(socket, 'data')) as [Buffer];
   return String(data);
@@ -55,9 +59,9 @@ async function answer(socket: Socket, request: string): Promise<string> {
 test('[HTTP-5] idle connections make room for new ones', async () => {
   const dial = await open({ maxPendingConnections: 2 });
   const idle = [await dial(), await dial()];
-  for (const socket of idle) assert.match(await answer(socket, PROBE), OK);
+  for (const socket of idle) assert.match(await result(socket, PROBE), OK);
   const closed = idle.map((socket) => once(socket, 'close'));
-  for (const socket of [await dial(), await dial()]) assert.match(await answer(socket, PROBE), OK);
+  for (const socket of [await dial(), await dial()]) assert.match(await result(socket, PROBE), OK);
   await Promise.all(closed);
 });
 
@@ -67,17 +71,17 @@ test('[HTTP-5] connections of another API take no room, however long they last',
     {
       owns: (path) => path === '/endless',
       maxBodyBytes: 0,
-      answer: (_path, { response }) => Promise.resolve(response.write(Buffer.from('begun'))),
+      handle: (_path, { response }) => Promise.resolve(response.write(Buffer.from('begun'))),
       serveHttp2: () => assert.fail('no client speaks HTTP/2'),
     },
   );
   const endless: Socket[] = [];
   for (let i = 0; i < 2; i++) {
     const socket = await dial();
-    assert.match(await answer(socket, PROBE.replace('/livez', '/endless')), /begun/);
+    assert.match(await result(socket, PROBE.replace('/livez', '/endless')), /begun/);
     endless.push(socket);
   }
-  assert.match(await answer(await dial(), PROBE), OK);
+  assert.match(await result(await dial(), PROBE), OK);
   assert.ok(endless.every(({ closed }) => !closed));
 });
 
@@ -85,7 +89,7 @@ test('[HTTP-5] a request that does not arrive in time ends its connection', asyn
   const dial = await open({ clientStallMs: 50 });
   const [silent, slow] = [await dial(), await dial()];
   const closed = [silent, slow].map((socket) => once(socket, 'close'));
-  assert.match(await answer(slow, PROBE.slice(0, 20)), /^HTTP\/1\.1 408 /);
+  assert.match(await result(slow, PROBE.slice(0, 20)), /^HTTP\/1\.1 408 /);
   await Promise.all(closed);
 });
 

@@ -63,7 +63,7 @@ after(async () => {
 // oxlint-disable-next-line typescript/no-explicit-any
 type Json = any;
 
-interface Answer {
+interface Reply {
   readonly status: number;
   readonly text: string;
   /** As the browser would send it back. */
@@ -79,10 +79,7 @@ interface Asked {
   readonly node?: HoldfastNode;
 }
 
-function ask(
-  route: string,
-  { headers = {}, body, certificate, node }: Asked = {},
-): Promise<Answer> {
+function ask(route: string, { headers = {}, body, certificate, node }: Asked = {}): Promise<Reply> {
   const [method = '', path = ''] = route.split(' ');
   const [host = '', port = ''] = (node ?? follower).address.split(':');
   const shown = certificate === undefined ? {} : { cert: pem(certificate), key: pem(certificate) };
@@ -107,7 +104,7 @@ function basic(user: string, password = PASSWORD): Readonly<Record<string, strin
   return { authorization: `Basic ${text}` };
 }
 
-async function enter(user: string, password = PASSWORD, node = follower): Promise<Answer> {
+async function enter(user: string, password = PASSWORD, node = follower): Promise<Reply> {
   return await ask('POST /login', { body: { user, password }, node });
 }
 
@@ -149,7 +146,7 @@ const NEEDS: Readonly<Record<string, readonly [number, number, number]>> = {
 
 test('[HTTP-31] each route takes its rights once guests have none', async () => {
   assert.deepEqual(Object.keys(NEEDS).toSorted(), [...ROUTES.keys()].toSorted());
-  const visitors = [{}, { headers: basic('nobody') }, { headers: basic('ada') }];
+  const principals = [{}, { headers: basic('nobody') }, { headers: basic('ada') }];
   const found: Record<string, readonly number[]> = {};
   for (const route of Object.keys(NEEDS)) {
     const ofKey = route.endsWith('/key') && !route.startsWith('PUT') ? '?key=jobs/new' : '';
@@ -157,8 +154,10 @@ test('[HTTP-31] each route takes its rights once guests have none', async () => 
     const letter = { machine: 'jobs', id: '1/0', action: 'retry' };
     const body = route.startsWith('PUT') ? { key: 'jobs/new', value: '1', ...letter } : {};
     const more = /^(?:GET|DELETE)/.test(route) ? {} : { body };
-    const answers = visitors.map((visitor) => ask(`${route}${query}`, { ...visitor, ...more }));
-    found[route] = (await Promise.all(answers)).map(({ status }) => status);
+    const responses = principals.map((principal) =>
+      ask(`${route}${query}`, { ...principal, ...more }),
+    );
+    found[route] = (await Promise.all(responses)).map(({ status }) => status);
   }
   assert.deepEqual(found, NEEDS);
 });
@@ -221,9 +220,9 @@ test('[HTTP-33] lists show what a user may read, and no answer of another user',
   const changed = await names('changes');
   assert.ok(changed.includes('teams/a/1') && changed.includes('jobs/1'));
   assert.ok(!changed.some((key) => key.startsWith('secret') || key.startsWith('teams/b')));
-  const refused = await ask('GET /ui/keys?prefix=secret/', { headers });
-  assert.equal(refused.status, 403);
-  assert.match(refused.text, /read .*secret\//);
+  const rejected = await ask('GET /ui/keys?prefix=secret/', { headers });
+  assert.equal(rejected.status, 403);
+  assert.match(rejected.text, /read .*secret\//);
 });
 
 async function locksFor(user: string): Promise<Json> {

@@ -25,23 +25,23 @@ after(async () => {
 
 // The answers are compared with values, so their types would add nothing.
 // oxlint-disable-next-line typescript/no-explicit-any
-type Answer = any;
+type Reply = any;
 
-async function ask(method: string, path: string, body?: unknown): Promise<Answer> {
+async function ask(method: string, path: string, body?: unknown): Promise<Reply> {
   const options = body === undefined ? { method } : { method, body: JSON.stringify(body) };
   const response = await fetch(`http://${follower.address}/ui/${path}`, options);
   const text = await response.text();
   return response.ok ? (JSON.parse(text) as unknown) : { status: response.status, text };
 }
 
-const get = (path: string): Promise<Answer> => ask('GET', path);
+const get = (path: string): Promise<Reply> => ask('GET', path);
 
 test('[HTTP-20] a lock is shown with its holder, the time left, and its queue', async () => {
   const { registry } = client;
   await using lock = await registry.acquire('jobs/nightly');
   const stop = new AbortController();
   const waiting = [1, 2].map(() => registry.acquire('jobs/nightly', { signal: stop.signal }));
-  let shown: Answer;
+  let shown: Reply;
   await until('both wait, and the leader says how long the holder has left', async () => {
     [shown] = (await get('locks?search=nightly')).locks;
     return shown?.waitingCount === 2 && shown.holders[0].remainingMs !== undefined;
@@ -69,7 +69,7 @@ test('[HTTP-20] a lock is shown with its holder, the time left, and its queue', 
   const earlier = await get(`changes?before=${then.revision + 1}`);
   assert.equal(earlier.changes[0].type, 'waits');
   assert.deepEqual(
-    (await get('changes')).changes.slice(0, 2).map((one: Answer) => [one.type, one.key]),
+    (await get('changes')).changes.slice(0, 2).map((one: Reply) => [one.type, one.key]),
     [
       ['put', 'after'],
       ['unlocked', 'jobs/nightly'],
@@ -97,13 +97,13 @@ test('[HTTP-21] keys are listed by folder, by a part of their name, and in pages
     { prefix: 'f/c/', count: 1 },
   ]);
   assert.deepEqual(
-    folded.keys.map((one: Answer) => one.key),
+    folded.keys.map((one: Reply) => one.key),
     ['f/b', hex],
   );
   const found: unknown[] = [];
   for (let next: string | undefined = ''; next !== undefined;) {
     const page = await get(`keys?prefix=f/&limit=2&after=${next}`);
-    found.push(...page.keys.map((one: Answer) => one.key));
+    found.push(...page.keys.map((one: Reply) => one.key));
     ({ next } = page);
   }
   assert.deepEqual(found, [...names, hex]);
@@ -137,8 +137,8 @@ test('[HTTP-22] after a refused change, the next answer shows the present value'
   assert.equal((await get('key?key=contested')).record.value, '1');
   await client.registry.put('contested', '2');
   await until('the follower has the change', () => isThere('2'));
-  const refused = await ask('PUT', 'key', { key: 'contested', value: '3', modRevision });
-  assert.equal(refused.status, 409);
+  const rejected = await ask('PUT', 'key', { key: 'contested', value: '3', modRevision });
+  assert.equal(rejected.status, 409);
   assert.equal((await get('key?key=contested')).record.value, '2');
 });
 
@@ -179,7 +179,7 @@ test('[HTTP-24] changes for which there was no room are counted', async () => {
   await until('the follower knows', async () => (await get('changes')).revision >= revision);
   const { changes } = await get(`changes?before=${revision + 1}&limit=1`);
   assert.deepEqual(
-    changes.map((one: Answer) => one.omitted),
+    changes.map((one: Reply) => one.omitted),
     [undefined, 1],
   );
 });
@@ -193,7 +193,7 @@ test('[HTTP-22] a value that is too long is refused with the reason', async () =
 });
 
 async function roleOf(id: string): Promise<string> {
-  return (await get('cluster')).nodes.find((node: Answer) => node.id === id).role;
+  return (await get('cluster')).nodes.find((node: Reply) => node.id === id).role;
 }
 
 test('[HTTP-23] a learner is shown as such, though raft knows it as a follower', async () => {
@@ -206,18 +206,18 @@ test('[HTTP-23] a learner is shown as such, though raft knows it as a follower',
 
 test('[HTTP-23] all nodes are shown, with why one cannot be reached', async () => {
   const view = await get('cluster');
-  assert.deepEqual(view.nodes.map((node: Answer) => node.id).toSorted(), ['a', 'b', 'c']);
-  assert.ok(view.nodes.every((node: Answer) => node.reachable));
+  assert.deepEqual(view.nodes.map((node: Reply) => node.id).toSorted(), ['a', 'b', 'c']);
+  assert.ok(view.nodes.every((node: Reply) => node.reachable));
   assert.deepEqual(
-    view.nodes.map((node: Answer) => node.pageUrl),
-    view.nodes.map((node: Answer) => `http://${node.address}/`),
+    view.nodes.map((node: Reply) => node.pageUrl),
+    view.nodes.map((node: Reply) => `http://${node.address}/`),
   );
   const leader = await cluster.leader();
   const gone = cluster.nodes.find((node) => node !== leader && node !== follower)!;
   await gone.stop();
-  let shown: Answer;
+  let shown: Reply;
   await until('it is missed', async () => {
-    shown = (await get('cluster')).nodes.find((node: Answer) => node.id === gone.id);
+    shown = (await get('cluster')).nodes.find((node: Reply) => node.id === gone.id);
     return !shown.reachable;
   });
   const { problem, role } = shown;

@@ -127,8 +127,8 @@ test('[HTTP-2] a node whose store takes long to open lives, and says so', async 
   const [status, reason] = await get(listen, '/readyz');
   assert.equal(status, 503);
   assert.match(reason, /it opens its store, and reads the log in it/);
-  const [told] = await statusOf({ endpoints: [listen] });
-  assert.match(String(told?.error), /still opening its store/);
+  const [reported] = await statusOf({ endpoints: [listen] });
+  assert.match(String(reported?.error), /still opening its store/);
   const connecting = connect({ endpoints: [listen] });
   go();
   const node = await starting;
@@ -191,13 +191,13 @@ test('[HTTP-4] a request may arrive byte by byte', async () => {
   const port = Number(address.split(':')[1]);
   const request = 'HEAD /livez HTTP/1.1\r\nhost: here\r\nconnection: close\r\n\r\n';
   const socket = connectSocket({ port, host: '127.0.0.1', noDelay: true });
-  let answer = '';
-  socket.on('data', (chunk) => (answer += String(chunk)));
+  let response = '';
+  socket.on('data', (chunk) => (response += String(chunk)));
   for (const byte of request) {
     await new Promise<void>((resolve) => socket.write(byte, () => setImmediate(resolve)));
   }
   await new Promise((resolve) => socket.once('close', resolve));
-  assert.match(answer, /^HTTP\/1\.1 200 OK\r\n/);
+  assert.match(response, /^HTTP\/1\.1 200 OK\r\n/);
 });
 
 test('[HTTP-25] methods and addresses are taken as balancers and proxies send them', async () => {

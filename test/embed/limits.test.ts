@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import { Holdfast, HoldfastError, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
 import { freeAddresses, SETTINGS, until } from './support/cluster.ts';
 
-interface Place {
+interface Fixture {
   readonly peers: Readonly<Record<string, string>>;
   readonly stores: Readonly<Record<string, MemoryLogStore>>;
   readonly lines: string[];
 }
 
-async function place(): Promise<Place> {
+async function fixture(): Promise<Fixture> {
   const ids = ['a', 'b', 'c'];
   const addresses = await freeAddresses(ids.length);
   return {
@@ -20,7 +20,7 @@ async function place(): Promise<Place> {
   };
 }
 
-function start({ peers, stores, lines }: Place, id: string, maxKeyBytes = 1024) {
+function start({ peers, stores, lines }: Fixture, id: string, maxKeyBytes = 1024) {
   return Holdfast.start({
     id,
     listen: peers[id] ?? '',
@@ -33,7 +33,7 @@ function start({ peers, stores, lines }: Place, id: string, maxKeyBytes = 1024) 
 }
 
 test('[API-120] nodes with different limits do not start, and name the limit', async () => {
-  const at = await place();
+  const at = await fixture();
   const starts = [start(at, 'a'), start(at, 'b', 99)];
   for (const outcome of await Promise.allSettled(starts)) {
     assert.equal(outcome.status, 'rejected');
@@ -48,7 +48,7 @@ test('[API-120] nodes with different limits do not start, and name the limit', a
 });
 
 test("[API-120] a member restarted with other limits uses the cluster's, and logs it", async () => {
-  const at = await place();
+  const at = await fixture();
   const nodes: HoldfastNode[] = await Promise.all(['a', 'b', 'c'].map((id) => start(at, id)));
   const [a, , c] = nodes;
   assert.ok(a !== undefined && c !== undefined);
@@ -69,7 +69,7 @@ test("[API-120] a member restarted with other limits uses the cluster's, and log
 });
 
 test('[LEVEL-25] one command changes the limits of a running cluster permanently', async () => {
-  const at = await place();
+  const at = await fixture();
   const timeout = '10s';
   await during(at, 100, async ([a, b]) => {
     await assert.rejects(a!.registry.limits.set({ maxKeyBites: 1 } as never), /maxKeyBytes/);
@@ -77,14 +77,14 @@ test('[LEVEL-25] one command changes the limits of a running cluster permanently
     const changed = await a!.registry.limits.set({ maxKeyBytes: 200 }, { timeout });
     assert.deepEqual([changed.maxKeyBytes, changed.maxTxnOps], [200, 1024]);
     await b!.registry.put(key(150), '', { timeout });
-    assert.match(await refusal(b!.registry.put(key(201), '', { timeout })), /limit is 200 /);
+    assert.match(await rejection(b!.registry.put(key(201), '', { timeout })), /limit is 200 /);
   });
   // The nodes were started with the same as before, so what was said since still holds.
   await during(at, 100, async ([a]) => {
     await a!.registry.put(key(190), '', { timeout });
   });
   await during(at, 120, async ([a]) => {
-    assert.match(await refusal(a!.registry.put(key(121), '', { timeout })), /limit is 120 /);
+    assert.match(await rejection(a!.registry.put(key(121), '', { timeout })), /limit is 120 /);
   });
 });
 
@@ -93,7 +93,7 @@ const key = (bytes: number): string => 'k'.repeat(bytes);
 
 /** Runs the cluster, with this limit, as long as `use` takes. */
 async function during(
-  at: Place,
+  at: Fixture,
   maxKeyBytes: number,
   use: (nodes: readonly HoldfastNode[]) => Promise<void>,
 ): Promise<void> {
@@ -105,7 +105,7 @@ async function during(
   }
 }
 
-async function refusal(put: Promise<unknown>): Promise<string> {
+async function rejection(put: Promise<unknown>): Promise<string> {
   const error: unknown = await put.then(
     () => new Error('it was taken'),
     (reason: unknown) => reason,
@@ -116,15 +116,15 @@ async function refusal(put: Promise<unknown>): Promise<string> {
 }
 
 test('[API-126] after a restart of all nodes, new limits hold at once', async () => {
-  const at = await place();
+  const at = await fixture();
   const timeout = '10s';
   await during(at, 100, async ([a, b]) => {
     // Nobody leads yet, and still nothing is judged by other limits than these.
-    assert.match(await refusal(a!.registry.put(key(101), '', { timeout })), /limit is 100 /);
+    assert.match(await rejection(a!.registry.put(key(101), '', { timeout })), /limit is 100 /);
     await b!.registry.put(key(90), 'old', { timeout });
   });
   await during(at, 50, async ([a, b, c]) => {
-    assert.match(await refusal(b!.registry.put(key(51), '', { timeout })), /limit is 50 /);
+    assert.match(await rejection(b!.registry.put(key(51), '', { timeout })), /limit is 50 /);
     for (const { registry } of [a!, b!, c!]) {
       assert.equal((await registry.get(key(90), { timeout }))?.text(), 'old');
     }

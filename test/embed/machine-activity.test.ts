@@ -99,8 +99,8 @@ test('[SM-100] the log says where `apply` threw at a mistake in the code', async
   }
   const said = lines.filter((line) => line.includes('faulty threw'));
   assert.equal(said.length, 1);
-  const place = String.raw`at \S*apply \(\S+machine-activity\.test\.[jt]s:\d+:\d+\)$`;
-  assert.match(said[0]!, new RegExp(`^machine faulty threw: TypeError: .* but Date ${place}`));
+  const location = String.raw`at \S*apply \(\S+machine-activity\.test\.[jt]s:\d+:\d+\)$`;
+  assert.match(said[0]!, new RegExp(`^machine faulty threw: TypeError: .* but Date ${location}`));
 });
 
 test('[SM-100] the leader logs such errors once a second, and counts the others', () => {
@@ -124,9 +124,9 @@ test('[SM-200] the leader warns while the date of machines is far ahead of its c
   const lines: string[] = [];
   const environment = { now: () => 0, log: (_level: string, line: string) => lines.push(line) };
   const state = new RegistryState(INITIAL_LIMITS);
-  state.guests.observer = new MachineActivity(environment, [], () => true);
+  state.machines.observer = new MachineActivity(environment, [], () => true);
   state.dates.note({ from: 0, origin: 2e12 });
-  state.guests.lastDate = 2e12 + 1_230_000;
+  state.machines.lastDate = 2e12 + 1_230_000;
   const tasks = new MachineTasks(() => state);
   for (const time of [0, 1000, 600_000, 1_200_000]) tasks.due(time);
   assert.deepEqual(

@@ -36,12 +36,12 @@ test('[SM-113] a machine that fills the memory can be emptied, and then goes on'
   const add = (id: number): Promise<unknown> => machine.propose({ id, text: 'x'.repeat(5000) });
   let count = 0;
   await until('the refusal', async () => {
-    const refusal = await add(count++).then(
+    const rejection = await add(count++).then(
       () => undefined,
       (error: unknown) => error,
     );
-    if (refusal !== undefined && !isFull(refusal)) throw refusal;
-    return refusal !== undefined;
+    if (rejection !== undefined && !isFull(rejection)) throw rejection;
+    return rejection !== undefined;
   });
   assert.ok(count > 10 && count < 100, `${count} texts`);
   for (let id = 0; id < count; id++) await machine.propose({ id });

@@ -43,7 +43,7 @@ test('[SM-91] a watch from the revision after a read misses and repeats nothing'
   await using client = await connect({ endpoints: cluster.endpoints });
   const calls = client.machine(counter);
   const follow = async (): Promise<void> => {
-    const { answer, revision } = await calls.read();
+    const { answer: response, revision } = await calls.read();
     const seen: number[] = [];
     for await (const { event } of calls.watch({ from: revision + 1 })) {
       seen.push(event.count);
@@ -51,13 +51,13 @@ test('[SM-91] a watch from the revision after a read misses and repeats nothing'
     }
     assert.deepEqual(
       seen,
-      Array.from({ length: ALL - answer }, (_, i) => answer + i + 1),
+      Array.from({ length: ALL - response }, (_, i) => response + i + 1),
     );
   };
   const followers: Promise<void>[] = [];
   for (let i = 0; i < ALL; i++) {
     if (i % 10 === 5) followers.push(follow());
-    if (i % 10 === 9) cluster.loseAnswers();
+    if (i % 10 === 9) cluster.loseResponses();
     if (i === 20) await (await cluster.leader()).transfer();
     await calls.propose(['']);
   }

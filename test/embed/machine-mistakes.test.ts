@@ -9,7 +9,7 @@ const bytes = (text: string): Uint8Array => Buffer.from(text);
 const text = (data: Uint8Array): string => Buffer.from(data).toString();
 
 /** Programs in JavaScript return what they like. */
-function answering(result: () => unknown): StateMachine {
+function responding(result: () => unknown): StateMachine {
   const texts = new Texts();
   return {
     apply: (command) => {
@@ -28,7 +28,7 @@ for (const [what, result, says] of [
   ['a promise', () => Promise.reject(new Error('later')), /is asynchronous: it returned a promise/],
 ] as const) {
   test(`[OWN-4] an apply that returns ${what} is told so, and no node stops`, async () => {
-    await using cluster = await startMachines(() => answering(result));
+    await using cluster = await startMachines(() => responding(result));
     await cluster.leader();
     for (const node of cluster.nodes) {
       const error = await failure(node.propose(bytes(node.id)));
@@ -37,8 +37,8 @@ for (const [what, result, says] of [
       assert.equal(error.outcome, 'unknown');
     }
     for (const node of cluster.nodes) assert.equal(text(await node.query(bytes(''))), 'a b c');
-    const told = cluster.log.filter((line) => says.test(line));
-    assert.deepEqual(told.map((line) => line.slice(0, 7)).toSorted(), [
+    const reported = cluster.log.filter((line) => says.test(line));
+    assert.deepEqual(reported.map((line) => line.slice(0, 7)).toSorted(), [
       'a error',
       'b error',
       'c error',
@@ -149,11 +149,11 @@ test('[OWN-7] a buffer may be used again as soon as propose or query has returne
   await cluster.leader();
   for (const node of cluster.nodes) {
     const buffer = Buffer.alloc(1);
-    const answers = ['1', '2', '3'].map((digit) => {
+    const responses = ['1', '2', '3'].map((digit) => {
       buffer.write(digit);
       return [node.propose(buffer), node.query(buffer)];
     });
-    const got = (await Promise.all(answers.flat())).map(text);
+    const got = (await Promise.all(responses.flat())).map(text);
     assert.deepEqual([got[1], got[3], got[5]], ['1', '2', '3']);
   }
   const last = cluster.nodes[0]!;

@@ -60,8 +60,8 @@ test('[SM-56] every node and every client reaches the machines beside the regist
     assert.equal(await caller.machine(last).query(), 'caller 3');
   }
   const { modRevision } = await client.registry.put('key', 'value');
-  const { answer, revision } = await client.machine(counters).read('a');
-  assert.deepEqual([answer, revision], [callers.length, modRevision]);
+  const { answer: response, revision } = await client.machine(counters).read('a');
+  assert.deepEqual([response, revision], [callers.length, modRevision]);
   const thrown = await failure(
     client.machine(counters).propose({ name: 'a', by: 0 }),
     'invalid-command',
@@ -82,7 +82,7 @@ test('[SM-57] a command counts once, though answers are lost and the leader chan
   const results: number[] = [];
   const one = async (): Promise<void> => {
     for (let i = 0; i < 20; i++) {
-      if (i % 5 === 2) cluster.loseAnswers();
+      if (i % 5 === 2) cluster.loseResponses();
       results.push((await machine.propose({ name: 'a', by: 1 })).result);
     }
   };
@@ -130,7 +130,7 @@ test('[SM-58] a backup has the states of machines, and needs no code of theirs',
 test('[SM-59] definitions without a name, or under another one, are refused', async () => {
   const nameless = defineStateMachine({ state: () => ({}), apply: () => 0 });
   const options = { id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore() };
-  const refused: [object, RegExp][] = [
+  const rejected: [object, RegExp][] = [
     [{ machines: { nameless } }, /machines\.nameless: .*defineStateMachine\(\{ name: 'nameless'/],
     [{ machines: { other: counters } }, /machines\.other: .*has the name counters/],
     [{ machines: 5 }, /^machines takes an object/],
@@ -138,7 +138,7 @@ test('[SM-59] definitions without a name, or under another one, are refused', as
     [{ machines: { counters: {} } }, /machines\.counters: it takes what defineStateMachine/],
     [{ machines, stateMachine: counters.create() }, /machines and stateMachine/],
   ];
-  for (const [wrong, message] of refused) {
+  for (const [wrong, message] of rejected) {
     const error = await failure(Holdfast.start({ ...options, ...wrong }), 'invalid-argument');
     assert.match(error.message, message);
   }

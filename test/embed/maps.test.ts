@@ -133,8 +133,8 @@ test('[B4] removing a missing key succeeds, and makes no event', () =>
     assert.equal(await map.remove('k'), true);
     assert.equal(await map.delete('k'), false);
     await map.put('end', 2);
-    const told = (await take(subscription, 3)).map(({ type, key }) => `${type} ${key}`);
-    assert.deepEqual(told, ['put k', 'remove k', 'put end']);
+    const received = (await take(subscription, 3)).map(({ type, key }) => `${type} ${key}`);
+    assert.deepEqual(received, ['put k', 'remove k', 'put end']);
     await map.drop();
   }));
 
@@ -209,12 +209,12 @@ test('[B7] [MAP-22] a schema refuses invalid values, and reads leave out stored 
   bothWays(async (one, two, name) => {
     const [mine, theirs] = [await one.map(name, { schema }), await two.map(name, { schema })];
     const start = await one.revision();
-    const refused = await failure(mine.put('k', { enabled: true, share: 7 }), 'invalid-value');
+    const rejected = await failure(mine.put('k', { enabled: true, share: 7 }), 'invalid-value');
     assert.deepEqual(
-      refused.issues?.map(({ path }) => path),
+      rejected.issues?.map(({ path }) => path),
       [['share']],
     );
-    assert.match(refused.message, /map 'by a .*', key 'k': share: .*<=1/);
+    assert.match(rejected.message, /map 'by a .*', key 'k': share: .*<=1/);
     assert.equal(await one.revision(), start, 'nothing was sent');
     // Another version, or a tool, knows of no schema.
     await mine.put('k', { enabled: true });
@@ -226,9 +226,9 @@ test('[B7] [MAP-22] a schema refuses invalid values, and reads leave out stored 
     assert.deepEqual([bad?.key, bad?.issues[0]?.path], ['k', ['enabled']]);
     assert.deepEqual((await failure(theirs.fetch('k'), 'invalid-value')).issues, bad?.issues);
     assert.deepEqual(await theirs.fetchAll(), []);
-    const told = await take(theirs.subscribe({ initial: true }), 2);
+    const received = await take(theirs.subscribe({ initial: true }), 2);
     assert.deepEqual(
-      told.map(({ type, key }) => `${type} ${key}`),
+      received.map(({ type, key }) => `${type} ${key}`),
       ['invalid k', 'invalid torn'],
     );
     await mine.drop();
@@ -307,9 +307,9 @@ test('[B12] after a drop, all calls to the map fail with no-such-map in every pr
     await subscription.started;
     await mine.put('k', 1);
     await mine.drop();
-    const told = await take(subscription, 2);
+    const received = await take(subscription, 2);
     assert.deepEqual(
-      told.map(({ type, key }) => `${type} ${key}`),
+      received.map(({ type, key }) => `${type} ${key}`),
       ['put k'],
     );
     const calls: readonly (() => Promise<unknown>)[] = [

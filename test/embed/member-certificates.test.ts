@@ -145,8 +145,8 @@ test('[NODE-113] nodes can share one certificate, and their status warns of it',
   await found({ a: 'a', b: 'a' });
   await using client = await connect({ endpoints: Object.values(peers), tls: pair('web') });
   await client.registry.put('k', 'v');
-  const told = (await client.status()).map(({ status }) => status?.open);
-  assert.deepEqual(told, [undefined, 'any certificate of the authority may join as a node']);
+  const reported = (await client.status()).map(({ status }) => status?.open);
+  assert.deepEqual(reported, [undefined, 'any certificate of the authority may join as a node']);
 });
 
 test('[NODE-113] the option peerCertificates replaces the default rule', async () => {

@@ -19,9 +19,13 @@ import {
   type Term,
 } from '../../src/index.ts';
 import { encodeRecord, decodeRecord } from '../../src/log-store/index.ts';
-import { tellVersions } from '../../src/node/disk/restore.ts';
-import { foundingMembership, encodeMembership, decodeMembership } from '../../src/raft/index.ts';
-import { decodeAnswer, encodeQuery, RegistryStateMachine } from '../../src/registry/index.ts';
+import { notifyVersions } from '../../src/node/disk/restore.ts';
+import { initialMembership, encodeMembership, decodeMembership } from '../../src/raft/index.ts';
+import {
+  decodeQueryResponse,
+  encodeQuery,
+  RegistryStateMachine,
+} from '../../src/registry/index.ts';
 import { SETTINGS } from './support/cluster.ts';
 
 interface Expected {
@@ -49,12 +53,12 @@ async function replayed(store: LogStore): Promise<RegistryStateMachine> {
     restorer.finish();
     await reader.close();
   }
-  if (snapshot !== undefined) tellVersions(registry, snapshot);
+  if (snapshot !== undefined) notifyVersions(registry, snapshot);
   const from = Math.max(firstIndex, (snapshot?.index ?? 0) + 1) as LogIndex;
   for (const { type, data, ...at } of await store.slice(from, lastIndex, 1e9)) {
     if (type === 'command') registry.apply(data, at);
     if (type !== 'membership') continue;
-    tellVersions(registry, { ...at, membership: decodeMembership(data) });
+    notifyVersions(registry, { ...at, membership: decodeMembership(data) });
   }
   await store.close();
   return registry;
@@ -80,9 +84,9 @@ for (const release of readdirSync(fixtures).filter((name) => /^\d/.test(name))) 
       assert.equal(registry.revision, revision, name);
       const range = { start: '\x01', end: undefined, limit: 0, keysOnly: true } as const;
       const query = encodeQuery({ type: 'range', ...range, revision: 0 as never });
-      const answer = decodeAnswer(registry.query(query));
-      assert.ok(answer.type === 'range');
-      const created = answer.views.map(({ record }) => record!.createRevision);
+      const response = decodeQueryResponse(registry.query(query));
+      assert.ok(response.type === 'range');
+      const created = response.views.map(({ record }) => record!.createRevision);
       assert.deepEqual(
         created,
         records.map(({ createRevision }) => createRevision),
@@ -134,7 +138,7 @@ test('[LEVEL-1] records of a later release are not reported as damage', () => {
     new DataView(later.buffer).setUint32(0, crc32(later.subarray(4)), true);
     assert.throws(() => decodeRecord(later), /release \S+ knows only up to/);
   }
-  const membership = { ...foundingMembership('c', {}), level: 2 };
+  const membership = { ...initialMembership('c', {}), level: 2 };
   assert.deepEqual(decodeMembership(encodeMembership(membership)), membership);
   const bytes = encodeMembership(membership).slice();
   assert.deepEqual([...bytes.subarray(0, 2)], [3, 2], 'version and level come first');
@@ -154,7 +158,7 @@ test('[LEVEL-1] a log with entries of a later release is refused and left unchan
   await startedOn(store);
   const last = (await entriesOf(store)).at(-1)!;
   const index = (last.index + 1) as LogIndex;
-  const membership = encodeMembership({ ...foundingMembership('c', {}), level: 2 }).slice();
+  const membership = encodeMembership({ ...initialMembership('c', {}), level: 2 }).slice();
   membership[1] = 7;
   const raised = { ...last, index, type: 'membership', data: membership } as const;
   await store.open({ newStoreId: 'unused' });

@@ -47,7 +47,7 @@ const isPending = (promise: Promise<unknown>, ms: number) =>
   ]);
 
 /** Where a node sends its clients. A standby that still fills would keep their reads waiting. */
-function addressesToldBy({ address }: HoldfastNode): Promise<readonly string[]> {
+function addressesReportedBy({ address }: HoldfastNode): Promise<readonly string[]> {
   const options = { clusterName: '', pin: undefined, tls: undefined, connectTimeoutMs: 20_000 };
   return new Promise((resolve, reject) => {
     const channel = tcpEndpoints({ ...options, environment: systemClientEnvironment })(address, {
@@ -92,9 +92,9 @@ cases.set(
     assert.deepEqual([status?.role, status?.members.length], ['spare', 4]);
     await assert.rejects(spare!.removeMember(service.leader!.id), /follow its replicas/);
 
-    const told = await addressesToldBy(service.leader!);
+    const reported = await addressesReportedBy(service.leader!);
     assert.deepEqual(
-      told.toSorted(),
+      reported.toSorted(),
       service
         .withRole('voter')
         .map(({ address }) => address)

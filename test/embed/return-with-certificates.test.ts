@@ -15,7 +15,7 @@ import { failure } from './support/failure.ts';
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
 const pem = (name: string): string => readFileSync(new URL(`${name}.pem`, FIXTURES), 'utf8');
 const ca = pem('ca');
-const FOUNDERS = ['a', 'b', 'c'];
+const INITIAL_MEMBERS = ['a', 'b', 'c'];
 const RULES = ['id', 'address', 'any'] as const;
 
 let listen: Readonly<Record<string, string>> = {};
@@ -33,14 +33,14 @@ afterEach(async () => {
 
 async function start(
   id: string,
-  founders: readonly string[],
+  initialMembers: readonly string[],
   peerCertificates: ServerTls['peerCertificates'],
   settings: RegistryNodeOptions['settings'] = {},
 ): Promise<HoldfastNode> {
   const node = await Holdfast.start({
     id,
     listen: listen[id]!,
-    peers: Object.fromEntries(founders.map((one) => [one, listen[one]!])),
+    peers: Object.fromEntries(initialMembers.map((one) => [one, listen[one]!])),
     store: new MemoryLogStore(),
     tls: { ca, cert: pem(id), key: pem(id), ...(peerCertificates && { peerCertificates }) },
     settings: { ...SETTINGS, ...settings },
@@ -71,11 +71,11 @@ async function votes(id: string): Promise<void> {
 for (const rule of RULES) {
   test(`[NODE-114] after a snapshot, empty nodes get in by the rule ${rule}`, async () => {
     const settings = { trailingEntries: 1 };
-    await Promise.all(FOUNDERS.map((id) => start(id, FOUNDERS, rule, settings)));
+    await Promise.all(INITIAL_MEMBERS.map((id) => start(id, INITIAL_MEMBERS, rule, settings)));
     await takeSnapshots();
     // A lost disk.
     await nodes.get('b')!.stop();
-    await start('b', FOUNDERS, rule, settings);
+    await start('b', INITIAL_MEMBERS, rule, settings);
     await votes('b');
     await nodes.get('a')!.reinstall('c');
     await votes('c');
@@ -100,7 +100,7 @@ test('[NODE-114] a node joins though none of the founding nodes is left', async 
 });
 
 test('[TREE-58] a node that the others would not let in again is not emptied', async () => {
-  const [a, b] = await Promise.all(FOUNDERS.map((id) => start(id, FOUNDERS, 'id')));
+  const [a, b] = await Promise.all(INITIAL_MEMBERS.map((id) => start(id, INITIAL_MEMBERS, 'id')));
   await a!.registry.put('k', 'kept');
   const { storeId } = a!.status();
   // Connections that exist stay open, but nobody else trusts the new authority.

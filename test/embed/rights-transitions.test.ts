@@ -8,7 +8,7 @@ import {
   MemoryLogStore,
   type HoldfastNode,
 } from '../../src/index.ts';
-import { examineNode } from '../../src/client/connect.ts';
+import { diagnoseNode } from '../../src/client/connect.ts';
 import { freeAddresses, SETTINGS, startCluster, until } from './support/cluster.ts';
 
 /** A node that waits for a leader does not respond, so calls that should fail get little time. */
@@ -73,7 +73,7 @@ async function waysIn(address: string, timeout: number, token?: string): Promise
     watch: native(async ({ registry }) => {
       const signal = AbortSignal.timeout(timeout);
       const events = registry.watch({ prefix: 'pay/', from: 1, signal });
-      if ((await events[Symbol.asyncIterator]().next()).done === true) throw refused();
+      if ((await events[Symbol.asyncIterator]().next()).done === true) throw rejected();
     }),
     quarantine: native((client) => client.endQuarantine('a', { timeout })),
     etcd: http('/v3/kv/range', { key: base64('pay/key'), serializable: true }),
@@ -86,7 +86,7 @@ async function waysIn(address: string, timeout: number, token?: string): Promise
 
 type Client = Awaited<ReturnType<typeof connect>>;
 
-function refused(): HoldfastError {
+function rejected(): HoldfastError {
   return new HoldfastError('timeout', 'no event arrived');
 }
 
@@ -159,7 +159,7 @@ test('[SM-153] a node with an empty store is open to nobody before it is filled'
   const store = new MemoryLogStore();
   const starting = Holdfast.start({ id: 'a', listen, peers, store, settings: SETTINGS, signal });
   await (await connect({ endpoints: [listen] })).close();
-  await assert.rejects(examineNode({ endpoints: [listen] }, { type: 'configuration' }), {
+  await assert.rejects(diagnoseNode({ endpoints: [listen] }, { type: 'configuration' }), {
     code: 'no-leader',
     message: /until it has learned the permissions from a leader/,
   });
@@ -171,10 +171,10 @@ test('[SM-154] a session from before the rise of the level is not that of guests
   const stores = new Map(['a', 'b', 'c'].map((id) => [id, new MemoryLogStore()]));
   // A cluster that is restarted before its first election begins at the first level.
   const slow = { ...SETTINGS, electionTimeoutMs: 60_000 };
-  const founded = await startCluster((id) => ({ store: stores.get(id)!, settings: slow }));
-  await founded[Symbol.asyncDispose]();
+  const bootstrapped = await startCluster((id) => ({ store: stores.get(id)!, settings: slow }));
+  await bootstrapped[Symbol.asyncDispose]();
   const held = (id: string): object => ({ store: stores.get(id)!, holdLevel: true });
-  await using cluster = await startCluster(held, founded.endpoints);
+  await using cluster = await startCluster(held, bootstrapped.endpoints);
   const node = cluster.nodes[0]!;
   await using guest = await connect({ endpoints: [node.address] });
   const lock = await node.registry.acquire('scheduler');

@@ -20,8 +20,8 @@ const at = 0 as Revision;
 /** Resolves to the id of the record; undefined if the command was refused. */
 function change({ node }: RunningServer, command: RightsCommand): Promise<number | undefined> {
   return new Promise((resolve) => {
-    node.propose(encodeCommand(HEADER, command), (answer) => {
-      const result = answer.type === 'ok' ? decodeResult(answer.payload) : undefined;
+    node.propose(encodeCommand(HEADER, command), (response) => {
+      const result = response.type === 'ok' ? decodeResult(response.payload) : undefined;
       resolve(result?.type === 'rights' ? result.id : undefined);
     });
   });

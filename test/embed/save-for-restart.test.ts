@@ -53,7 +53,7 @@ test('[NODE-88] a node that saves a large state before it stops serves clients',
 test('[NODE-88] a node with a small state takes no calls once it is asked to stop', async () => {
   const node = await start(new MemoryLogStore());
   const stopping = node.stop();
-  const refused = await failure(node.registry.put('late', 'too late'));
-  assert.equal(refused.outcome, 'not-applied');
+  const rejected = await failure(node.registry.put('late', 'too late'));
+  assert.equal(rejected.outcome, 'not-applied');
   await stopping;
 });

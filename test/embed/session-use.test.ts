@@ -24,8 +24,8 @@ test('[METRIC-12] sessions that run out are told with the client that has most',
   }, limitReached);
   assert.equal(valueOf('holdfast_sessions'), valueOf('holdfast_sessions_limit'));
   assert.ok(valueOf('holdfast_limit_refusals_total')! > 0);
-  const answer = await fetch(`http://${node.address}/ui/cluster`);
-  const { sessionUse } = (await answer.json()) as ClusterView;
+  const response = await fetch(`http://${node.address}/ui/cluster`);
+  const { sessionUse } = (await response.json()) as ClusterView;
   assert.equal(sessionUse?.most?.name, 'leaky');
   assert.ok(sessionUse.most.sessions >= 9);
   await client.close();

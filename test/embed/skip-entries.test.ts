@@ -52,7 +52,7 @@ async function skippedIn(node: HoldfastNode): Promise<(string | undefined)[][]> 
 }
 
 test('[SKIP-1] [SKIP-2] [SKIP-5] one command of a batch is skipped, and no other', async () => {
-  await using cluster = await StuckCluster.found(startWords);
+  await using cluster = await StuckCluster.bootstrap(startWords);
   await using client = await connect({ endpoints: cluster.endpoints });
   const calls = client.machine(words);
   await calls.propose('first');
@@ -96,7 +96,7 @@ test('[SKIP-1] [SKIP-2] [SKIP-5] one command of a batch is skipped, and no other
 });
 
 test('[SKIP-3] [SKIP-5] timers are skipped one by one, and their commands are kept', async () => {
-  await using cluster = await StuckCluster.found(startWords);
+  await using cluster = await StuckCluster.bootstrap(startWords);
   await using client = await connect({ endpoints: cluster.endpoints });
   const calls = client.machine(words);
   await calls.propose('first');
@@ -120,7 +120,7 @@ test('[SKIP-3] [SKIP-5] timers are skipped one by one, and their commands are ke
 test('[SKIP-4] a minority skips nothing; a state with the entry is replaced', LONG, async () => {
   let immune = '';
   const definitions = new Map(IDS.map((id) => [id, wordsMachine(() => id === immune)]));
-  await using cluster = await StuckCluster.found((options) => {
+  await using cluster = await StuckCluster.bootstrap((options) => {
     const machines = { words: definitions.get(options.id)! };
     return Holdfast.start({ ...options, machines, settings: CALM });
   });
@@ -138,9 +138,9 @@ test('[SKIP-4] a minority skips nothing; a state with the entry is replaced', LO
   await cluster.logged([lone, immune], new RegExp(difference));
   assert.doesNotMatch(cluster.log(lone), /error skips|leads in term/);
 
-  const refused = await failure(cluster.restart([immune], { skipEntries }));
-  assert.equal(refused.code, 'configuration-mismatch');
-  assert.match(refused.message, /the snapshot of . is past .* without this token/);
+  const rejected = await failure(cluster.restart([immune], { skipEntries }));
+  assert.equal(rejected.code, 'configuration-mismatch');
+  assert.match(rejected.message, /the snapshot of . is past .* without this token/);
   await cluster.restart([immune]);
   await cluster.skip([late], skipEntries);
   for (const id of IDS) assert.deepEqual(await callsOn(id).query(undefined, PATIENT), ['first']);
@@ -149,7 +149,7 @@ test('[SKIP-4] a minority skips nothing; a state with the entry is replaced', LO
 });
 
 test('[SKIP-6] a node that returns without the token gets a snapshot', async () => {
-  await using cluster = await StuckCluster.found(startWords);
+  await using cluster = await StuckCluster.bootstrap(startWords);
   await using client = await connect({ endpoints: cluster.endpoints });
   await client.machine(words).propose('first');
   const { firstIndex } = cluster.node('a').status();
@@ -170,7 +170,7 @@ test('[SKIP-6] a node that returns without the token gets a snapshot', async () 
 });
 
 test('[SKIP-7] [SKIP-9] backupStore takes the right token, and no wrong one', async () => {
-  await using cluster = await StuckCluster.found(startWords);
+  await using cluster = await StuckCluster.bootstrap(startWords);
   const calls = cluster.node('a').machine(words);
   await calls.propose('first');
   calls.propose('poison').catch(() => undefined);
@@ -225,7 +225,7 @@ test('[SKIP-8] [SKIP-10] a raw state machine never sees a skipped entry', LONG, 
       commands.forEach(look);
     }
   }
-  await using cluster = await StuckCluster.found((options) =>
+  await using cluster = await StuckCluster.bootstrap((options) =>
     Holdfast.start({ ...options, stateMachine: new Batches(), settings: CALM }),
   );
   const leader = cluster.node(await cluster.node('a').waitForLeader());

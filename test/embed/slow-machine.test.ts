@@ -3,7 +3,12 @@ import { test } from 'node:test';
 import { Holdfast } from '../../src/index.ts';
 import { MemoryLogStore } from '../../src/log-store/index.ts';
 import { Texts } from './support/machines.ts';
-import { CallClock, defaultSettings, type Environment, type NodeId } from '../../src/node/index.ts';
+import {
+  CallTiming,
+  defaultSettings,
+  type Environment,
+  type NodeId,
+} from '../../src/node/index.ts';
 import { Reads } from '../../src/node/calls/reads.ts';
 import { Applier } from '../../src/node/disk/applier.ts';
 import { EntrySkips } from '../../src/node/disk/entry-skips.ts';
@@ -41,7 +46,7 @@ test('[OWN-3] commands that outlast the budget of a turn are applied one a turn'
     settings: defaultSettings,
     environment,
     instruments: new Instruments(),
-    clock: new CallClock(),
+    clock: new CallTiming(),
     post: (completion: () => void) => completion(),
     schedule: () => {},
   };
@@ -88,14 +93,14 @@ test('[OWN-3] commands that outlast the budget of a turn are applied one a turn'
  * What a node answers in each turn, if the queries take so long, and so many arrived together;
  * `true` if it goes on later.
  */
-function answersByTurn(
+function resultsByIteration(
   queries: readonly { readonly tookMs: number; readonly isQuick: boolean }[],
   turns: number,
   together: number = queries.length,
 ): (number | boolean)[][] {
   const { environment, work } = standingClock();
   let scheduled = 0;
-  const clock = new CallClock();
+  const clock = new CallTiming();
   const runtime = {
     id: 'a' as NodeId,
     settings: defaultSettings,
@@ -108,25 +113,25 @@ function answersByTurn(
   const asked: number[] = [];
   const raft = { leader: 'b', read: (context: number) => void asked.push(context) };
   const reads = new Reads(runtime, raft as unknown as Raft, () => failure('timeout', 'late'));
-  const answered: number[] = [];
+  const responded: number[] = [];
   for (const [at, { tookMs, isQuick }] of queries.entries()) {
     const query = (): void => {
       work(tookMs);
       clock.read(environment.now());
-      answered.push(tookMs);
+      responded.push(tookMs);
     };
     reads.add('linearizable', query, Infinity, 0, isQuick);
     if ((at + 1) % together === 0) reads.submit(environment.now(), undefined);
   }
   const index = 7 as LogIndex;
-  for (const context of asked) reads.answered({ type: 'ready', context, index });
+  for (const context of asked) reads.onResult({ type: 'ready', context, index });
   const all = Array.from({ length: turns }, () => {
     scheduled = 0;
     reads.submit(environment.now(), index);
     reads.applied(index);
     // Applying goes on within the turn, and calls again.
     reads.applied(index);
-    return [...answered.splice(0), scheduled > 0];
+    return [...responded.splice(0), scheduled > 0];
   });
   assert.equal(reads.length, 0);
   return all;
@@ -134,7 +139,7 @@ function answersByTurn(
 
 test('[OWN-8] slow queries that are ready together are answered in several turns', () => {
   const queries = [6, 6, 1, 30, 1, 0].map((tookMs) => ({ tookMs, isQuick: tookMs === 0 }));
-  assert.deepEqual(answersByTurn(queries, 4), [
+  assert.deepEqual(resultsByIteration(queries, 4), [
     [0, 6, 6, true],
     [1, 30, true],
     [1, false],
@@ -146,13 +151,13 @@ test('[OWN-8] many gets of long values are answered in several turns', () => {
   // 12 gets use up the time of quick queries. Then the slow query and the gets that are left share
   // 10 ms.
   const gets = Array.from({ length: 40 }, () => ({ tookMs: 1, isQuick: true }));
-  const turns = answersByTurn([...gets, { tookMs: 9, isQuick: false }], 4);
+  const turns = resultsByIteration([...gets, { tookMs: 9, isQuick: false }], 4);
   assert.deepEqual(
     turns.map((turn) => turn.length - 1),
     [14, 22, 5, 0],
   );
   assert.equal(turns[0]!.indexOf(9), 12);
-  const oneByOne = answersByTurn(gets, 3, 1);
+  const oneByOne = resultsByIteration(gets, 3, 1);
   assert.deepEqual(
     oneByOne.map((turn) => turn.length - 1),
     [22, 18, 0],

@@ -26,13 +26,13 @@ const PATIENCE = { timeout: '30s' };
 const SMALL_BYTES = 300_000;
 
 /** Puts keys until one is refused; returns their number and the refusal. */
-async function fill(registry: Registry): Promise<{ count: number; refusal: HoldfastError }> {
+async function fill(registry: Registry): Promise<{ count: number; rejection: HoldfastError }> {
   for (let count = 0; count < 5_000; count++) {
     try {
       await registry.put(`k/${count}`, 'x'.repeat(100), PATIENCE);
     } catch (error) {
       assert.ok(error instanceof HoldfastError);
-      return { count, refusal: error };
+      return { count, rejection: error };
     }
   }
   return assert.fail('the state has no limit');
@@ -49,11 +49,11 @@ test('[SRV-60] at the memory limit, writes are refused until keys are deleted', 
   const [{ registry }] = nodes as [HoldfastNode];
   const session = await registry.openSession({ ttl: '60s' });
   const held = await registry.lock('held', PATIENCE);
-  const { count, refusal } = await fill(registry);
+  const { count, rejection } = await fill(registry);
   assert.ok(count > 200, `only ${count} keys`);
-  assert.equal(refusal.code, 'state-full');
-  assert.equal(refusal.outcome, 'not-applied');
-  assert.match(refusal.message, /takes 0\.3 MiB of the 0\.3 MiB that c has for it; delete keys/);
+  assert.equal(rejection.code, 'state-full');
+  assert.equal(rejection.outcome, 'not-applied');
+  assert.match(rejection.message, /takes 0\.3 MiB of the 0\.3 MiB that c has for it; delete keys/);
   for (const { status } of await statusOf({ endpoints })) {
     assert.equal(status?.state?.limitBytes, SMALL_BYTES);
     assert.ok(status.state.usedBytes > 0.8 * SMALL_BYTES);

@@ -29,14 +29,14 @@ after(async () => {
 });
 
 /** A registry, the table of a test's own, and one to reach it by from elsewhere. */
-interface Place {
+interface Fixture {
   readonly registry: Registry;
   readonly table: Table;
   readonly elsewhere: Registry;
 }
 
 /** The same test through either registry. */
-function everyWay(name: string, body: (place: Place) => Promise<void>): void {
+function everyWay(name: string, body: (fixture: Fixture) => Promise<void>): void {
   for (const way of ['embedded', 'network'] as const) {
     test(`${name} (${way})`, async () => {
       const near = cluster.nodes[1]!.registry;
@@ -79,12 +79,12 @@ function keysOf(records: readonly { readonly key: string }[]): string[] {
 }
 
 /** What a notice says, in short. */
-function told({ type, connection, reason }: Notice): unknown[] {
+function summary({ type, connection, reason }: Notice): unknown[] {
   return [type, connection.type, connection.key, connection.id, reason];
 }
 
-everyWay('[T1] a linked table is dropped when its session closes', async (place) => {
-  const { registry, elsewhere, table } = place;
+everyWay('[T1] a linked table is dropped when its session closes', async (fixture) => {
+  const { registry, elsewhere, table } = fixture;
   assert.equal(table.existed, false);
   assert.equal((await elsewhere.table(table.name)).existed, true);
   await using opener = await registry.openSession({ ttl: '30s' });
@@ -95,7 +95,7 @@ everyWay('[T1] a linked table is dropped when its session closes', async (place)
   await opener.close();
   const [notice] = await take(notices, 1);
   const reason = { type: 'tableDown', why: 'closed' };
-  assert.deepEqual(told(notice!), ['exit', 'link', 'k', connection.id, reason]);
+  assert.deepEqual(summary(notice!), ['exit', 'link', 'k', connection.id, reason]);
   await assert.rejects(linked.find('k'), { code: 'no-such-table' });
   await end();
 });
@@ -117,8 +117,8 @@ everyWay('[T3] storeConnect does both steps, or neither', async ({ registry, tab
   const { id, notices, end } = await listener(registry);
   const stored = await table.storeConnect('monitor', id, 'k', 'v');
   assert.ok(stored.stored && stored.connection?.peer === id);
-  const refused = await table.storeConnect('monitor', id, 'k', 'other');
-  assert.equal(refused.stored, false);
+  const rejected = await table.storeConnect('monitor', id, 'k', 'other');
+  assert.equal(rejected.stored, false);
   await table.erase('k');
   const sentinel = await table.connect('monitor', id, 'k');
   const seen = await take(notices, 2);
@@ -138,8 +138,8 @@ everyWay('[T4] find returns an entry, and lists are in key order', async ({ tabl
   assert.deepEqual(keysOf(await there.toList({ prefix: 'c', consistency: 'lease' })), ['c']);
 });
 
-everyWay('[T5] a notice names the session that erased the entry', async (place) => {
-  const { registry, table } = place;
+everyWay('[T5] a notice names the session that erased the entry', async (fixture) => {
+  const { registry, table } = fixture;
   const { id, notices, end } = await listener(registry);
   await using eraser = await registry.openSession({ ttl: '30s' });
   await table.erase('k', { session: eraser });
@@ -151,8 +151,8 @@ everyWay('[T5] a notice names the session that erased the entry', async (place) 
   await end();
 });
 
-everyWay('[T6] each connect has an id and a notice of its own', async (place) => {
-  const { registry, table } = place;
+everyWay('[T6] each connect has an id and a notice of its own', async (fixture) => {
+  const { registry, table } = fixture;
   const { id, notices, end } = await listener(registry);
   const absent: Connection[] = [];
   for (const type of EDGE_TYPES) absent.push(await table.connect(type, id, 'absent'));
@@ -165,7 +165,7 @@ everyWay('[T6] each connect has an id and a notice of its own', async (place) =>
     seen.map(({ connection }) => connection),
     expected,
   );
-  assert.deepEqual(seen.slice(0, 3).map(told), [
+  assert.deepEqual(seen.slice(0, 3).map(summary), [
     ['exit', 'link', 'absent', absent[0]?.id, { type: 'noentry' }],
     ['exit', 'forward_link', 'absent', absent[1]?.id, { type: 'noentry' }],
     ['down', 'monitor', 'absent', absent[3]?.id, { type: 'noentry' }],
@@ -179,8 +179,8 @@ everyWay('[T6] each connect has an id and a notice of its own', async (place) =>
   assert.deepEqual(keysOf(await table.toList()), ['forward_link', 'monitor']);
 });
 
-everyWay('[T7] after disconnect no notice of the edge follows', async (place) => {
-  const { registry, table } = place;
+everyWay('[T7] after disconnect no notice of the edge follows', async (fixture) => {
+  const { registry, table } = fixture;
   const { id, notices, end } = await listener(registry);
   await table.store('k', 'v');
   const kept = await table.connect('monitor', id, 'k');
@@ -201,8 +201,8 @@ everyWay('[T7] after disconnect no notice of the edge follows', async (place) =>
   await end();
 });
 
-everyWay("[T8] disconnectAll ends all of one session's edges on a key", async (place) => {
-  const { registry, table, elsewhere } = place;
+everyWay("[T8] disconnectAll ends all of one session's edges on a key", async (fixture) => {
+  const { registry, table, elsewhere } = fixture;
   const one = await listener(registry);
   const other = await listener(elsewhere);
   await table.store('k', 'v');
@@ -242,8 +242,8 @@ everyWay('[T9] flush drops notices that wait here', async ({ registry, table }) 
   await end();
 });
 
-everyWay('[T10] an exit notice closes a session that does not trap exits', async (place) => {
-  const { registry, table, elsewhere } = place;
+everyWay('[T10] an exit notice closes a session that does not trap exits', async (fixture) => {
+  const { registry, table, elsewhere } = fixture;
   const { id, notices, end } = await listener(elsewhere);
   const session = await registry.openSession({ ttl: '30s' });
   await table.storeConnect('link', session, 'mine', 'v');
@@ -253,8 +253,8 @@ everyWay('[T10] an exit notice closes a session that does not trap exits', async
   await table.erase('mine');
   const seen = await take(notices, 2);
   const cause = { type: 'exit', peer: session.id, why: 'exit' };
-  assert.deepEqual(told(seen[0]!), ['down', 'monitor', 'also mine', watched.id, cause]);
-  assert.deepEqual(told(seen[1]!).slice(0, 4), ['exit', 'link', 'mine', exit.id]);
+  assert.deepEqual(summary(seen[0]!), ['down', 'monitor', 'also mine', watched.id, cause]);
+  assert.deepEqual(summary(seen[1]!).slice(0, 4), ['exit', 'link', 'mine', exit.id]);
   assert.equal(seen[0]?.revision, seen[1]?.revision, 'all of it is one revision');
   assert.deepEqual(await table.toList(), []);
   await assert.rejects(session.keepAlive(), { code: 'session-expired', message: /exit notice/ });

@@ -27,7 +27,7 @@ async function fill(registry: Registry): Promise<void> {
 }
 
 /** Where nothing was heard in time, it is given more: how long that takes is not what is tested. */
-async function refusalOfVerify(remote: HoldfastClient): Promise<string> {
+async function rejectionOfVerify(remote: HoldfastClient): Promise<string> {
   for (let timeout = 300; ; timeout *= 2) {
     const { code } = await failure(remote.verify({ timeout }));
     if (code !== 'timeout' || timeout > 20_000) return code;
@@ -148,7 +148,7 @@ test('[TREE-45] [TREE-46] verify reports unreachable members, and waits for the 
   await fill(remote.registry);
   await using session = await remote.registry.openSession({ ttl: '30s' });
   assert.equal((await remote.registry.hashTree.lock({ session })).type, 'ok');
-  assert.equal(await refusalOfVerify(remote), 'locked');
+  assert.equal(await rejectionOfVerify(remote), 'locked');
   const abort = new AbortController();
   const aborted = failure(remote.verify({ quick: true, signal: abort.signal }));
   abort.abort(new Error('enough'));

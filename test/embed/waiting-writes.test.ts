@@ -91,9 +91,9 @@ test('[SRV-60] writes that wait in the log count with all the memory that they t
   const results = await Promise.all(writes);
   await node.stop();
   assert.ok(waiting > 100 && 2 * waiting * value.length < limit, `${waiting} wait`);
-  const refusals = results.filter((result) => result !== 'kept');
-  assert.equal(refusals.length, 400 - waiting);
-  for (const refusal of refusals) {
-    assert.match(refusal, /^state-full: .* and writes that are not applied yet take 1\.9 MiB; /);
+  const rejections = results.filter((result) => result !== 'kept');
+  assert.equal(rejections.length, 400 - waiting);
+  for (const rejection of rejections) {
+    assert.match(rejection, /^state-full: .* and writes that are not applied yet take 1\.9 MiB; /);
   }
 });

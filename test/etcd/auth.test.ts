@@ -10,7 +10,7 @@ const BOTH = 2;
 const PREFIX = { key: bytes('app/'), range_end: bytes('app0') };
 const ALL = { key: bytes('\0'), range_end: bytes('\0') };
 
-function refusal(code: number, message: string): { code: number; message: string } {
+function rejection(code: number, message: string): { code: number; message: string } {
   return { code, message: `etcdserver: ${message}` };
 }
 
@@ -32,17 +32,17 @@ test('[ETCD-31] users and their roles are those of the registry', async () => {
   assert.deepEqual((await etcd.call('UserGet', { name: 'ada' })).roles, ['app']);
   assert.deepEqual((await etcd.call('UserList', {})).users, ['ada', 'bot']);
 
-  await assert.rejects(etcd.call('UserAdd', {}), refusal(3, 'user name is empty'));
-  const exists = refusal(9, 'user name already exists');
+  await assert.rejects(etcd.call('UserAdd', {}), rejection(3, 'user name is empty'));
+  const exists = rejection(9, 'user name already exists');
   await assert.rejects(etcd.call('UserAdd', { name: 'ada', password: 'b' }), exists);
-  const noUser = refusal(9, 'user name not found');
+  const noUser = rejection(9, 'user name not found');
   await assert.rejects(etcd.call('UserGet', { name: 'eve' }), noUser);
   await assert.rejects(etcd.call('UserDelete', { name: 'eve' }), noUser);
   await assert.rejects(etcd.call('UserChangePassword', { name: 'eve' }), noUser);
   await assert.rejects(etcd.call('UserGrantRole', { user: 'eve', role: 'app' }), noUser);
-  const noRole = refusal(9, 'role name not found');
+  const noRole = rejection(9, 'role name not found');
   await assert.rejects(etcd.call('UserGrantRole', { user: 'ada', role: 'x' }), noRole);
-  const notGranted = refusal(9, 'role is not granted to the user');
+  const notGranted = rejection(9, 'role is not granted to the user');
   await assert.rejects(etcd.call('UserRevokeRole', { name: 'bot', role: 'app' }), notGranted);
 
   await etcd.call('UserRevokeRole', { name: 'ada', role: 'app' });
@@ -93,14 +93,14 @@ test('[ETCD-31] permissions are the rights of a role on keys', async () => {
   ]);
 
   await etcd.call('RoleRevokePermission', { role: 'ops', ...PREFIX });
-  const notGranted = refusal(9, 'permission is not granted to the role');
+  const notGranted = rejection(9, 'permission is not granted to the role');
   const again = etcd.call('RoleRevokePermission', { role: 'ops', ...PREFIX });
   await assert.rejects(again, notGranted);
   await assert.rejects(
     etcd.call('RoleAdd', { name: 'ops' }),
-    refusal(9, 'role name already exists'),
+    rejection(9, 'role name already exists'),
   );
-  const noRole = refusal(9, 'role name not found');
+  const noRole = rejection(9, 'role name not found');
   await assert.rejects(etcd.call('RoleGet', { role: 'x' }), noRole);
   await assert.rejects(etcd.call('RoleDelete', { role: 'x' }), noRole);
   await etcd.call('RoleDelete', { role: 'ops' });
@@ -109,9 +109,9 @@ test('[ETCD-31] permissions are the rights of a role on keys', async () => {
 
 test('[ETCD-32] access closes once there is a user root with the role root', async () => {
   const { node, etcd } = both();
-  await assert.rejects(etcd.call('AuthEnable', {}), refusal(9, 'root user does not exist'));
+  await assert.rejects(etcd.call('AuthEnable', {}), rejection(9, 'root user does not exist'));
   await etcd.call('UserAdd', { name: 'root', password: 'r' });
-  const noRole = refusal(9, 'root user does not have root role');
+  const noRole = rejection(9, 'root user does not have root role');
   await assert.rejects(etcd.call('AuthEnable', {}), noRole);
   await etcd.call('RoleAdd', { name: 'root' });
   await etcd.call('RoleGrantPermission', { name: 'root', perm: ALL });
@@ -127,7 +127,7 @@ test('[ETCD-32] access closes once there is a user root with the role root', asy
     return { token };
   };
   const eve = await as('eve', 'e');
-  const denied = refusal(7, 'permission denied');
+  const denied = rejection(7, 'permission denied');
   await assert.rejects(etcd.call('UserList', {}, eve), denied);
   await assert.rejects(etcd.call('UserAdd', { name: 'x', password: 'x' }, eve), denied);
   await assert.rejects(etcd.call('UserChangePassword', { name: 'root' }, eve), denied);
@@ -138,7 +138,7 @@ test('[ETCD-32] access closes once there is a user root with the role root', asy
   await as('eve', 'own');
 
   const root = await as('root', 'r');
-  const kept = refusal(3, 'invalid auth management');
+  const kept = rejection(3, 'invalid auth management');
   await assert.rejects(etcd.call('UserDelete', { name: 'root' }, root), kept);
   const revoked = etcd.call('UserRevokeRole', { name: 'root', role: 'root' }, root);
   await assert.rejects(revoked, kept);

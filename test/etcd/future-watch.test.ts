@@ -24,23 +24,23 @@ test('[ETCD-6] a watch from the future gets no progress notice', () => {
   } as unknown as Client;
   const create = { key: bytes('k'), start_revision: START, progress_notify: true };
   const request = codec.decode('WatchCreateRequest', codec.encode('WatchCreateRequest', create));
-  const told: Draft<'WatchResponse'>[] = [];
-  const send = (message: Draft<'WatchResponse'>): void => void told.push(message);
-  const outlet = {
+  const received: Draft<'WatchResponse'>[] = [];
+  const send = (message: Draft<'WatchResponse'>): void => void received.push(message);
+  const sink = {
     format: protobufFormat,
     send,
     part: () => bytes(''),
     share: nothing,
     end: nothing,
   };
-  const one = KeyWatch.of({ client, outlet, advanced: nothing, ended: nothing }, 0n, request)!;
+  const one = KeyWatch.of({ client, sink, advanced: nothing, ended: nothing }, 0n, request)!;
   void one.begin();
   node!.news({ type: 'watchStarted', id: 1, revision: START - 1 });
   const payload = encodeEvents([{ revision: (START - 1) as Revision, events: [] }]);
   node!.news({ type: 'watchEvents', id: 1, payload });
   assert.deepEqual(
-    told.map(({ header }) => header?.revision),
+    received.map(({ header }) => header?.revision),
     [LATEST],
   );
-  assert.equal(one.toldUpTo, START - 1);
+  assert.equal(one.reportedUpTo, START - 1);
 });

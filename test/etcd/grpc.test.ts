@@ -5,7 +5,7 @@ import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:h
 import { after, test } from 'node:test';
 import * as fc from 'fast-check';
 import { ConnectionTracker } from '../../src/connections/index.ts';
-import { Http2Door, OK, type Call, type CallHandler } from '../../src/gateways/etcd/grpc/index.ts';
+import { GrpcServer, OK, type Call, type CallHandler } from '../../src/gateways/etcd/grpc/index.ts';
 import { frameMessage, MessageReader } from '../../src/gateways/etcd/grpc/messages.ts';
 import { statusOf } from './support/client.ts';
 import { bytes } from './support/node.ts';
@@ -30,7 +30,7 @@ async function serve(begin: (call: Call) => Partial<CallHandler>): Promise<Clien
     begin: (call: Call) => ({ ...rest, ...begin(call) }),
     closed: () => undefined,
   };
-  const door = new Http2Door({
+  const apiServer = new GrpcServer({
     welcome: () => peer,
     maxMessageBytes: () => MAX_MESSAGE_BYTES,
     availability: () => 'open',
@@ -38,7 +38,9 @@ async function serve(begin: (call: Call) => Partial<CallHandler>): Promise<Clien
     endStreams: () => undefined,
   });
   const tracker = new ConnectionTracker(() => undefined);
-  const server = createServer((socket) => door.serve(tracker.accept(socket).socket, () => notGrpc));
+  const server = createServer((socket) =>
+    apiServer.serve(tracker.accept(socket).socket, () => notGrpc),
+  );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, {
     maxSessionMemory: 100,
@@ -162,9 +164,9 @@ test('[HTTP2-5] work that cancelled calls have left behind is limited', async ()
     call.write(body, () => call.close(8));
     if (i % 500 === 0) await new Promise((resolve) => setImmediate(resolve));
   }
-  const answered = new Promise((resolve) => session.ping(() => resolve(undefined)));
+  const responded = new Promise((resolve) => session.ping(() => resolve(undefined)));
   const timer = setInterval(() => finish.splice(0).forEach((done) => done()), 5);
-  await answered;
+  await responded;
   clearInterval(timer);
   assert.ok(most < 4000, `${most} at once`);
 });

@@ -23,7 +23,7 @@ test('[ETCD-23] streams that wait behind another one end with their connection',
     const body = new RequestBody(connection, 0);
     body.end();
     const exchange = { request, body, response: new Http1Response(response, connection) };
-    void gateway.answer('/v3/watch', exchange);
+    void gateway.handle('/v3/watch', exchange);
   });
   const tracker = new ConnectionTracker(() => undefined);
   server.on('connection', (socket) => void tracker.accept(socket));

@@ -69,17 +69,17 @@ test('[ETCD-22] a long malformed body is refused as quickly as a short one', asy
 
 test('[ETCD-22] what is refused has the code and text of etcd, and a status of HTTP', async () => {
   const { call, callText, close } = on();
-  const refused = async (path: string, body: object): Promise<unknown[]> => {
+  const rejected = async (path: string, body: object): Promise<unknown[]> => {
     const { status, body: said } = await call(path, body);
     const { code, message, error } = said as { code: number; message: string; error: string };
     assert.equal(error, message);
     return [status, code, message.replace('etcdserver: ', '')];
   };
-  assert.deepEqual(await refused('/v3/kv/put', {}), [400, 3, 'key is not provided']);
+  assert.deepEqual(await rejected('/v3/kv/put', {}), [400, 3, 'key is not provided']);
   const noLease = [404, 5, 'requested lease not found'];
-  assert.deepEqual(await refused('/v3/lease/revoke', { ID: '7000' }), noLease);
+  assert.deepEqual(await rejected('/v3/lease/revoke', { ID: '7000' }), noLease);
   const future = [400, 11, 'mvcc: required revision is a future revision'];
-  assert.deepEqual(await refused('/v3/kv/range', { ...ALL, revision: '999999' }), future);
+  assert.deepEqual(await rejected('/v3/kv/range', { ...ALL, revision: '999999' }), future);
   const wrong: readonly [object, RegExp][] = [
     [{ key: 7 }, /key has to be bytes in base64/],
     [{ key: '#' }, /key has to be bytes in base64/],
@@ -89,7 +89,7 @@ test('[ETCD-22] what is refused has the code and text of etcd, and a status of H
     [[], /RangeRequest has to be an object/],
   ];
   for (const [body, text] of wrong) {
-    const [status, code, message] = await refused('/v3/kv/range', body);
+    const [status, code, message] = await rejected('/v3/kv/range', body);
     assert.deepEqual([status, code], [400, 3]);
     assert.match(String(message), text);
   }
@@ -150,13 +150,13 @@ test('[ETCD-24] many watches leave room for others, and count as clients', async
   const { node } = both();
   const watches: JsonStream[] = [];
   const clients = Array.from({ length: 31 }, () => jsonClient(node.address));
-  let refused = 0;
+  let rejected = 0;
   for (const { open } of clients) {
     const watch = await open('/v3/watch', { create_request: ALL });
-    if (watch.status === 429) refused += 1;
+    if (watch.status === 429) rejected += 1;
     watches.push(watch);
   }
-  assert.ok(refused >= 1 && refused < 5, `${refused} refused`);
+  assert.ok(rejected >= 1 && rejected < 5, `${rejected} refused`);
   const { call, close } = on();
   assert.equal((await call('/version', undefined)).status, 200);
   for (const watch of watches) watch.close();

@@ -89,11 +89,11 @@ test('[ETCD-49] a watch goes on from a list, and tells on request how far it is'
   ]);
   const other = await etcd.call('Put', { key: bytes('/registry/nodes/n') });
   watches.send({ progress_request: {} });
-  const told: Message<'WatchResponse'>[] = [];
-  do told.push(await watches.next());
-  while (told.at(-1)!.watch_id !== -1n);
-  assert.equal(told.at(-1)!.header?.revision, other.header!.revision);
-  assert.ok(told.every((message) => message.events.length === 0));
+  const received: Message<'WatchResponse'>[] = [];
+  do received.push(await watches.next());
+  while (received.at(-1)!.watch_id !== -1n);
+  assert.equal(received.at(-1)!.header?.revision, other.header!.revision);
+  assert.ok(received.every((message) => message.events.length === 0));
   watches.cancel();
 });
 

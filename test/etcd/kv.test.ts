@@ -24,7 +24,7 @@ async function keysIn(request: Draft<'RangeRequest'>): Promise<string> {
   return kvs.map(({ key }) => text(key)).join(' ');
 }
 
-function refused(
+function rejected(
   code: number,
   message: string,
 ): { readonly code: number; readonly message: string } {
@@ -208,7 +208,7 @@ test("[ETCD-4] refusals have etcd's own codes and texts", async () => {
       'mvcc: required revision is a future revision',
     ],
   ] as const;
-  for (const [call, code, message] of cases) await assert.rejects(call(), refused(code, message));
+  for (const [call, code, message] of cases) await assert.rejects(call(), rejected(code, message));
 });
 
 test('[ETCD-2] what was compacted cannot be read any more', async () => {
@@ -219,7 +219,7 @@ test('[ETCD-2] what was compacted cannot be read any more', async () => {
   await etcd.call('Compact', { revision });
   const { kvs } = await etcd.call('Range', { key: bytes('c'), revision });
   assert.equal(text(kvs[0]?.value), 'two');
-  const gone = refused(11, 'mvcc: required revision has been compacted');
+  const gone = rejected(11, 'mvcc: required revision has been compacted');
   await assert.rejects(etcd.call('Range', { key: bytes('c'), revision: revision - 1 }), gone);
   await assert.rejects(etcd.call('Compact', { revision }), gone);
 });

@@ -85,9 +85,9 @@ test('[ETCD-5] a lease lives as long as it is renewed, and each renewal is answe
   renewals.send({ ID });
   renewals.send({ ID: 99_999n });
   renewals.send({ ID });
-  const answers = [await renewals.next(), await renewals.next(), await renewals.next()];
+  const responses = [await renewals.next(), await renewals.next(), await renewals.next()];
   assert.deepEqual(
-    answers.map((answer) => [answer.ID, answer.TTL]),
+    responses.map((response) => [response.ID, response.TTL]),
     [
       [ID, 2],
       [99_999n, 0],

@@ -106,14 +106,14 @@ test('[ETCD-30] a watch whose user has lost the right tells clients why', async 
 
 test('[ETCD-30] a login waits while many passwords are being checked', async () => {
   const busy = new HoldfastError('overloaded', 'try again');
-  const answers = [() => Promise.reject(busy), () => Promise.resolve('token')];
-  const logins = { passFor: () => answers.shift()!() };
+  const responses = [() => Promise.reject(busy), () => Promise.resolve('token')];
+  const logins = { passFor: () => responses.shift()!() };
   const client = { node: { logins }, headers: { at: () => ({}) } } as unknown as Client;
   const method = AUTH['Authenticate'] as UnaryMethod;
   const scope = {} as CallScope;
-  assert.deepEqual(await method.answer(client, {}, 7_000, scope), { header: {}, token: 'token' });
-  answers.push(() => Promise.reject(busy));
-  await assert.rejects(method.answer(client, {}, 100, scope), { code: 'overloaded' });
+  assert.deepEqual(await method.handle(client, {}, 7_000, scope), { header: {}, token: 'token' });
+  responses.push(() => Promise.reject(busy));
+  await assert.rejects(method.handle(client, {}, 100, scope), { code: 'overloaded' });
 });
 
 test('[ETCD-30] who is gone before the token was checked gets no channel', async () => {

@@ -5,7 +5,7 @@ import { utf8ToByteString } from '../../src/base/index.ts';
 import { connect } from '../../src/index.ts';
 import { isOwnName } from '../../src/registry/schema/index.ts';
 import { matchCertificate } from '../../src/server/auth/certificate-logins.ts';
-import { strangersHash } from '../../src/wire/index.ts';
+import { unknownUserHash } from '../../src/wire/index.ts';
 import { resultOf } from '../registry/rig.ts';
 import { RightsRig, ROOT_ROLE } from '../registry/rights-rig.ts';
 import { served } from './support/node.ts';
@@ -69,7 +69,7 @@ test('[API-770] two users who differ only in the form stay apart', () => {
 
 test('[SRV-72] an unknown user has one salt for both forms, as a known one has', () => {
   const secret = new Uint8Array(32);
-  assert.deepEqual(strangersHash(secret, COMPOSED), strangersHash(secret, DECOMPOSED));
+  assert.deepEqual(unknownUserHash(secret, COMPOSED), unknownUserHash(secret, DECOMPOSED));
 });
 
 test("[API-771] etcd's API takes a colon in a name, and no text that is not UTF-8", async () => {

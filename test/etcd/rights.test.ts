@@ -174,18 +174,18 @@ test('[ETCD-33] who gives up a wait for a lock removes no place of others', asyn
   };
   const [eve, nobody] = [await tokenOf('eve'), await tokenOf('nobody')];
   await access.close();
-  const [etcd, stranger] = [new EtcdClient(node.address), new EtcdClient(node.address)];
+  const [etcd, outsider] = [new EtcdClient(node.address), new EtcdClient(node.address)];
   const { ID: lease } = await etcd.call('LeaseGrant', { TTL: 60 }, eve);
   const lock = { name: bytes('lock'), lease };
   // Both have a session to write with after this.
   await etcd.call('Put', OWN, eve);
-  await assert.rejects(stranger.call('Lock', lock, nobody), { code: 7 });
+  await assert.rejects(outsider.call('Lock', lock, nobody), { code: 7 });
 
-  stranger.open('Lock', nobody).send(lock);
+  outsider.open('Lock', nobody).send(lock);
   await sleep(5);
   const locking = etcd.call('Lock', lock, eve);
   await sleep(5);
-  stranger.close();
+  outsider.close();
   const { key } = await locking;
   await sleep(100);
   assert.equal((await etcd.call('Range', { key }, eve)).count, 1);

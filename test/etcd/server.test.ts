@@ -61,12 +61,12 @@ test('[ETCD-7] a client of etcd counts as a client of the node', async () => {
   others[0]!.close();
   await until('there is room', async () => {
     const next = new EtcdClient(node.address);
-    const hasRoom = await next.call('Status', {}).then(
+    const hasCapacity = await next.call('Status', {}).then(
       () => true,
       () => false,
     );
     next.close();
-    return hasRoom;
+    return hasCapacity;
   });
   others[1]!.close();
   last.close();

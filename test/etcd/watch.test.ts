@@ -133,9 +133,9 @@ test('[ETCD-6] no watch was sent more than a progress answer tells', async () =>
     await sleep(2);
   }
   let last = 0;
-  for (let told = 0; told < requests;) {
+  for (let received = 0; received < requests;) {
     const { watch_id: id, header, events } = await watches.next();
-    if (id === -1n) told += 1;
+    if (id === -1n) received += 1;
     else last = Math.max(last, events.at(-1)?.kv?.mod_revision ?? 0);
     assert.ok(id !== -1n || header!.revision >= last, `${header!.revision} after ${last}`);
   }

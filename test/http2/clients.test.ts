@@ -39,8 +39,8 @@ test('[HTTP2-4] many large bodies pass both ways at once', async () => {
   const { port, ended } = await serve();
   const session = connect(`http://127.0.0.1:${port}`);
   const bodies = Array.from({ length: 8 }, (_, i) => Buffer.alloc(300_000 + i, i + 1));
-  const answers = await Promise.all(bodies.map((body) => post(session, body)));
-  answers.forEach(([body, done], i) => {
+  const responses = await Promise.all(bodies.map((body) => post(session, body)));
+  responses.forEach(([body, done], i) => {
     assert.ok(body.equals(bodies[i]!));
     assert.equal(done, 'yes');
   });

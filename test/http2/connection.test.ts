@@ -16,7 +16,7 @@ import {
   uint32,
 } from './support/raw-client.ts';
 
-const CODES = { protocol: 1, flowControl: 3, streamClosed: 5, frameSize: 6, refused: 7 } as const;
+const CODES = { protocol: 1, flowControl: 3, streamClosed: 5, frameSize: 6, rejected: 7 } as const;
 const ALL = END_STREAM | END_HEADERS;
 const open = frame(Type.headers, END_HEADERS, 1, GET);
 
@@ -170,7 +170,7 @@ test('[HTTP2-5] streams beyond the limit are refused, and change nothing for oth
   const client = new RawClient(port);
   const ids = Array.from({ length: 11 }, (_, i) => 2 * i + 1);
   client.send(...ids.map((id) => frame(Type.headers, END_HEADERS, id, GET)));
-  assert.equal((await client.next(Type.reset, 21)).payload.readUInt32BE(0), CODES.refused);
+  assert.equal((await client.next(Type.reset, 21)).payload.readUInt32BE(0), CODES.rejected);
   client.send(frame(Type.data, END_STREAM, 21, '00'), frame(Type.data, END_STREAM, 1, '01'));
   assert.equal((await client.next(Type.data, 1)).payload[0], 1);
   client.send(frame(Type.headers, ALL, 23, GET));

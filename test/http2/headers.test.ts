@@ -12,13 +12,20 @@ const REQUESTS = [
 ];
 const PRIVATE = 'cache-control private';
 const AT_21 = 'date Mon, 21 Oct 2013 20:13:21 GMT';
-const PLACE = 'location https://www.example.com';
+const LOCATION = 'location https://www.example.com';
 const COOKIE = 'set-cookie foo=ASDJKHQKBZXOQWEOPIUAXQWEOIU; max-age=3600; version=1';
 /** Beyond the first, each uses what is left in a table of 256 bytes. */
 const RESPONSES = [
-  [':status 302', PRIVATE, AT_21, PLACE],
-  [':status 307', PRIVATE, AT_21, PLACE],
-  [':status 200', PRIVATE, AT_21.replace(':21 ', ':22 '), PLACE, 'content-encoding gzip', COOKIE],
+  [':status 302', PRIVATE, AT_21, LOCATION],
+  [':status 307', PRIVATE, AT_21, LOCATION],
+  [
+    ':status 200',
+    PRIVATE,
+    AT_21.replace(':21 ', ':22 '),
+    LOCATION,
+    'content-encoding gzip',
+    COOKIE,
+  ],
 ];
 /** Changes the table to 256 bytes. */
 const SMALL_TABLE = '3fe101';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { HeaderDecoder } from '../../src/gateways/http2/hpack/index.ts';
-import { Incoming, type FrameReceiver } from '../../src/gateways/http2/frame-handler.ts';
+import { FrameHandler, type FrameReceiver } from '../../src/gateways/http2/frame-handler.ts';
 import { ConnectionError } from '../../src/gateways/http2/protocol.ts';
 import { frame, GET, RawClient, Type } from './support/raw-client.ts';
 
@@ -35,7 +35,7 @@ function recorder(events: string[]): FrameReceiver {
 /** What came of the bytes, and the error that ended it. */
 function read(chunks: Iterable<Uint8Array>): string[] {
   const events: string[] = [];
-  const incoming = new Incoming(recorder(events), MAX_HEADER_BYTES);
+  const incoming = new FrameHandler(recorder(events), MAX_HEADER_BYTES);
   try {
     for (const chunk of chunks) incoming.push(chunk);
   } catch (error) {

@@ -13,7 +13,7 @@ import { findCause } from '../../jepsen-lite/explain/replica-pairs.ts';
 import { defineStateMachine, type StateMachine } from '../../src/index.ts';
 import { Counters } from './support/counters.ts';
 
-const PLACE = String.raw` at \S*ambient-inputs\.test\.[jt]s:\d+:\d+$`;
+const LOCATION = String.raw` at \S*ambient-inputs\.test\.[jt]s:\d+:\d+$`;
 
 async function causeOf(
   stateMachine: () => StateMachine,
@@ -41,7 +41,7 @@ function using(work: () => unknown): () => StateMachine {
 
 function named(phase: string, name: string): RegExp {
   const escaped = name.replaceAll(/[().]/g, String.raw`\$&`);
-  return new RegExp(`^${phase} (calls|reads) .*${escaped}.*${PLACE}`, 'm');
+  return new RegExp(`^${phase} (calls|reads) .*${escaped}.*${LOCATION}`, 'm');
 }
 
 type Case = readonly [name: string, work: () => unknown];

@@ -34,11 +34,11 @@ interface Met {
 }
 
 /** Judges each random history; both verdicts must occur often enough. */
-function forEachHistory(judge: (random: Random) => Verdict['type']): void {
+function forEachHistory(check: (random: Random) => Verdict['type']): void {
   const met: Met = { ok: 0, illegal: 0, unknown: 0 };
   for (let seed = 1; seed <= HISTORIES; seed++) {
     try {
-      met[judge(randomOf(seed))]++;
+      met[check(randomOf(seed))]++;
     } catch (error) {
       throw new Error(`seed ${seed}`, { cause: error });
     }
@@ -46,7 +46,7 @@ function forEachHistory(judge: (random: Random) => Verdict['type']): void {
   assert.ok(met.ok > HISTORIES / 8 && met.illegal > HISTORIES / 8, JSON.stringify(met));
 }
 
-function told(history: readonly Operation[]): string {
+function summary(history: readonly Operation[]): string {
   return history.map((one) => JSON.stringify(one)).join('\n');
 }
 
@@ -55,7 +55,7 @@ function withoutRevision(operation: Operation): Operation {
   return rest;
 }
 
-function tells({ type, output }: Operation): boolean {
+function reveals({ type, output }: Operation): boolean {
   return type === 'ok' && output !== false;
 }
 
@@ -79,57 +79,57 @@ function assertOrdersHold(
   for (const { part, order, end } of checker.orders!(history)) {
     const own = history.filter(({ key }) => (key ?? '') === part);
     assert.equal(end === 'whole', hasOrder(slow, own), `${part}: ${end}`);
-    if (end === 'whole') assert.ok(isOrder(slow, own, order), told(order));
+    if (end === 'whole') assert.ok(isOrder(slow, own, order), summary(order));
   }
 }
 
-function judgedAsAllOrdersDo(random: Random, object: SmallObject): Verdict['type'] {
+function checkedAgainstAllOrders(random: Random, object: SmallObject): Verdict['type'] {
   const { history, isSound } = smallHistory(random, object);
   if (!history.some(({ type }) => type === 'ok')) return 'unknown';
   const expected = hasOrder(object.slow, history) ? 'ok' : 'illegal';
-  assert.ok(!isSound || expected === 'ok', told(history));
+  assert.ok(!isSound || expected === 'ok', summary(history));
   const verdict = register.check(history);
-  assert.equal(typeOf(verdict), expected, told(history));
+  assert.equal(typeOf(verdict), expected, summary(history));
   if (isSound && verdict.type !== 'unknown')
-    assert.equal(verdict.type === 'ok' && verdict.how, 'witness', told(history));
-  assert.equal(typeOf(register.check(history.map(withoutRevision))), expected, told(history));
+    assert.equal(verdict.type === 'ok' && verdict.how, 'witness', summary(history));
+  assert.equal(typeOf(register.check(history.map(withoutRevision))), expected, summary(history));
   const lied = misdated(random, history);
-  assert.equal(typeOf(register.check(lied)), expected, told(lied));
+  assert.equal(typeOf(register.check(lied)), expected, summary(lied));
   assertOrdersHold(register, object.slow, oneOf(random, [history, lied]));
   return expected;
 }
 
 test('[CHECK-27] registers: search and witness judge as all orders do', () => {
-  forEachHistory((random) => judgedAsAllOrdersDo(random, registers));
+  forEachHistory((random) => checkedAgainstAllOrders(random, registers));
 });
 
 test('[CHECK-27] registers without increments are judged as all orders do', () => {
-  forEachHistory((random) => judgedAsAllOrdersDo(random, cells));
+  forEachHistory((random) => checkedAgainstAllOrders(random, cells));
 });
 
 test('[CHECK-27] registers whose values are distinct are judged as all orders do', () => {
-  forEachHistory((random) => judgedAsAllOrdersDo(random, distinctCells));
+  forEachHistory((random) => checkedAgainstAllOrders(random, distinctCells));
 });
 
 test('[CHECK-27] texts that grow are judged as all orders do', () => {
-  forEachHistory((random) => judgedAsAllOrdersDo(random, texts));
+  forEachHistory((random) => checkedAgainstAllOrders(random, texts));
 });
 
 test('[CHECK-27] many equal calls of unknown outcome are judged as all orders do', () => {
-  forEachHistory((random) => judgedAsAllOrdersDo(random, tallies));
+  forEachHistory((random) => checkedAgainstAllOrders(random, tallies));
 });
 
 test('[CHECK-27] accounts: search and witness judge as all orders do', () => {
   forEachHistory((random) => {
     const { history, isSound } = smallHistory(random, accounts);
-    if (!history.some(tells)) return 'unknown';
+    if (!history.some(reveals)) return 'unknown';
     const expected = hasOrder(accounts.slow, history) ? 'ok' : 'illegal';
-    assert.ok(!isSound || expected === 'ok', told(history));
+    assert.ok(!isSound || expected === 'ok', summary(history));
     const opened = [openingOfAccounts, ...history];
     const undated = opened.map(withoutRevision);
-    assert.equal(typeOf(bank.check(undated)), expected, told(history));
+    assert.equal(typeOf(bank.check(undated)), expected, summary(history));
     // This checker trusts the revisions of reads, which is safe only if they are right.
-    if (isSound) assert.equal(typeOf(bank.check(opened)), 'ok', told(history));
+    if (isSound) assert.equal(typeOf(bank.check(opened)), 'ok', summary(history));
     else if (expected === 'illegal') assert.equal(bank.check(opened).type, 'illegal');
     return expected;
   });
@@ -161,7 +161,7 @@ test('[CHECK-27] locks without tokens are judged as all orders judge them', () =
     });
     if (!history.some(({ type }) => type === 'ok')) return 'unknown';
     const expected = hasOrder(slowMutex, history) ? 'ok' : 'illegal';
-    assert.equal(typeOf(lock.check(history)), expected, told(history));
+    assert.equal(typeOf(lock.check(history)), expected, summary(history));
     return expected;
   });
 });
@@ -210,7 +210,7 @@ for (const [checker, f] of [
       });
       if (!history.some(({ type }) => type === 'ok')) return 'unknown';
       const expected = hasOrder(slowElements, history) ? 'ok' : 'illegal';
-      assert.equal(typeOf(checker.check(history)), expected, told(history));
+      assert.equal(typeOf(checker.check(history)), expected, summary(history));
       return expected;
     });
   });

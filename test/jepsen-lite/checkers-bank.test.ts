@@ -66,8 +66,8 @@ test('[CHECK-7] a bank: a stale read is found by the search', () => {
 
 test('[CHECK-7] a bank: transfers of unknown outcome explain what they can', () => {
   const unknown = open(3, 'transfer', 2, { value: { from: 'a', to: 'b', amount: 4 } });
-  const refused = { ...transfer(30, 2, 3, 1), output: false };
-  assertOk(bank, [accounts, unknown, refused, read(10, 10, 3, 4, 1), read(6, 14, 5, 6, 2)]);
+  const rejected = { ...transfer(30, 2, 3, 1), output: false };
+  assertOk(bank, [accounts, unknown, rejected, read(10, 10, 3, 4, 1), read(6, 14, 5, 6, 2)]);
   assertIllegal(
     bank,
     [accounts, unknown, read(10, 10, 3, 4, 1), read(5, 15, 5, 6, 2)],
@@ -83,7 +83,7 @@ test('[CHECK-7] a bank: operations without a revision are placed where others ne
   // The transfer was refused while the balance was too low, not at the end of its time, when it
   // sufficed again.
   const value = { from: 'a', to: 'b', amount: 7 };
-  const refused = done(5, 'transfer', [6, 20], { value, output: false });
+  const rejected = done(5, 'transfer', [6, 20], { value, output: false });
   const back = done(1, 'transfer', [9, 10], {
     value: { from: 'b', to: 'a', amount: 9 },
     output: true,
@@ -93,7 +93,7 @@ test('[CHECK-7] a bank: operations without a revision are placed where others ne
     accounts,
     unknown,
     idle,
-    refused,
+    rejected,
     back,
     read(10, 10, 3, 4, 1),
     read(6, 14, 7, 8, 2),
@@ -225,7 +225,7 @@ test('[CHECK-9] once: an increment that leaves more than was called, without a r
   );
 });
 
-function told(revision: number): Operation {
+function reported(revision: number): Operation {
   return seen(4, 'event', revision, { key: 'k', output: { type: 'put', value: 'x' }, revision });
 }
 
@@ -233,9 +233,9 @@ test('[CHECK-9] once: a value that was put once, at two revisions', () => {
   const once = open(0, 'put', 0, { key: 'k', value: 'x' });
   assertIllegal(
     exactlyOnce,
-    [once, told(5), told(8)],
+    [once, reported(5), reported(8)],
     '"x" was put once, and watches show it at the revisions 5 and 8: it was applied twice',
   );
-  assertOk(exactlyOnce, [once, told(5), told(5)]);
-  assertOk(exactlyOnce, [once, { ...once, process: 9 }, told(5), told(8)]);
+  assertOk(exactlyOnce, [once, reported(5), reported(5)]);
+  assertOk(exactlyOnce, [once, { ...once, process: 9 }, reported(5), reported(8)]);
 });

@@ -77,8 +77,12 @@ const TERMS = [
 
 test('[CHECK-17] an election: a correct history passes', () => {
   const looks = [look(5, 4), look(21, 4), look(24), look(28, 6), look(40, 6)];
-  const told = [observed(3, 'elected', 4), observed(23, 'vacant', 0), observed(31, 'elected', 6)];
-  assertOk(election, [...TERMS, ...looks, ...told, observed(32, 'proclaimed', 6)]);
+  const reported = [
+    observed(3, 'elected', 4),
+    observed(23, 'vacant', 0),
+    observed(31, 'elected', 6),
+  ];
+  assertOk(election, [...TERMS, ...looks, ...reported, observed(32, 'proclaimed', 6)]);
 });
 
 test('[CHECK-17] an election: two lead at once', () => {

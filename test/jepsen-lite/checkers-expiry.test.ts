@@ -8,7 +8,7 @@ import { done, seen } from './support/operations.ts';
 /** A key is put with a TTL, put again without one, and expires after the given value. */
 function expiredAfter(value: string, revision: number): readonly Operation[] {
   const watching = { value: { watch: 'w' } };
-  const told = (output: object, at: number, time: number): Operation =>
+  const reported = (output: object, at: number, time: number): Operation =>
     seen(1, 'event', time, {
       ...watching,
       key: 'a',
@@ -20,14 +20,18 @@ function expiredAfter(value: string, revision: number): readonly Operation[] {
     seen(1, 'watch', 0, { value: { watch: 'w', from: 1 } }),
     seen(2, 'expires', 1, { key: 'a', value: 'brief' }),
     done(2, 'put', [2, 3], { key: 'a', value: 'brief', revision: 1 }),
-    told({ type: 'put', value: 'brief', previous: null }, 1, 4),
+    reported({ type: 'put', value: 'brief', previous: null }, 1, 4),
     ...(revision === 1
       ? []
       : [
           done(2, 'put', [5, 6], { key: 'a', value: 'lasting', revision: 2 }),
-          told({ type: 'put', value: 'lasting', previous: { value: 'brief', revision: 1 } }, 2, 7),
+          reported(
+            { type: 'put', value: 'lasting', previous: { value: 'brief', revision: 1 } },
+            2,
+            7,
+          ),
         ]),
-    told({ type: 'delete', cause: 'expired', previous }, revision + 1, 8),
+    reported({ type: 'delete', cause: 'expired', previous }, revision + 1, 8),
   ];
 }
 

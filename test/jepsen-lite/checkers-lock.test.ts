@@ -300,8 +300,8 @@ test('[CHECK-15] without tokens it is a mutex: from lock to unlock there is one 
   );
   // A refusal that was returned as an answer, and a lock of unknown outcome, exclude no other
   // holder.
-  const refused = { ...plain(2, 'lock', 3, 4), output: false };
-  assertFine(lock, [plain(1, 'lock', 0, 5), refused, open(3, 'lock', 1, { key })]);
+  const rejected = { ...plain(2, 'lock', 3, 4), output: false };
+  assertFine(lock, [plain(1, 'lock', 0, 5), rejected, open(3, 'lock', 1, { key })]);
   const found = seen(1, 'lost', 30, { key });
   assertOk(lock, [plain(1, 'lock', 0, 5), plain(2, 'lock', 6, 20), found]);
 });
@@ -323,9 +323,9 @@ test('[CHECK-16] a fence: an older token is accepted', () => {
       'true) was accepted with token 5, after token 7 in guarded-read l {"token":7} by ' +
       'process 7 (at 1.000 ms: true)',
   );
-  const refused = { ...access('guarded-write', 5, 2, { from: 0, to: 1 }), output: false };
-  assertOk(fence, [...reads, refused]);
-  assert.equal(fence.check([refused]).type, 'unknown');
+  const rejected = { ...access('guarded-write', 5, 2, { from: 0, to: 1 }), output: false };
+  assertOk(fence, [...reads, rejected]);
+  assert.equal(fence.check([rejected]).type, 'unknown');
 });
 
 function write(token: number, from: number, when: number): Operation {

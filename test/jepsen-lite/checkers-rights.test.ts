@@ -42,14 +42,14 @@ test('[CHECK-440] whatever is accepted without its right is found', () => {
     seen(1, 'event', 12, { key: 'a', value: READ, revision: 21 }),
   ];
   for (const found of cases) {
-    const [need] = (found.value as typeof READ).needs;
-    assertFound([given, taken, found], `needs the right "${need}", ${since}`);
+    const [permission] = (found.value as typeof READ).needs;
+    assertFound([given, taken, found], `needs the right "${permission}", ${since}`);
   }
 });
 
 test('[CHECK-440] a refusal in spite of all rights is found', () => {
-  const refused = done(1, 'put', [2, 3], { key: 'a', value: WRITE, ...denied });
-  assertFound([given, refused], 'was refused, though ada had all rights it needs');
+  const rejected = done(1, 'put', [2, 3], { key: 'a', value: WRITE, ...denied });
+  assertFound([given, rejected], 'was refused, though ada had all rights it needs');
 });
 
 test('[CHECK-440] what crosses a change of rights may be accepted or refused', () => {

@@ -106,14 +106,14 @@ test('[CHECK-22] sessions and edges: a correct history passes', () => {
 });
 
 test('[CHECK-22] a session: given up by its holder long before its TTL was over', () => {
-  const refused = (call: number): Operation => {
+  const rejected = (call: number): Operation => {
     return { ...renewed(7, call), type: 'fail', error: 'session-expired' };
   };
   const history = [opened(7, 0), renewed(7, 50)];
-  assertOk(sessions, [...history, refused(148)]);
-  assertOk(sessions, [...history, closed(7, 80), refused(90)]);
+  assertOk(sessions, [...history, rejected(148)]);
+  assertOk(sessions, [...history, closed(7, 80), rejected(90)]);
   assertIllegal(
-    [...history, refused(90)],
+    [...history, rejected(90)],
     'keep-alive {"session":7} by process 1 (90.000 ms to 91.000 ms: session-expired) shows that ' +
       'session 7 was given up 41.000 ms after keep-alive {"session":7} by process 1 (50.000 ms ' +
       'to 51.000 ms: ok), within its TTL of 100 ms',
@@ -320,14 +320,14 @@ test('[CHECK-23] an edge: no notice is needed if a disconnect may have come firs
     seen(0, 'drained', 20, { value: { sessions: [7] } }),
     living(30, 7),
   ];
-  const untold =
+  const unreported =
     'entries {"table":"t"} by process 2 (10.000 ms to 11.000 ms: []) no longer shows k, and ' +
     'session 7 is open, but got no notice about the end of connect k ' +
     '{"table":"t","type":"forward_link","peer":7} by process 1 (2.000 ms to 3.000 ms: 2)';
-  assertIllegal(history, untold);
+  assertIllegal(history, unreported);
   assertOk(sessions, [...history, disconnected(2, 4)]);
   assertOk(sessions, [...history, maybeDisconnected(2, 4)]);
-  assertIllegal([...history, notDisconnected(2, 4)], untold);
-  assertIllegal([...history, maybeDisconnected(3, 4)], untold);
-  assertIllegal([...history, disconnected(2, 25)], untold);
+  assertIllegal([...history, notDisconnected(2, 4)], unreported);
+  assertIllegal([...history, maybeDisconnected(3, 4)], unreported);
+  assertIllegal([...history, disconnected(2, 25)], unreported);
 });

@@ -71,15 +71,15 @@ test('[CHECK-4] a set: an element twice', () => {
 });
 
 test('[CHECK-4] a set: an add is refused, though no other call added the element', () => {
-  const refused = done(0, 'add', [0, 9], { value: 1, output: false });
+  const rejected = done(0, 'add', [0, 9], { value: 1, output: false });
   assertIllegal(
     set,
-    [refused, done(1, 'read', [10, 11], { output: [1] })],
+    [rejected, done(1, 'read', [10, 11], { output: [1] })],
     'add 1 by process 0 (0.000 ms to 9.000 ms: false) was refused because 1 exists, though ' +
       'no other call added it: its own first attempt did, and was not recognised',
   );
   const lost = open(2, 'add', 9, { value: 1 });
-  assertOk(set, [refused, lost, done(1, 'read', [10, 11], { output: [1] })]);
+  assertOk(set, [rejected, lost, done(1, 'read', [10, 11], { output: [1] })]);
 });
 
 test('[CHECK-4] a set: two reads that saw two orders', () => {

@@ -166,7 +166,7 @@ test('[KIT-1] a bad command or file gives one line of error, with exit code 2', 
     put.replace('"put"', '"cas"').replaceAll('0,', '20,').replace('9,', '29,'),
   );
   const asRegister = ['--model', 'register'] as const;
-  const refused: readonly (readonly [RegExp, readonly string[]])[] = [
+  const rejected: readonly (readonly [RegExp, readonly string[]])[] = [
     [/^jepsen-lite: .*bad: line 2: f is /, ['check', file, '--model', 'register']],
     [/shape: line 2: cas: value is a pair: .*\(model register\)/, ['check', shape, ...asRegister]],
     [/^jepsen-lite: --model takes one of register, .*not 'x'/, ['check', file, '--model', 'x']],
@@ -177,8 +177,8 @@ test('[KIT-1] a bad command or file gives one line of error, with exit code 2', 
     [/^jepsen-lite: .*'--model <name>'.*see jepsen-lite check --help/, ['check', file]],
     [/^jepsen-lite: unknown command 'simulat'/, ['simulat']],
   ];
-  const results = await Promise.all(refused.map(([, args]) => runJepsenLite(...args)));
-  refused.forEach(([pattern], i) => {
+  const results = await Promise.all(rejected.map(([, args]) => runJepsenLite(...args)));
+  rejected.forEach(([pattern], i) => {
     const { code, stdout, stderr } = results[i]!;
     assert.match(stderr, pattern);
     assert.equal(stderr.split('\n').length, 2, stderr);

@@ -30,7 +30,7 @@ test('[KIT-4] an output file that cannot be written is refused before anything r
   const file = join(directory, 'file');
   mkdirSync(folder);
   writeFileSync(file, '');
-  const refused: readonly (readonly [RegExp, readonly string[]])[] = [
+  const rejected: readonly (readonly [RegExp, readonly string[]])[] = [
     [/--report: '.*folder' is a folder/, ['simulate', '--report', folder]],
     [/cannot make the folder of --save, '.*file'/, ['simulate', '--save', file]],
     [/cannot make the folder of --save, '\/proc\/x\/y'/, ['simulate', '--save', '/proc/x/y']],
@@ -44,9 +44,9 @@ test('[KIT-4] an output file that cannot be written is refused before anything r
       ['mutants', '--only', '1,x'],
     ],
   ];
-  const results = await Promise.all(refused.map(([, args]) => runJepsenLite(...args)));
+  const results = await Promise.all(rejected.map(([, args]) => runJepsenLite(...args)));
   results.forEach(({ code, stdout, stderr }, i) => {
-    assert.match(stderr, refused[i]![0]);
+    assert.match(stderr, rejected[i]![0]);
     assert.equal(stdout, '');
     assert.equal(code, 2);
   });

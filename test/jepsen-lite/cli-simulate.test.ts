@@ -75,7 +75,7 @@ test('[KIT-4] replay says so if a saved run gives another result', async () => {
 test('[KIT-1] invalid options of simulate and replay: one line, exit code 2', async () => {
   const file = join(directory, 'broken.json');
   writeFileSync(file, '{"version": 1}');
-  const refused: readonly (readonly [RegExp, readonly string[]])[] = [
+  const rejected: readonly (readonly [RegExp, readonly string[]])[] = [
     [/--seeds: a seed or a range of seeds such as 1\.\.200, not '9\.\.1'/, ['--seeds', '9..1']],
     [/--workload takes one of .*register.*, not 'x'/, ['--workload', 'x']],
     [/--nodes takes up to 9, not 10/, ['--nodes', '10']],
@@ -84,12 +84,12 @@ test('[KIT-1] invalid options of simulate and replay: one line, exit code 2', as
     [/--jobs takes a whole number above zero, not '0'/, ['--jobs', '0']],
   ];
   const results = await Promise.all([
-    ...refused.map(([, args]) => runJepsenLite('simulate', ...args)),
+    ...rejected.map(([, args]) => runJepsenLite('simulate', ...args)),
     runJepsenLite('replay', file),
     runJepsenLite('replay'),
   ]);
   const patterns = [
-    ...refused.map(([pattern]) => pattern),
+    ...rejected.map(([pattern]) => pattern),
     /broken\.json: seed: /,
     /replay takes a file, or a seed with --seed/,
   ];

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import { lockWorkload, unfencedLockWorkload } from '../../jepsen-lite/workloads/lock.ts';
-import { judge } from '../../jepsen-lite/workloads/evaluate.ts';
+import { evaluate } from '../../jepsen-lite/workloads/evaluate.ts';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { done, seen } from './support/operations.ts';
 
@@ -23,7 +23,7 @@ const calm = [
 const lost = [...calm, written(8, 0, 4), written(8, 0, 5)];
 
 test('[JEPSEN-18] a lost update without a fence makes the positive control pass', () => {
-  const { results, broken } = judge(unfencedLockWorkload(), lost);
+  const { results, broken } = evaluate(unfencedLockWorkload(), lost);
   assert.equal(broken, undefined);
   assert.deepEqual(
     results.map(({ verdict }) => verdict.type),
@@ -34,7 +34,7 @@ test('[JEPSEN-18] a lost update without a fence makes the positive control pass'
 });
 
 function checkersOf(history: readonly Operation[]): readonly string[] {
-  const { results } = judge(lockWorkload(), history);
+  const { results } = evaluate(lockWorkload(), history);
   return results.map(({ checker, verdict }) => `${checker} ${verdict.type}`);
 }
 
@@ -49,16 +49,16 @@ test('[CHECK-32] only its own promise has to be shown in every run of a workload
 });
 
 test('[JEPSEN-18] a positive control without a violation is unknown', () => {
-  const { results, broken } = judge(unfencedLockWorkload(), [...calm, written(8, 0, 4)]);
+  const { results, broken } = evaluate(unfencedLockWorkload(), [...calm, written(8, 0, 4)]);
   assert.equal(broken, undefined);
   const { verdict } = results.find(({ checker }) => checker === 'guarded-counter')!;
   assert.match(verdict.type === 'unknown' ? verdict.why : '', /^control not shown: /);
 });
 
 test('[JEPSEN-18] only the positive control may break its promise, and only that one', () => {
-  assert.equal(judge(lockWorkload(), lost).broken?.checker, 'guarded-counter');
+  assert.equal(evaluate(lockWorkload(), lost).broken?.checker, 'guarded-counter');
   const twice = done(2, 'lock', [2, 3], { key: 'l', value: { session: 9 }, output: 8 });
-  const { broken } = judge(unfencedLockWorkload(), [...lost, twice]);
+  const { broken } = evaluate(unfencedLockWorkload(), [...lost, twice]);
   assert.equal(broken?.checker, 'lock');
   assert.deepEqual(broken.operations, [1, 6]);
 });

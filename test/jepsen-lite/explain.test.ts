@@ -161,23 +161,23 @@ async function read(text: string): Promise<{ bytes: Uint8Array; value: unknown }
   return { bytes, value: await stateIn(bytes) };
 }
 
-async function told(one: string, other: string): Promise<readonly string[]> {
+async function reported(one: string, other: string): Promise<readonly string[]> {
   const found = [...differencesOf('state', await read(one), await read(other))];
   return found.map((difference) => differenceText(difference, ['at a', 'at b']));
 }
 
 test('[KIT-303] the smallest parts that differ are named as code would name them', async () => {
-  assert.deepEqual(await told('{"a":{"b c":[1,2]},"d":1}', '{"a":{"b c":[1,3]}}'), [
+  assert.deepEqual(await reported('{"a":{"b c":[1,2]},"d":1}', '{"a":{"b c":[1,3]}}'), [
     'state.a["b c"][1]: 2 at a, 3 at b',
     'state.d: 1 at a, nothing at b',
   ]);
-  assert.deepEqual(await told('[["x",1],["y",2]]', '[["y",2],["x",1]]'), [
+  assert.deepEqual(await reported('[["x",1],["y",2]]', '[["y",2],["x",1]]'), [
     'state, the same entries in another order: first "x" at a, "y" at b',
   ]);
-  assert.deepEqual(await told('one', 'only'), ['state from byte 2 on: "e" at a, "ly" at b']);
-  assert.deepEqual(await told('[1]', '[1] '), ['state from byte 3 on: nothing at a, " " at b']);
+  assert.deepEqual(await reported('one', 'only'), ['state from byte 2 on: "e" at a, "ly" at b']);
+  assert.deepEqual(await reported('[1]', '[1] '), ['state from byte 3 on: nothing at a, " " at b']);
   const long = 'a'.repeat(100);
-  const [text] = await told(`"${long}b"`, `"${long}c"`);
+  const [text] = await reported(`"${long}b"`, `"${long}c"`);
   assert.equal(text, `state: ...${'a'.repeat(20)}b" at a, ...${'a'.repeat(20)}c" at b`);
 });
 

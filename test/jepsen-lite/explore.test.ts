@@ -94,9 +94,9 @@ test('[EXPLORE-2] a violation is a list of steps that can be taken again', async
   const steps = / --steps ([\d.]+)\n$/.exec(stdout)?.[1] ?? '';
   const again = await runJepsenLite('explore', ...flags, '--steps', steps);
   assert.equal(again.code, 0);
-  const told = stdout.split('\n').slice(1, -2).join('\n');
-  assert.equal(again.stdout, `${told}\n`);
-  assert.match(told, /\n +\d+  a is asked for a read\n +violation of read-fresh$/);
+  const reported = stdout.split('\n').slice(1, -2).join('\n');
+  assert.equal(again.stdout, `${reported}\n`);
+  assert.match(reported, /\n +\d+  a is asked for a read\n +violation of read-fresh$/);
 });
 
 test('[EXPLORE-4] explore finds a cluster that never elects a leader', async () => {

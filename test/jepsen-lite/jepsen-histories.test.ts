@@ -92,8 +92,8 @@ test('[CHECK-410] tests of many keys write each value as a pair with its key', (
 {:process 0 :type :ok :f :cas :value [:x [1 2]]}
 {:process 0 :type :invoke :f :read :value [4 nil]}
 {:process 0 :type :ok :f :read :value [4 nil]}`);
-  const told = history.map(({ f, key, value, output }) => [f, key, value, output]);
-  assert.deepEqual(told, [
+  const reported = history.map(({ f, key, value, output }) => [f, key, value, output]);
+  assert.deepEqual(reported, [
     ['write', 'x', 1, null],
     ['cas', 'x', [1, 2], null],
     ['read', '4', null, null],
@@ -107,8 +107,14 @@ INFO  jepsen.core - Worker 0 starting
 INFO  jepsen.util - 1\t:invoke\t:read\tnil
 INFO  jepsen.util - 0\t:info\t:write\t:timed-out
 INFO  jepsen.util - 1\t:ok\t:read\t4`);
-  const told = history.map(({ f, type, value, output, error }) => [f, type, value, output, error]);
-  assert.deepEqual(told, [
+  const reported = history.map(({ f, type, value, output, error }) => [
+    f,
+    type,
+    value,
+    output,
+    error,
+  ]);
+  assert.deepEqual(reported, [
     ['write', 'info', 3, null, 'timed-out'],
     ['read', 'ok', null, 4, undefined],
   ]);

@@ -35,8 +35,8 @@ const KINDS: readonly (readonly [named: (line: string) => string[], there: reado
   [
     // The messages of the oracle in the random runs.
     (line) => {
-      const told = named(line, /\*[Rr]andom\*([^;.]*)/g);
-      return told.flatMap((text) => named(text, /"([^"]+)"/g));
+      const reported = named(line, /\*[Rr]andom\*([^;.]*)/g);
+      return reported.flatMap((text) => named(text, /"([^"]+)"/g));
     },
     ['oracle', 'message-rules', 'cluster'].flatMap((file) => {
       return named(readFileSync(`test/raft/${file}.ts`, 'utf8'), /['`]([a-z][\w ,]+)/gi);

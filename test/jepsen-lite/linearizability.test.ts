@@ -40,8 +40,8 @@ against the history', () => {
     });
     history.push({ ...common, process: 1, f: 'get', call: at + 1, return: at + 30, output: i });
   }
-  const told = register.check(history);
-  assert.deepEqual(told, {
+  const reported = register.check(history);
+  assert.deepEqual(reported, {
     type: 'ok',
     how: 'witness',
     checked: { operations: 2_000, parts: 1, witnessed: 1, searched: 0 },
@@ -62,7 +62,7 @@ test('[CHECK-30] a search that reaches its time limit returns unknown', () => {
 });
 
 /** The verdict, if the search reaches one before it has read the clock this many times. */
-function judgedSoon(history: readonly Operation[], looks: number): Verdict['type'] {
+function verdictWithin(history: readonly Operation[], looks: number): Verdict['type'] {
   let time = 0;
   return register.check(history, { now: () => time++, timeLimitMs: looks }).type;
 }
@@ -94,21 +94,21 @@ function countedHistory(lastSum: (sum: number) => number): Operation[] {
 test('[CHECK-33] of 32 increments that nobody heard of, it is soon known whether some of them \
 explain the sums', () => {
   assert.equal(
-    judgedSoon(
+    verdictWithin(
       countedHistory((sum) => sum),
       10,
     ),
     'ok',
   );
   assert.equal(
-    judgedSoon(
+    verdictWithin(
       countedHistory((sum) => sum + 32),
       10,
     ),
     'illegal',
   );
   assert.equal(
-    judgedSoon(
+    verdictWithin(
       countedHistory((sum) => sum - 8),
       10,
     ),
@@ -126,6 +126,6 @@ test('[CHECK-33] unanswered writes whose values are never read do not slow the s
     history.push({ ...write, process: 100, value: i, return: call + 5 });
   }
   const last = { ...common, process: 101, f: 'get', call: 400, return: 410 };
-  assert.equal(judgedSoon([...history, { ...last, output: 'lost 3' }], 10), 'ok');
-  assert.equal(judgedSoon([...history, { ...last, output: 30 }], 10), 'illegal');
+  assert.equal(verdictWithin([...history, { ...last, output: 'lost 3' }], 10), 'ok');
+  assert.equal(verdictWithin([...history, { ...last, output: 30 }], 10), 'illegal');
 });

@@ -335,7 +335,7 @@ function appended(index: number): PeerMessage {
 
 test('[CHECK-26] leadership goes to a node with the whole log; nothing is added meanwhile', () => {
   const view = { isLeader: true, transferTo: b, lastIndex: 3, nowMs: 0 };
-  const told = { type: 'timeoutNowRequest', from: a, to: b, term: 1 } as unknown as PeerMessage;
+  const reported = { type: 'timeoutNowRequest', from: a, to: b, term: 1 } as unknown as PeerMessage;
   const looksAt = (message: PeerMessage, lastDurable: number): string | undefined => {
     const violations = new Violations(() => 0);
     const transfers = new TransferSafety(violations, 10);
@@ -354,15 +354,15 @@ test('[CHECK-26] leadership goes to a node with the whole log; nothing is added 
     );
     return violations.first?.check;
   };
-  assert.equal(looksAt(told, 3), undefined);
-  assert.equal(looksAt(told, 2), 'transfer');
+  assert.equal(looksAt(reported, 3), undefined);
+  assert.equal(looksAt(reported, 2), 'transfer');
   assert.equal(looksAt(appended(3), 3), undefined);
   assert.equal(looksAt(appended(4), 3), 'transfer');
 });
 
 test('[CHECK-26] only the next leader has to notice that a disk is an older copy', () => {
   const view = { isLeader: true, transferTo: b, lastIndex: 3, nowMs: 0 };
-  const toldIn = (term: number): string | undefined => {
+  const reportedIn = (term: number): string | undefined => {
     const violations = new Violations(() => 0);
     const transfers = new TransferSafety(violations, 10);
     const sent = (message: PeerMessage): void =>
@@ -378,8 +378,8 @@ test('[CHECK-26] only the next leader has to notice that a disk is an older copy
     sent({ type: 'timeoutNowRequest', from: a, to: b, term } as unknown as PeerMessage);
     return violations.first?.check;
   };
-  assert.equal(toldIn(1), undefined);
-  assert.equal(toldIn(2), 'transfer');
+  assert.equal(reportedIn(1), undefined);
+  assert.equal(reportedIn(2), 'transfer');
 });
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

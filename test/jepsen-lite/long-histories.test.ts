@@ -12,7 +12,7 @@ import { afterwards, longHistory } from './support/long-histories.ts';
 const OPERATIONS = process.env.HOLDFAST_LONG === undefined ? 10_000 : 100_000;
 
 /** The verdict that the checker reaches before it has read the clock this many times. */
-function judgedSoon(history: readonly Operation[], looks: number): Verdict {
+function verdictWithin(history: readonly Operation[], looks: number): Verdict {
   let time = 0;
   return register.check(history, { now: () => time++, timeLimitMs: looks });
 }
@@ -82,10 +82,10 @@ test('[CHECK-420] values that were swapped for each other are named with their s
 test('[CHECK-421] a search through a long history of few values ends soon', () => {
   const few = longHistory({ operations: OPERATIONS, values: 5 });
   const looks = 10 + OPERATIONS / 1_000;
-  const verdict = judgedSoon(few, looks);
+  const verdict = verdictWithin(few, looks);
   assert.equal(verdict.type === 'ok' && verdict.how, 'search', JSON.stringify(verdict));
   const [back] = afterwards(few, [['get', 'k0', -7]]);
-  assert.equal(judgedSoon([...few, back!], looks).type, 'illegal');
+  assert.equal(verdictWithin([...few, back!], looks).type, 'illegal');
 });
 
 test('[CHECK-422] a key that is hard to judge holds up no other', () => {
@@ -101,7 +101,7 @@ test('[CHECK-422] a key that is hard to judge holds up no other', () => {
     ['put', 'easy', 1],
     ['get', 'easy', 2],
   ]);
-  assert.equal(judgedSoon(hard, 100).type, 'unknown');
-  const verdict = judgedSoon([...hard, ...easy], 100);
+  assert.equal(verdictWithin(hard, 100).type, 'unknown');
+  const verdict = verdictWithin([...hard, ...easy], 100);
   assert.match(verdict.type === 'illegal' ? verdict.message : verdict.type, /^easy: no order /);
 });

@@ -12,13 +12,13 @@ for (const crashes of [false, true]) {
   test(`${name} of the end of its snapshot`, async () => {
     const world = new World();
     const life = new Life(world, 'a');
-    const told: string[] = [];
+    const reported: string[] = [];
     const observer = {
       opened: () => undefined,
       asked: () => undefined,
       durable: () => undefined,
       failed: () => undefined,
-      saved: () => told.push('observer'),
+      saved: () => reported.push('observer'),
       reading: () => undefined,
     };
     const store = new ObservedStore(new MemoryLogStore(), {
@@ -32,8 +32,8 @@ for (const crashes of [false, true]) {
       yield new Uint8Array(3);
       if (crashes) life.end();
     }
-    void store.saveSnapshot(snapshotMeta(3), chunks()).then(() => told.push('node'));
+    void store.saveSnapshot(snapshotMeta(3), chunks()).then(() => reported.push('node'));
     for (let i = 0; i < 5; i++) await nextTurn();
-    assert.deepEqual(told, crashes ? [] : ['observer', 'node']);
+    assert.deepEqual(reported, crashes ? [] : ['observer', 'node']);
   });
 }

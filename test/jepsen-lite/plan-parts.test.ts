@@ -82,10 +82,10 @@ test(
   { skip: process.platform !== 'linux' },
   async () => {
     const start = 'setsid sleep 1000 & sleep 1000 & wait';
-    const places = { id: 'n1', port: 1, peerPort: 1, data: '', address: '', peerAddress: '' };
+    const locations = { id: 'n1', port: 1, peerPort: 1, data: '', address: '', peerAddress: '' };
     const programs = new Programs({
       plan: { start, client: '' },
-      nodes: [{ ...places, nodes: [] }],
+      nodes: [{ ...locations, nodes: [] }],
       cwd: directory,
       guard: { begun: () => undefined, ended: () => undefined },
       environmentOf: () => ({}),
@@ -122,9 +122,9 @@ test(
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
     const pids = new Map<string, number | undefined>();
-    const places = ['n1', 'n2', 'n3'].map((id) => ({ id, port, peerPort: port }));
+    const locations = ['n1', 'n2', 'n3'].map((id) => ({ id, port, peerPort: port }));
     const network = await PlanNetwork.open(
-      places,
+      locations,
       () => 0.5,
       (id) => pids.get(id),
     );
@@ -168,16 +168,16 @@ async function mustEnd(pid: number): Promise<void> {
 }
 
 test('[PLAN-5] Ctrl-C ends the program with all that it started, and its files', async () => {
-  const told = join(directory, 'told');
-  const start = `sleep 1000 & echo $! $DATA > ${told}; ${START}`;
+  const reported = join(directory, 'told');
+  const start = `sleep 1000 & echo $! $DATA > ${reported}; ${START}`;
   const plan = planFile({ start: JSON.stringify(start), client: FETCH });
   const child = spawn(process.execPath, [MAIN, 'run', plan, '--faults', 'pause'], {
     stdio: ['ignore', 'pipe', 'ignore'],
   });
   let stdout = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => (stdout += text));
-  while (!existsSync(told) || readFileSync(told, 'utf8') === '') await sleep(POLL_MS);
-  const [pid, data] = readFileSync(told, 'utf8').trim().split(' ');
+  while (!existsSync(reported) || readFileSync(reported, 'utf8') === '') await sleep(POLL_MS);
+  const [pid, data] = readFileSync(reported, 'utf8').trim().split(' ');
   assert.ok(isThere(Number(pid)) && existsSync(data!));
   child.kill('SIGINT');
   const [code] = (await once(child, 'close')) as [number];
@@ -191,13 +191,15 @@ test(
   '[PLAN-5] a program that goes to the background is refused, and ended',
   { skip: process.platform !== 'linux' },
   async () => {
-    const told = join(directory, 'told-by-daemon');
-    const daemon = `setsid sh -c 'echo $$ > ${told}; exec ${START.replaceAll("'", '"')}'`;
-    const start = JSON.stringify(`${daemon} > /dev/null 2>&1 & while [ ! -s ${told} ]; do :; done`);
+    const reported = join(directory, 'told-by-daemon');
+    const daemon = `setsid sh -c 'echo $$ > ${reported}; exec ${START.replaceAll("'", '"')}'`;
+    const start = JSON.stringify(
+      `${daemon} > /dev/null 2>&1 & while [ ! -s ${reported} ]; do :; done`,
+    );
     const plan = planFile({ start, client: FETCH });
     const { code, stderr } = await runJepsenLite('run', plan, '--faults', 'kill');
     assert.match(stderr, /exit code 0.*it has to stay in the foreground/);
     assert.equal(code, 2);
-    await mustEnd(Number(readFileSync(told, 'utf8')));
+    await mustEnd(Number(readFileSync(reported, 'utf8')));
   },
 );

@@ -36,8 +36,8 @@ describe('a program that a plan starts', { concurrency: 4 }, () => {
     assert.equal(code, 1, stdout + stderr);
     const [verdict, , ...story] = stdout.trim().split('\n');
     assert.match(verdict!, /violation of register: .*: put "\d+" was acknowledged, and is lost: /);
-    const told = ['n1: put .*: ok ', 'n1: FAULT: crash', 'n1: get .*: (nothing|"\\d+") '];
-    const found = told.map((text) => story.findIndex((line) => line.match(text) !== null));
+    const reported = ['n1: put .*: ok ', 'n1: FAULT: crash', 'n1: get .*: (nothing|"\\d+") '];
+    const found = reported.map((text) => story.findIndex((line) => line.match(text) !== null));
     assert.ok(found[0]! >= 0 && found[1]! > found[0]! && found[2]! > found[1]!, stdout);
     assert.match(story.at(-1)!, /^A similar run: npx jepsen-lite run .* --seed 1 --time 1200ms /);
   });

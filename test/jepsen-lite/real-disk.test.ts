@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { parseTrace } from '../../jepsen-lite/real/crash-images/trace.ts';
 import { setTrouble, troubleHits } from '../../jepsen-lite/real/disk-shim/shim.ts';
-import { DiskTroubles } from '../../jepsen-lite/real/disk-faults.ts';
-import { diskPlace } from './support/disk-fixture.ts';
+import { DiskFaults } from '../../jepsen-lite/real/disk-faults.ts';
+import { diskFixture } from './support/disk-fixture.ts';
 
 /** Writes and syncs once for every input line, and prints the result. */
 const WRITER = `
@@ -23,28 +23,28 @@ const WRITER = `
     console.log(JSON.stringify({ write, sync, ms, length: fs.fstatSync(file).size }));
   });`;
 
-interface Told {
+interface Reported {
   readonly write: string;
   readonly sync: string;
   readonly ms: number;
   readonly length: number;
 }
 
-function outcome({ write, sync, length }: Told): unknown[] {
+function outcome({ write, sync, length }: Reported): unknown[] {
   return [write, sync, length];
 }
 
-function tellerOf(child: ChildProcess): () => Promise<Told> {
+function tellerOf(child: ChildProcess): () => Promise<Reported> {
   const lines = createInterface({ input: child.stdout! })[Symbol.asyncIterator]();
   return async () => {
     child.stdin!.write('\n');
     const { value } = await lines.next();
-    return JSON.parse(String(value)) as Told;
+    return JSON.parse(String(value)) as Reported;
   };
 }
 
 test('[REAL-7] a disk is slow, fails, is full or stuck until the fault ends', async (t) => {
-  const { directory, troubleFile, shim } = diskPlace(t);
+  const { directory, troubleFile, shim } = diskFixture(t);
   if (shim === undefined) return;
   const child = spawn(process.execPath, ['-e', WRITER, directory], {
     env: { ...process.env, ...shim.environment({ directory, troubleFile }) },
@@ -52,7 +52,7 @@ test('[REAL-7] a disk is slow, fails, is full or stuck until the fault ends', as
   });
   t.after(() => child.kill('SIGKILL'));
   const ask = tellerOf(child);
-  const during = async (how: Parameters<typeof setTrouble>[1]): Promise<Told> => {
+  const during = async (how: Parameters<typeof setTrouble>[1]): Promise<Reported> => {
     setTrouble(troubleFile, how);
     return await ask();
   };
@@ -79,9 +79,9 @@ test('[REAL-7] a disk is slow, fails, is full or stuck until the fault ends', as
 });
 
 test('[REAL-7] a crash falls into a write, or into the sync after it', async (t) => {
-  const { home, directory, shim } = diskPlace(t);
+  const { home, directory, shim } = diskFixture(t);
   if (shim === undefined) return;
-  const troubles = new DiskTroubles(home, shim);
+  const troubles = new DiskFaults(home, shim);
   const child = spawn(process.execPath, ['-e', WRITER, directory], {
     env: { ...process.env, ...troubles.environmentOf('a') },
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -132,7 +132,7 @@ const STORES = [
 
 for (const [kind, name] of STORES) {
   test(`[REAL-7] ${kind}: the driver itself meets the trouble`, (t) => {
-    const { directory, troubleFile, shim } = diskPlace(t);
+    const { directory, troubleFile, shim } = diskFixture(t);
     if (shim === undefined) return;
     const module = new URL(`../../adapters/${kind}/index.js`, import.meta.url).href;
     const given = [module, name, join(directory, 'store'), troubleFile];
@@ -166,7 +166,7 @@ const CALLS = `
   fs.writeFileSync(elsewhere, 'not ours');`;
 
 test('[REAL-5] the library records the same calls as strace', (t) => {
-  const { home, directory, shim } = diskPlace(t);
+  const { home, directory, shim } = diskFixture(t);
   if (shim === undefined) return;
   const [journalFile, progressFile] = [join(home, 'journal'), join(home, 'progress')];
   spawnSync(process.execPath, ['-e', CALLS, directory, progressFile, join(home, 'other')], {
@@ -193,7 +193,7 @@ test('[REAL-5] the library records the same calls as strace', (t) => {
 });
 
 test('[REAL-7] without the library no disk fault happens, and the reason is reported', () => {
-  const troubles = new DiskTroubles('/nowhere', 'no C compiler works here');
+  const troubles = new DiskFaults('/nowhere', 'no C compiler works here');
   assert.equal(troubles.whyNot, 'no C compiler works here');
   assert.deepEqual(troubles.environmentOf('a'), {});
   assert.equal(troubles.excuses('a', 'disk-failed: ...'), false, 'its end is its own fault');

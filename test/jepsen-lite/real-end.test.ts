@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
-import { checkAnswered } from '../../jepsen-lite/simulation/stuck-calls.ts';
+import { checkNoStuckCalls } from '../../jepsen-lite/simulation/stuck-calls.ts';
 import { Violations } from '../../jepsen-lite/simulation/violations.ts';
 
 function operation(type: Operation['type'], error?: string): Operation {
@@ -12,15 +12,15 @@ function operation(type: Operation['type'], error?: string): Operation {
 
 function complaint(history: readonly Operation[], from: number): string | undefined {
   const violations = new Violations(() => 0);
-  checkAnswered(history, from, violations);
+  checkNoStuckCalls(history, from, violations);
   return violations.first?.message;
 }
 
 test('[REAL-12] a call without an answer after everything was healed is reported', () => {
   const lost = operation('info', 'timeout');
-  const answered = [operation('ok'), operation('fail', 'not-held'), operation('fail', 'locked')];
-  assert.equal(complaint([lost, ...answered], 1), undefined, 'what faults lost before is lost');
-  assert.match(complaint([...answered, lost], 1) ?? '', /^all is healed, but unlock k .* failed$/);
-  const refused = operation('fail', 'no-quorum');
-  assert.match(complaint([...answered, refused], 1) ?? '', /no-quorum/);
+  const responded = [operation('ok'), operation('fail', 'not-held'), operation('fail', 'locked')];
+  assert.equal(complaint([lost, ...responded], 1), undefined, 'what faults lost before is lost');
+  assert.match(complaint([...responded, lost], 1) ?? '', /^all is healed, but unlock k .* failed$/);
+  const rejected = operation('fail', 'no-quorum');
+  assert.match(complaint([...responded, rejected], 1) ?? '', /no-quorum/);
 });

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import type { Place } from '../../jepsen-lite/real/process-supervisor.ts';
+import type { Slot } from '../../jepsen-lite/real/process-supervisor.ts';
 import { Operator, type OperatorParts } from '../../jepsen-lite/real/operator.ts';
 import { damage, tearTail } from '../../jepsen-lite/real/file-damage.ts';
 
@@ -36,21 +36,21 @@ test('[REAL-6] where nothing is stored yet, nothing is damaged', () => {
 
 test('[REAL-6] a fault that finds nothing to damage does not undo earlier damage', async () => {
   const ids = ['a', 'b', 'c'];
-  const places = ids.map((id) => ({ id, isFounder: true, lost: undefined }) as Place);
-  const place = places[0]!;
+  const slots = ids.map((id) => ({ id, isInitialMember: true, lost: undefined }) as Slot);
+  const slot = slots[0]!;
   const operator = new Operator({
     cluster: { directory: (id: string) => join(tmpdir(), 'holdfast-surgery-absent', id) },
     observer: { leader: () => undefined, status: () => undefined },
     lives: {
-      founders: ids,
-      places,
-      place: (id: string) => places.find((one) => one.id === id),
+      initialMembers: ids,
+      slots,
+      slot: (id: string) => slots.find((one) => one.id === id),
       whileDown: async (_: string, work: () => Promise<void>) => work(),
     },
   } as unknown as OperatorParts);
   assert.equal((await operator.damage('a', 'bitFlip', 0.5)).note, 'nothing was stored');
-  assert.equal(place.damage, undefined);
-  place.damage = 'journal';
+  assert.equal(slot.damage, undefined);
+  slot.damage = 'journal';
   assert.equal((await operator.damage('a', 'bitFlip', 0.5)).note, 'nothing was stored');
-  assert.equal(place.damage, 'journal');
+  assert.equal(slot.damage, 'journal');
 });

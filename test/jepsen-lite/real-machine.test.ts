@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import type { DoorCall } from '../../jepsen-lite/real/own-machine/node-rpc.ts';
-import { NodeDoors } from '../../jepsen-lite/real/own-machine/rpc-client.ts';
+import type { RpcCall } from '../../jepsen-lite/real/own-machine/node-rpc.ts';
+import { RpcClient } from '../../jepsen-lite/real/own-machine/rpc-client.ts';
 import { RollingUpgrade } from '../../jepsen-lite/real/own-machine/rolling-upgrade.ts';
 import { runReal } from '../../jepsen-lite/real/run-real.ts';
 import { clusterWorkloadOf } from '../../jepsen-lite/user/cluster-test.ts';
@@ -115,23 +115,23 @@ test('[REAL-402] a file without a valid test is refused before a run', async () 
 const lost = (outcome: string): object => ({ code: 'connection-lost', outcome });
 
 test('[REAL-403] each call to a process ends, also if the process does not answer', async () => {
-  const sent: DoorCall[] = [];
-  const doors = new NodeDoors({ tell: (_id, call) => sent.push(call as DoorCall) });
+  const sent: RpcCall[] = [];
+  const rpc = new RpcClient({ send: (_id, call) => sent.push(call as RpcCall) });
   const propose = (outcome: 'unknown' | 'not-applied', timeoutMs = 60_000): Promise<unknown> =>
-    doors.ask('a', { timeoutMs, outcome }, 'propose', Buffer.from('1'), timeoutMs);
+    rpc.ask('a', { timeoutMs, outcome }, 'propose', Buffer.from('1'), timeoutMs);
   await assert.rejects(propose('unknown'), lost('not-applied'), 'it is down');
   assert.equal(sent.length, 0);
-  doors.received('a', { type: 'opened' });
-  const answered = propose('unknown');
-  doors.received('a', { type: 'answer', number: sent[0]!.number, result: 'done' });
-  assert.equal(await answered, 'done');
+  rpc.received('a', { type: 'opened' });
+  const responded = propose('unknown');
+  rpc.received('a', { type: 'answer', number: sent[0]!.number, result: 'done' });
+  assert.equal(await responded, 'done');
   const error = { code: 'invalid-command', message: 'no', outcome: 'not-applied' } as const;
-  const refused = propose('unknown');
-  doors.received('a', { type: 'answer', number: sent[1]!.number, error });
-  await assert.rejects(refused, error);
+  const rejected = propose('unknown');
+  rpc.received('a', { type: 'answer', number: sent[1]!.number, error });
+  await assert.rejects(rejected, error);
   await assert.rejects(propose('unknown', 1), lost('unknown'), 'it is silent');
   const open = [propose('unknown'), propose('not-applied')] as const;
-  doors.ended('a');
+  rpc.ended('a');
   await assert.rejects(open[0], lost('unknown'));
   await assert.rejects(open[1], lost('not-applied'));
   await assert.rejects(propose('unknown'), lost('not-applied'), 'it has ended');

@@ -101,10 +101,16 @@ test('[REAL-10] all workloads that must pass share the time; none has less than 
 });
 
 test('[REAL-11] a majority with good disks is healed first; then each node returns', () => {
-  const founders = ['a', 'b', 'c', 'd', 'e'];
-  assert.deepEqual(coreOf(founders, ['d', 'a', 'c', 'b'], true), ['d', 'a', 'c']);
-  assert.deepEqual(coreOf(founders, ['d', 'a', 'c', 'b'], false), founders);
-  const voter = { isFounder: true, role: 'voter', isRunning: true, hasAll: true, isFound: true };
+  const initialMembers = ['a', 'b', 'c', 'd', 'e'];
+  assert.deepEqual(coreOf(initialMembers, ['d', 'a', 'c', 'b'], true), ['d', 'a', 'c']);
+  assert.deepEqual(coreOf(initialMembers, ['d', 'a', 'c', 'b'], false), initialMembers);
+  const voter = {
+    isInitialMember: true,
+    role: 'voter',
+    isRunning: true,
+    hasAll: true,
+    isFound: true,
+  };
   assert.equal(stepBack(voter), undefined);
   assert.equal(stepBack({ ...voter, isRunning: false }), 'start');
   assert.equal(stepBack({ ...voter, isFound: false }), 'wait');
@@ -112,7 +118,7 @@ test('[REAL-11] a majority with good disks is healed first; then each node retur
   const demoted = { ...voter, role: 'learner', isFound: false };
   assert.equal(stepBack(demoted), 'promote', 'demoted, and then its disk was lost');
   assert.equal(stepBack({ ...demoted, hasAll: false }), 'wait');
-  const spare = { ...voter, isFounder: false };
+  const spare = { ...voter, isInitialMember: false };
   assert.equal(stepBack(spare), 'remove');
   assert.equal(stepBack({ ...spare, role: undefined }), 'empty');
   assert.equal(stepBack({ ...spare, role: undefined, isRunning: false }), undefined);

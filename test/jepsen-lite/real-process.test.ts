@@ -36,23 +36,23 @@ test('[REAL-8] a clock jumps or runs fast, timers with it; an event loop stalls'
   });
   t.after(() => child.kill('SIGKILL'));
   const next = async (): Promise<unknown> => (await once(child, 'message'))[0];
-  const tell = async (command: ChildCommand): Promise<Clock> => {
-    const answer = next();
+  const send = async (command: ChildCommand): Promise<Clock> => {
+    const response = next();
     child.send(command);
-    return (await answer) as Clock;
+    return (await response) as Clock;
   };
   await next();
-  const first = await tell({ type: 'clockJump', byMs: 0 });
-  const second = await tell({ type: 'clockJump', byMs: 50_000 });
+  const first = await send({ type: 'clockJump', byMs: 0 });
+  const second = await send({ type: 'clockJump', byMs: 50_000 });
   const shown = second.shown - first.shown;
   const most = shown - (second.before - first.after);
   const least = shown - (second.after - first.before);
   assert.ok(least < 50_000.1 && most > 49_999.9, `ahead by ${least} to ${most} ms`);
-  const third = await tell({ type: 'stall', forMs: 60 });
+  const third = await send({ type: 'stall', forMs: 60 });
   assert.ok(third.after - second.before >= 60);
-  await tell({ type: 'clockRate', rate: 1e5 });
+  await send({ type: 'clockRate', rate: 1e5 });
   assert.equal(await next(), 'an hour is over');
-  const fourth = await tell({ type: 'clockRate', rate: 1 });
+  const fourth = await send({ type: 'clockRate', rate: 1 });
   // The platform's timers may be up to a ms early, and take whole milliseconds only.
   assert.ok(fourth.shown - third.shown >= 3_600_000 - 2e5);
 });
@@ -61,8 +61,8 @@ async function statusFrom(
   { endpoints, clusterName }: ProcessCluster,
   wanted: string = clusterName,
 ): Promise<StatusReport | undefined> {
-  const [answer] = await statusOf({ endpoints, clusterName: wanted, requestTimeout: 300 });
-  return answer?.status;
+  const [response] = await statusOf({ endpoints, clusterName: wanted, requestTimeout: 300 });
+  return response?.status;
 }
 
 async function untilItLeads(cluster: ProcessCluster): Promise<void> {

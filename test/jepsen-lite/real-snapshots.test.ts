@@ -14,13 +14,13 @@ const EVERY = 50;
 
 /** A cluster whose log grows each time a node's status is asked for. */
 class GrowingCluster {
-  readonly founders: readonly string[];
+  readonly initialMembers: readonly string[];
   readonly events: string[] = [];
   readonly #down = new Map<string, number>();
   #last = 0;
 
-  constructor(founders: readonly string[]) {
-    this.founders = founders;
+  constructor(initialMembers: readonly string[]) {
+    this.initialMembers = initialMembers;
   }
 
   kill(id: string): Promise<void> {
@@ -37,7 +37,7 @@ class GrowingCluster {
   }
 
   leader(): SeenStatus {
-    return this.status(this.founders.find((id) => !this.#down.has(id))!)!;
+    return this.status(this.initialMembers.find((id) => !this.#down.has(id))!)!;
   }
 
   status(id: string): SeenStatus | undefined {
@@ -49,8 +49,8 @@ class GrowingCluster {
   }
 }
 
-async function trialsOf(founders: readonly string[]): Promise<readonly string[]> {
-  const cluster = new GrowingCluster(founders);
+async function trialsOf(initialMembers: readonly string[]): Promise<readonly string[]> {
+  const cluster = new GrowingCluster(initialMembers);
   const dice = new Dice(() => 0.99);
   const parts = { lives: cluster, observer: cluster, trailingEntries: TRAILING, dice };
   await new SnapshotTrials({ ...parts, pollMs: 0, isOver: () => false }).run();

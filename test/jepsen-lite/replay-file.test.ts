@@ -43,7 +43,7 @@ test('[KIT-3] a file that breaks a rule is refused with the place and the rule',
   const { schedule } = await runSimulation({ seed: 11, wishes: { ...wishes, faultsMs: 500 } });
   const text = formatReplay({ ...schedule, faults: [{ type: 'powerLoss', atMs: 5, forMs: 5 }] });
   assert.equal(parseReplay(text).faults.length, 1);
-  const refused: readonly (readonly [string, string, RegExp])[] = [
+  const rejected: readonly (readonly [string, string, RegExp])[] = [
     ['{', '', /^not JSON/],
     ['"version": 1', '"version": 2', /^version: /],
     ['"powerLoss"', '"earthquake"', /^faults\.0\.type: /],
@@ -52,7 +52,7 @@ test('[KIT-3] a file that breaks a rule is refused with the place and the rule',
     ['"nodes":3', '"nodes":300', /^configuration\.nodes: /],
     ['"nodes":3', '"nodes":4', /^configuration\.disks: 4 nodes need a list of 4, not of 3$/],
   ];
-  for (const [part, other, message] of refused) {
+  for (const [part, other, message] of rejected) {
     assert.ok(text.includes(part), part);
     assert.throws(() => parseReplay(text.replace(part, other)), { message });
   }
@@ -71,7 +71,7 @@ test('[KIT-3] a file that names nodes or clients it does not have is refused', a
   ];
   const parted: Fault = { type: 'partition', ...timed, shape: 'one', links, flapMs: 0 };
   const slow: Fault = { type: 'slowLink', ...timed, from: 'n1', to: 'leader', delayMs: 5 };
-  const refused: readonly (readonly [readonly Fault[], string])[] = [
+  const rejected: readonly (readonly [readonly Fault[], string])[] = [
     [[wipe('n4')], "faults.0.node: there is no node 'n4'; it can be leader, n1, n2, n3"],
     [[join, wipe('n5')], "faults.1.node: there is no node 'n5'; it can be leader, n1, n2, n3, n4"],
     [[parted], "faults.0.links.1.1: there is no node 'n7'; it can be n1, n2, n3"],
@@ -81,7 +81,7 @@ test('[KIT-3] a file that names nodes or clients it does not have is refused', a
       `faults.0.client: there is no client ${clients}; it can be 0 to ${clients - 1}`,
     ],
   ];
-  for (const [faults, message] of refused) {
+  for (const [faults, message] of rejected) {
     assert.throws(() => parseReplay(formatReplay({ ...schedule, faults })), { message });
   }
   const named = [wipe('leader'), wipe('n3'), join, wipe('n4'), pause(clients - 1)];

@@ -10,7 +10,7 @@ import { drawnOrders } from '../../jepsen-lite/report/orders.ts';
 import { addressOf, readAddress } from '../../jepsen-lite/report/page/address.ts';
 import { bucketsOf } from '../../jepsen-lite/report/page/buckets.ts';
 import { prepareRun } from '../../jepsen-lite/report/page/run.ts';
-import { placeAt, valueAt } from '../../jepsen-lite/report/page/search.ts';
+import { indexAt, valueAt } from '../../jepsen-lite/report/page/search.ts';
 import { sampleRecord } from './support/sample-record.ts';
 
 const record = sampleRecord({ operations: 900, durationMs: 9000, fails: true });
@@ -85,10 +85,10 @@ test('every operation is counted in one bucket, unless a filter excludes it', ()
   const sum = [all.ok, all.fail, all.info].flatMap((list) => [...list]).reduce((a, b) => a + b);
   assert.equal(sum, record.history.length);
   const gets = bucketsOf(run, 0, run.durationMs + 1, 250, (i) => record.history[i]!.f === 'get');
-  const answered = record.history.filter(({ f, type }) => f === 'get' && type === 'ok').length;
+  const responded = record.history.filter(({ f, type }) => f === 'get' && type === 'ok').length;
   assert.equal(
     [...gets.ok].reduce((a, b) => a + b),
-    answered,
+    responded,
   );
 });
 
@@ -110,18 +110,18 @@ test('a lookup in changes returns the value at that moment', () => {
   ] as const;
   const asked = [9, 10, 19, 20, 99].map((ms) => valueAt(changes, ms));
   assert.deepEqual(asked, [undefined, 'a', 'a', 'b', 'b']);
-  assert.equal(placeAt(changes, 9), -1);
+  assert.equal(indexAt(changes, 9), -1);
 });
 
 test('an address restores the view it was made from', () => {
-  const place = {
+  const position = {
     fromMs: 1.5,
     toMs: 20,
     atMs: 0,
     operation: 3,
     filter: { key: 'a&b=#/ü', process: 0, node: undefined },
   };
-  assert.deepEqual(readAddress(addressOf(place)), place);
+  assert.deepEqual(readAddress(addressOf(position)), position);
   const nothing = { key: undefined, process: undefined, node: undefined };
   assert.deepEqual(readAddress('#from=x&to=').filter, nothing);
   assert.equal(readAddress('#from=x&to=').fromMs, undefined);
@@ -135,11 +135,11 @@ test('an excerpt keeps the part around the violation, and adjusts all positions'
   const excerpt = excerptOf(page, 200);
   assert.equal(excerpt.record.history.length, 200);
   const named = (of: typeof record): Operation[] =>
-    of.violation!.operations.map((place) => of.history[place]!);
+    of.violation!.operations.map((position) => of.history[position]!);
   const last = named(record).at(-1)!;
   assert.ok(named(excerpt.record).includes(last));
   for (const { part, operations: order } of excerpt.orders) {
-    for (const place of order) assert.equal(excerpt.record.history[place]!.key, part);
+    for (const position of order) assert.equal(excerpt.record.history[position]!.key, part);
   }
   assert.equal(excerptOf(page, 5000), page);
 });

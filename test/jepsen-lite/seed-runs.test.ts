@@ -16,7 +16,7 @@ async function reports(jobs: number, order: SeedOrder): Promise<SeedReport[]> {
 }
 
 /** A report without the time it took. */
-function told({ seed, line, json, counts }: SeedReport): unknown {
+function summary({ seed, line, json, counts }: SeedReport): unknown {
   return { seed, line, json: { ...json, wallMs: 0 }, counts: { ...counts, wallMs: 0 } };
 }
 
@@ -27,7 +27,7 @@ test('[KIT-9] threads change neither the reports of seeds nor their order', asyn
     together.map(({ seed }) => seed),
     [1, 2, 3, 4],
   );
-  assert.deepEqual(together.map(told), alone.map(told));
+  assert.deepEqual(together.map(summary), alone.map(summary));
   // The whole run is included only if it is wanted or needed.
   assert.equal(alone[0]?.result?.record.traceHash, together[0]?.json['traceHash']);
   assert.equal(together[0]?.result, undefined);

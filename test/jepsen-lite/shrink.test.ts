@@ -159,8 +159,8 @@ test('[KIT-2] smaller runs end soon after the time of the known violation', asyn
   assert.deepEqual(await ends(found), [5_000 + 2 * electionTimeoutMs]);
   const verdict = { type: 'ok', how: '', checked: {} } as const;
   const results = [{ checker: 'other', promise: '', verdict }];
-  const judged = { ...found, record: { ...found.record, results } };
-  assert.deepEqual(await ends(judged), [Infinity], 'histories are judged when all is over');
+  const checked = { ...found, record: { ...found.record, results } };
+  assert.deepEqual(await ends(checked), [Infinity], 'histories are judged when all is over');
 });
 
 test('[KIT-2] a run ends at the given time, without a judgement', async () => {

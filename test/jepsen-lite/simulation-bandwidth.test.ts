@@ -33,8 +33,8 @@ class SlowCluster {
       clockRates: [1, 1, 1],
       network: { minLatencyMs: 1, maxLatencyMs: 2 },
     });
-    const { places, world, network } = cluster;
-    const ids = [...places.keys()];
+    const { hosts, world, network } = cluster;
+    const ids = [...hosts.keys()];
     for (const from of ids) for (const to of ids) network.narrow(from, to, BYTES_PER_MS);
     for (const id of ids) cluster.start(id);
     await world.until('somebody leads', () => cluster.leader() !== undefined);
@@ -42,7 +42,7 @@ class SlowCluster {
   }
 
   get follower(): string {
-    return [...this.cluster.places.keys()].find((id) => id !== this.leader.id)!;
+    return [...this.cluster.hosts.keys()].find((id) => id !== this.leader.id)!;
   }
 
   /** Writes the values one after the other, and returns how long each took. */
@@ -91,7 +91,7 @@ test('[JEPSEN-410] so does one that was away, and gets what it lacks about once'
   const { cluster, follower } = slow;
   cluster.end(follower, false);
   await slow.write(slow.leader.id);
-  for (const to of cluster.places.keys()) cluster.network.narrow(slow.leader.id, to, 400);
+  for (const to of cluster.hosts.keys()) cluster.network.narrow(slow.leader.id, to, 400);
   cluster.start(follower);
   const { world } = cluster;
   const from = world.now;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Fault } from '../../jepsen-lite/faults/fault.ts';
-import { drawFoundingFaults } from '../../jepsen-lite/faults/bootstrap-faults.ts';
+import { drawBootstrapFaults } from '../../jepsen-lite/faults/bootstrap-faults.ts';
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
 import { createRandom, Dice } from '../../jepsen-lite/simulation/random.ts';
 import { formatReplay, parseReplay } from '../../jepsen-lite/simulation/replay-file.ts';
@@ -31,8 +31,8 @@ test('[JEPSEN-26] faults and calls begin with the very first start', async () =>
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   const { phases, history, nodes } = record;
   assert.deepEqual([phases[0]?.name, phases[0]?.fromMs], ['safety', 0]);
-  const firstAnswerNs = Math.min(...history.map(({ return: at }) => at ?? Infinity));
-  assert.ok(history[0]!.call < 1e9 && firstAnswerNs > 1e9, 'nobody is served before n3 is there');
+  const firstResponseNs = Math.min(...history.map(({ return: at }) => at ?? Infinity));
+  assert.ok(history[0]!.call < 1e9 && firstResponseNs > 1e9, 'nobody is served before n3 is there');
   const leaders = nodes.flatMap(({ role }) => role.filter(([, value]) => value === 'leader'));
   assert.ok(leaders.every(([atMs]) => atMs > 1_000));
 });
@@ -50,7 +50,7 @@ test('[JEPSEN-26] each kind of founding fault is drawn, and kept in replay files
   const targets = { nodes: NODES, clients: 1, faultsMs: 30_000, electionTimeoutMs: 150 };
   for (let seed = 1; seed <= 50; seed++) {
     const dice = new Dice(createRandom(seed));
-    const faults = drawFoundingFaults(dice, { ...targets, clocksMayPart: true });
+    const faults = drawBootstrapFaults(dice, { ...targets, clocksMayPart: true });
     for (const { type, atMs } of faults) kinds.add(atMs === 0 ? `${type} at once` : type);
     const schedule = { seed, configuration, faults, operations: [] };
     assert.deepEqual(parseReplay(formatReplay(schedule)), { version: 1, ...schedule });

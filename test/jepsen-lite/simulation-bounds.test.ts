@@ -39,15 +39,15 @@ class QuietCluster {
   }
 
   async begin(): Promise<void> {
-    const { places, world } = this.cluster;
-    for (const id of places.keys()) this.cluster.start(id);
+    const { hosts, world } = this.cluster;
+    for (const id of hosts.keys()) this.cluster.start(id);
     await world.until('somebody leads', () => this.cluster.leader() !== undefined);
     await world.until('all know of each other', () => this.isKnownToAll);
   }
 
   get isKnownToAll(): boolean {
     const { members } = this.operator;
-    const membership = members.inForce();
+    const membership = members.active();
     return membership !== undefined && members.isKnownToAll(membership);
   }
 
@@ -63,7 +63,7 @@ test('[JEPSEN-21] a membership is known to all only when each voter runs and has
   const quiet = new QuietCluster();
   await quiet.begin();
   const { operator } = quiet;
-  const membership = operator.members.inForce()!;
+  const membership = operator.members.active()!;
   const [follower, other] = quiet.followers;
   const isKnown = (voters: readonly NodeId[], outgoing: readonly NodeId[] = []): boolean =>
     operator.members.isKnownToAll({ ...membership, voters, outgoing });
@@ -85,7 +85,7 @@ test('[JEPSEN-21] while a voter knows of half of a change, no disk may be lost',
   cluster.network.slow(leader.id, follower, 50);
   leader.raft.changeMembership({ type: 'demote', id: other }).catch(() => {});
   const has = (voters: number): boolean => {
-    const { voters: now = [], outgoing = [] } = operator.members.inForce() ?? {};
+    const { voters: now = [], outgoing = [] } = operator.members.active() ?? {};
     return now.length === voters && outgoing.length === 0;
   };
   // Both remaining voters have the membership by name, but the follower still has the joint one.

@@ -14,7 +14,7 @@ async function quietCluster(): Promise<{ cluster: SimulatedCluster; operator: Op
   // The first release does not report which start of a store it is.
   const cluster = new SimulatedCluster(SEED, { ...drawn, newestLevels: undefined });
   const operator = new Operator(cluster, new ClientNetwork(cluster));
-  for (const id of cluster.places.keys()) cluster.start(id);
+  for (const id of cluster.hosts.keys()) cluster.start(id);
   await cluster.world.until('somebody leads', () => cluster.leader() !== undefined);
   await cluster.world.run(1_000);
   return { cluster, operator };
@@ -24,8 +24,8 @@ test('[JEPSEN-28] a copy of a store starts while all other nodes know the origin
   const { cluster, operator } = await quietCluster();
   const first = cluster.at('n1');
   operator.end('n2', false);
-  const refused = operator.copies.start(first);
-  assert.equal(refused.note, 'not carried out: n2 is not connected to n1');
+  const rejected = operator.copies.start(first);
+  assert.equal(rejected.note, 'not carried out: n2 is not connected to n1');
   cluster.start('n2');
   await cluster.world.run(1_000);
   assert.deepEqual(operator.copies.start(first).targets, ['n1']);

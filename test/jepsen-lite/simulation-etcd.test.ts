@@ -10,8 +10,8 @@ for (const workload of ['etcd', 'etcd-lock']) {
     const wishes = { workload, nodes: 3, clients: 3, faultsMs: 3_000, extras: [] };
     const { record } = await runSimulation({ seed: 2, wishes });
     assert.equal(outcomeOf(record), 'passed', record.violation?.message);
-    const answered = record.history.filter(({ type }) => type === 'ok');
-    assert.ok(answered.length > 10, `${answered.length} answered calls`);
+    const responded = record.history.filter(({ type }) => type === 'ok');
+    assert.ok(responded.length > 10, `${responded.length} answered calls`);
   });
 }
 

@@ -13,19 +13,19 @@ test('[JEPSEN-311] a frozen process wakes up beside the next owner, and ends', a
   const drawn = drawConfiguration(SEED, { workload: 'register', nodes: 1, clients: 0 });
   const cluster = new SimulatedCluster(SEED, drawn);
   const operator = new Operator(cluster, new ClientNetwork(cluster));
-  const place = cluster.at('n1');
+  const host = cluster.at('n1');
   cluster.start('n1');
   await cluster.world.until('it leads', () => cluster.leader() !== undefined);
-  const first = place.node!;
-  assert.deepEqual(operator.frozenOwners.freeze(place, 500).targets, ['n1']);
+  const first = host.node!;
+  assert.deepEqual(operator.frozenOwners.freeze(host, 500).targets, ['n1']);
   await cluster.world.run(400);
-  assert.equal(place.node, first);
+  assert.equal(host.node, first);
   await cluster.world.until('the next one leads', () => {
-    return place.node !== first && cluster.leader() !== undefined;
+    return host.node !== first && cluster.leader() !== undefined;
   });
   await cluster.world.until('the first one has ended', () => first.life.over);
   assert.equal(cluster.sometimes.counts()['frozenOwnerWoke'], 1);
-  assert.equal(place.node.life.over, false);
+  assert.equal(host.node.life.over, false);
   assert.equal(cluster.violations.first, undefined);
 });
 

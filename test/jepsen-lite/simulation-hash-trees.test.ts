@@ -61,10 +61,10 @@ async function compareRoots({ registry }: WorkloadContext, roots: Roots): Promis
     const locked = await registry.hashTree.lock();
     if (locked.type !== 'ok') return;
     for (const node of NODES) {
-      const told = await registry.hashTree.prefixHash([], { node });
-      if (told.type !== 'ok') continue;
-      const known = roots.get(told.index) ?? new Set<string>();
-      roots.set(told.index, known.add(JSON.stringify(told.hash)));
+      const reported = await registry.hashTree.prefixHash([], { node });
+      if (reported.type !== 'ok') continue;
+      const known = roots.get(reported.index) ?? new Set<string>();
+      roots.set(reported.index, known.add(JSON.stringify(reported.hash)));
     }
     await registry.hashTree.release();
   } catch (error) {
@@ -148,7 +148,7 @@ test('[JEPSEN-17] hash trees of replicas are equal at equal indexes', async () =
   const { roots, found } = await compared(1, false);
   assert.deepEqual([...found.values()], [[], [], []]);
   assert.ok(roots.size > 3, `${roots.size} locks were compared`);
-  for (const told of roots.values()) assert.equal(told.size, 1);
+  for (const reported of roots.values()) assert.equal(reported.size, 1);
 });
 
 test('[JEPSEN-17] a bit that is flipped in one replica is found, and its key named', async () => {

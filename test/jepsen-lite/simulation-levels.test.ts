@@ -51,8 +51,8 @@ test('[JEPSEN-25] a node that holds the level can go back; an operator raises it
   const { sometimes } = await runOf([first, back, ...held, RAISE]);
   assert.deepEqual([sometimes.releaseTakenBack, sometimes.levelRaisedByHand], [1, 1]);
   assert.equal((await runOf([first, back, ...held])).sometimes.levelRaised, 0);
-  const refused = (await runOf([upgrade('n1', 100), back])).faults[1];
-  assert.match(refused?.note ?? '', /^not carried out: the level could rise while n1 is away$/);
+  const rejected = (await runOf([upgrade('n1', 100), back])).faults[1];
+  assert.match(rejected?.note ?? '', /^not carried out: the level could rise while n1 is away$/);
 });
 
 test('[JEPSEN-25] many seeds found a mixed cluster, and upgrade it', () => {
@@ -94,11 +94,14 @@ function knownBy(older: string): (id: string) => number {
 }
 
 /** Learns of a level after two nodes rose at entry 5. */
-function toldAt(index: number, level: number): (levels: LevelSafety, state: StateSafety) => void {
+function reportedAt(
+  index: number,
+  level: number,
+): (levels: LevelSafety, state: StateSafety) => void {
   return (_, state) => {
-    state.levelTold('a', 5, 2);
-    state.levelTold('b', 5, 2);
-    state.levelTold(index === 5 ? 'b' : 'c', index, level);
+    state.levelLearned('a', 5, 2);
+    state.levelLearned('b', 5, 2);
+    state.levelLearned(index === 5 ? 'b' : 'c', index, level);
   };
 }
 
@@ -122,7 +125,7 @@ test('[CHECK-26] a level that a member does not know, or that parts replicas, is
     foundBy((levels) => levels.applied('a', 1, 2, 1)),
     'level-command',
   );
-  assert.equal(foundBy(toldAt(5, 2)), undefined);
-  assert.equal(foundBy(toldAt(5, 1)), 'level');
-  assert.equal(foundBy(toldAt(6, 2)), 'level');
+  assert.equal(foundBy(reportedAt(5, 2)), undefined);
+  assert.equal(foundBy(reportedAt(5, 1)), 'level');
+  assert.equal(foundBy(reportedAt(6, 2)), 'level');
 });

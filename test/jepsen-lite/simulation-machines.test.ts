@@ -10,7 +10,7 @@ for (const workload of ['machine-counters', 'machine-bank', 'machine-timers']) {
   test(`[JEPSEN-420] ${workload}: nothing is lost or doubled under faults`, async () => {
     const { record } = await runSimulation({ seed: 11, wishes: { ...wishes, workload } });
     assert.equal(outcomeOf(record), 'passed', record.violation?.message);
-    const answered = record.history.filter(({ type, output }) => type === 'ok' && output !== null);
-    assert.ok(answered.length > 20, `${answered.length} answered calls`);
+    const responded = record.history.filter(({ type, output }) => type === 'ok' && output !== null);
+    assert.ok(responded.length > 20, `${responded.length} answered calls`);
   });
 }

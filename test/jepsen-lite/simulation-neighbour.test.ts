@@ -7,7 +7,7 @@ import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts
 import { observersOfMovedHost } from '../../jepsen-lite/simulation/moved-host.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
-import { foundingMembership, foundingSnapshot } from '../../src/raft/index.ts';
+import { initialMembership, bootstrapSnapshot } from '../../src/raft/index.ts';
 
 const SEED = 3;
 const drawn = drawConfiguration(SEED, { workload: 'register', nodes: 3, faultsMs: 1_500 });
@@ -37,7 +37,7 @@ function foundOf(...clusterIds: readonly string[]): string | undefined {
   const joined = new SimulatedCluster(SEED, drawn);
   const left = new SimulatedCluster(SEED, drawn, {}, { near: joined, prefix: 'm' });
   const host = observersOfMovedHost(joined, joined.at('n1'), left, left.at('m1'));
-  for (const id of clusterIds) host.store.saved(foundingSnapshot(foundingMembership(id, {})));
+  for (const id of clusterIds) host.store.saved(bootstrapSnapshot(initialMembership(id, {})));
   return joined.violations.first?.check;
 }
 

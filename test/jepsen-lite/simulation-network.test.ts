@@ -18,7 +18,7 @@ const ADDRESSES = new Map([A, B].map((id) => [id, `${id}:1`]));
 interface Station {
   readonly transport: SimulatedTransport;
   /** Its events: `a` and the store when it sees a peer, `lost` and the time when it loses one. */
-  readonly told: string[];
+  readonly reported: string[];
 }
 
 /** Two nodes on one network, each of which knows the other's address. */
@@ -39,7 +39,7 @@ class Pair {
         delivered: () => undefined,
         lost: () => undefined,
         repeated: () => undefined,
-        refused: () => undefined,
+        rejected: () => undefined,
         acceptedDamage: () => undefined,
       },
     });
@@ -57,22 +57,22 @@ class Pair {
       configuration: '',
       founding: undefined,
     };
-    const told: string[] = [];
+    const reported: string[] = [];
     const life = new Life(this.world, id);
     const transport = new SimulatedTransport(this.network, life, id, address);
     transport.setPeers(ADDRESSES);
     void transport.start({
       identity: () => own,
       admit: () => undefined,
-      peerSeen: (peer) => void told.push(peer.storeId),
+      peerSeen: (peer) => void reported.push(peer.storeId),
       message: () => undefined,
-      peerLost: () => void told.push(`lost at ${this.world.now}`),
+      peerLost: () => void reported.push(`lost at ${this.world.now}`),
       staysConnected: () => true,
       refuseStore: () => undefined,
       refused: () => undefined,
       notice: () => undefined,
     });
-    return { transport, told };
+    return { transport, reported };
   }
 }
 
@@ -81,16 +81,16 @@ test('[JEPSEN-23] a silent end is noticed on an idle connection, in time and onc
   const a = pair.start(A, 'one');
   const b = pair.start(B, 'two');
   await pair.world.runUntil(100);
-  assert.deepEqual(a.told, ['two', 'two'], 'as the one dialing, and as the one dialed');
-  a.told.length = 0;
+  assert.deepEqual(a.reported, ['two', 'two'], 'as the one dialing, and as the one dialed');
+  a.reported.length = 0;
   b.transport.end(true);
   await pair.world.runUntil(100 + NOTICE_MS - 1);
-  assert.deepEqual(a.told, [], 'nothing shows it yet');
+  assert.deepEqual(a.reported, [], 'nothing shows it yet');
   await pair.world.runUntil(5_000);
-  assert.deepEqual(a.told, [`lost at ${100 + NOTICE_MS}`]);
+  assert.deepEqual(a.reported, [`lost at ${100 + NOTICE_MS}`]);
   pair.start(B, 'three');
   await pair.world.run(10 * RETRY_MS);
-  assert.deepEqual(a.told.slice(1), ['three', 'three']);
+  assert.deepEqual(a.reported.slice(1), ['three', 'three']);
 });
 
 test('[JEPSEN-23] a restarted node is not confused with its earlier process', async () => {
@@ -98,13 +98,13 @@ test('[JEPSEN-23] a restarted node is not confused with its earlier process', as
   const a = pair.start(A, 'one');
   const b = pair.start(B, 'two');
   await pair.world.runUntil(100);
-  a.told.length = 0;
+  a.reported.length = 0;
   b.transport.end(true);
   pair.start(B, 'three');
   await pair.world.runUntil(100 + NOTICE_MS - 1);
-  assert.deepEqual(a.told, ['three'], 'its own connection still leads to the one that went');
+  assert.deepEqual(a.reported, ['three'], 'its own connection still leads to the one that went');
   await pair.world.runUntil(5_000);
-  assert.deepEqual(a.told, ['three', `lost at ${100 + NOTICE_MS}`, 'three']);
+  assert.deepEqual(a.reported, ['three', `lost at ${100 + NOTICE_MS}`, 'three']);
 });
 
 test('[JEPSEN-23] an idle connection to a running node is kept, even through a cut', async () => {
@@ -116,7 +116,7 @@ test('[JEPSEN-23] an idle connection to a running node is kept, even through a c
   pair.network.cut(B, A);
   await pair.world.runUntil(10 * NOTICE_MS);
   assert.deepEqual(
-    [a.told, b.told],
+    [a.reported, b.reported],
     [
       ['two', 'two'],
       ['one', 'one'],
@@ -131,5 +131,5 @@ test('[JEPSEN-23] the end of a process is noticed at once if its machine runs on
   await pair.world.runUntil(100);
   b.transport.end(false);
   await pair.world.runUntil(5_000);
-  assert.deepEqual(a.told, ['two', 'two', 'lost at 100']);
+  assert.deepEqual(a.reported, ['two', 'two', 'lost at 100']);
 });

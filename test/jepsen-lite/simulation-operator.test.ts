@@ -25,8 +25,8 @@ test('[JEPSEN-19] no voter is given up while another may have lost its disk', as
     where: 0.5,
   };
   const demote = { type: 'membership', forMs: 5_000, node: 'n3', how: 'demote' } as const;
-  const [, refused] = (await runOf([damage, { ...demote, atMs: 600 }])).faults;
-  assert.equal(refused?.note, 'not carried out: n2 has lost its disk already');
+  const [, rejected] = (await runOf([damage, { ...demote, atMs: 600 }])).faults;
+  assert.equal(rejected?.note, 'not carried out: n2 has lost its disk already');
   const [done] = (await runOf([{ ...demote, atMs: 600 }])).faults;
   assert.deepEqual(done?.targets, ['n3']);
 });

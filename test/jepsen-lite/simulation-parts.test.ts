@@ -167,8 +167,8 @@ test('[JEPSEN-15] a full or failing disk returns errors, a stuck one waits', asy
   disk.set(undefined);
   await settled(world, write);
   disk.set({ type: 'full' });
-  const refused = settled(world, store.write({ entries: [entry(2)] }));
-  await assert.rejects(refused, { code: 'disk-full' });
+  const rejected = settled(world, store.write({ entries: [entry(2)] }));
+  await assert.rejects(rejected, { code: 'disk-full' });
   disk.set({ type: 'error', written: true });
   await settled(world, store.close());
   await assert.rejects(settled(world, store.open(OPEN)), { code: 'disk-failed' });

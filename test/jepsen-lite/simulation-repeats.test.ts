@@ -5,7 +5,7 @@ import { partsOf, RetrySafety } from '../../jepsen-lite/simulation/retry-safety.
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import type { Violations } from '../../jepsen-lite/simulation/violations.ts';
-import { encodeCommand, encodeJoined } from '../../src/registry/schema/index.ts';
+import { encodeCommand, encodeBatch } from '../../src/registry/schema/index.ts';
 import type { CommandHeader, RegistryResult } from '../../src/registry/schema/index.ts';
 import { encodeResult } from '../../src/registry/schema/codec/result.ts';
 
@@ -51,8 +51,8 @@ test('[JEPSEN-416] a command that returns two results is a violation', () => {
 });
 
 test('[JEPSEN-416] a number that is acknowledged early, or used twice, is a violation', () => {
-  assert.equal(violationsOf([encodeJoined([tick(1), tick(2)])], [tick(1)], [tick(3, 2)]), '');
-  assert.match(violationsOf([encodeJoined([tick(1), tick(2, 1)])], [tick(1)]), /sent after it/);
+  assert.equal(violationsOf([encodeBatch([tick(1), tick(2)])], [tick(1)], [tick(3, 2)]), '');
+  assert.match(violationsOf([encodeBatch([tick(1), tick(2, 1)])], [tick(1)]), /sent after it/);
   assert.match(violationsOf([tick(2), error('sequence-too-old')]), /which it was not/);
   assert.match(violationsOf([tick(2)], [tick(2, 1)]), /number of another command/);
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Fault } from '../../jepsen-lite/faults/fault.ts';
-import { GivenOut } from '../../jepsen-lite/simulation/unique-tokens.ts';
+import { UniqueTokens } from '../../jepsen-lite/simulation/unique-tokens.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import { Violations } from '../../jepsen-lite/simulation/violations.ts';
@@ -18,7 +18,7 @@ test('[JEPSEN-31] a backup becomes two clusters, and one of them a third', async
 /** The violations for locks that were issued one after the other. */
 function foundOf(...locks: readonly (readonly [string, number, number])[]): string | undefined {
   const violations = new Violations(() => 0);
-  const given = new GivenOut(violations, 10, 20);
+  const given = new UniqueTokens(violations, 10, 20);
   for (const [cluster, token, session] of locks) given.add(cluster, { token, session });
   return violations.first?.message;
 }

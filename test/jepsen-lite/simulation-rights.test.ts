@@ -15,13 +15,13 @@ async function passed(seed: number, wishes: Wishes): Promise<RunRecord> {
   return record;
 }
 
-function refusedIn({ history }: RunRecord): number {
+function rejectedIn({ history }: RunRecord): number {
   return history.filter(({ error }) => error === 'denied').length;
 }
 
 test('[JEPSEN-440] rights count from the revision on that changed them', async () => {
   const record = await passed(7, { ...SHORT, extras: [] });
-  assert.ok(refusedIn(record) > 50, `${refusedIn(record)} refused calls`);
+  assert.ok(rejectedIn(record) > 50, `${rejectedIn(record)} refused calls`);
 });
 
 test('[JEPSEN-440] a restored cluster has the rights of its backup', async () => {
@@ -33,9 +33,9 @@ test('[JEPSEN-440] a restored cluster has the rights of its backup', async () =>
 const skip = process.env['HOLDFAST_LONG'] === undefined;
 
 test('[JEPSEN-440] rights count under all faults, restores and upgrades', { skip }, async () => {
-  let refused = 0;
+  let rejected = 0;
   for (let seed = 1; seed <= 40; seed++) {
-    refused += refusedIn(await passed(seed, { workload, faultsMs: 10_000 }));
+    rejected += rejectedIn(await passed(seed, { workload, faultsMs: 10_000 }));
   }
-  assert.ok(refused > 2_000, `${refused} refused calls`);
+  assert.ok(rejected > 2_000, `${rejected} refused calls`);
 });

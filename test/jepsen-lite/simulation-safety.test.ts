@@ -8,7 +8,7 @@ import { StateSafety } from '../../jepsen-lite/simulation/state-safety.ts';
 import { Violations } from '../../jepsen-lite/simulation/violations.ts';
 import { HoldfastError } from '../../src/base/index.ts';
 import type { RecoveredLog, WriteBatch } from '../../src/log-store/index.ts';
-import { CallClock, type Answer, type RaftNode } from '../../src/node/index.ts';
+import { CallTiming, type CallResult, type RaftNode } from '../../src/node/index.ts';
 import type { Entry, LogIndex, Membership, NodeId, Term } from '../../src/raft/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
 
@@ -194,13 +194,13 @@ test('[JEPSEN-12] states: order, content and results of commands must be equal e
 const never = (): never => assert.fail('not in this test');
 
 /** A node that returns the given answer. */
-function answering(answer: Answer): RaftNode {
+function responding(response: CallResult): RaftNode {
   return {
     id: a,
-    clock: new CallClock(),
+    clock: new CallTiming(),
     appliedIndex: 0,
     start: never,
-    propose: (_command, done) => done(answer),
+    propose: (_command, done) => done(response),
     readBarrier: never,
     leaderQuery: never,
     changeMembership: never,
@@ -218,15 +218,15 @@ function answering(answer: Answer): RaftNode {
 
 test('[JEPSEN-13] acknowledged commands are in the log, and none more often than proposed', () => {
   const command = Uint8Array.of(7);
-  const ok: Answer = { type: 'ok', payload: command };
-  const refused: Answer = { type: 'error', error: new HoldfastError('overloaded', 'no room') };
+  const ok: CallResult = { type: 'ok', payload: command };
+  const rejected: CallResult = { type: 'error', error: new HoldfastError('overloaded', 'no room') };
   const lost = new Rig();
-  lost.acknowledgements.watching(answering(ok)).propose(command, () => {});
+  lost.acknowledgements.watching(responding(ok)).propose(command, () => {});
   assert.equal(lost.check, 'acknowledged-in-log');
 
   const twice = new Rig();
   const unknown = new HoldfastError('timeout', 'too late', { outcome: 'unknown' });
-  const node = twice.acknowledgements.watching(answering({ type: 'error', error: unknown }));
+  const node = twice.acknowledgements.watching(responding({ type: 'error', error: unknown }));
   node.propose(command, () => {});
   twice.acknowledgements.committed('a', command);
   assert.equal(twice.check, undefined);
@@ -234,7 +234,7 @@ test('[JEPSEN-13] acknowledged commands are in the log, and none more often than
   assert.equal(twice.check, 'exactly-once');
 
   const denied = new Rig();
-  denied.acknowledgements.watching(answering(refused)).propose(command, () => {});
+  denied.acknowledgements.watching(responding(rejected)).propose(command, () => {});
   denied.acknowledgements.committed('a', command);
   assert.equal(denied.check, 'exactly-once');
 });

@@ -12,14 +12,14 @@ import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
 import { parseTrace, type Step } from '../../jepsen-lite/real/crash-images/trace.ts';
 import { setTrouble, type DiskShim } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { entries } from '../../src/log-store/conformance/rig.ts';
-import { diskPlace, type DiskPlace } from './support/disk-fixture.ts';
+import { diskFixture, type DiskFixture } from './support/disk-fixture.ts';
 
 const ADAPTER = new URL('../../adapters/sqlite/index.js', import.meta.url).href;
 const MODULE = ['--input-type=module', '-e'];
 
 /** The changes that a program makes to the files, up to its end. */
-function stepsOf(program: string, place: DiskPlace, shim: DiskShim): readonly Step[] {
-  const { home, directory, troubleFile } = place;
+function stepsOf(program: string, fixture: DiskFixture, shim: DiskShim): readonly Step[] {
+  const { home, directory, troubleFile } = fixture;
   const [journalFile, progressFile] = [join(home, 'journal'), join(home, 'progress')];
   const settings = { directory, journalFile, progressFile, troubleFile };
   const given = [directory, progressFile, ADAPTER, troubleFile];
@@ -40,8 +40,8 @@ writeFileSync(progressFile, ' 1 1\\n');
 process.kill(process.pid, 'SIGKILL');`;
 
 test('[LOG-28] sqlite: opening syncs the data that a killed process had not synced', async (t) => {
-  const place = diskPlace(t);
-  const { home, directory, shim } = place;
+  const fixture = diskFixture(t);
+  const { home, directory, shim } = fixture;
   if (shim === undefined) return;
   const store = new SqliteLogStore({ path: join(home, 'before', 'log.db') });
   await store.open({ newStoreId: 'x' });
@@ -53,7 +53,7 @@ test('[LOG-28] sqlite: opening syncs the data that a killed process had not sync
   await store.close();
   const journal = join(directory, 'log.db-wal');
   const { size } = statSync(journal);
-  const steps = stepsOf(OPEN, place, shim);
+  const steps = stepsOf(OPEN, fixture, shim);
   const opened = steps.findIndex(({ type }) => type === 'progress');
   assert.ok(opened >= 0);
   assert.ok(syncedBytes(steps, journal, 0, opened) >= size);
@@ -93,11 +93,11 @@ rmSync(troubleFile);
 await store.close();`;
 
 test('[LOG-28] sqlite: closing writes everything again after a failed sync', (t) => {
-  const place = diskPlace(t);
-  const { directory, troubleFile, shim } = place;
+  const fixture = diskFixture(t);
+  const { directory, troubleFile, shim } = fixture;
   if (shim === undefined) return;
   setTrouble(`${troubleFile}.later`, { type: 'error', written: true });
-  const steps = stepsOf(FAIL, place, shim);
+  const steps = stepsOf(FAIL, fixture, shim);
   const journal = join(directory, 'log.db-wal');
   const failed = steps.findIndex(({ type }) => type === 'progress');
   const removed = steps.findIndex((step) => step.type === 'remove' && step.path === journal);
@@ -128,7 +128,7 @@ console.log('written');
 process.exit();`;
 
 test('[LOG-29] sqlite: a stuck disk delays only the write', async (t) => {
-  const { directory, troubleFile, shim } = diskPlace(t);
+  const { directory, troubleFile, shim } = diskFixture(t);
   if (shim === undefined) return;
   const child = spawn(process.execPath, [...MODULE, WRITE, directory, ADAPTER], {
     env: { ...process.env, ...shim.environment({ directory, troubleFile }) },

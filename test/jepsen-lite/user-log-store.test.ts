@@ -84,12 +84,12 @@ test('[KIT-6] a store that forgets its vote when it is opened again is found', a
 });
 
 test('[KIT-6] invalid options are refused before a test is registered', () => {
-  const refused: readonly (readonly [RegExp, object])[] = [
+  const rejected: readonly (readonly [RegExp, object])[] = [
     [/test: a function that takes a name/, { create: journal, test: undefined }],
     [/workload: one of register, /, { create: journal, workload: 'yours' }],
     [/create: a function that takes a directory/, {}],
   ];
-  for (const [message, wrong] of refused) {
+  for (const [message, wrong] of rejected) {
     const options = { test: unexpected, create: undefined, ...wrong };
     const call = (): void => testLogStoreUnderFaults(options as unknown as StoreOptions);
     assert.throws(call, { code: 'invalid-argument', message });

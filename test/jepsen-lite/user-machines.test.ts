@@ -53,6 +53,6 @@ test('[KIT-421] simulate --machine runs the test of a module', async () => {
   const { code, stdout, stderr } = await runJepsenLite('simulate', ...flags, '--save', save);
   assert.match(stdout, /^1 run: 1 passed, /, stderr);
   assert.equal(code, 0);
-  const refused = await runJepsenLite('simulate', ...flags, '--workload', 'lock');
-  assert.deepEqual([refused.code, refused.stdout], [2, '']);
+  const rejected = await runJepsenLite('simulate', ...flags, '--workload', 'lock');
+  assert.deepEqual([rejected.code, rejected.stdout], [2, '']);
 });

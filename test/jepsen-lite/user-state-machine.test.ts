@@ -12,13 +12,13 @@ import { bytesOf, Counters, valueOf } from './support/counters.ts';
 const folder = mkdtempSync(join(tmpdir(), 'holdfast-user-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
 
-const answered = (bytes: Uint8Array): { output: unknown } => ({ output: valueOf(bytes) });
+const responded = (bytes: Uint8Array): { output: unknown } => ({ output: valueOf(bytes) });
 
 async function addAndRead(client: MachineClient): Promise<void> {
   const { invoke, pause, propose, query, random, stopped } = client;
   while (!stopped()) {
-    await invoke('add', { key: 'a' }, () => propose(bytesOf('a')), answered);
-    await invoke('read', { key: 'a' }, () => query(bytesOf('a')), answered);
+    await invoke('add', { key: 'a' }, () => propose(bytesOf('a')), responded);
+    await invoke('read', { key: 'a' }, () => query(bytesOf('a')), responded);
     await pause(40 * random());
   }
 }
@@ -30,11 +30,11 @@ function underFaults(stateMachine: () => StateMachine, seeds: string): Promise<R
 
 /** Every sum that a client reads or receives must be greater than all it received before. */
 function growing(history: readonly Operation[]): string | undefined {
-  const told = new Map<number, number>();
+  const reported = new Map<number, number>();
   for (const { process, output, type } of history) {
     if (type !== 'ok') continue;
-    if (Number(output) < (told.get(process) ?? 0)) return `process ${process} saw it shrink`;
-    told.set(process, Number(output));
+    if (Number(output) < (reported.get(process) ?? 0)) return `process ${process} saw it shrink`;
+    reported.set(process, Number(output));
   }
   return undefined;
 }
@@ -273,7 +273,7 @@ test('[KIT-5] a failing run is saved, with a report and the call that repeats it
 
 test('[KIT-5] invalid options are refused before anything runs', async () => {
   const good = { stateMachine: () => new Counters(), workload: addAndRead };
-  const refused: readonly (readonly [RegExp, object])[] = [
+  const rejected: readonly (readonly [RegExp, object])[] = [
     [/there is no option 'seed' \(did you mean 'seeds'\?\)/, { seed: 4 }],
     [/seeds: a seed or a range of seeds such as 1\.\.200, not '9\.\.1'/, { seeds: '9..1' }],
     [/nodes: a whole number from 1 to 9; clients: /, { nodes: 10, clients: 0 }],
@@ -285,7 +285,7 @@ test('[KIT-5] invalid options are refused before anything runs', async () => {
     [/stateMachine returned something without query, /, { stateMachine: () => ({ apply() {} }) }],
     [/stateMachine returned a promise/, { stateMachine: async () => new Counters() }],
   ];
-  for (const [message, wrong] of refused) {
+  for (const [message, wrong] of rejected) {
     const options = { ...good, ...wrong } as unknown as Parameters<typeof simulate>[0];
     await assert.rejects(simulate(options), { code: 'invalid-argument', message });
   }

@@ -1,7 +1,7 @@
 /** The positions that a search skips, compared with a list of all that it was at. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MetPositions } from '../../jepsen-lite/checkers/search/visited-positions.ts';
+import { VisitedPositions } from '../../jepsen-lite/checkers/search/visited-positions.ts';
 import { PendingList } from '../../jepsen-lite/checkers/search/pending-list.ts';
 import { UsedCalls } from '../../jepsen-lite/checkers/search/used-calls.ts';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
@@ -43,7 +43,7 @@ test('[CHECK-27] a position is skipped exactly if one with fewer open calls used
   for (let seed = 1; seed <= 30; seed++) {
     const random = randomOf(seed);
     const pending = new PendingList(operationsOf(random));
-    const [met, used] = [new MetPositions(), new UsedCalls()];
+    const [met, used] = [new VisitedPositions(), new UsedCalls()];
     const known: Position[] = [];
     const placed = new Set<number>();
     /** What to undo, the latest last: an answered operation, or an open call of some kind. */

@@ -32,9 +32,9 @@ import { createFile, createLevel, createSqlite, module } from './stores.ts';
 import { withRig } from './with-rig.ts';
 
 const KINDS = [
-  { exportName: 'createSqlite', create: createSqlite, place: 'log.db' },
-  { exportName: 'createLevel', create: createLevel, place: 'log' },
-  { exportName: 'createFile', create: createFile, place: 'log' },
+  { exportName: 'createSqlite', create: createSqlite, location: 'log.db' },
+  { exportName: 'createLevel', create: createLevel, location: 'log' },
+  { exportName: 'createFile', create: createFile, location: 'log' },
 ] as const;
 /** Those whose driver keeps a write-ahead log. */
 const DRIVEN = KINDS.slice(0, 2);
@@ -46,7 +46,7 @@ function filesBelow(directory: string): string[] {
   return readdirSync(directory, { recursive: true }).map((name) => join(directory, String(name)));
 }
 
-async function refusedUntouched(
+async function rejectedUntouched(
   store: LogStore,
   files: readonly string[],
   code: ErrorCode = 'data-directory',
@@ -66,29 +66,29 @@ for (const kind of KINDS) {
 
   test(`[L3] [LOG-18] ${name}: a directory with other files is refused and left untouched`, () =>
     withRig(kind.create, async (rig, directory) => {
-      const place = join(directory, kind.place);
-      let file = place;
-      if (kind.place === 'log') {
-        mkdirSync(place);
-        file = join(place, 'CURRENT');
+      const path = join(directory, kind.location);
+      let file = path;
+      if (kind.location === 'log') {
+        mkdirSync(path);
+        file = join(path, 'CURRENT');
       }
       writeFileSync(
         file,
         'the only copy of my thesis, which is longer than any header is\n'.repeat(3),
       );
-      await refusedUntouched(rig.create(directory), [file]);
+      await rejectedUntouched(rig.create(directory), [file]);
     }));
 
   test(`[LOG-18] ${name}: a store of a later version is refused untouched`, () =>
     withRig(kind.create, async (rig, directory) => {
       await (await rig.open(directory)).close();
-      const place = join(directory, kind.place);
-      const file = kind.place === 'log' ? join(place, 'HOLDFAST') : place;
+      const path = join(directory, kind.location);
+      const file = kind.location === 'log' ? join(path, 'HOLDFAST') : path;
       const bytes = readFileSync(file);
-      if (kind.place === 'log') bytes.write('9', bytes.indexOf('layout ') + 7);
+      if (kind.location === 'log') bytes.write('9', bytes.indexOf('layout ') + 7);
       else bytes.writeUInt32BE(9, 60);
       writeFileSync(file, bytes);
-      await refusedUntouched(rig.create(directory), [file], 'wrong-version');
+      await rejectedUntouched(rig.create(directory), [file], 'wrong-version');
     }));
 
   test(`[LOG-18] ${name}: a directory that cannot be made is refused`, () =>

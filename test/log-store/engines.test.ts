@@ -25,10 +25,10 @@ type Method = (this: unknown, ...all: unknown[]) => unknown;
 type Synced = (error: Error | null) => void;
 
 /** Calls back before the sync of each directory. */
-function onDirectorySync(t: TestContext, tell: () => void): void {
+function onDirectorySync(t: TestContext, notify: () => void): void {
   const { fsync } = fs;
   t.mock.method(fs, 'fsync', (file: number, done: Synced) => {
-    if (fs.fstatSync(file).isDirectory()) tell();
+    if (fs.fstatSync(file).isDirectory()) notify();
     fsync(file, done);
   });
   syncBuiltinESMExports();
@@ -40,8 +40,8 @@ function onDirectorySync(t: TestContext, tell: () => void): void {
 
 test('[LOG-500] level: a new log file has its name on the disk in time', async (t) => {
   await withRig(createLevel, async (rig, directory) => {
-    const place = join(directory, 'log');
-    const logs = (): string[] => fs.readdirSync(place).filter((name) => name.endsWith('.log'));
+    const path = join(directory, 'log');
+    const logs = (): string[] => fs.readdirSync(path).filter((name) => name.endsWith('.log'));
     let synced: string[] = [];
     const seen = new Set<string>();
     onDirectorySync(t, () => {
@@ -58,10 +58,10 @@ test('[LOG-500] level: a new log file has its name on the disk in time', async (
   });
 });
 
-function modesIn(place: string): string[] {
-  const all = fs.readdirSync(place, { recursive: true, encoding: 'utf8' });
+function modesIn(path: string): string[] {
+  const all = fs.readdirSync(path, { recursive: true, encoding: 'utf8' });
   return ['.', ...all].map((name) => {
-    const stats = fs.statSync(join(place, name));
+    const stats = fs.statSync(join(path, name));
     const wanted = stats.isDirectory() ? 0o700 : 0o600;
     return (stats.mode & 0o777) === wanted ? '' : `${name} ${(stats.mode & 0o777).toString(8)}`;
   });
@@ -70,17 +70,17 @@ function modesIn(place: string): string[] {
 test('[LOG-501] only the owner may read the files of a store, whatever the umask', async () => {
   for (const create of [createSqlite, createLevel]) {
     await withRig(create, async (rig, directory) => {
-      const place = join(directory, 'made');
-      fs.mkdirSync(place, { mode: 0o700 });
-      fs.mkdirSync(join(place, 'log'), { mode: 0o755 });
-      if (create === createSqlite) fs.rmdirSync(join(place, 'log'));
-      const store = await rig.open(place);
+      const path = join(directory, 'made');
+      fs.mkdirSync(path, { mode: 0o700 });
+      fs.mkdirSync(join(path, 'log'), { mode: 0o755 });
+      if (create === createSqlite) fs.rmdirSync(join(path, 'log'));
+      const store = await rig.open(path);
       for (let at = 1; at <= 20; at++) {
         await store.write({ entries: [entry(at, { data: new Uint8Array(1_000_000) })] });
       }
       await store.saveSnapshot(snapshotMeta(3), chunksOf());
       await store.write({ entries: [entry(21)] });
-      assert.deepEqual(modesIn(place).filter(Boolean), []);
+      assert.deepEqual(modesIn(path).filter(Boolean), []);
     });
   }
 });
@@ -109,19 +109,19 @@ test('[LOG-502] on macOS a sync reaches the disk behind the cache of the drive',
   });
 });
 
-function refuse(): never {
+function reject(): never {
   throw Object.assign(new Error('EPERM: operation not permitted, fsync'), { code: 'EPERM' });
 }
 
 test('[LOG-503] a system that cannot sync directories, as Windows, has stores', async (t) => {
   const { fsync, fsyncSync } = fs;
   t.mock.method(fs, 'fsyncSync', (file: number) =>
-    fs.fstatSync(file).isDirectory() ? refuse() : fsyncSync(file),
+    fs.fstatSync(file).isDirectory() ? reject() : fsyncSync(file),
   );
   t.mock.method(fs, 'fsync', (file: number, done: Synced) => {
     if (!fs.fstatSync(file).isDirectory()) return fsync(file, done);
     try {
-      refuse();
+      reject();
     } catch (error) {
       done(error as Error);
     }
@@ -131,7 +131,7 @@ test('[LOG-503] a system that cannot sync directories, as Windows, has stores', 
   await handle.close();
   const sync = Reflect.get(handles, 'sync') as Method;
   t.mock.method(handles, 'sync', async function (this: typeof handle) {
-    return (await this.stat()).isDirectory() ? refuse() : sync.call(this);
+    return (await this.stat()).isDirectory() ? reject() : sync.call(this);
   });
   syncBuiltinESMExports();
   t.after(() => {

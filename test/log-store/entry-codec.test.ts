@@ -94,7 +94,7 @@ test('[LOG-17] a decoded entry is a view that can be stored as it is', () => {
 });
 
 /** Fails unless `decode` refuses `bytes` with any one bit flipped, and with any part cut off. */
-function assertEveryFlipRefused(bytes: Uint8Array, decode: (bytes: Uint8Array) => unknown): void {
+function assertEveryFlipRejected(bytes: Uint8Array, decode: (bytes: Uint8Array) => unknown): void {
   decode(bytes);
   for (let bit = 0; bit < bytes.length * 8; bit++) {
     const flipped = bytes.slice();
@@ -107,8 +107,8 @@ function assertEveryFlipRefused(bytes: Uint8Array, decode: (bytes: Uint8Array) =
 }
 
 test('[L12] [LOG-17] a flipped bit anywhere in an entry record is detected', () => {
-  assertEveryFlipRefused(encodeRecord(entry(5, { term: 3 })), decodeRecord);
-  assertEveryFlipRefused(encodeRecord(entry(1, { data: new Uint8Array(0) })), decodeRecord);
+  assertEveryFlipRejected(encodeRecord(entry(5, { term: 3 })), decodeRecord);
+  assertEveryFlipRejected(encodeRecord(entry(1, { data: new Uint8Array(0) })), decodeRecord);
 });
 
 test('[L12] [LOG-17] a flipped bit among other records is detected', () => {
@@ -127,13 +127,13 @@ test('[L12] [LOG-17] a flipped bit in any other record is detected', () => {
   const meta = snapshotMeta(9, 2);
   const stored = { id: 3, size: 70_000, meta };
   const head = { first: 3, last: 400, hasMetadata: true, hasSnapshot: false };
-  assertEveryFlipRefused(encodeMetadata(metadata), decodeMetadata);
-  assertEveryFlipRefused(encodeIdentity('an identity'), decodeIdentity);
-  assertEveryFlipRefused(encodeSnapshotMeta(meta), decodeSnapshotMeta);
-  assertEveryFlipRefused(encodeStoredSnapshot(stored), decodeStoredSnapshot);
-  assertEveryFlipRefused(encodeHead(head), decodeHead);
+  assertEveryFlipRejected(encodeMetadata(metadata), decodeMetadata);
+  assertEveryFlipRejected(encodeIdentity('an identity'), decodeIdentity);
+  assertEveryFlipRejected(encodeSnapshotMeta(meta), decodeSnapshotMeta);
+  assertEveryFlipRejected(encodeStoredSnapshot(stored), decodeStoredSnapshot);
+  assertEveryFlipRejected(encodeHead(head), decodeHead);
   const chunk = encodeChunk(3, 1, bytesOf('some data'));
-  assertEveryFlipRefused(chunk, (bytes) => decodeChunk(3, 1, bytes));
+  assertEveryFlipRejected(chunk, (bytes) => decodeChunk(3, 1, bytes));
   assert.deepEqual(decodeMetadata(encodeMetadata(metadata)), metadata);
   assert.deepEqual(decodeStoredSnapshot(encodeStoredSnapshot(stored)), stored);
   assert.deepEqual(decodeSnapshotMeta(encodeSnapshotMeta(meta)), meta);

@@ -68,8 +68,8 @@ test('[LOG-10] sqlite: entries lost from the database file are reported', async 
       db.close();
     };
     withoutLog('');
-    const refused = await assertRejects('corrupt-data', rig.open(image));
-    assert.match(refused.message, /log\.db-wal, which is missing/);
+    const rejected = await assertRejects('corrupt-data', rig.open(image));
+    assert.match(rejected.message, /log\.db-wal, which is missing/);
     // As if nothing had been written since.
     const isWhole = "UPDATE record SET bytes = CAST('moved' AS BLOB) WHERE name = 'journal'";
     withoutLog(isWhole);

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { lockDirectory } from '../../src/log-store/index.ts';
-import { lockPlace } from '../../src/log-store/lock/path-lock.ts';
+import { lockPath } from '../../src/log-store/lock/path-lock.ts';
 
 const LOCK = new URL('../../src/log-store/lock/directory-lock.js', import.meta.url);
 const ADDRESS_BYTES = 108;
@@ -16,7 +16,7 @@ const options = { skip: process.platform !== 'linux' };
 const home = mkdtempSync(join(tmpdir(), 'holdfast-names-'));
 after(() => rmSync(home, { recursive: true, force: true }));
 
-function newPlace(): { readonly path: string; readonly id: string } {
+function newPath(): { readonly path: string; readonly id: string } {
   const path = mkdtempSync(join(home, 'place-'));
   const { dev, ino } = statSync(path, { bigint: true });
   return { path, id: `${dev}-${ino}` };
@@ -58,7 +58,7 @@ const KEEPS_SHORT_NAMES = `
   };`;
 
 test('[LOG-514] the padded and the short name each exclude another process', options, async () => {
-  const [padded, short, free] = [newPlace(), newPlace(), newPlace()];
+  const [padded, short, free] = [newPath(), newPath(), newPath()];
   const names = [
     `\0holdfast-${padded.id}`.padEnd(ADDRESS_BYTES, '\0'),
     `\0holdfast-${short.id}-short`,
@@ -74,7 +74,7 @@ test('[LOG-514] the padded and the short name each exclude another process', opt
 });
 
 test('[LOG-514] a running owner of an earlier release keeps its store', options, async () => {
-  const { path, id } = newPlace();
+  const { path, id } = newPath();
   let count = 0;
   const touch = (): void =>
     writeFileSync(join(path, 'lock'), `old\n${earlierNetwork()}\n\nnot locked, ${id}\n${count++}`, {
@@ -90,7 +90,7 @@ test('[LOG-514] a running owner of an earlier release keeps its store', options,
 });
 
 test('[LOG-514] an earlier release does not rely on the name of this one', options, async () => {
-  const { path } = newPlace();
+  const { path } = newPath();
   const lock = await lockDirectory(path);
   const [, network] = readFileSync(join(path, 'lock'), 'utf8').split('\n');
   await lock.release();
@@ -98,7 +98,7 @@ test('[LOG-514] an earlier release does not rely on the name of this one', optio
 });
 
 test('[LOG-515] a process without `flock` warns once of what that means', options, async () => {
-  const { stdout, stderr } = await lockWithoutFlock([newPlace().path, newPlace().path]);
+  const { stdout, stderr } = await lockWithoutFlock([newPath().path, newPath().path]);
   assert.equal(stdout, 'locked\nlocked\n');
   const warnings = stderr.split('\n').filter((line) => line.includes('HOLDFAST_NO_KERNEL_LOCK'));
   assert.equal(warnings.length, 1, stderr);
@@ -109,12 +109,12 @@ test('the lock of a deleted file does not exclude a new one', options, async () 
   const deleted = join(home, 'deleted');
   writeFileSync(deleted, '');
   const { ino } = statSync(deleted);
-  const lock = await lockPlace(deleted, `${deleted}-owner`);
+  const lock = await lockPath(deleted, `${deleted}-owner`);
   rmSync(deleted);
   // ext4 and XFS give a free inode to one of the next files in the directory.
   const paths = Array.from({ length: 50 }, (_, i) => join(home, `new-${i}`));
   for (const path of paths) writeFileSync(path, '');
   const path = paths.find((one) => statSync(one).ino === ino) ?? paths[0]!;
-  await (await lockPlace(path, `${path}-owner`)).release();
+  await (await lockPath(path, `${path}-owner`)).release();
   await lock.release();
 });

@@ -29,16 +29,16 @@ test('[LOG-31] level: a database that was compressed or repaired elsewhere is re
 
 test('[LOG-31] level: a deleted log file that reappears after a crash is ignored', async () => {
   await withRig(createLevel, async (rig, directory) => {
-    const place = join(directory, 'log');
+    const path = join(directory, 'log');
     const store = await rig.open(directory);
     await store.storeEntries(entries(1, 5));
-    const [old] = readdirSync(place).filter((name) => name.endsWith('.log'));
-    const bytes = readFileSync(join(place, old!));
+    const [old] = readdirSync(path).filter((name) => name.endsWith('.log'));
+    const bytes = readFileSync(join(path, old!));
     await store.close();
     await (await rig.open(directory)).close();
-    assert.ok(!readdirSync(place).includes(old!), 'LevelDB has deleted it');
+    assert.ok(!readdirSync(path).includes(old!), 'LevelDB has deleted it');
     bytes[20]! ^= 1;
-    writeFileSync(join(place, old!), bytes);
+    writeFileSync(join(path, old!), bytes);
     await assertLog(await rig.open(directory), entries(1, 5));
   });
 });
@@ -47,9 +47,9 @@ test('[LOG-31] level: log files are read in the order of their numbers', async (
   await withRig(createLevel, async (rig, directory) => {
     const store = await rig.open(directory);
     await store.storeEntries(entries(1, 5));
-    const place = join(directory, 'log');
-    const [name] = readdirSync(place).filter((one) => one.endsWith('.log'));
-    const whole = readFileSync(join(place, name!));
+    const path = join(directory, 'log');
+    const [name] = readdirSync(path).filter((one) => one.endsWith('.log'));
+    const whole = readFileSync(join(path, name!));
     const logs = rig.directory();
     const torn = whole.subarray(0, whole.length - 3);
     writeFileSync(join(logs, '999999.log'), whole);

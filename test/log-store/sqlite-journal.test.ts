@@ -31,13 +31,13 @@ function imageWith(directory: string, journal: Buffer, image: string): string {
   return image;
 }
 
-function placesOfDifference(one: Buffer, other: Buffer): number[] {
-  const places: number[] = [];
+function offsetsOfDifference(one: Buffer, other: Buffer): number[] {
+  const offsets: number[] = [];
   for (let at = HEADER_BYTES; at < other.length; at += FRAME_BYTES) {
     const end = at + FRAME_BYTES;
-    if (!one.subarray(at, end).equals(other.subarray(at, end))) places.push(at);
+    if (!one.subarray(at, end).equals(other.subarray(at, end))) offsets.push(at);
   }
-  return places;
+  return offsets;
 }
 
 /** Writes one entry of several frames; returns the journal without each of these in turn. */
@@ -45,7 +45,7 @@ async function tornWrites(store: LogStore, directory: string, at: number): Promi
   const before = journalOf(directory);
   await store.write({ entries: [entry(at, { data: new Uint8Array(30_000).fill(at) })] });
   const after = journalOf(directory);
-  const frames = placesOfDifference(before, after);
+  const frames = offsetsOfDifference(before, after);
   assert.ok(frames.length > 3);
   return frames.map((frame) => {
     const torn = Buffer.from(after);
@@ -103,7 +103,7 @@ test('[LOG-23] sqlite: a frame with a damaged salt is reported as damage', async
     await store.write({ entries: [entry(last)] });
     const journal = journalOf(directory);
     await store.write({ entries: [entry(last + 1)] });
-    const commit = placesOfDifference(before, journal).at(-1)!;
+    const commit = offsetsOfDifference(before, journal).at(-1)!;
     for (const salt of [8, 12]) {
       const damaged = journalOf(directory);
       damaged[commit + salt]! ^= 1;

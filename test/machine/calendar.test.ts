@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ScheduleOptions } from '../../src/machine/index.ts';
 import { GUEST, NODE } from '../../src/registry/index.ts';
-import { refused, resultOf, type Rig } from '../registry/rig.ts';
+import { rejected, resultOf, type Rig } from '../registry/rig.ts';
 import {
   calendarRig,
   callsOf,
@@ -139,7 +139,7 @@ test('[SM-201] a timer with a date can be cancelled, and takes no seconds or del
   assert.deepEqual(callsOf(rig), []);
   for (const date of [1_800_000_000, 5000, 1e20]) {
     assert.match(
-      refused(rig.do(commandOf({ at: [date, NOTE] })), 'invalid-command'),
+      rejected(rig.do(commandOf({ at: [date, NOTE] })), 'invalid-command'),
       /ms since 1970/,
     );
   }
@@ -263,7 +263,7 @@ test('[SM-203] a rule without a date is a dead letter, and a malformed one is re
   const rig = scriptedRig();
   for (const when of ['every night', '0 2 * *', '2027-01-01T00:00:00']) {
     const result = rig.do(commandOf({ schedule: ['job', when, NOTE] }));
-    assert.match(refused(result, 'invalid-command'), /five or six fields/);
+    assert.match(rejected(result, 'invalid-command'), /five or six fields/);
   }
 });
 

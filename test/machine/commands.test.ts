@@ -82,7 +82,7 @@ test('[SM-2] a command that JSON cannot express is refused before it is proposed
   const calls = definition.use(log);
   const circle: unknown[] = [];
   circle.push(circle);
-  const refused: readonly (readonly [unknown, RegExp])[] = [
+  const rejected: readonly (readonly [unknown, RegExp])[] = [
     [{ at: new Date() }, /'at' is no plain object but Date/],
     [{ by: Number.NaN }, /'by' is NaN/],
     [{ by: 1n }, /'by' is a bigint/],
@@ -93,7 +93,7 @@ test('[SM-2] a command that JSON cannot express is refused before it is proposed
     [circle, /contains itself/],
     [{ run: () => 1 }, /'run' is a function/],
   ];
-  for (const [command, message] of refused) {
+  for (const [command, message] of rejected) {
     await assert.rejects(calls.propose(command), { code: 'invalid-value', message });
   }
   assert.equal(log.log.length, 0);
@@ -148,8 +148,8 @@ test('[SM-13] apply always knows the version in force', async () => {
   log.version = 3;
   assert.equal((await calls.propose(null)).result, 3);
   // A node that decides about no versions.
-  const answer = machine.apply(log.log[0]!.command, { index: 1, term: 1, time: 1 });
-  assert.equal(Buffer.from(answer).toString(), '1 1');
+  const result = machine.apply(log.log[0]!.command, { index: 1, term: 1, time: 1 });
+  assert.equal(Buffer.from(result).toString(), '1 1');
   assert.equal((machine as { version?: number }).version, 3);
 });
 
@@ -213,7 +213,7 @@ test('[SM-9] a property that has become another kind is refused', async () => {
 test('[SM-15] a definition that cannot work is refused at once', () => {
   const good = { state: () => ({}), apply: () => undefined };
   const shared = { map: new StateMap() };
-  const refused: readonly (readonly [object, RegExp])[] = [
+  const rejected: readonly (readonly [object, RegExp])[] = [
     [{ ...good, aply: 1 }, /did you mean 'apply'/],
     [{ ...good, apply: undefined }, /the functions state and apply/],
     [{ ...good, command: { by: 'number' } }, /command takes a schema/],
@@ -225,7 +225,7 @@ test('[SM-15] a definition that cannot work is refused at once', () => {
     [{ ...good, state: () => shared }, /each call must return an object of its own/],
     [{ ...good, state: () => ({ ...shared }) }, /a StateMap as map of its own/],
   ];
-  for (const [options, message] of refused) {
+  for (const [options, message] of rejected) {
     assert.throws(() => defineStateMachine(options as typeof good).create(), message);
   }
   const definition = defineStateMachine(good);

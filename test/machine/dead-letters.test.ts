@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { byteStringToUtf8 } from '../../src/base/index.ts';
 import { CommandKind, encodeMessage } from '../../src/machine/messages.ts';
-import { refused, textOf, type Rig } from '../registry/rig.ts';
+import { rejected, textOf, type Rig } from '../registry/rig.ts';
 import { calendarRig, callsOf, deadLettersOf, runUntil, send } from './support/calendar.ts';
 import { notesOf, run } from './support/scripted.ts';
 
@@ -135,6 +135,6 @@ test('[SM-206] nodes check reports of failures and lists of dead letters', () =>
   for (const [kind, value] of wrong) {
     const body = encodeMessage(kind, value);
     const result = rig.do({ type: 'machine', machine: 'm', needs: 1, body });
-    assert.match(refused(result, 'invalid-command'), /expected at most 100/);
+    assert.match(rejected(result, 'invalid-command'), /expected at most 100/);
   }
 });

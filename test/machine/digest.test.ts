@@ -1,10 +1,10 @@
 /** The digest of a command changes with everything that the command does, and with nothing else. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { SortedMap, StateMap, type CommandContext } from '../../src/machine/index.ts';
 import { hashOfText } from '../../src/machine/state/digest.ts';
-import { refused, resultOf, Rig } from '../registry/rig.ts';
+import { rejected, resultOf, Rig } from '../registry/rig.ts';
 import { digestsOf } from './support/calendar.ts';
 import { commandOf, notesOf, scriptedRig } from './support/scripted.ts';
 
@@ -19,7 +19,7 @@ type Step = (
 ) => unknown;
 
 function digestOf(step: Step): number {
-  const guest = new DefinedGuest({
+  const hosted = new DefinedHostedMachine({
     writes: [''],
     state: firstState,
     apply(state, command: 0 | 1, context) {
@@ -28,7 +28,7 @@ function digestOf(step: Step): number {
       return state.sorted.set([0, 'x'], 0);
     },
   });
-  const rig = new Rig({}, () => new Map([['m', guest]]));
+  const rig = new Rig({}, () => new Map([['m', hosted]]));
   rig.raise();
   for (const body of ['c0', 'c1']) {
     resultOf(
@@ -36,7 +36,7 @@ function digestOf(step: Step): number {
       'machine',
     );
   }
-  return guest.digest;
+  return hosted.digest;
 }
 
 const VALUES = [0, 1, 0.5, 0.25, 2 ** 40, 'a', 'b', true, false, null, [1, 2], [2, 1], { a: 3 }];
@@ -124,7 +124,7 @@ test('[SM-210] a replica whose digest differs rejects queries, until that is acc
   resultOf(rig.do({ type: 'checkMachines', machines }), 'done');
   assert.throws(() => notesOf(rig), /did something else at log index/);
   assert.deepEqual(notesOf(rig, 'n'), []);
-  refused(rig.do({ type: 'acceptMachine', machine: 'other' }), 'no-such-machine');
+  rejected(rig.do({ type: 'acceptMachine', machine: 'other' }), 'no-such-machine');
   resultOf(rig.do({ type: 'acceptMachine', machine: 'm' }), 'done');
   assert.deepEqual(notesOf(rig), ['1000 a']);
 });

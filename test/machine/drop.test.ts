@@ -8,13 +8,13 @@ import {
   encodeCommand,
   RegistryStateMachine,
   SnapshotImage,
-  type Guest,
+  type HostedMachine,
   type RegistryResult,
 } from '../../src/registry/index.ts';
 import { BARE_HEADER } from '../../src/registry/schema/codec/command.ts';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { Reports } from '../../src/machine/effects/reports.ts';
-import { refused, restore, resultOf, Rig, textOf } from '../registry/rig.ts';
+import { rejected, restore, resultOf, Rig, textOf } from '../registry/rig.ts';
 import { commandOf, notesOf, run, scriptedRig } from './support/scripted.ts';
 
 function drop(rig: Rig, machine = 'm'): RegistryResult {
@@ -61,12 +61,12 @@ test('[SM-101] whoever calls a dropped machine is told that a new one needs anot
   const rule = /^machine "m" was dropped\. A new machine needs another name$/;
   const txn = { type: 'txn', compares: [], success: [commandOf({})], failure: [] } as const;
   for (const command of [commandOf({}), txn]) {
-    assert.match(refused(rig.do(command), 'no-such-machine'), rule);
+    assert.match(rejected(rig.do(command), 'no-such-machine'), rule);
   }
-  assert.match(refused(drop(rig), 'no-such-machine'), rule);
+  assert.match(rejected(drop(rig), 'no-such-machine'), rule);
   const asked = rig.ask({ type: 'machine', machine: 'm', body: new Uint8Array(0) });
-  assert.match(refused(asked, 'no-such-machine'), rule);
-  assert.match(refused(drop(rig, 'x'), 'no-such-machine'), /^this cluster has no machine "x"/);
+  assert.match(rejected(asked, 'no-such-machine'), rule);
+  assert.match(rejected(drop(rig, 'x'), 'no-such-machine'), /^this cluster has no machine "x"/);
   run(rig, { note: 'goes on' }, 'n');
 });
 
@@ -96,25 +96,25 @@ test('[SM-102] no leader puts a dropped machine in force again, also after a res
   const seed = new SnapshotImage();
   seed.push(rig.snapshot());
   seed.finish();
-  const founded = rig.restored(Buffer.concat([...seed.seed(rig.index, 100).chunks()]));
-  for (const one of [rig, rig.restored(rig.snapshot()), founded]) {
+  const bootstrapped = rig.restored(Buffer.concat([...seed.seed(rig.index, 100).chunks()]));
+  for (const one of [rig, rig.restored(rig.snapshot()), bootstrapped]) {
     const { leaderSide, machines } = one.machine;
     const view = { isAgreed: true, level: one.machine.level, machines: machines.known };
     const proposed = leaderSide.opening(view).map((bytes) => decodeCommand(bytes).command.type);
     assert.ok(!proposed.includes('setMachines'));
     // One who had not applied the drop yet may have proposed it.
     one.do({ type: 'setMachines', versions: machines.known, mayGrow: true });
-    refused(one.do(commandOf({})), 'no-such-machine');
+    rejected(one.do(commandOf({})), 'no-such-machine');
     run(one, { note: 'goes on' }, 'n');
   }
 });
 
-function idleGuest(): Guest {
-  return new DefinedGuest({ state: () => ({}), apply: () => 0 });
+function idleMachine(): HostedMachine {
+  return new DefinedHostedMachine({ state: () => ({}), apply: () => 0 });
 }
 
 test('[SM-102] the leader leaves a dropped machine alone while another one waits', () => {
-  const rig = new Rig({}, () => new Map(['m', 'n'].map((name) => [name, idleGuest()])));
+  const rig = new Rig({}, () => new Map(['m', 'n'].map((name) => [name, idleMachine()])));
   rig.raise({ withMachines: false });
   const machines = new Map([['m', 1]]);
   const view = { isAgreed: true, level: rig.machine.level, machines };

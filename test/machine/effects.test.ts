@@ -301,14 +301,14 @@ const handler = (): void => undefined;
 
 test('[SM-15] arguments of `effects` that break a rule are refused', async () => {
   const { calls } = start();
-  const refused: readonly (readonly [unknown, unknown, RegExp])[] = [
+  const rejected: readonly (readonly [unknown, unknown, RegExp])[] = [
     [undefined, {}, /the handler is a function/],
     [handler, { onError: 1 }, /onError is a function/],
     [handler, { signal: new AbortController() }, /signal takes an AbortSignal/],
     [handler, { concurrency: 0 }, /concurrency 0: it is a whole number from 1/],
     [handler, { concurency: 2 }, /did you mean 'concurrency'/],
   ];
-  for (const [given, options, message] of refused) {
+  for (const [given, options, message] of rejected) {
     const call = calls.effects(given as typeof handler, options as object);
     await assert.rejects(call, { code: 'invalid-argument', message });
   }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RegistryResult, TxnOp } from '../../src/registry/index.ts';
-import { refused, resultOf, type Rig } from '../registry/rig.ts';
+import { rejected, resultOf, type Rig } from '../registry/rig.ts';
 import { commandOf, run, scriptedRig } from './support/scripted.ts';
 
 /** The records of events from a revision on: revision, machine and topic, and their list. */
@@ -27,7 +27,7 @@ test('[SM-90] the events of one command and topic are one record of its revision
     put: [['k', 'v']],
   });
   run(rig, { emit: [['', 'next']] }, 'n');
-  refused(rig.do(commandOf({ emit: [['', 2]], fails: true })), 'invalid-command');
+  rejected(rig.do(commandOf({ emit: [['', 2]], fails: true })), 'invalid-command');
   run(rig, { after: [[5, { emit: [['', 'of a timer']] }]] });
   rig.time += 5;
   rig.tick();
@@ -51,8 +51,8 @@ test('[SM-90] events that no watch could receive are refused', () => {
       ['t', long],
     ],
   });
-  assert.match(refused(rig.do(both), 'too-large'), /events of \d+ bytes: .*maxValueBytes/);
-  refused(rig.do(commandOf({ emit: [['t'.repeat(5000), 1]] })), 'too-large');
+  assert.match(rejected(rig.do(both), 'too-large'), /events of \d+ bytes: .*maxValueBytes/);
+  rejected(rig.do(commandOf({ emit: [['t'.repeat(5000), 1]] })), 'too-large');
   assert.deepEqual(eventsOf(rig), []);
 });
 
@@ -64,7 +64,7 @@ test('[SM-90] the commands of one transaction share the records of their topics'
   const one = commandOf({ emit: [['', 1]], after: [[5, { emit: [['', 'a']] }]] });
   const other = commandOf({ emit: [['', 2]], after: [[5, { emit: [['', 'b']] }]] });
   resultOf(txn(one, other), 'txn');
-  refused(txn(one, commandOf({ fails: true })), 'invalid-command');
+  rejected(txn(one, commandOf({ fails: true })), 'invalid-command');
   rig.time += 5;
   rig.tick();
   assert.deepEqual(eventsOf(rig), [

@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { StateMap } from '../../src/machine/index.ts';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
-import type { Guest } from '../../src/registry/index.ts';
-import { restored, run, stepGuest, type Step } from './support/steps.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
+import type { HostedMachine } from '../../src/registry/index.ts';
+import { restored, run, stepMachine, type Step } from './support/steps.ts';
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
@@ -48,25 +48,25 @@ const VALUES: Readonly<Record<string, (n: number, padding: string) => unknown>> 
   },
 };
 
-function assertCovers(make: () => Guest): Guest {
+function assertCovers(make: () => HostedMachine): HostedMachine {
   const before = usedBytes();
-  const guest = make();
-  const [real, { heapBytes }] = [usedBytes() - before, guest];
+  const hosted = make();
+  const [real, { heapBytes }] = [usedBytes() - before, hosted];
   assert.ok(real <= heapBytes + SLACK_BYTES, `${real} bytes, estimated as ${heapBytes}`);
-  return guest;
+  return hosted;
 }
 
-function filled(step: (n: number) => Step, padding = ''): Guest {
-  const guest = stepGuest();
-  for (let n = 0; guest.heapBytes < FILLED_BYTES; n++) run(guest, step(n), padding);
-  return guest;
+function filled(step: (n: number) => Step, padding = ''): HostedMachine {
+  const hosted = stepMachine();
+  for (let n = 0; hosted.heapBytes < FILLED_BYTES; n++) run(hosted, step(n), padding);
+  return hosted;
 }
 
 function assertHonest(step: (n: number) => Step, padding = ''): void {
-  const guest = assertCovers(() => filled(step, padding));
-  const snapshot = Array.from(guest.cut());
-  const { heapBytes } = guest;
-  guest.drop();
+  const hosted = assertCovers(() => filled(step, padding));
+  const snapshot = Array.from(hosted.capture());
+  const { heapBytes } = hosted;
+  hosted.drop();
   assert.equal(assertCovers(() => restored(snapshot)).heapBytes, heapBytes);
 }
 
@@ -107,37 +107,37 @@ test('[SM-170] the estimate covers the heap of a property', () => {
 
 test('[SM-170] keys and parts of stored values keep no long text alive', () => {
   assertCovers(() => {
-    const guest = stepGuest();
+    const hosted = stepMachine();
     for (let n = 0; n < 100; n++) {
       const withSlices: Step = ({ map, sorted }, _, text) => {
         const key = `${n}${text}`.slice(0, 20);
         map.set(key, text);
         sorted.set([key], 0);
       };
-      run(guest, withSlices, LONG_COMMAND);
-      run(guest, ({ map }) => {
+      run(hosted, withSlices, LONG_COMMAND);
+      run(hosted, ({ map }) => {
         const key = `${n}${LONG_COMMAND.slice(0, 20)}`.slice(0, 20);
         map.set(key, (map.get(key) as string).slice(0, 20));
       });
     }
-    return guest;
+    return hosted;
   });
 });
 
 test('[SM-170] records of one shape count at most three times their real heap', () => {
   const before = usedBytes();
-  const guest = filled((n) => ({ map }) => {
+  const hosted = filled((n) => ({ map }) => {
     for (let id = 100 * n; id < 100 * (n + 1); id++) map.set(id, { id, price: 99, amount: 5 });
   });
-  assert.ok(guest.heapBytes < 3 * (usedBytes() - before));
+  assert.ok(hosted.heapBytes < 3 * (usedBytes() - before));
 });
 
 const valueOf = (n: number): unknown => [named(n % 5, (i) => `${i}n${n % 700}`), `${n}`, n / 2];
 
 test('[SM-171] the estimate follows from the state, however that came about', () => {
-  const guest = stepGuest();
+  const hosted = stepMachine();
   for (let n = 0; n < 3000; n++) {
-    const before = guest.heapBytes;
+    const before = hosted.heapBytes;
     const change: Step = (state, { effect }) => {
       state.map.set((n * 7) % 1500, valueOf(n));
       state.map.delete((n * 11) % 1500);
@@ -148,10 +148,10 @@ test('[SM-171] the estimate follows from the state, however that came about', ()
       if (n % 700 === 99) [state.map, state.sorted].forEach((one) => one.clear());
       if (n % 3 === 0) throw new Error('rolled back');
     };
-    if (n % 3 !== 0) run(guest, change);
-    else assert.throws(() => run(guest, change), /rolled back/);
-    if (n % 3 === 0) assert.equal(guest.heapBytes, before);
-    if (n % 500 === 499) assert.equal(restored(guest.cut()).heapBytes, guest.heapBytes);
+    if (n % 3 !== 0) run(hosted, change);
+    else assert.throws(() => run(hosted, change), /rolled back/);
+    if (n % 3 === 0) assert.equal(hosted.heapBytes, before);
+    if (n % 500 === 499) assert.equal(restored(hosted.capture()).heapBytes, hosted.heapBytes);
   }
 });
 
@@ -162,9 +162,9 @@ const newerState = (): object => {
 };
 
 test('[SM-171] properties that a newer version adds do not count until they change', () => {
-  const guest = stepGuest();
-  run(guest, ({ map }) => map.set('a', { c: 3 }));
-  const newer = new DefinedGuest({ state: newerState, apply: () => undefined });
-  assert.ok(guest.heapBytes > 0);
-  assert.equal(restored(guest.cut(), newer).heapBytes, guest.heapBytes);
+  const hosted = stepMachine();
+  run(hosted, ({ map }) => map.set('a', { c: 3 }));
+  const newer = new DefinedHostedMachine({ state: newerState, apply: () => undefined });
+  assert.ok(hosted.heapBytes > 0);
+  assert.equal(restored(hosted.capture(), newer).heapBytes, hosted.heapBytes);
 });

@@ -4,15 +4,15 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import {
   encodeCommand,
-  encodeJoined,
+  encodeBatch,
   SnapshotImage,
   splitResults,
   type CommandHeader,
-  type Guest,
+  type HostedMachine,
   type RegistryResult,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import {
   decodeApplied,
   encodeCommand as encodeBody,
@@ -21,13 +21,13 @@ import {
 } from '../../src/machine/messages.ts';
 import { SortedMap, StateMap } from '../../src/machine/index.ts';
 import { decodeResult } from '../../src/registry/schema/index.ts';
-import { answerOf, refused, resultOf, restore, Rig } from '../registry/rig.ts';
+import { responseOf, rejected, resultOf, restore, Rig } from '../registry/rig.ts';
 
 type Command = { readonly add: number; readonly to: string; readonly fails?: boolean };
 
 /** Adds to counters, and notes each change. */
-function counters(): Guest {
-  return new DefinedGuest({
+function counters(): HostedMachine {
+  return new DefinedHostedMachine({
     state: () => ({
       sums: new StateMap<string, number>(),
       changes: new SortedMap<number, string>(),
@@ -46,7 +46,7 @@ function counters(): Guest {
   });
 }
 
-const twoMachines = (): ReadonlyMap<string, Guest> =>
+const twoMachines = (): ReadonlyMap<string, HostedMachine> =>
   new Map([
     ['one', counters()],
     ['two', counters()],
@@ -68,8 +68,8 @@ function valueIn(result: RegistryResult): unknown {
 
 function sumOf(rig: Rig, machine: string, name = 'a'): unknown {
   const body = encodeMessage(QueryKind.own, name);
-  const answer = answerOf(rig.ask({ type: 'machine', machine, body }), 'machine');
-  return JSON.parse(Buffer.from(answer.payload).toString());
+  const result = responseOf(rig.ask({ type: 'machine', machine, body }), 'machine');
+  return JSON.parse(Buffer.from(result.payload).toString());
 }
 
 test('[SM-50] a repeated command counts once, and gets the first answer again', () => {
@@ -85,7 +85,7 @@ test('[SM-50] a repeated command counts once, and gets the first answer again', 
   assert.deepEqual([sumOf(copy, 'one'), sumOf(copy, 'two')], [4, 0]);
   const second = { session, sequence: 2 };
   const failure = rig.do(commandTo('one', { add: 3, to: 'a', fails: true }), second);
-  assert.match(refused(failure, 'invalid-command'), /"one" threw: no 3/);
+  assert.match(rejected(failure, 'invalid-command'), /"one" threw: no 3/);
   assert.deepEqual(rig.do(commandTo('one', { add: 3, to: 'a' }), second), failure);
 });
 
@@ -96,14 +96,14 @@ test('[SM-50] commands that were sent together count one by one', () => {
     const header: CommandHeader = { session, sequence, acknowledged: 0, node: 'a' };
     return encodeCommand(header, commandTo('one', { add: 7, to: 'a', fails: sequence === 3 }));
   });
-  const results = splitResults(rig.applyBytes(encodeJoined(parts)), 4).map((one) =>
+  const results = splitResults(rig.applyBytes(encodeBatch(parts)), 4).map((one) =>
     decodeResult(one),
   );
   assert.deepEqual(results.slice(0, 3).map(valueIn), [7, 14, 14]);
-  refused(results[3]!, 'invalid-command');
+  rejected(results[3]!, 'invalid-command');
   assert.equal(sumOf(rig, 'one'), 14);
   const pending = encodeMessage(QueryKind.pending, 10);
-  const { payload } = answerOf(
+  const { payload } = responseOf(
     rig.ask({ type: 'machine', machine: 'one', body: pending }),
     'machine',
   );
@@ -124,7 +124,7 @@ test('[SM-62] each command has an index of its own, also after a restore', () =>
   const command = commandTo('one', { add: 1, to: 'a' });
   const header: CommandHeader = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: '' };
   const parts = Array.from({ length: 4 }, () => encodeCommand(header, command));
-  const together = splitResults(rig.applyBytes(encodeJoined(parts)), 4);
+  const together = splitResults(rig.applyBytes(encodeBatch(parts)), 4);
   const first = rig.index;
   const copy = rig.restored(rig.snapshot());
   for (const replica of [rig, copy]) {
@@ -142,13 +142,16 @@ test('[SM-51] a refused command has changed nothing', () => {
   const rig = raisedRig();
   rig.do(commandTo('one', { add: 3, to: 'a' }));
   const before = rig.snapshot();
-  refused(rig.do(commandTo('one', { add: 4, to: 'b', fails: true })), 'invalid-command');
-  refused(rig.do(commandTo('none', { add: 4, to: 'b' })), 'no-such-machine');
-  refused(
+  rejected(rig.do(commandTo('one', { add: 4, to: 'b', fails: true })), 'invalid-command');
+  rejected(rig.do(commandTo('none', { add: 4, to: 'b' })), 'no-such-machine');
+  rejected(
     rig.ask({ type: 'machine', machine: 'none', body: new Uint8Array(0) }),
     'no-such-machine',
   );
-  refused(rig.ask({ type: 'machine', machine: 'one', body: Uint8Array.of(1) }), 'invalid-argument');
+  rejected(
+    rig.ask({ type: 'machine', machine: 'one', body: Uint8Array.of(1) }),
+    'invalid-argument',
+  );
   assert.ok(rig.snapshot().equals(before));
 });
 
@@ -193,8 +196,8 @@ test('[SM-52] a snapshot shows the machines at its cut, in chunks of bounded siz
   assert.equal(sumOf(rig, 'one', 'key 9'), 11);
 });
 
-function holdsText(): Guest {
-  return new DefinedGuest({
+function holdsText(): HostedMachine {
+  return new DefinedHostedMachine({
     state: () => ({ text: '' }),
     apply(state, { text, isReturned }: { text: string; isReturned?: boolean }) {
       state.text = text;
@@ -214,12 +217,15 @@ test('[SM-60] a machine grows up to its limit, and can shrink above it', () => {
   rig.do({ type: 'changeLimits', limits: { maxMachineBytes: 2000, maxMachineResultBytes: 100 } });
   const before = rig.snapshot();
   const rule = /^machine "text" would take 300\d bytes: the limit is 2000 \(maxMachineBytes\)$/;
-  assert.match(refused(keep(3001), 'state-full'), rule);
-  assert.match(refused(keep(200, true), 'too-large'), /the limit is 100 \(maxMachineResultBytes\)/);
+  assert.match(rejected(keep(3001), 'state-full'), rule);
+  assert.match(
+    rejected(keep(200, true), 'too-large'),
+    /the limit is 100 \(maxMachineResultBytes\)/,
+  );
   assert.ok(rig.snapshot().equals(before), 'nothing is left of them');
   resultOf(keep(2500), 'machine');
   resultOf(keep(50, true), 'machine');
-  refused(keep(2500), 'state-full');
+  rejected(keep(2500), 'state-full');
 });
 
 test('[SM-61] machines count towards the memory and the snapshots of the state', () => {
@@ -253,7 +259,7 @@ test('[SM-54] a seed has the states of machines, and its maker needs none of the
   const seed = Buffer.concat([...image.seed(rig.index, 1000).chunks()]);
   const copy = rig.restored(seed);
   assert.deepEqual([sumOf(copy, 'one'), sumOf(copy, 'two')], [3, 0]);
-  refused(copy.do(commandTo('one', { add: 3, to: 'a' }), { session }), 'session-expired');
+  rejected(copy.do(commandTo('one', { add: 3, to: 'a' }), { session }), 'session-expired');
 });
 
 test('[SM-55] a cluster below level 3 refuses commands of machines', () => {
@@ -261,7 +267,7 @@ test('[SM-55] a cluster below level 3 refuses commands of machines', () => {
     const rig = new Rig({}, twoMachines);
     rig.machine.levelRaised(level, { index: 0, term: 1, time: 0 });
     const result = rig.do(commandTo('one', { add: 1, to: 'a' }), { session: 0 as SessionId });
-    assert.match(refused(result, 'invalid-command'), /it takes a cluster of level 3/);
+    assert.match(rejected(result, 'invalid-command'), /it takes a cluster of level 3/);
     assert.equal(rig.restored(rig.snapshot()).machine.level, level);
   }
 });

@@ -20,7 +20,7 @@ const notKept =
 const accessor = /^state: 'double' is a getter or setter, and not kept: compute it in `apply`/;
 const nested = /^state\.users: .* is no plain object but StateMap\. Properties are JSON values, S/;
 
-const refused: Readonly<Record<string, readonly [() => object, RegExp]>> = {
+const rejected: Readonly<Record<string, readonly [() => object, RegExp]>> = {
   'a Map': [() => new Map(), notKept],
   'a Set': [() => new Set(), notKept],
   'a StateMap': [() => new StateMap(), notKept],
@@ -50,7 +50,7 @@ const refused: Readonly<Record<string, readonly [() => object, RegExp]>> = {
 };
 
 test('[SM-45] a first state whose contents no snapshot would show is refused', () => {
-  for (const [what, [state, message]] of Object.entries(refused)) {
+  for (const [what, [state, message]] of Object.entries(rejected)) {
     const definition = defineStateMachine({ state, apply: () => undefined });
     assert.throws(() => definition.create(), { code: 'invalid-argument', message }, what);
   }

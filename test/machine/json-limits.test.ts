@@ -4,21 +4,21 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { z } from 'zod';
 import { codecs } from '../../src/client/index.ts';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { defineStateMachine, type CommandCodec } from '../../src/machine/index.ts';
 import { checkJsonLimits, MAX_JSON_PARTS } from '../../src/machine/json-limits.ts';
-import { decodeAnswer } from '../../src/machine/messages.ts';
-import type { Guest, MachineCommand } from '../../src/registry/index.ts';
-import { answerOf, refused, resultOf, Rig } from '../registry/rig.ts';
-import { run, stepGuest } from './support/steps.ts';
+import { decodeQueryResponse } from '../../src/machine/messages.ts';
+import type { HostedMachine, MachineCommand } from '../../src/registry/index.ts';
+import { responseOf, rejected, resultOf, Rig } from '../registry/rig.ts';
+import { run, stepMachine } from './support/steps.ts';
 
 const nested = (depth: number): string => '['.repeat(depth) + ']'.repeat(depth);
 /** An array of objects, with so many parts in all. */
 const wide = (parts: number): string => `[${'{},'.repeat(parts - 2)}{}]`;
 const anyJson = codecs.zod(z.json());
 
-function guestWith(codec?: CommandCodec<unknown>): Guest {
-  return new DefinedGuest({
+function hostedWith(codec?: CommandCodec<unknown>): HostedMachine {
+  return new DefinedHostedMachine({
     ...(codec === undefined ? {} : { codec }),
     state: () => ({}),
     apply(_, command: unknown, { keys }) {
@@ -34,9 +34,9 @@ function guestWith(codec?: CommandCodec<unknown>): Guest {
 
 function rigAt(level: number): Rig {
   const codecsByName = { plain: undefined, zod: anyJson, bytes: codecs.bytes };
-  const guests = (): Map<string, Guest> =>
-    new Map(Object.entries(codecsByName).map(([name, codec]) => [name, guestWith(codec)]));
-  const rig = new Rig({}, guests);
+  const machines = (): Map<string, HostedMachine> =>
+    new Map(Object.entries(codecsByName).map(([name, codec]) => [name, hostedWith(codec)]));
+  const rig = new Rig({}, machines);
   rig.machine.levelRaised(level, { index: rig.index, term: 1, time: rig.time });
   rig.do({ type: 'setMachines', versions: rig.machine.machines.known, mayGrow: true });
   return rig;
@@ -46,8 +46,8 @@ function raw(text: string, machine = 'plain'): MachineCommand {
   return { type: 'machine', machine, needs: 1, body: Buffer.from(text) };
 }
 
-function assertRejected(result: Parameters<typeof refused>[0], why: RegExp): void {
-  assert.match(refused(result, 'invalid-command'), why);
+function assertRejected(result: Parameters<typeof rejected>[0], why: RegExp): void {
+  assert.match(rejected(result, 'invalid-command'), why);
 }
 
 const BEYOND: readonly (readonly [MachineCommand, RegExp])[] = [
@@ -123,9 +123,9 @@ test('[SM-175] queries beyond the limits are rejected at every level', () => {
   const rig = rigAt(3);
   const ask = (text: string): ReturnType<Rig['ask']> =>
     rig.ask({ type: 'machine', machine: 'plain', body: Buffer.from(text) });
-  for (const text of ['q', `q${nested(100)}`]) answerOf(ask(text), 'machine');
+  for (const text of ['q', `q${nested(100)}`]) responseOf(ask(text), 'machine');
   for (const json of [nested(101), wide(MAX_JSON_PARTS + 1), '1e999']) {
-    for (const kind of ['q', 'p']) refused(ask(kind + json), 'invalid-argument');
+    for (const kind of ['q', 'p']) rejected(ask(kind + json), 'invalid-argument');
   }
 });
 
@@ -134,11 +134,14 @@ test('[SM-175] a list of pending effects is bounded, whatever limit its query na
     [10_001, 1, 10_000],
     [10, 1024 * 1024, 4],
   ] as const) {
-    const guest = stepGuest();
-    run(guest, (_, { effect }) => {
+    const hosted = stepMachine();
+    run(hosted, (_, { effect }) => {
       for (let i = 0; i < count; i++) effect('e'.repeat(length));
     });
-    assert.equal((decodeAnswer(guest.query(Buffer.from('p"all"'))) as unknown[]).length, listed);
+    assert.equal(
+      (decodeQueryResponse(hosted.query(Buffer.from('p"all"'))) as unknown[]).length,
+      listed,
+    );
   }
 });
 

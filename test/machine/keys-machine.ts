@@ -1,6 +1,11 @@
 /** A machine whose commands are calls of `keys`, for tests of what it may do with them. */
-import type { Guest, MachineCommand, RegistryLimits, SessionId } from '../../src/registry/index.ts';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import type {
+  HostedMachine,
+  MachineCommand,
+  RegistryLimits,
+  SessionId,
+} from '../../src/registry/index.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import type { CommandKeys, StateMachineOptions } from '../../src/machine/index.ts';
 import {
   decodeApplied,
@@ -8,7 +13,7 @@ import {
   encodeMessage,
   QueryKind,
 } from '../../src/machine/messages.ts';
-import { answerOf, resultOf, Rig } from '../registry/rig.ts';
+import { responseOf, resultOf, Rig } from '../registry/rig.ts';
 
 export type Calls = readonly (readonly [method: keyof CommandKeys, ...args: readonly unknown[]])[];
 
@@ -36,8 +41,8 @@ export const keysMachine: Definition = {
   query: ({ commands }) => commands,
 };
 
-function machines(): ReadonlyMap<string, Guest> {
-  return new Map([['m', new DefinedGuest(keysMachine)]]);
+function machines(): ReadonlyMap<string, HostedMachine> {
+  return new Map([['m', new DefinedHostedMachine(keysMachine)]]);
 }
 
 export function rigWith(limits: Partial<RegistryLimits> = {}): Rig {
@@ -50,7 +55,7 @@ export function commandTo(machine: string, calls: Calls): MachineCommand {
   return { type: 'machine', machine, needs: 1, body: encodeCommand(calls, undefined) };
 }
 
-export function answersOf(rig: Rig, calls: Calls, session = 0 as SessionId): unknown {
+export function responsesOf(rig: Rig, calls: Calls, session = 0 as SessionId): unknown {
   const result = rig.do(commandTo('m', calls), { session });
   return decodeApplied(resultOf(result, 'machine').payload).result;
 }
@@ -58,6 +63,6 @@ export function answersOf(rig: Rig, calls: Calls, session = 0 as SessionId): unk
 /** The number of commands that the machine has carried out. */
 export function commandsOf(rig: Rig): unknown {
   const body = encodeMessage(QueryKind.own, null);
-  const { payload } = answerOf(rig.ask({ type: 'machine', machine: 'm', body }), 'machine');
+  const { payload } = responseOf(rig.ask({ type: 'machine', machine: 'm', body }), 'machine');
   return JSON.parse(Buffer.from(payload).toString());
 }

@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import { defineStateMachine } from '../../src/machine/index.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
 import type { RegistryResult, SessionId } from '../../src/registry/index.ts';
-import { refused, type Rig, textOf } from '../registry/rig.ts';
-import { answersOf, type Calls, commandTo, keysMachine, rigWith } from './keys-machine.ts';
+import { rejected, type Rig, textOf } from '../registry/rig.ts';
+import { responsesOf, type Calls, commandTo, keysMachine, rigWith } from './keys-machine.ts';
 
 function call(rig: Rig, calls: Calls, session = 0 as SessionId): RegistryResult {
   return rig.do(commandTo('m', calls), { session });
@@ -15,7 +15,7 @@ test('[SM-70] a command changes keys in its own revision, and sees its changes',
   const rig = rigWith();
   rig.put('open/a', 'before');
   const { revision } = rig.stats();
-  const answers = answersOf(rig, [
+  const results = responsesOf(rig, [
     ['get', 'open/a'],
     ['put', 'open/a', 'one'],
     ['put', 'open/b', 'two'],
@@ -24,7 +24,7 @@ test('[SM-70] a command changes keys in its own revision, and sees its changes',
     ['delete', 'open/b'],
     ['get', 'open/b'],
   ]);
-  assert.deepEqual(answers, ['before', null, null, 'one', null, null, null]);
+  assert.deepEqual(results, ['before', null, null, 'one', null, null, null]);
   assert.equal(rig.stats().revision, revision + 1);
   assert.deepEqual([textOf(rig.get('open/a')), rig.get('open/a')?.version], ['three', 2]);
   assert.equal(rig.get('open/b'), undefined);
@@ -34,7 +34,7 @@ test('[SM-71] where a put of a client is refused, the whole command has changed 
   const rig = rigWith({ maxValueBytes: 10, maxTxnOps: 3 });
   const [holder, other] = [rig.open(), rig.open()];
   const token = rig.token('open/a', holder);
-  answersOf(rig, [['put', 'open/b', 'before']]);
+  responsesOf(rig, [['put', 'open/b', 'before']]);
   const before = rig.snapshot();
   const cases: [string, Calls[number]][] = [
     ['locked', ['put', 'open/a', 'x']],
@@ -45,29 +45,29 @@ test('[SM-71] where a put of a client is refused, the whole command has changed 
     ['not-held', ['demand', 'open/b', token]],
   ];
   for (const [code, last] of cases) {
-    const message = refused(call(rig, [['put', 'open/b', 'after'], last]), code);
+    const message = rejected(call(rig, [['put', 'open/b', 'after'], last]), code);
     assert.match(message, /^machine "m": /);
   }
-  refused(call(rig, [['put', 'open/a', 'x']], other), 'locked');
+  rejected(call(rig, [['put', 'open/a', 'x']], other), 'locked');
   const four = ['1', '2', '3', '4'].map((name) => ['put', `open/${name}`, 'x'] as const);
-  refused(call(rig, four), 'too-large');
+  rejected(call(rig, four), 'too-large');
   assert.ok(rig.snapshot().equals(before));
   const mine = [['demand', 'open/a', token] as const, ['put', 'open/a', 'mine'] as const];
-  answersOf(rig, mine, holder);
+  responsesOf(rig, mine, holder);
   assert.equal(textOf(rig.get('open/a')), 'mine');
 });
 
 test('[SM-71] while the nodes are short of memory, no key may grow', () => {
   const rig = rigWith();
-  answersOf(rig, [['put', 'open/a', 'four']]);
+  responsesOf(rig, [['put', 'open/a', 'four']]);
   rig.do({ type: 'setMachines', versions: rig.machine.machines.known, mayGrow: false });
   for (const change of [['put', 'open/a', 'five!'] as const, ['put', 'open/b', 'x'] as const]) {
     assert.match(
-      refused(call(rig, [change]), 'state-full'),
+      rejected(call(rig, [change]), 'state-full'),
       /^machine "m": key "open\/[ab]" would/,
     );
   }
-  answersOf(rig, [
+  responsesOf(rig, [
     ['put', 'open/a', 'some'],
     ['delete', 'open/a'],
   ]);
@@ -77,12 +77,12 @@ test('[SM-72] a machine changes only keys under the prefixes in `writes`', () =>
   const rig = rigWith();
   rig.put('closed', 'x');
   for (const key of ['closed', 'open', '\0v']) {
-    const message = refused(call(rig, [['put', key, 'x']]), 'invalid-command');
+    const message = rejected(call(rig, [['put', key, 'x']]), 'invalid-command');
     assert.match(message, /name its prefix in `writes`/);
-    refused(call(rig, [['delete', key]]), 'invalid-command');
+    rejected(call(rig, [['delete', key]]), 'invalid-command');
   }
-  assert.deepEqual(answersOf(rig, [['get', 'closed']]), ['x']);
-  answersOf(rig, [['put', 'jobs/1', 'x']]);
+  assert.deepEqual(responsesOf(rig, [['get', 'closed']]), ['x']);
+  responsesOf(rig, [['put', 'jobs/1', 'x']]);
   for (const writes of ['open/', [7]] as unknown[]) {
     const wrong = { ...keysMachine, writes: writes as string[] };
     assert.throws(() => defineStateMachine(wrong), { name: 'HoldfastError' });
@@ -97,11 +97,11 @@ test('[SM-73] for a command, a key whose time has come is absent', () => {
   for (let i = 0; i < 40; i++) rig.put(`x${i}`, 'x', { ttlMs: 10 });
   rig.put('open/b', 'old', { ttlMs: 500 });
   rig.time += 1000;
-  assert.deepEqual(answersOf(rig, [['get', 'open/b']], session), [null]);
-  answersOf(rig, [['put', 'open/a', 'new', { ttl: '1s' }]]);
+  assert.deepEqual(responsesOf(rig, [['get', 'open/b']], session), [null]);
+  responsesOf(rig, [['put', 'open/a', 'new', { ttl: '1s' }]]);
   assert.deepEqual([textOf(rig.get('open/a')), rig.get('open/a')?.version], ['new', 1]);
   rig.time += 1000;
-  assert.deepEqual(answersOf(rig, [['get', 'open/a']]), [null]);
+  assert.deepEqual(responsesOf(rig, [['get', 'open/a']]), [null]);
 });
 
 test('[SM-74] in a node without the registry, `keys` says what it needs', () => {

@@ -9,7 +9,7 @@ type Price = [price: number, id: number];
 test('[SM-43] every method of a SortedMap refuses what is no key', () => {
   const map = new SortedMap<string | Price, number>();
   const rule = 'a key of a SortedMap is text, a finite number or a list of both, not';
-  const refused: readonly (readonly [unknown, string])[] = [
+  const rejected: readonly (readonly [unknown, string])[] = [
     [Number.NaN, 'NaN'],
     [undefined, 'undefined'],
     [null, 'null'],
@@ -18,7 +18,7 @@ test('[SM-43] every method of a SortedMap refuses what is no key', () => {
     [[101, [7]], 'object'],
     [Array(2), 'undefined'],
   ];
-  for (const [key, given] of refused) {
+  for (const [key, given] of rejected) {
     const one = key as Price;
     const error = { name: 'TypeError', message: `${rule} ${given}` };
     for (const method of ['get', 'has', 'delete'] as const) {

@@ -93,13 +93,13 @@ test('[SM-7] no value or key differs on a restored replica', async () => {
 });
 
 test('[SM-6] a change after an await is refused where it is made', async () => {
-  const refusals: unknown[] = [];
+  const rejections: unknown[] = [];
   const late = async (change: () => void): Promise<void> => {
     await Promise.resolve();
     try {
       change();
     } catch (error) {
-      refusals.push(error);
+      rejections.push(error);
     }
   };
   const careless = defineStateMachine({
@@ -116,8 +116,8 @@ test('[SM-6] a change after an await is refused where it is made', async () => {
   const calls = careless.use(log);
   await calls.propose(7);
   await Promise.resolve();
-  assert.equal(refusals.length, 2);
-  for (const error of refusals) assert.match(String(error), /after an `await`/);
+  assert.equal(rejections.length, 2);
+  for (const error of rejections) assert.match(String(error), /after an `await`/);
   // Neither a query nor the next command has to do with it.
   assert.deepEqual(await calls.query(), [0, 0]);
   assert.equal((await calls.propose(1)).result, 0);

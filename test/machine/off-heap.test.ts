@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import type { PendingEffect } from '../../src/machine/index.ts';
-import { decodeAnswer, encodeMessage, QueryKind } from '../../src/machine/messages.ts';
+import { decodeQueryResponse, encodeMessage, QueryKind } from '../../src/machine/messages.ts';
 import { heapGauge } from '../../src/machine/state/heap-gauge.ts';
-import type { Guest } from '../../src/registry/index.ts';
-import { restored, run, stepGuest, type Step } from './support/steps.ts';
+import type { HostedMachine } from '../../src/registry/index.ts';
+import { restored, run, stepMachine, type Step } from './support/steps.ts';
 
 const LONG = 'ä"\ud800😀\n'.repeat(100);
 const DOCUMENT: unknown = JSON.parse(
@@ -60,27 +60,27 @@ const STEPS: readonly Step[] = [
   ({ map, sorted }) => map.set(0, [LONG, map.delete(1), sorted.delete([0])]),
 ];
 
-function outcome(guest: Guest, step: Step): unknown {
+function outcome(hosted: HostedMachine, step: Step): unknown {
   try {
-    return run(guest, step);
+    return run(hosted, step);
   } catch (error) {
     return String(error);
   }
 }
 
-function seenOf(guest: Guest): unknown {
+function seenOf(hosted: HostedMachine): unknown {
   return {
-    sizes: [guest.bytes, guest.heapBytes],
-    snapshot: Buffer.concat(Array.from(guest.cut())).toString('hex'),
-    entries: Array.from(guest.entries()),
-    pending: decodeAnswer(guest.query(encodeMessage(QueryKind.pending, 10))),
-    identical: decodeAnswer(guest.query(encodeMessage(QueryKind.own, undefined))),
+    sizes: [hosted.bytes, hosted.heapBytes],
+    snapshot: Buffer.concat(Array.from(hosted.capture())).toString('hex'),
+    entries: Array.from(hosted.entries()),
+    pending: decodeQueryResponse(hosted.query(encodeMessage(QueryKind.pending, 10))),
+    identical: decodeQueryResponse(hosted.query(encodeMessage(QueryKind.own, undefined))),
   };
 }
 
 test('[SM-172] a replica with a full heap shows the same results, sizes and snapshots', (t) => {
   const whileFull = fullHeap(t);
-  const [full, other] = [stepGuest(), stepGuest()];
+  const [full, other] = [stepMachine(), stepMachine()];
   for (const step of STEPS) {
     assert.deepEqual(
       whileFull(() => outcome(full, step)),
@@ -88,14 +88,14 @@ test('[SM-172] a replica with a full heap shows the same results, sizes and snap
     );
     assert.deepEqual(seenOf(full), seenOf(other));
   }
-  assert.deepEqual(seenOf(whileFull(() => restored(other.cut()))), seenOf(other));
+  assert.deepEqual(seenOf(whileFull(() => restored(other.capture()))), seenOf(other));
 });
 
 test('[SM-172] no value from outside of the heap stays in it after its command', (t) => {
   const whileFull = fullHeap(t);
-  const guest = stepGuest();
-  whileFull(() => run(guest, fill));
-  for (const one of [guest, whileFull(() => restored(guest.cut()))]) {
+  const hosted = stepMachine();
+  whileFull(() => run(hosted, fill));
+  for (const one of [hosted, whileFull(() => restored(hosted.capture()))]) {
     const read: unknown[] = [];
     const step: Step = ({ map, sorted }) => read.push(map.get(1), sorted.get([1]));
     run(one, step);
@@ -106,11 +106,11 @@ test('[SM-172] no value from outside of the heap stays in it after its command',
 
 test('[SM-172] handlers get effects from outside of the heap, old and new ones', (t) => {
   const whileFull = fullHeap(t);
-  const guest = stepGuest();
-  const make = (): unknown => whileFull(() => run(guest, (_, { effect }) => effect(DOCUMENT)));
+  const hosted = stepMachine();
+  const make = (): unknown => whileFull(() => run(hosted, (_, { effect }) => effect(DOCUMENT)));
   make();
   const waiting: PendingEffect<unknown>[] = [];
-  const open = guest.stored.follow((made) => waiting.push(...made));
+  const open = hosted.stored.follow((made) => waiting.push(...made));
   waiting.push(open.next().value as PendingEffect<unknown>);
   make();
   assert.deepEqual(

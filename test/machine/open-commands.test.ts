@@ -1,39 +1,40 @@
 /** What replicas must agree on although they cannot see it in each other's snapshots. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { StateMap } from '../../src/machine/index.ts';
 import { encodeCommand as encodeBody } from '../../src/machine/messages.ts';
 import {
   encodeCommand,
-  type Guest,
+  type HostedMachine,
   type MachineCommand,
   type SessionId,
   type TxnOp,
 } from '../../src/registry/index.ts';
-import { refused, resultOf, Rig } from '../registry/rig.ts';
+import { rejected, resultOf, Rig } from '../registry/rig.ts';
 import { notesOf, run, scriptedRig } from './support/scripted.ts';
 
 const commandTo = (body: unknown): MachineCommand => {
   return { type: 'machine', machine: 'm', needs: 1, body: encodeBody(body, undefined) };
 };
-const only = (guest: () => Guest) => (): ReadonlyMap<string, Guest> => new Map([['m', guest()]]);
+const only = (hosted: () => HostedMachine) => (): ReadonlyMap<string, HostedMachine> =>
+  new Map([['m', hosted()]]);
 
 const apply = (state: { text: string }, text: string): void => {
   state.text = text;
 };
-const first = (): Guest => new DefinedGuest({ state: () => ({ text: '' }), apply });
+const first = (): HostedMachine => new DefinedHostedMachine({ state: () => ({ text: '' }), apply });
 /** The next version of it, with further properties. */
-const second = (): Guest =>
-  new DefinedGuest({
+const second = (): HostedMachine =>
+  new DefinedHostedMachine({
     version: 2,
     state: () => ({ text: '', added: 'later', more: new StateMap() }),
     apply,
   });
 
 test('[SM-60] the limit is the same for replicas with an older and a newer version', () => {
-  const rigs = [first, second].map((guest) => {
-    const rig = new Rig({}, only(guest));
+  const rigs = [first, second].map((hosted) => {
+    const rig = new Rig({}, only(hosted));
     rig.raise({ withMachines: false });
     rig.do({ type: 'setMachines', versions: new Map([['m', 1]]), mayGrow: true });
     rig.do({ type: 'changeLimits', limits: { maxMachineBytes: 100 } });
@@ -41,7 +42,7 @@ test('[SM-60] the limit is the same for replicas with an older and a newer versi
   });
   for (const rig of rigs) {
     resultOf(rig.do(commandTo('x'.repeat(100))), 'machine');
-    refused(rig.do(commandTo('x'.repeat(101))), 'state-full');
+    rejected(rig.do(commandTo('x'.repeat(101))), 'state-full');
   }
   assert.equal(rigs[0]!.machine.snapshotBytes, rigs[1]!.machine.snapshotBytes);
 });
@@ -57,22 +58,22 @@ test('[SM-60] a value that a transaction changes and puts back counts as before'
   assert.equal(rig.restored(rig.snapshot()).machine.snapshotBytes, rig.machine.snapshotBytes);
 });
 
-for (const isRefused of [false, true]) {
-  const end = isRefused ? 'is refused' : 'is kept';
+for (const isRejected of [false, true]) {
+  const end = isRejected ? 'is refused' : 'is kept';
   test(`[SM-6] [SM-80] nobody takes part in a transaction under way that ${end}`, () => {
     let leaked = { map: new StateMap<string, number>(), count: 0 };
-    const guest = new DefinedGuest({
+    const hosted = new DefinedHostedMachine({
       state: () => ({ map: new StateMap<string, number>(), count: 0 }),
       apply(state, _: string, { effect }) {
         leaked = state;
         effect(state.count++);
       },
     });
-    const rig = new Rig({}, () => new Map([['m', guest]]));
+    const rig = new Rig({}, () => new Map([['m', hosted]]));
     rig.raise();
     for (let i = 0; i < 3000; i++) rig.put(`k${i}`, '');
     const range: TxnOp = { type: 'deleteRange', start: 'k', end: 'l' };
-    const success = [commandTo(''), range, ...(isRefused ? [{ ...commandTo(''), needs: 9 }] : [])];
+    const success = [commandTo(''), range, ...(isRejected ? [{ ...commandTo(''), needs: 9 }] : [])];
     const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: '' };
     const command = encodeCommand(header, { type: 'txn', compares: [], success, failure: [] });
     const context = { index: rig.index + 1, term: 1, time: rig.time };
@@ -82,25 +83,25 @@ for (const isRefused of [false, true]) {
     assert.throws(() => leaked.map.set('late', 1), /only `apply` may change the state/);
     assert.throws(() => (leaked.count = 7), /only `apply` may change the state/);
     const later: unknown[] = [];
-    assert.deepEqual(guest.stored.follow((made) => later.push(...made)).next().done, true);
+    assert.deepEqual(hosted.stored.follow((made) => later.push(...made)).next().done, true);
     while (steps.next().done !== true);
-    assert.equal(later.length, isRefused ? 0 : 1);
-    assert.equal(leaked.count, isRefused ? 0 : 1);
+    assert.equal(later.length, isRejected ? 0 : 1);
+    assert.equal(leaked.count, isRejected ? 0 : 1);
   });
 }
 
 test('[SM-10] an effect that was refused takes no number, as in release 0.2.0', () => {
-  const guest = new DefinedGuest({
+  const hosted = new DefinedHostedMachine({
     state: () => ({ sum: 0 }),
     apply(_, by: number, { effect }) {
       assert.throws(() => effect(undefined));
       effect(by);
     },
   });
-  const rig = new Rig({}, () => new Map([['m', guest]]));
+  const rig = new Rig({}, () => new Map([['m', hosted]]));
   rig.raise();
   const made: unknown[] = [];
-  guest.stored.follow((effects) => made.push(...effects.map(({ number }) => number)));
+  hosted.stored.follow((effects) => made.push(...effects.map(({ number }) => number)));
   rig.do(commandTo(1));
   assert.deepEqual(made, [0]);
 });
@@ -111,7 +112,7 @@ test('[SM-93] a timer that is due runs its command, though a machine has named i
   const after = Array.from({ length: 20 }, () => [10, { note: 'fired' }] as const);
   const { set } = run(rig, { after });
   rig.time += 10;
-  refused(
+  rejected(
     rig.do({
       type: 'machine',
       machine: 'm',
@@ -126,8 +127,8 @@ test('[SM-93] a timer that is due runs its command, though a machine has named i
 
 test('[NODE-79] a replica that lacks stack for a command stops, and names the machine', () => {
   const deeper = (by: number): number => deeper(by + 1) + 1;
-  const endless = (): Guest =>
-    new DefinedGuest({ state: () => ({ sum: 0 }), apply: (_, by: number) => deeper(by) });
+  const endless = (): HostedMachine =>
+    new DefinedHostedMachine({ state: () => ({ sum: 0 }), apply: (_, by: number) => deeper(by) });
   const rig = new Rig({}, only(endless));
   rig.raise();
   assert.throws(() => rig.do(commandTo(1)), {

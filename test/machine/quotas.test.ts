@@ -1,11 +1,11 @@
 /** Quotas count the keys that machines change. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { ofType } from '../../src/machine/index.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
-import type { Guest, Revision, TxnOp } from '../../src/registry/index.ts';
-import { bytes, refused, resultOf, Rig } from '../registry/rig.ts';
+import type { HostedMachine, Revision, TxnOp } from '../../src/registry/index.ts';
+import { bytes, rejected, resultOf, Rig } from '../registry/rig.ts';
 import { commandTo, rigWith } from './keys-machine.ts';
 import { commandOf, notesOf, run, scriptedRig } from './support/scripted.ts';
 
@@ -21,7 +21,7 @@ test('[SM-134] a transaction counts the keys of machines with its own', () => {
   const call = commandTo('m', [['put', 'open/b', '1']]);
   const txn = (...success: readonly TxnOp[]) =>
     rig.do({ type: 'txn', compares: [], success, failure: [] });
-  refused(txn(put, call), 'state-full');
+  rejected(txn(put, call), 'state-full');
   resultOf(txn(call), 'txn');
 });
 
@@ -29,7 +29,7 @@ test('[SM-134] a machine keeps to quotas, and only its timers go beyond them', (
   const rig = scriptedRig();
   limitOne(rig);
   run(rig, { put: [['open/a', '1']], after: [[100, { put: [['open/b', '1']] }]] });
-  refused(rig.do(commandOf({ put: [['open/c', '1']], note: 'c' })), 'state-full');
+  rejected(rig.do(commandOf({ put: [['open/c', '1']], note: 'c' })), 'state-full');
   assert.deepEqual(notesOf(rig), []);
   rig.time += 100;
   rig.tick();
@@ -37,8 +37,8 @@ test('[SM-134] a machine keeps to quotas, and only its timers go beyond them', (
 });
 
 /** A short command makes it store a long value in one of three ways. */
-function growing(): Guest {
-  return new DefinedGuest({
+function growing(): HostedMachine {
+  return new DefinedHostedMachine({
     writes: [''],
     event: ofType<string>(),
     state: () => ({}),
@@ -64,6 +64,6 @@ test('[SRV-60] keys, events and timers of a machine count against the memory lim
         body: encodeCommand([way, length], undefined),
       });
     resultOf(grow(10), 'machine');
-    refused(grow(200_000), 'state-full');
+    rejected(grow(200_000), 'state-full');
   }
 });

@@ -7,15 +7,15 @@ import {
   EXCLUSIVE,
   type CommandHeader,
   type FencingToken,
-  type Guest,
+  type HostedMachine,
   type RegistryCommand,
   type SessionId,
   type TxnOp,
 } from '../../src/registry/index.ts';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { type CommandContext, StateMap } from '../../src/machine/index.ts';
 import { encodeCommand, encodeMessage, QueryKind } from '../../src/machine/messages.ts';
-import { answerOf, bytes, Rig, textOf } from '../registry/rig.ts';
+import { responseOf, bytes, Rig, textOf } from '../registry/rig.ts';
 
 const RUNS = process.env['HOLDFAST_LONG'] === undefined ? 5 : 100;
 const SESSIONS = 3;
@@ -32,8 +32,8 @@ interface Calls {
 }
 
 /** Counts its commands, and writes the count into a key and into an event as well. */
-function counter(name: string): Guest {
-  return new DefinedGuest({
+function counter(name: string): HostedMachine {
+  return new DefinedHostedMachine({
     writes: [''],
     state: () => ({ count: 0, timer: '', seen: new StateMap<string, string>() }),
     apply(
@@ -47,25 +47,25 @@ function counter(name: string): Guest {
       context.emit(state.count);
       if (timer === 'cancel') context.cancel(state.timer);
       else if (timer !== undefined) state.timer = context.after(timer, { changes, catches });
-      const answers: string[] = [];
+      const results: string[] = [];
       for (const [key, text] of changes) {
-        answers.push(keys.get(key)?.text() ?? '');
+        results.push(keys.get(key)?.text() ?? '');
         state.seen.set(key, text);
         try {
           if (text === '') keys.delete(key);
           else keys.put(key, text, text === 'brief' ? { ttl: 50 } : {});
         } catch (error) {
           if (!catches) throw error;
-          answers.push(messageOf(error));
+          results.push(messageOf(error));
         }
       }
-      return answers;
+      return results;
     },
     query: ({ count }) => count,
   });
 }
 
-const machines = (): ReadonlyMap<string, Guest> =>
+const machines = (): ReadonlyMap<string, HostedMachine> =>
   new Map([
     ['m', counter('m')],
     ['n', counter('n')],
@@ -158,7 +158,7 @@ class Pair {
 
 function countOf(rig: Rig, machine: string): string {
   const body = encodeMessage(QueryKind.own, null);
-  const { payload } = answerOf(rig.ask({ type: 'machine', machine, body }), 'machine');
+  const { payload } = responseOf(rig.ask({ type: 'machine', machine, body }), 'machine');
   return Buffer.from(payload).toString();
 }
 

@@ -87,7 +87,7 @@ test('[SM-4] values and results that JSON lacks refuse the command as a whole', 
   const { log, apply } = define();
   await apply(added);
   const before = await snapshotOf(log.machines[0]!);
-  const refused: Readonly<Record<string, readonly [Step, RegExp]>> = {
+  const rejected: Readonly<Record<string, readonly [Step, RegExp]>> = {
     'a date in a map': [
       (state) => state.jobs.set('b', { name: new Date(0) as never, attempts: 0 }),
       /the value of 'b' in a StateMap cannot be kept as JSON: 'name' is no plain object but Date/,
@@ -147,7 +147,7 @@ test('[SM-4] values and results that JSON lacks refuse the command as a whole', 
       /longer than 64 MiB/,
     ],
   };
-  for (const [what, [step, message]] of Object.entries(refused)) {
+  for (const [what, [step, message]] of Object.entries(rejected)) {
     await assert.rejects(apply(step), message, what);
     for (const machine of log.machines) assert.equal(await snapshotOf(machine), before, what);
   }
@@ -219,9 +219,9 @@ const look: Step = ({ jobs, finished, last, stats }) => {
 };
 
 /** Proposes a step to one replica alone. */
-async function answerOf(machine: StateMachine, step: Step): Promise<unknown> {
-  const answer = await new Replicas(machine).propose(Buffer.from(`c"${nameOf(step)}"`));
-  return JSON.parse(Buffer.from(answer).toString().replace(/^\d+ /, ''));
+async function resultOf(machine: StateMachine, step: Step): Promise<unknown> {
+  const result = await new Replicas(machine).propose(Buffer.from(`c"${nameOf(step)}"`));
+  return JSON.parse(Buffer.from(result).toString().replace(/^\d+ /, ''));
 }
 
 test('[SM-7] a restored replica has the same state, to the last byte', async () => {
@@ -237,7 +237,7 @@ test('[SM-7] a restored replica has the same state, to the last byte', async () 
   });
   const expected = await apply(look);
   log.machines.push(await copy(log.machines[0]!, create()));
-  assert.deepEqual(await answerOf(log.machines[2]!, look), expected);
+  assert.deepEqual(await resultOf(log.machines[2]!, look), expected);
   assert.equal(await snapshotOf(log.machines[2]!), await snapshotOf(log.machines[0]!));
   assert.equal(log.machines[2]!.snapshotBytes, log.machines[0]!.snapshotBytes);
 });
@@ -350,7 +350,7 @@ test('[SM-8] a cut takes less time than to encode the entries', async () => {
     encoding: timeOf(() => JSON.stringify(entries)),
   }));
   // The shortest of each, since other programs may run meanwhile.
-  const cut = Math.min(...runs.map((run) => run.cut));
+  const captured = Math.min(...runs.map((run) => run.cut));
   const encoding = Math.min(...runs.map((run) => run.encoding));
-  assert.ok(cut < encoding / 5, `${cut} ms, against ${encoding} ms`);
+  assert.ok(captured < encoding / 5, `${captured} ms, against ${encoding} ms`);
 });

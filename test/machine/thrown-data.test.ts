@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { messageOf } from '../../src/base/index.ts';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
-import { refused, Rig } from '../registry/rig.ts';
+import { rejected, Rig } from '../registry/rig.ts';
 
 /** The texts of the platform for a lack of memory or stack, and parts of them. */
 const TEXTS = [
@@ -26,12 +26,15 @@ function raise(value: unknown): never {
 
 /** Applies the text as a command of a machine that hands it to `use`. */
 function applier(use: (text: string) => unknown): (text: string) => void {
-  const guest = new DefinedGuest({ state: () => ({}), apply: (_, text: string) => use(text) });
-  const rig = new Rig({}, () => new Map([['m', guest]]));
+  const hosted = new DefinedHostedMachine({
+    state: () => ({}),
+    apply: (_, text: string) => use(text),
+  });
+  const rig = new Rig({}, () => new Map([['m', hosted]]));
   rig.raise();
   return (text) => {
     const body = encodeCommand(text, undefined);
-    refused(rig.do({ type: 'machine', machine: 'm', needs: 1, body }), 'invalid-command');
+    rejected(rig.do({ type: 'machine', machine: 'm', needs: 1, body }), 'invalid-command');
   };
 }
 

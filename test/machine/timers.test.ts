@@ -4,14 +4,14 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import {
   decodeResult,
-  encodeJoined,
+  encodeBatch,
   SnapshotImage,
   splitResults,
 } from '../../src/registry/index.ts';
 import { defineStateMachine, ofType, type CommandContext } from '../../src/machine/index.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
 import { SKIPPED_PREFIX, timerId } from '../../src/registry/schema/reserved-keys.ts';
-import { refused, resultOf, textOf } from '../registry/rig.ts';
+import { rejected, resultOf, textOf } from '../registry/rig.ts';
 import {
   commandOf,
   doneIn,
@@ -95,9 +95,9 @@ test('[SM-94] a cancelled timer never fires', () => {
     cancel: [0, 0],
   });
   assert.deepEqual(both.cancelled, [true, false], 'also within its own command');
-  refused(rig.do(commandOf({ cancel: [set[1]!], fails: true })), 'invalid-command');
+  rejected(rig.do(commandOf({ cancel: [set[1]!], fails: true })), 'invalid-command');
   assert.deepEqual(run(rig, { cancel: [set[1]!] }, 'n').cancelled, [false], 'of another machine');
-  const nothing = refused(rig.do(commandOf({ cancel: [0] })), 'invalid-command');
+  const nothing = rejected(rig.do(commandOf({ cancel: [0] })), 'invalid-command');
   assert.match(nothing, /cancel takes the id that `after` returned/);
   rig.time += 10;
   rig.tick();
@@ -127,7 +127,7 @@ test('[SM-95] timers have ids of their own, whatever shares their log entry', ()
   rig.time += 5;
   // Two timers fire before the first of two commands, and all set another one.
   const parts = [partOf(next), partOf(next)];
-  const results = splitResults(rig.applyBytes(encodeJoined(parts)), 2);
+  const results = splitResults(rig.applyBytes(encodeBatch(parts)), 2);
   const ids = results.map((one) => doneIn(resultOf(decodeResult(one), 'machine').payload).set[0]);
   assert.equal(new Set(ids).size, 2);
   rig.time += 10;
@@ -162,7 +162,7 @@ test('[SM-97] a machine has at most maxMachineTimers timers', () => {
     cancel: [0],
   });
   run(rig, one);
-  assert.match(refused(rig.do(commandOf(one)), 'overloaded'), /2 timers \(maxMachineTimers\)/);
+  assert.match(rejected(rig.do(commandOf(one)), 'overloaded'), /2 timers \(maxMachineTimers\)/);
   run(rig, { ...one, cancel: [] }, 'n');
   run(rig, { cancel: [set[1]!] });
   run(rig, one);
@@ -183,8 +183,8 @@ test('[SM-97] a command sets and cancels at most maxTxnOps timers', () => {
   const { set } = run(rig, two);
   const rule = /sets and cancels at most 2 timers \(maxTxnOps\)/;
   const three: Script = { after: [...two.after!, [5, {}]] };
-  assert.match(refused(rig.do(commandOf(three)), 'too-large'), rule);
-  assert.match(refused(rig.do(commandOf({ ...two, cancel: [set[0]!] })), 'too-large'), rule);
+  assert.match(rejected(rig.do(commandOf(three)), 'too-large'), rule);
+  assert.match(rejected(rig.do(commandOf({ ...two, cancel: [set[0]!] })), 'too-large'), rule);
   run(rig, { cancel: [set[0]!, set[1]!] });
 });
 
@@ -263,8 +263,8 @@ test('[SM-92] without the registry, and after `apply`, its calls are refused', (
   const alone = defineStateMachine(options).create();
   for (const [i, call] of calls.entries()) {
     const command = encodeCommand(i, undefined);
-    const place = { index: i + 1, term: 1, time: 0 };
-    assert.throws(() => alone.apply(command, place), /start the nodes with `machines` in place/);
+    const position = { index: i + 1, term: 1, time: 0 };
+    assert.throws(() => alone.apply(command, position), /start the nodes with `machines` in place/);
     assert.throws(() => call(kept!), /is there only while `apply` runs/);
   }
 });
@@ -293,5 +293,5 @@ test('[SM-97] the timers of one command may be larger than a value, while memory
   const after = Array.from({ length: 200 }, () => [1e6, { note: 'x'.repeat(900) }] as const);
   assert.equal(run(rig, { after }).set.length, 200);
   rig.do({ type: 'setMemoryLimit', limit: { heapBytes: 400_000, totalBytes: 400_000 } });
-  assert.match(refused(rig.do(commandOf({ after })), 'state-full'), /number of its timers/);
+  assert.match(rejected(rig.do(commandOf({ after })), 'state-full'), /number of its timers/);
 });

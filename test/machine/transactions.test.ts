@@ -12,10 +12,10 @@ import {
   type TxnOp,
   type TxnOpResult,
 } from '../../src/registry/index.ts';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { decodeApplied, encodeCommand as encodeBody } from '../../src/machine/messages.ts';
-import { bytes, refused, restore, resultOf, Rig, textOf } from '../registry/rig.ts';
-import { answersOf, commandTo, commandsOf, rigWith, type Calls } from './keys-machine.ts';
+import { bytes, rejected, restore, resultOf, Rig, textOf } from '../registry/rig.ts';
+import { responsesOf, commandTo, commandsOf, rigWith, type Calls } from './keys-machine.ts';
 
 const NOBODY = 0 as SessionId;
 
@@ -83,16 +83,16 @@ test('[SM-76] a refusal anywhere in a transaction takes back what machines did b
     ['no-such-machine', [step, commandTo('none', [])]],
     ['too-large', [step, call([['put', 'open/b', 'x'.repeat(900)]]), get('open/b'), get('open/b')]],
   ];
-  for (const [code, success] of cases) refused(rig.do(txn(success)), code);
+  for (const [code, success] of cases) rejected(rig.do(txn(success)), code);
   assert.ok(rig.snapshot().equals(before));
   assert.equal(commandsOf(rig), 0);
-  assert.deepEqual(answersOf(rig, [['get', 'open/a']]), ['before']);
+  assert.deepEqual(responsesOf(rig, [['get', 'open/a']]), ['before']);
 });
 
 test('[SM-76] where no machine is in force, a transaction with one is refused', () => {
   const rig = new Rig();
   rig.raise();
-  refused(rig.do(txn([put('b', 'x'), call([])])), 'no-such-machine');
+  rejected(rig.do(txn([put('b', 'x'), call([])])), 'no-such-machine');
   assert.equal(rig.get('b'), undefined);
 });
 
@@ -138,7 +138,7 @@ test('[SM-78] a key that an operation and a machine change refuses the transacti
     [step, get('open/a'), step],
   ];
   for (const success of cases) {
-    assert.match(refused(rig.do(txn(success)), 'invalid-argument'), /"open\/a" is changed twice/);
+    assert.match(rejected(rig.do(txn(success)), 'invalid-argument'), /"open\/a" is changed twice/);
   }
   assert.deepEqual([textOf(rig.get('open/a')), commandsOf(rig)], ['before', 0]);
   outcomeOf(rig, txn([{ type: 'delete', key: 'open/a' }, call([['delete', 'open/a']])]));
@@ -158,7 +158,7 @@ test('[SM-79] a restore replaces a machine whose transaction was not finished', 
     assert.ok(!(rest instanceof Uint8Array));
     for (let left = steps; left > 0; left--) assert.equal(rest.next().done, false);
     restore(rig.machine, [snapshot]);
-    refused(rig.do(txn([call([]), call([['put', 'closed', 'x']])])), 'invalid-command');
+    rejected(rig.do(txn([call([]), call([['put', 'closed', 'x']])])), 'invalid-command');
     assert.ok(rig.snapshot().equals(snapshot));
   }
   assert.deepEqual(outcomeOf(rig, command), [[null], 'deleteRange']);
@@ -166,19 +166,19 @@ test('[SM-79] a restore replaces a machine whose transaction was not finished', 
 });
 
 test('[SM-79] effects of a command that a restore ended are handed to nobody', () => {
-  const guest = new DefinedGuest({
+  const hosted = new DefinedHostedMachine({
     state: () => ({}),
     apply(_state, mail: string, { effect }: { effect: (mail: string) => void }) {
       if (mail !== '') effect(mail);
     },
   });
   const heard: unknown[] = [];
-  guest.stored.follow((made) => heard.push(...made));
+  hosted.stored.follow((made) => heard.push(...made));
   const context = { index: 1, term: 1, time: 1, version: 1 };
-  guest.run(encodeBody('lost', undefined), context);
-  guest.reader().finish()();
-  guest.run(encodeBody('', undefined), { ...context, index: 2 });
-  guest.commit();
+  hosted.run(encodeBody('lost', undefined), context);
+  hosted.reader().finish()();
+  hosted.run(encodeBody('', undefined), { ...context, index: 2 });
+  hosted.commit();
   assert.deepEqual(heard, []);
 });
 
@@ -193,7 +193,7 @@ test('[SM-55] a transaction with a command of a machine needs level 3', () => {
     const older = encode(header, nested);
     older[0] = version;
     const result = decodeResult(rig.applyBytes(older));
-    assert.match(refused(result, 'invalid-command'), /no operation has the number 9$/);
+    assert.match(rejected(result, 'invalid-command'), /no operation has the number 9$/);
   }
 });
 
@@ -202,7 +202,7 @@ test('[SM-50] a restored replica has the answers of transactions with machines',
   const header = { session: rig.open(), sequence: 1 };
   const nested = txn([call([['put', 'open/b', '2']])]);
   const command = txn([call([['put', 'open/a', '1']]), nested]);
-  const answer = rig.do(command, header);
+  const result = rig.do(command, header);
   for (let i = 0; i < 4000; i++) rig.put(`other/${i}`, 'x'.repeat(1000));
   const copy = rigWith();
   const whole = rig.snapshot();
@@ -211,7 +211,7 @@ test('[SM-50] a restored replica has the answers of transactions with machines',
   );
   // The reader uses the memory of earlier chunks again.
   restore(copy.machine, chunks);
-  assert.deepEqual(copy.do(command, header), answer);
+  assert.deepEqual(copy.do(command, header), result);
   assert.ok(copy.restored(copy.snapshot()).snapshot().equals(copy.snapshot()));
 });
 
@@ -229,7 +229,7 @@ test('[SM-75] a machine in a transaction reads the keys that were there before',
 });
 
 test('[SM-77] a machine sees the owner and the version that an operation gives a key', () => {
-  const reader = new DefinedGuest({
+  const reader = new DefinedHostedMachine({
     state: () => ({}),
     apply: (_, key: string, { keys }) => [keys.get(key)?.session ?? 0, keys.get(key)?.version],
   });
@@ -255,7 +255,7 @@ test('[SM-77] a key that a machine deletes is gone, also if the machine has just
     ['put', 'open/new', 'x'],
     ['delete', 'open/new'],
   ];
-  answersOf(rig, calls);
+  responsesOf(rig, calls);
   assert.deepEqual(rig.list('open/'), []);
   const events = rig.events(from, 'open/').flatMap((revision) => revision.events);
   assert.deepEqual(

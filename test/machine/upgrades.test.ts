@@ -4,16 +4,16 @@ import { test } from 'node:test';
 import { messageOf } from '../../src/base/index.ts';
 import { decodeResult, encodeCommand, RegistryStateMachine } from '../../src/registry/index.ts';
 import type {
-  Guest,
+  HostedMachine,
   RegistryCommand,
   RegistryResult,
   SessionId,
 } from '../../src/registry/index.ts';
 import type { NodeSettings, NodeStatus } from '../../src/node/index.ts';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { decodeApplied, encodeCommand as encodeBody } from '../../src/machine/messages.ts';
 import { Cluster, id, type Instance, type StartOverrides } from '../node/support/cluster.ts';
-import { refused, resultOf } from '../registry/rig.ts';
+import { rejected, resultOf } from '../registry/rig.ts';
 
 const IDS = ['a', 'b', 'c'];
 const SETTINGS = { levelDelayMs: 1_000, snapshotEveryEntries: 20, trailingEntries: 5 };
@@ -22,8 +22,8 @@ const HEADER = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: ''
 type Program = Readonly<Record<string, number>>;
 
 /** A state machine that returns the version in force. */
-const guestOf = (version: number): Guest =>
-  new DefinedGuest({
+const hostedOf = (version: number): HostedMachine =>
+  new DefinedHostedMachine({
     version,
     state: () => ({ count: 0 }),
     apply: (_state, _command: object, context) => context.version,
@@ -38,14 +38,14 @@ class Upgrade {
 
   start(name: string, program: Program, options: StartOverrides = {}): Instance {
     const machines = new Map(
-      Object.entries(program).map(([key, version]) => [key, guestOf(version)]),
+      Object.entries(program).map(([key, version]) => [key, hostedOf(version)]),
     );
     const stateMachine = new RegistryStateMachine({ machines });
     const peers = IDS.includes(name) ? this.cluster.peers : new Map();
     return this.cluster.start(name, peers, { ...options, stateMachine });
   }
 
-  async found(program: Program): Promise<void> {
+  async bootstrap(program: Program): Promise<void> {
     for (const name of IDS) this.start(name, program);
     await this.cluster.leader();
   }
@@ -60,9 +60,9 @@ class Upgrade {
   async send(command: RegistryCommand): Promise<RegistryResult> {
     const { node } = await this.cluster.leader();
     let payload: Uint8Array | undefined;
-    node.propose(encodeCommand(HEADER, command), (answer) => {
-      assert.ok(answer.type === 'ok', JSON.stringify(answer));
-      payload = answer.payload;
+    node.propose(encodeCommand(HEADER, command), (result) => {
+      assert.ok(result.type === 'ok', JSON.stringify(result));
+      payload = result.payload;
     });
     await this.cluster.world.until('an answer', () => payload !== undefined);
     return decodeResult(payload!, { command, node: '' });
@@ -81,7 +81,7 @@ class Upgrade {
     return machines.find((one) => one.name === machine);
   }
 
-  async inForce(machine: string, version: number): Promise<void> {
+  async active(machine: string, version: number): Promise<void> {
     await this.cluster.world.until(`version ${version} of ${machine}`, () =>
       this.cluster.status('a').machines!.some((one) => {
         return one.name === machine && one.version === version;
@@ -97,7 +97,7 @@ test('[SM-114] a new cluster has the machines of all founders from the beginning
   upgrade.start('c', { orders: 3, queue: 1 });
   await upgrade.cluster.leader();
   assert.equal(await upgrade.versionOf('orders'), 2);
-  refused(await upgrade.call('queue'), 'no-such-machine');
+  rejected(await upgrade.call('queue'), 'no-such-machine');
   assert.deepEqual(upgrade.statusOf('queue'), {
     name: 'queue',
     version: 0,
@@ -108,25 +108,25 @@ test('[SM-114] a new cluster has the machines of all founders from the beginning
 
 test('[SM-114] a machine, then its next version, come once all members have had them', async () => {
   const upgrade = new Upgrade();
-  await upgrade.found({});
+  await upgrade.bootstrap({});
   for (const [version, names] of [
     [1, ['a', 'b', 'c']],
     [2, ['c', 'a', 'b']],
   ] as const) {
     for (const name of names) {
-      if (version === 1) refused(await upgrade.call('orders'), 'no-such-machine');
+      if (version === 1) rejected(await upgrade.call('orders'), 'no-such-machine');
       else assert.equal(await upgrade.versionOf('orders'), 1);
       await upgrade.restart(name, { orders: version });
       await upgrade.cluster.world.run(2 * SETTINGS.levelDelayMs * Number(name !== names[2]));
     }
     await upgrade.cluster.world.run(SETTINGS.levelDelayMs / 2);
     assert.match(JSON.stringify(upgrade.statusOf('orders')), /rises by itself once all/);
-    await upgrade.inForce('orders', version);
+    await upgrade.active('orders', version);
     await upgrade.cluster.world.run(100);
-    const told = upgrade.cluster.world.lines.filter((line) =>
+    const reported = upgrade.cluster.world.lines.filter((line) =>
       line.includes(`version ${version} of machine orders is in force`),
     );
-    assert.equal(told.length, IDS.length, 'each node logs it');
+    assert.equal(reported.length, IDS.length, 'each node logs it');
     assert.equal(await upgrade.versionOf('orders'), version);
   }
 });
@@ -134,7 +134,7 @@ test('[SM-114] a machine, then its next version, come once all members have had 
 test('[SM-114] a learner without the machine holds it up, and so does `holdLevel`', async () => {
   const upgrade = new Upgrade();
   const { world } = upgrade.cluster;
-  await upgrade.found({});
+  await upgrade.bootstrap({});
   const leader = await upgrade.cluster.leader();
   const change = { type: 'add', id: id('d'), address: 'd:1', promote: false } as const;
   void leader.node.changeMembership(change);
@@ -143,19 +143,19 @@ test('[SM-114] a learner without the machine holds it up, and so does `holdLevel
   for (const name of IDS) await upgrade.restart(name, { orders: 1 });
   await world.run(3 * SETTINGS.levelDelayMs);
   assert.match(JSON.stringify(upgrade.statusOf('orders')), /d does not have it/);
-  refused(await upgrade.call('orders'), 'no-such-machine');
+  rejected(await upgrade.call('orders'), 'no-such-machine');
   await upgrade.restart('d', { orders: 1 }, { holdLevel: true });
   await world.run(3 * SETTINGS.levelDelayMs);
   assert.match(JSON.stringify(upgrade.statusOf('orders')), /d holds the level until it is raised/);
-  refused(await upgrade.call('orders'), 'no-such-machine');
+  rejected(await upgrade.call('orders'), 'no-such-machine');
   void (await upgrade.cluster.leader()).node.changeMembership({ type: 'raiseLevel' });
-  await upgrade.inForce('orders', 1);
+  await upgrade.active('orders', 1);
 });
 
 test('[SM-111] a node without a machine in force stops, and returns with the program', async () => {
   const upgrade = new Upgrade();
   const { cluster } = upgrade;
-  await upgrade.found({ orders: 1 });
+  await upgrade.bootstrap({ orders: 1 });
   assert.equal(await upgrade.versionOf('orders'), 1);
   await cluster.stop('c');
   // Once the log is all it has, and once a snapshot.
@@ -178,7 +178,7 @@ test('[SM-111] a node without a machine in force stops, and returns with the pro
 test('[SM-103] after a drop, nodes can be started without the machine in any order', async () => {
   const upgrade = new Upgrade({ trailingEntries: 1_000, snapshotEveryEntries: 1_000 });
   const { cluster } = upgrade;
-  await upgrade.found({ orders: 1, queue: 1 });
+  await upgrade.bootstrap({ orders: 1, queue: 1 });
   for (let i = 0; i < 5; i++) await upgrade.call('orders');
   await cluster.stop('c');
   await cluster.leader();
@@ -197,13 +197,13 @@ test('[SM-103] after a drop, nodes can be started without the machine in any ord
   await cluster.world.until('d follows', () => cluster.status('d').ready === true);
   for (const name of ['b', 'a', 'c']) {
     await upgrade.restart(name, { queue: 1, books: 1 });
-    refused(await upgrade.call('orders'), 'no-such-machine');
+    rejected(await upgrade.call('orders'), 'no-such-machine');
     assert.equal(await upgrade.versionOf('queue'), 1);
   }
-  await upgrade.inForce('books', 1);
+  await upgrade.active('books', 1);
   for (const name of IDS) await upgrade.restart(name, { orders: 2, queue: 1, books: 1 });
   await cluster.world.run(3 * SETTINGS.levelDelayMs);
-  refused(await upgrade.call('orders'), 'no-such-machine');
+  rejected(await upgrade.call('orders'), 'no-such-machine');
   const { droppedMachines } = cluster.status('a');
   assert.deepEqual(droppedMachines, [{ name: 'orders', isNeeded: false }]);
   assert.equal(upgrade.statusOf('orders'), undefined, 'nothing waits for it');

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore, type StateMachineNode } from '../../src/index.ts';
 import { defineStateMachine, SortedMap, StateMap } from '../../src/machine/index.ts';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
-import type { Guest } from '../../src/registry/index.ts';
+import type { HostedMachine } from '../../src/registry/index.ts';
 import { startMachines } from '../embed/support/machines.ts';
 import { freeAddresses, SETTINGS, until } from '../embed/support/cluster.ts';
 import { Rig } from '../registry/rig.ts';
@@ -168,8 +168,8 @@ test('[OWN-20] verify names at most 100 entries, and says that there are more', 
 });
 
 /** Keeps which command was the last with a name. */
-function lastOnes(): Guest {
-  return new DefinedGuest({
+function lastOnes(): HostedMachine {
+  return new DefinedHostedMachine({
     state: () => ({ last: new StateMap<string, number>(), count: 0 }),
     apply(state, name: string) {
       state.count += 1;

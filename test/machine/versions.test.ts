@@ -1,18 +1,22 @@
 /** Which machines the registry's log may use, and in which versions, without nodes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeCommand, type Guest, type RegistryResult } from '../../src/registry/index.ts';
-import { DefinedGuest } from '../../src/machine/hosted-machine.ts';
+import {
+  decodeCommand,
+  type HostedMachine,
+  type RegistryResult,
+} from '../../src/registry/index.ts';
+import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { StateMap } from '../../src/machine/index.ts';
 import { decodeApplied, encodeCommand as encodeBody } from '../../src/machine/messages.ts';
-import { refused, restore, resultOf, Rig } from '../registry/rig.ts';
+import { rejected, restore, resultOf, Rig } from '../registry/rig.ts';
 import { commandOf, notesOf, run, scriptedRig, type Script } from './support/scripted.ts';
 
 type Command = { readonly set?: string; readonly length?: number; readonly clear?: string };
 
 /** Keeps texts, and returns the version in force. */
-function texts(version: number): Guest {
-  return new DefinedGuest({
+function texts(version: number): HostedMachine {
+  return new DefinedHostedMachine({
     version,
     state: () => ({ texts: new StateMap<string, string>() }),
     apply(state, { set, length = 0, clear }: Command, context) {
@@ -27,9 +31,9 @@ type Program = Readonly<Record<string, number>>;
 
 /** A replica at the newest level, whose program has these machines; none of them is in force. */
 function rigOf(program: Program): Rig {
-  const guests = (): ReadonlyMap<string, Guest> =>
+  const machines = (): ReadonlyMap<string, HostedMachine> =>
     new Map(Object.entries(program).map(([name, version]) => [name, texts(version)]));
-  const rig = new Rig({}, guests);
+  const rig = new Rig({}, machines);
   rig.raise({ withMachines: false });
   return rig;
 }
@@ -55,7 +59,7 @@ test('[SM-110] the log decides whether a machine exists, whatever the program ha
     assert.equal(second.machine.snapshotBytes, first.machine.snapshotBytes);
     return result;
   };
-  refused(
+  rejected(
     both((rig) => call(rig, 'orders', { set: 'a' })),
     'no-such-machine',
   );
@@ -64,7 +68,7 @@ test('[SM-110] the log decides whether a machine exists, whatever the program ha
     'done',
   );
   assert.equal(versionIn(both((rig) => call(rig, 'orders', { set: 'a', length: 9 }))), 1);
-  refused(
+  rejected(
     both((rig) => call(rig, 'queue', { set: 'a' })),
     'no-such-machine',
   );
@@ -75,7 +79,7 @@ test('[SM-110] a version never goes back, and stays through a restore', () => {
   force(rig, { orders: 2 });
   const { revision } = rig.machine;
   force(rig, { orders: 1 });
-  refused(force(rig, { orders: 0 }), 'invalid-argument');
+  rejected(force(rig, { orders: 0 }), 'invalid-argument');
   assert.equal(rig.machine.revision, revision, 'nothing has changed');
   force(rig, { queue: 1 });
   const copy = rig.restored(rig.snapshot());
@@ -108,7 +112,7 @@ test('[SM-111] a replica stops before a version that its program lacks, and name
 test('[SM-112] a command that needs a later version than the one in force is refused', () => {
   const rig = rigOf({ orders: 2 });
   force(rig, { orders: 1 });
-  const message = refused(call(rig, 'orders', { set: 'a' }, 2), 'wrong-version');
+  const message = rejected(call(rig, 'orders', { set: 'a' }, 2), 'wrong-version');
   assert.match(
     message,
     /"orders": this command needs version 2, and 1 is in force\. `holdfast status` shows what/,
@@ -124,7 +128,7 @@ test('[SM-113] while memory is short, a command that lets a machine grow is take
   force(rig, {}, false);
   const copy = rig.restored(rig.snapshot());
   for (const one of [rig, copy]) {
-    refused(call(one, 'orders', { set: 'b', length: 100 }), 'state-full');
+    rejected(call(one, 'orders', { set: 'b', length: 100 }), 'state-full');
     versionIn(call(one, 'orders', { set: 'a', length: 50 }));
     versionIn(call(one, 'orders', { clear: 'a' }));
     force(one, {}, true);
@@ -164,7 +168,7 @@ test('[SM-118] while memory is short, no timer and no topic is added, and timers
     { put: [['other', 'v']] },
     { note: 'more' },
   ];
-  for (const script of grows) refused(rig.do(commandOf(script)), 'state-full');
+  for (const script of grows) rejected(rig.do(commandOf(script)), 'state-full');
   run(rig, { emit: [['known', 2]] });
   rig.time += 100;
   rig.tick();
@@ -181,7 +185,7 @@ test('[SM-110] a machine with an invalid name or version does not come in force'
 });
 
 test('[SM-211] the trial of a migration changes nothing, and its command lasts', () => {
-  const counter = new DefinedGuest({
+  const counter = new DefinedHostedMachine({
     version: 2,
     state: () => ({ migrations: 0 }),
     migrate: { 2: (state) => void (state.migrations += 1) },
@@ -214,7 +218,7 @@ test('[SM-211] a migration that fails changes nothing, and one that is repeated 
     state.migrations += 1;
     if (fails) throw new Error('as it was told');
   };
-  const counter = new DefinedGuest({
+  const counter = new DefinedHostedMachine({
     version: 2,
     state: () => ({ migrations: 0 }),
     migrate: { 2: migrate },

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { HoldfastError, isRefusal } from '../../src/base/index.ts';
+import { HoldfastError, isRejection } from '../../src/base/index.ts';
 import { Cluster, resultOf } from './support/cluster.ts';
 
 const outgrowMemory = (): unknown => new SharedArrayBuffer(Number.MAX_SAFE_INTEGER);
@@ -47,18 +47,18 @@ test('[NODE-79] errors of the process are distinguished from refusals of a comma
   };
   for (const [what, work] of Object.entries(lacking)) {
     const error = thrownBy(work);
-    assert.equal(isRefusal(error), false, `${what}: ${String(error)}`);
+    assert.equal(isRejection(error), false, `${what}: ${String(error)}`);
     const wrapped = new Error('the command failed', { cause: error });
-    assert.equal(isRefusal(wrapped), false, `${what}, wrapped`);
+    assert.equal(isRejection(wrapped), false, `${what}, wrapped`);
   }
-  class Refused extends RangeError {}
+  class Rejected extends RangeError {}
   const deserved: Record<string, () => unknown> = {
     'no text of JSON': () => JSON.parse('{'),
     'no object': () => (JSON.parse('null') as { by: number }).by,
     'too few bytes': () => Buffer.alloc(1).readUInt32BE(),
     'too few bytes for a view': () => new DataView(new ArrayBuffer(1)).getUint32(0),
     'a class of its own': () => {
-      throw new Refused('out of memory, says the machine that is modelled');
+      throw new Rejected('out of memory, says the machine that is modelled');
     },
     'an error thrown on purpose': () => {
       throw new Error('stack overflow');
@@ -72,11 +72,11 @@ test('[NODE-79] errors of the process are distinguished from refusals of a comma
   };
   for (const [what, work] of Object.entries(deserved)) {
     const error = thrownBy(work);
-    assert.equal(isRefusal(error), true, `${what}: ${String(error)}`);
+    assert.equal(isRejection(error), true, `${what}: ${String(error)}`);
   }
   const asked = new HoldfastError('internal', 'my own check says that this replica is broken');
-  assert.equal(isRefusal(asked), false);
-  assert.equal(isRefusal(new Error('not applied', { cause: asked })), false);
+  assert.equal(isRejection(asked), false);
+  assert.equal(isRejection(new Error('not applied', { cause: asked })), false);
 });
 
 test('[NODE-79] a follower that lacks memory for an entry applies it after a restart', async () => {
@@ -105,7 +105,7 @@ test('[NODE-79] a leader that lacks memory stops, and gives no wrong answer', as
   const old = await cluster.startAll();
   leading = old.id;
   const call = cluster.propose(old, 'x');
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.equal(resultOf(call), 'stopped unknown');
   await cluster.crash(old.id);
   const next = await cluster.leader();

@@ -31,8 +31,8 @@ async function standstill(cluster: Cluster): Promise<number> {
   const begun = cluster.world.now;
   await cluster.world.until('somebody leads', () => cluster.currentLeader() !== undefined);
   const call = cluster.propose(cluster.currentLeader()!, 'after');
-  await cluster.answered(call);
-  assert.equal(call.answer?.type, 'ok');
+  await cluster.settled(call);
+  assert.equal(call.result?.type, 'ok');
   return cluster.world.now - begun;
 }
 
@@ -103,7 +103,7 @@ test('[NODE-137] leadership is handed to a chosen node once it has applied its l
   assert.ok(late.node.appliedIndex > 500);
 });
 
-async function refusal(cluster: Cluster, { node }: Instance, to: NodeId): Promise<string> {
+async function rejection(cluster: Cluster, { node }: Instance, to: NodeId): Promise<string> {
   let text = '';
   node.transfer(to, { timeoutMs: 3_000 }).catch((error: unknown) => {
     text = messageOf(error);
@@ -115,7 +115,7 @@ async function refusal(cluster: Cluster, { node }: Instance, to: NodeId): Promis
 test('[NODE-137] a node that no longer leads does not blame the chosen node', async () => {
   const { cluster, leader, late } = await sceneOf(3);
   cluster.world.after(100, () => cluster.isolate(leader.id));
-  assert.doesNotMatch(await refusal(cluster, leader, late.id), /still applies its log/);
+  assert.doesNotMatch(await rejection(cluster, leader, late.id), /still applies its log/);
 });
 
 test('[NODE-137] a chosen node that is down is not said to apply its log', async () => {
@@ -125,7 +125,7 @@ test('[NODE-137] a chosen node that is down is not said to apply its log', async
   await cluster.crash(id);
   await cluster.world.run(2_000);
   assert.match(
-    await refusal(cluster, leader, id),
+    await rejection(cluster, leader, id),
     new RegExp(`^${id} does not answer this leader`),
   );
 });

@@ -31,7 +31,7 @@ test('[NODE-3] any node takes writes and reads and serves what was acknowledged'
     assert.match(await cluster.write(instance, name), new RegExp(`^${name}#1@`));
     for (const reader of cluster.running()) {
       const call = cluster.read(reader, name, 'linearizable');
-      await cluster.answered(call);
+      await cluster.settled(call);
       assert.equal(resultOf(call), '1', `${reader.id} reads what ${instance.id} wrote`);
     }
   }
@@ -46,7 +46,7 @@ test('[NODE-64] a result is made only where a caller waits for it', async () => 
   await cluster.converged();
   for (const { id, machine } of cluster.running()) {
     const expected = id === leader.id ? [] : ['here', 'forwarded'];
-    assert.deepEqual(machine.unanswered, expected, id);
+    assert.deepEqual(machine.unawaited, expected, id);
   }
 });
 
@@ -67,7 +67,7 @@ test('[NODE-82] commands that wait together are read ahead before they are appli
     };
   }
   const names = Array.from({ length: 200 }, (_, i) => `command-${i}`);
-  await cluster.answered(...names.map((name) => cluster.propose(leader, name)));
+  await cluster.settled(...names.map((name) => cluster.propose(leader, name)));
   await cluster.converged();
   for (const { id, machine } of cluster.running()) {
     const read = seen.get(id)!;
@@ -90,7 +90,7 @@ test('[NODE-4] proposals of one turn need one write, and one message each follow
   const writesBefore = disk.writes;
   leader.transport.sent.length = 0;
   const calls = Array.from({ length: 1000 }, (_, i) => cluster.propose(leader, `p${i}`));
-  await cluster.answered(...calls);
+  await cluster.settled(...calls);
   const withEntries = leader.transport.sent.filter(
     (message) => message.type === 'appendRequest' && message.entries.length > 0,
   );
@@ -124,7 +124,7 @@ test('[NODE-4] commands forwarded in one turn are sent in one message', async ()
   const follower = cluster.follower();
   follower.transport.sent.length = 0;
   const calls = Array.from({ length: 500 }, (_, i) => cluster.propose(follower, `p${i}`));
-  await cluster.answered(...calls);
+  await cluster.settled(...calls);
   const forwarded = follower.transport.sent.filter(({ type }) => type === 'forwardRequest');
   assert.equal(forwarded.length, 1);
   assert.ok(calls.every((call, i) => resultOf(call).startsWith(`p${i}#1@`)));
@@ -134,8 +134,8 @@ test('[NODE-20] callbacks come once, and never before the call has returned', as
   const cluster = new Cluster(['a'], { settings: { maxPendingReads: 1, maxCommandBytes: 3 } });
   const instance = cluster.start('a');
   const early = cluster.propose(instance, 'x');
-  assert.equal(early.answers, 0);
-  await cluster.answered(early);
+  assert.equal(early.results, 0);
+  await cluster.settled(early);
   assert.equal(resultOf(early), 'no-leader not-applied');
   await cluster.leader();
   const calls = [
@@ -145,12 +145,12 @@ test('[NODE-20] callbacks come once, and never before the call has returned', as
     cluster.read(instance, 'x', 'local'),
   ];
   assert.deepEqual(
-    calls.map(({ answers }) => answers),
+    calls.map(({ results }) => results),
     [0, 0, 0, 0],
   );
   await cluster.world.run(1000);
   assert.deepEqual(
-    calls.map(({ answers }) => answers),
+    calls.map(({ results }) => results),
     [1, 1, 1, 1],
   );
 });
@@ -168,19 +168,19 @@ test('[NODE-10] calls beyond a limit are refused, and the error names the limit'
   const many = Array.from({ length: 7 }, (_, i) => cluster.propose(leader, `m${i}`));
   const reads = Array.from({ length: 3 }, () => cluster.read(leader, 'm0', 'linearizable'));
   const big = cluster.propose(leader, 'b'.repeat(51));
-  await cluster.answered(...many, ...reads, big);
+  await cluster.settled(...many, ...reads, big);
   assert.deepEqual(
-    many.map((call) => call.answer!.type),
+    many.map((call) => call.result!.type),
     [...Array.from({ length: 5 }, () => 'ok'), 'error', 'error'],
   );
   assert.equal(resultOf(many[6]!), 'overloaded not-applied');
   assert.equal(resultOf(reads[2]!), 'overloaded not-applied');
   assert.equal(resultOf(big), 'too-large not-applied');
   const bulky = Array.from({ length: 3 }, (_, i) => cluster.propose(leader, `${i}`.repeat(40)));
-  await cluster.answered(...bulky);
+  await cluster.settled(...bulky);
   assert.equal(resultOf(bulky[2]!), 'overloaded not-applied');
-  const answer = many[6]!.answer!;
-  assert.ok(answer.type === 'error' && /maxPendingCommands \(5\)/.test(answer.error.message));
+  const result = many[6]!.result!;
+  assert.ok(result.type === 'error' && /maxPendingCommands \(5\)/.test(result.error.message));
 });
 
 test('[NODE-10] a leader refuses forwarded commands beyond its limit', async () => {
@@ -190,16 +190,16 @@ test('[NODE-10] a leader refuses forwarded commands beyond its limit', async () 
   const calls = [one!, two!].flatMap((instance) =>
     Array.from({ length: 3 }, (_, i) => cluster.propose(instance, `${instance.id}${i}`)),
   );
-  await cluster.answered(...calls);
-  const refused = calls.filter((call) => resultOf(call) === 'overloaded not-applied');
-  assert.equal(refused.length, 3);
+  await cluster.settled(...calls);
+  const rejected = calls.filter((call) => resultOf(call) === 'overloaded not-applied');
+  assert.equal(rejected.length, 3);
 });
 
 test('[NODE-11] a command that throws is an error to its caller, a no-op everywhere', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const leader = await cluster.startAll();
   const call = cluster.propose(leader, 'throw up');
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.equal(resultOf(call), 'invalid-command not-applied');
   assert.match(await cluster.write(leader, 'x'), /^x#1@/);
   await cluster.converged();
@@ -213,7 +213,7 @@ test('[NODE-15] all reads of one turn share one read index', async () => {
   await cluster.write(follower, 'x');
   follower.transport.sent.length = 0;
   const calls = Array.from({ length: 100 }, () => cluster.read(follower, 'x', 'linearizable'));
-  await cluster.answered(...calls);
+  await cluster.settled(...calls);
   const asked = follower.transport.sent.filter(({ type }) => type === 'readIndexRequest');
   assert.equal(asked.length, 1);
   assert.ok(calls.every((call) => resultOf(call) === '1'));
@@ -227,7 +227,7 @@ test('[NODE-89] a read waits a few ms for a follower that was quick and is gone'
   const read = async (): Promise<number> => {
     const begunAt = cluster.world.now;
     const call = cluster.read(leader, 'x', 'linearizable');
-    await cluster.answered(call);
+    await cluster.settled(call);
     assert.equal(resultOf(call), '1');
     return cluster.world.now - begunAt;
   };
@@ -253,7 +253,7 @@ test('[NODE-16] a lease read sends no message while the lease holds', async () =
   const rounds = leader.transport.sent.length;
   const call = cluster.read(leader, 'x', 'lease');
   const before = cluster.world.now;
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.equal(resultOf(call), '1');
   assert.equal(cluster.world.now, before);
   assert.equal(leader.transport.sent.length, rounds);
@@ -270,7 +270,7 @@ test('[NODE-16] a stall ends the lease: a deposed leader serves no outdated read
   const next = others.find(({ node }) => node.status().role === 'leader')!;
   await cluster.write(next, 'fresh');
   const call = cluster.read(old, 'fresh', 'lease', 10_000);
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.equal(resultOf(call), '1');
 });
 
@@ -284,7 +284,7 @@ test('[NODE-17] a local read is served without a quorum, a linearizable one is n
   const alone = cluster.at('a');
   const local = cluster.read(alone, 'x', 'local');
   const fresh = cluster.read(alone, 'x', 'linearizable', 2_000);
-  await cluster.answered(local, fresh);
+  await cluster.settled(local, fresh);
   assert.equal(resultOf(local), '1');
   assert.equal(resultOf(fresh), 'no-quorum not-applied');
 });
@@ -327,7 +327,7 @@ test('[NODE-75] the leader side opens a leadership, once and before any command'
   const nodes = ['a', 'b', 'c'].map((name) => cluster.start(name));
   await cluster.world.until('all take part', () => nodes.every((one) => one.isStarted));
   const early = nodes.map((one, i) => cluster.propose(one, `early-${i}`));
-  await cluster.answered(...early);
+  await cluster.settled(...early);
   const leader = await cluster.leader();
   assert.equal(leader.machine.applied[0]?.command, `opening-${leader.id}`);
   assert.equal(leader.machine.counts.get(`opening-${leader.id}`), 1);
@@ -340,16 +340,16 @@ test('[NODE-75] the leader side opens a leadership, once and before any command'
 });
 
 test('[NODE-19] the leader side lives with leadership and proposes due commands', async () => {
-  const told: string[] = [];
+  const reported: string[] = [];
   const cluster = new Cluster(['a', 'b', 'c'], {
     leaderSide: (name) => {
       let due: string | undefined;
       return {
         elected: (time) => {
-          told.push(`${name} elected`);
+          reported.push(`${name} elected`);
           due = `due-${name}-${time >= 0}`;
         },
-        deposed: () => told.push(`${name} deposed`),
+        deposed: () => reported.push(`${name} deposed`),
         query: (request) => bytes(`${name}:${request.length}`),
         due: () => {
           const command = due;
@@ -363,19 +363,19 @@ test('[NODE-19] the leader side lives with leadership and proposes due commands'
   await cluster.world.until('what is due is applied', () => {
     return first.machine.counts.has(`due-${first.id}-true`);
   });
-  assert.deepEqual(told, [`${first.id} elected`]);
+  assert.deepEqual(reported, [`${first.id} elected`]);
   for (const { node } of cluster.running()) {
-    let answer = '';
+    let result = '';
     node.leaderQuery(bytes('four'), (one) => {
-      answer = one.type === 'ok' ? new TextDecoder().decode(one.payload) : one.error.code;
+      result = one.type === 'ok' ? new TextDecoder().decode(one.payload) : one.error.code;
     });
-    await cluster.world.until('the query is answered', () => answer !== '');
-    assert.equal(answer, `${first.id}:4`);
+    await cluster.world.until('the query is answered', () => result !== '');
+    assert.equal(result, `${first.id}:4`);
   }
   cluster.isolate(first.id);
   let stale = 'none';
   first.node.leaderQuery(bytes('five'), ({ type }) => (stale = type));
-  await cluster.world.until('it steps down', () => told.includes(`${first.id} deposed`));
+  await cluster.world.until('it steps down', () => reported.includes(`${first.id} deposed`));
   assert.notEqual(stale, 'ok');
-  assert.equal(told.filter((line) => line.startsWith(first.id)).length, 2);
+  assert.equal(reported.filter((line) => line.startsWith(first.id)).length, 2);
 });

@@ -7,8 +7,8 @@ import {
   offeredAgreement,
   parseAgreement,
   proposedAgreement,
-  type Founder,
-  type FoundingAgreement,
+  type InitialMember,
+  type BootstrapAgreement,
 } from '../../src/node/bootstrap/bootstrap-agreement.ts';
 import type { LogIndex, NodeId } from '../../src/raft/index.ts';
 import type { PeerIdentity } from '../../src/transport/index.ts';
@@ -96,19 +96,19 @@ function stores(c = 'c1'): Map<NodeId, string> {
   ]);
 }
 
-function peer(name: string, storeId: string, agreement?: FoundingAgreement): PeerIdentity {
+function peer(name: string, storeId: string, agreement?: BootstrapAgreement): PeerIdentity {
   const text = agreement === undefined ? '' : agreementText(agreement);
   const start = { agreement: text, firstIndex: START };
   return { id: id(name), storeId, start } as unknown as PeerIdentity;
 }
 
 /** Node a, which has met b and c: what each has stored, and c's store. */
-function founder(
-  agreed: FoundingAgreement | undefined,
-  b: FoundingAgreement | undefined,
-  c: FoundingAgreement | undefined,
+function initialMember(
+  agreed: BootstrapAgreement | undefined,
+  b: BootstrapAgreement | undefined,
+  c: BootstrapAgreement | undefined,
   cStore = 'c1',
-): Founder {
+): InitialMember {
   const met = new Map([
     [id('b'), peer('b', 'b1', b)],
     [id('c'), peer('c', cStore, c)],
@@ -118,24 +118,32 @@ function founder(
 
 test('[NODE-30] a node founds a cluster only once all have stored the same agreement', () => {
   const first = { round: 1, storeIds: stores(), index: START };
-  assert.ok(isUnanimous(founder(first, first, first)));
-  assert.ok(!isUnanimous(founder(first, first, undefined)));
-  assert.ok(!isUnanimous(founder(undefined, first, first)));
-  assert.ok(!isUnanimous(founder(first, first, { ...first, round: 2 })));
+  assert.ok(isUnanimous(initialMember(first, first, first)));
+  assert.ok(!isUnanimous(initialMember(first, first, undefined)));
+  assert.ok(!isUnanimous(initialMember(undefined, first, first)));
+  assert.ok(!isUnanimous(initialMember(first, first, { ...first, round: 2 })));
   assert.ok(
-    !isUnanimous(founder(first, first, { round: 1, storeIds: stores('c2'), index: START })),
+    !isUnanimous(initialMember(first, first, { round: 1, storeIds: stores('c2'), index: START })),
   );
 });
 
 test('[NODE-30] a node agrees to later rounds only, and only to stores that it knows', () => {
   const first = { round: 1, storeIds: stores(), index: START };
   const second = { round: 2, storeIds: stores('c2'), index: START };
-  assert.deepEqual(offeredAgreement(founder(undefined, first, undefined)), first);
-  assert.equal(offeredAgreement(founder(second, first, undefined, 'c2')), undefined);
-  assert.equal(offeredAgreement(founder(first, second, undefined)), undefined, 'c has store c1');
-  assert.deepEqual(offeredAgreement(founder(first, second, undefined, 'c2')), second);
-  assert.deepEqual(proposedAgreement(founder(first, first, undefined, 'c2')), second);
-  assert.equal(proposedAgreement(founder(first, undefined, undefined)), undefined, 'they follow');
+  assert.deepEqual(offeredAgreement(initialMember(undefined, first, undefined)), first);
+  assert.equal(offeredAgreement(initialMember(second, first, undefined, 'c2')), undefined);
+  assert.equal(
+    offeredAgreement(initialMember(first, second, undefined)),
+    undefined,
+    'c has store c1',
+  );
+  assert.deepEqual(offeredAgreement(initialMember(first, second, undefined, 'c2')), second);
+  assert.deepEqual(proposedAgreement(initialMember(first, first, undefined, 'c2')), second);
+  assert.equal(
+    proposedAgreement(initialMember(first, undefined, undefined)),
+    undefined,
+    'they follow',
+  );
 });
 
 test('[NODE-30] agreements are encoded as text, whatever characters the ids have', () => {

@@ -27,8 +27,8 @@ test('[NODE-530] nodes follow the timeout of the cluster, and say how to change 
   await cluster.leader();
   await cluster.world.run(10_000);
   assert.equal(timeoutOf(cluster, 'b'), 2_000);
-  const told = lines.filter((line) => line.includes('electionTimeoutMs'));
-  assert.deepEqual(told, [
+  const reported = lines.filter((line) => line.includes('electionTimeoutMs'));
+  assert.deepEqual(reported, [
     'warn electionTimeoutMs is 2000 in this cluster, not 100 as in the settings of this node: ' +
       'restart the other nodes with 100, too, and the cluster follows',
   ]);
@@ -84,6 +84,6 @@ test('[NODE-531] with the new timeout a lease has its full length', async () => 
   cluster.isolate(leader.id);
   await cluster.world.run(2_000);
   const read = cluster.read(leader, 'x', 'lease', 100);
-  await cluster.answered(read);
+  await cluster.settled(read);
   assert.match(resultOf(read), /^1/);
 });

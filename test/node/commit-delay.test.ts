@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommitDelay } from '../../src/node/calls/commit-delay.ts';
-import { CallClock, defaultSettings } from '../../src/node/index.ts';
+import { CallTiming, defaultSettings } from '../../src/node/index.ts';
 import { Instruments } from '../../src/node/runtime/instruments.ts';
 import type { NodeId } from '../../src/raft/index.ts';
 import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
@@ -21,7 +21,7 @@ function fixture(): Fixture {
     settings: defaultSettings,
     environment: new Life(world, 'a'),
     instruments: new Instruments(),
-    clock: new CallClock(),
+    clock: new CallTiming(),
     post: (completion) => completion(),
     schedule: () => void turns++,
   });
@@ -30,7 +30,7 @@ function fixture(): Fixture {
 
 /** Answers callers that do not come back, while one proposal of another caller waits. */
 function inVain(delay: CommitDelay, now: number): boolean {
-  delay.answered(50);
+  delay.onSettled(50);
   if (!delay.waits(1, now)) {
     delay.taken();
     return false;
@@ -44,7 +44,7 @@ void test('[NODE-63] proposals gather for those who were just answered', async (
   const { delay, turns, pass } = fixture();
   assert.equal(delay.waits(10, 0), false, 'nobody was answered');
   delay.taken();
-  delay.answered(40);
+  delay.onSettled(40);
   assert.equal(delay.waits(1, 0.1), true);
   assert.equal(delay.waits(38, 0.2), true);
   assert.equal(delay.waits(39, 0.3), false, 'twenty here for each of the one still awaited');
@@ -55,7 +55,7 @@ void test('[NODE-63] proposals gather for those who were just answered', async (
 
 void test('[NODE-63] a wait ends after 2 ms, with a turn to end it in', async () => {
   const { delay, turns, pass } = fixture();
-  delay.answered(10);
+  delay.onSettled(10);
   assert.equal(delay.waits(1, 0), true);
   await pass(1);
   assert.equal(turns(), 0);
@@ -66,7 +66,7 @@ void test('[NODE-63] a wait ends after 2 ms, with a turn to end it in', async ()
 
 void test('[NODE-63] few callers never wait for each other', () => {
   const { delay } = fixture();
-  delay.answered(2);
+  delay.onSettled(2);
   assert.equal(delay.waits(1, 0), false);
 });
 
@@ -88,7 +88,7 @@ void test('[NODE-63] a wait that was of use lets the next one begin at once', ()
   const { delay } = fixture();
   assert.ok(inVain(delay, 0));
   for (let i = 0; i < 8; i++) assert.ok(!inVain(delay, 10 + i));
-  delay.answered(10);
+  delay.onSettled(10);
   delay.waits(1, 100);
   assert.equal(delay.waits(400, 100.5), false);
   delay.taken();

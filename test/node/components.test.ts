@@ -4,13 +4,13 @@ import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
 import { MemoryLogStore } from '../../src/log-store/index.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
-import type { Answer } from '../../src/node/index.ts';
+import type { CallResult } from '../../src/node/index.ts';
 import { DiskWriter } from '../../src/node/disk/disk-writer.ts';
 import { encodeWork, firstIdOfLife } from '../../src/node/calls/forward-codec.ts';
 import { ForwardReceiver } from '../../src/node/calls/forward-receiver.ts';
 import { ForwardSender } from '../../src/node/calls/forward-sender.ts';
 import { LeaderSideRunner } from '../../src/node/calls/leader-side-runner.ts';
-import { Loop } from '../../src/node/runtime/loop-scheduler.ts';
+import { LoopScheduler } from '../../src/node/runtime/loop-scheduler.ts';
 import { Proposals } from '../../src/node/calls/proposals.ts';
 import { Reads } from '../../src/node/calls/reads.ts';
 import type { Runtime } from '../../src/node/runtime/runtime.ts';
@@ -155,19 +155,19 @@ test('[NODE-12] a refusal is given only for what was certainly never taken', () 
   assert.equal(sent.length, 3);
 });
 
-function waiter(name: string, answers: string[], deadline = 1e9): Waiter {
-  const done = (answer: Answer): void => {
-    answers.push(
-      `${name} ${answer.type === 'ok' ? 'ok' : `${answer.error.code} ${answer.error.outcome}`}`,
+function waiter(name: string, results: string[], deadline = 1e9): Waiter {
+  const done = (result: CallResult): void => {
+    results.push(
+      `${name} ${result.type === 'ok' ? 'ok' : `${result.error.code} ${result.error.outcome}`}`,
     );
   };
   const rest = { holder: undefined, batch: undefined, slot: 0, arrivedAt: 0 };
   return { command: bytes(name), done, deadline, ...rest };
 }
 
-const unavailable = (): Answer => failure('timeout', 'late', { outcome: 'unknown' });
+const unavailable = (): CallResult => failure('timeout', 'late', { outcome: 'unknown' });
 
-function refusal(requestId: number, from: NodeId): ForwardResponse {
+function rejection(requestId: number, from: NodeId): ForwardResponse {
   return {
     type: 'forwardResponse',
     from,
@@ -180,7 +180,7 @@ function refusal(requestId: number, from: NodeId): ForwardResponse {
 test('[NODE-13] an answer reaches only the caller it is for', () => {
   const world = new World(7);
   const sent: ForwardRequest[] = [];
-  const answers: string[] = [];
+  const results: string[] = [];
   const options = {
     send: (one: ForwardRequest): void => void sent.push(one),
     term: (): Term => 5 as Term,
@@ -189,21 +189,21 @@ test('[NODE-13] an answer reaches only the caller it is for', () => {
     settledIndex: () => 0,
     isSilent: () => false,
     unasked: (): void => undefined,
-    retry: (): void => void answers.push('retried'),
+    retry: (): void => void results.push('retried'),
   };
   const before = new ForwardSender(runtimeOf(world), options);
   before.send('propose', B, [waiter('old', [])]);
   const now = new ForwardSender(runtimeOf(world), options);
-  now.send('propose', B, [waiter('new', answers)]);
+  now.send('propose', B, [waiter('new', results)]);
   const [oldRequest, newRequest] = sent;
   assert.notEqual(oldRequest!.requestId, newRequest!.requestId);
-  now.received(refusal(oldRequest!.requestId, B));
-  now.received(refusal(newRequest!.requestId, 'c' as NodeId));
-  assert.deepEqual(answers, []);
+  now.received(rejection(oldRequest!.requestId, B));
+  now.received(rejection(newRequest!.requestId, 'c' as NodeId));
+  assert.deepEqual(results, []);
   now.tick(1_000);
   assert.equal(sent[2]!.requestId, newRequest!.requestId, 'repeated under the same id');
-  now.received(refusal(newRequest!.requestId, B));
-  assert.deepEqual(answers, ['retried']);
+  now.received(rejection(newRequest!.requestId, B));
+  assert.deepEqual(results, ['retried']);
 });
 
 test('[NODE-510] a long command is not sent again while it may be on its way', () => {
@@ -236,7 +236,7 @@ test('[NODE-510] a long command is not sent again while it may be on its way', (
 test('[NODE-6] an index used again by a later term answers each caller by its own entry', () => {
   const raft = new ActingRaft();
   const proposals = new Proposals(runtimeOf(new World()), raft, () => 0, unavailable);
-  const answers: string[] = [];
+  const results: string[] = [];
   const append = (firstIndex: number, term: number, ...names: string[]): void => {
     raft.proposed = {
       type: 'appended',
@@ -244,7 +244,7 @@ test('[NODE-6] an index used again by a later term answers each caller by its ow
       term: term as Term,
       count: names.length,
     };
-    assert.deepEqual(proposals.lead(names.map((name) => waiter(name, answers))), []);
+    assert.deepEqual(proposals.lead(names.map((name) => waiter(name, results))), []);
   };
   const apply = (index: number, term: number): void => {
     proposals.applied(index as LogIndex, term as Term, bytes('r'));
@@ -254,13 +254,13 @@ test('[NODE-6] an index used again by a later term answers each caller by its ow
   append(10, 3, 'b10');
   append(12, 3, 'b12', 'b13');
   apply(10, 3);
-  assert.deepEqual(answers.splice(0), ['a10 not-leader not-applied', 'b10 ok']);
+  assert.deepEqual(results.splice(0), ['a10 not-leader not-applied', 'b10 ok']);
   apply(11, 3);
-  assert.deepEqual(answers.splice(0), ['a11 not-leader not-applied']);
+  assert.deepEqual(results.splice(0), ['a11 not-leader not-applied']);
   apply(12, 3);
-  assert.deepEqual(answers.splice(0), ['a12 not-leader not-applied', 'b12 ok']);
+  assert.deepEqual(results.splice(0), ['a12 not-leader not-applied', 'b12 ok']);
   proposals.skippedThrough(20 as LogIndex);
-  assert.deepEqual(answers.splice(0), ['b13 not-leader unknown']);
+  assert.deepEqual(results.splice(0), ['b13 not-leader unknown']);
   assert.equal(proposals.length, 0);
   assert.equal(proposals.bytes, 0);
 });
@@ -350,9 +350,9 @@ test('[NODE-46] a synchronous write is acknowledged in the same turn', async () 
     put(2, {}, 1, 2);
   };
   const runtime = runtimeOf(world);
-  const loop = new Loop(runtime.environment, runtime.instruments.delays, {
-    turn,
-    nextTurnAt: () => Infinity,
+  const loop = new LoopScheduler(runtime.environment, runtime.instruments.delays, {
+    iterate: turn,
+    nextIterationAt: () => Infinity,
     failed: (error) => assert.fail(String(error)),
   });
   const post = (completion: () => void): void => loop.post(completion);
@@ -375,9 +375,9 @@ test('[NODE-83] after each turn the clock can move on, even if the next is due a
     },
   };
   for (const nextAt of [20, 50, 50.4, 52.5]) {
-    const loop = new Loop(environment, runtime.instruments.delays, {
-      turn: () => {},
-      nextTurnAt: () => nextAt,
+    const loop = new LoopScheduler(environment, runtime.instruments.delays, {
+      iterate: () => {},
+      nextIterationAt: () => nextAt,
       failed: (error) => assert.fail(String(error)),
     });
     loop.schedule();
@@ -397,9 +397,9 @@ test('[NODE-83] a stall is measured even if a heartbeat postpones the timer that
   const { delays } = runtime.instruments;
   const observed: number[] = [];
   delays.observe = (seconds) => void observed.push(seconds);
-  const loop: Loop = new Loop(environment, delays, {
-    turn: () => loop.postpone(),
-    nextTurnAt: () => now + 120,
+  const loop: LoopScheduler = new LoopScheduler(environment, delays, {
+    iterate: () => loop.postpone(),
+    nextIterationAt: () => now + 120,
     failed: (error) => assert.fail(String(error)),
   });
   for (now of [0, 80, 160, 780]) loop.schedule();
@@ -408,12 +408,12 @@ test('[NODE-83] a stall is measured even if a heartbeat postpones the timer that
 
 test('[NODE-19] entries of earlier terms do not yet make a leader of the leader side', () => {
   const raft = new ActingRaft();
-  const told: string[] = [];
+  const reported: string[] = [];
   const runtime = runtimeOf(new World());
   const duties = new LeaderSideRunner(raft, {
     side: {
-      elected: () => void told.push('elected'),
-      deposed: () => void told.push('deposed'),
+      elected: () => void reported.push('elected'),
+      deposed: () => void reported.push('deposed'),
       query: (asked) => asked,
       due: () => undefined,
     },
@@ -432,13 +432,13 @@ test('[NODE-19] entries of earlier terms do not yet make a leader of the leader 
   const apply = (index: number, term: number): void =>
     duties.applied(makeEntry(index as LogIndex, term as Term, 0, 'noop', bytes('')));
   apply(1, 4);
-  assert.deepEqual(told, []);
+  assert.deepEqual(reported, []);
   apply(2, 5);
   apply(3, 5);
-  assert.deepEqual(told, ['elected']);
+  assert.deepEqual(reported, ['elected']);
   duties.roleChanged('follower');
   duties.roleChanged('follower');
-  assert.deepEqual(told, ['elected', 'deposed']);
+  assert.deepEqual(reported, ['elected', 'deposed']);
 });
 
 test('[NODE-52] a broken invariant stops the node before anything more is written', async () => {
@@ -461,7 +461,7 @@ test('[NODE-52] a broken invariant stops the node before anything more is writte
   assert.equal(leader.machine.counts, original);
   assert.ok(cluster.disk(leader.id).writes <= writes + 1);
   const call = cluster.propose(leader, 'x');
-  await cluster.answered(call);
+  await cluster.settled(call);
   cluster.heal();
   await cluster.world.until('the others go on', () => {
     return cluster.running().some(({ node }) => node.status().role === 'leader');
@@ -471,13 +471,13 @@ test('[NODE-52] a broken invariant stops the node before anything more is writte
 test('[NODE-6] a caller whose time has run out gets no second answer', () => {
   const raft = new ActingRaft();
   const proposals = new Proposals(runtimeOf(new World()), raft, () => 0, unavailable);
-  const answers: string[] = [];
+  const results: string[] = [];
   const [first, term] = [10 as LogIndex, 5 as Term];
   raft.proposed = { type: 'appended', firstIndex: first, term, count: 3 };
   const holder = { command: new Uint8Array(100_000) };
-  const long = { ...waiter('long', answers), command: holder.command, holder };
-  const forwarded = { ...waiter('forwarded', answers), command: holder.command };
-  proposals.lead([waiter('early', answers, 5), long, forwarded]);
+  const long = { ...waiter('long', results), command: holder.command, holder };
+  const forwarded = { ...waiter('forwarded', results), command: holder.command };
+  proposals.lead([waiter('early', results, 5), long, forwarded]);
   proposals.expire(5);
   const entries = [bytes('early'), holder.command.slice(), holder.command.slice()].map((data, i) =>
     makeEntry((first + i) as LogIndex, term, 0, 'command', data),
@@ -486,6 +486,6 @@ test('[NODE-6] a caller whose time has run out gets no second answer', () => {
   assert.equal(holder.command, entries[1]!.data, 'the bytes of the caller are released');
   assert.equal(forwarded.command, entries[2]!.data);
   for (const { index } of entries) proposals.applied(index, term, bytes('r'));
-  assert.deepEqual(answers, ['early timeout unknown', 'long ok', 'forwarded ok']);
+  assert.deepEqual(results, ['early timeout unknown', 'long ok', 'forwarded ok']);
   assert.deepEqual([proposals.length, proposals.bytes], [0, 0]);
 });

@@ -36,7 +36,7 @@ test('[NODE-13] a damaged answer leaves the outcome unknown', async () => {
     else send({ ...message, result: { type: 'ok', payload: NONSENSE } });
   };
   const call = cluster.propose(follower, 'x', 500);
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.match(resultOf(call), / unknown$/);
   assert.equal(follower.fatal, undefined);
 });

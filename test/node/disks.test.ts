@@ -24,7 +24,7 @@ test('[NODE-40] a leader whose write hangs hands over and does not campaign', as
   const next = cluster.currentLeader()!;
   assert.ok(next.machine.counts.has('while it hangs'), 'the others need not wait for it');
   disk.release();
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.match(resultOf(call), /^while it hangs#1@/);
   await cluster.leader();
   await cluster.crash(next.id);
@@ -41,7 +41,7 @@ test('[NODE-40] with every disk slow, one node leads all the same', async () => 
   const leader = await cluster.startAll();
   for (const name of ['a', 'b', 'c']) cluster.disk(name).latencyMs = 1_500;
   const call = cluster.propose(leader, 'x', 30_000);
-  await cluster.answered(call);
+  await cluster.settled(call);
   for (const name of ['a', 'b', 'c']) cluster.disk(name).latencyMs = 0;
   const again = await cluster.leader();
   assert.match(await cluster.write(again, 'y'), /^y#1@/);
@@ -87,7 +87,7 @@ test('[NODE-41] a failed write ends leadership and is in doubt; the disk recover
   const disk = cluster.disk(sick.id);
   fail(disk);
   const call = cluster.propose(sick, 'doubtful');
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.equal(resultOf(call), 'disk-failed unknown');
   assert.match(sick.node.status().unhealthy!, /the disk says no/);
   await cluster.world.until('another leads', () => {
@@ -110,7 +110,7 @@ test('[NODE-41] a write that failed though it arrived does no harm when repeated
   disk.failsLate = true;
   fail(disk);
   const call = cluster.propose(only, 'twice written');
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.equal(resultOf(call), 'disk-failed unknown');
   disk.failing = undefined;
   await cluster.leader();
@@ -126,7 +126,7 @@ test('[NODE-41] a store that closes itself at a failed write is opened again', a
   disk.closesItself = true;
   fail(disk);
   const call = cluster.propose(only, 'doubtful');
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.equal(resultOf(call), 'disk-failed unknown');
   disk.failing = undefined;
   await cluster.leader();
@@ -142,11 +142,11 @@ test('[NODE-42] a full disk refuses writes and recovers by itself', async () => 
   fail(disk, 'disk-full');
   disk.reopens = false;
   const doubtful = cluster.propose(only, 'doubtful');
-  await cluster.answered(doubtful);
+  await cluster.settled(doubtful);
   assert.equal(resultOf(doubtful), 'disk-full unknown');
-  const refused = cluster.propose(only, 'refused');
-  await cluster.answered(refused);
-  assert.equal(resultOf(refused), 'disk-full not-applied');
+  const rejected = cluster.propose(only, 'refused');
+  await cluster.settled(rejected);
+  assert.equal(resultOf(rejected), 'disk-full not-applied');
   await cluster.world.run(60_000);
   assert.equal(only.fatal, undefined, 'however long it takes');
   disk.failing = undefined;
@@ -163,7 +163,7 @@ test('[NODE-500] a store waits for file descriptors, however long none are left'
   const cause = Object.assign(new Error('too many open files'), { code: 'EMFILE' });
   disk.failing = new HoldfastError('data-directory', 'cannot use it', { cause });
   disk.reopens = false;
-  await cluster.answered(cluster.propose(only, 'x'));
+  await cluster.settled(cluster.propose(only, 'x'));
   await cluster.world.run(60_000);
   assert.equal(only.fatal, undefined);
   disk.failing = undefined;
@@ -182,7 +182,7 @@ test('[NODE-43] a store that cannot be opened again stops the node', async () =>
   assert.equal(sick.fatal!.code, 'disk-failed');
   assert.equal(sick.node.status().role, 'stopped');
   const late = cluster.propose(sick, 'late');
-  await cluster.answered(late);
+  await cluster.settled(late);
   assert.equal(resultOf(late), 'disk-failed unknown');
 });
 
@@ -229,7 +229,7 @@ test('[NODE-45] writes that queue up behind another are merged into one', async 
     await cluster.world.run(2);
   }
   disk.release();
-  await cluster.answered(...calls);
+  await cluster.settled(...calls);
   assert.equal(disk.writes - writes, 2);
   assert.equal(disk.batches.at(-1)!.entries!.length, 10);
 });
@@ -249,7 +249,7 @@ test('[NODE-46] nothing is acknowledged or voted before it is durable', async ()
     assert.ok(transport.sent.every(({ type }) => type !== 'appendResponse'));
   }
   cluster.disk(followers[0]!.id).release();
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.match(resultOf(call), /^x#1@/);
 });
 
@@ -259,7 +259,7 @@ test('[NODE-404] a node whose store was taken over answers no read, and ends', a
   await cluster.write(only, 'before');
   cluster.disk('a').taken = new HoldfastError('data-in-use', 'another process has it');
   const read = cluster.read(only, 'before', 'linearizable');
-  await cluster.answered(read);
+  await cluster.settled(read);
   assert.match(resultOf(read), /^stopped/);
   assert.equal(only.fatal?.code, 'data-in-use');
 });
@@ -279,7 +279,7 @@ test('[NODE-404] a store that another process used meanwhile is not written', as
   const disk = cluster.disk('a');
   fail(disk);
   const call = cluster.propose(only, 'doubtful');
-  await cluster.answered(call);
+  await cluster.settled(call);
   const { term } = disk.inner.getMetadata();
   await disk.inner.storeMetadata({ term: (term + 1) as Term, votedFor: undefined });
   disk.failing = undefined;

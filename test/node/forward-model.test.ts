@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createRandom, Dice } from '../../jepsen-lite/simulation/random.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
-import { decodeWork, encodeAnswers } from '../../src/node/calls/forward-codec.ts';
+import { decodeWork, encodeResults } from '../../src/node/calls/forward-codec.ts';
 import { ForwardSender, type ForwardKind } from '../../src/node/calls/forward-sender.ts';
-import type { Answer } from '../../src/node/index.ts';
+import type { CallResult } from '../../src/node/index.ts';
 import { failure, type Waiter } from '../../src/node/runtime/waiter.ts';
 import { makeEntry, type LogIndex, type NodeId, type Term } from '../../src/raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../src/transport/index.ts';
@@ -15,7 +15,7 @@ import { runtimeOf } from './support/runtime.ts';
 const PEERS = ['b', 'c'] as NodeId[];
 const KINDS: readonly ForwardKind[] = ['propose', 'propose', 'leaderQuery', 'membership'];
 /** The answers of a leader, each with what becomes of the call. */
-const ANSWERS: readonly (readonly [Answer, string])[] = [
+const RESULTS: readonly (readonly [CallResult, string])[] = [
   [{ type: 'ok', payload: bytes('') }, 'ok'],
   [failure('not-leader', ''), 'retried'],
   [failure('not-leader', '', { outcome: 'unknown' }), 'unknown'],
@@ -89,8 +89,8 @@ class Model {
   #send(): void {
     const waiters = Array.from({ length: 1 + this.#dice.below(3) }, (_, slot): Waiter => {
       const name = `${this.#requests.length}/${slot}`;
-      const done = (answer: Answer): void => {
-        this.#ended.push(`${name} ${answer.type === 'ok' ? 'ok' : answer.error.outcome}`);
+      const done = (result: CallResult): void => {
+        this.#ended.push(`${name} ${result.type === 'ok' ? 'ok' : result.error.outcome}`);
       };
       const deadline = this.#now + 1 + this.#dice.below(8);
       const rest = { holder: undefined, batch: undefined, slot: 0, arrivedAt: 0 };
@@ -118,8 +118,8 @@ class Model {
       this.#expect(outcome === 'unknown' ? outcome : 'retried', isMeant);
     } else {
       const slot = this.#dice.below(3);
-      const [answer, end] = this.#dice.pick(ANSWERS);
-      result = { type: 'ok', payload: encodeAnswers([{ slot, answer }], 4) };
+      const [response, end] = this.#dice.pick(RESULTS);
+      result = { type: 'ok', payload: encodeResults([{ slot, result: response }], 4) };
       this.#expect(end, (call) => isMeant(call) && call.slot === slot);
     }
     const { requestId, from: to } = request;
@@ -179,8 +179,8 @@ function sending() {
     unasked: () => void state.outcomes.push('unasked'),
     retry: () => assert.fail(),
   });
-  const done = (answer: Answer): void => {
-    state.outcomes.push(answer.type === 'ok' ? 'ok' : answer.error.outcome);
+  const done = (result: CallResult): void => {
+    state.outcomes.push(result.type === 'ok' ? 'ok' : result.error.outcome);
   };
   const rest = { done, deadline: 1e9, holder: undefined, batch: undefined, slot: 0, arrivedAt: 0 };
   const send = (...lengths: number[]): void => {
@@ -212,7 +212,7 @@ test('[NODE-12] a request is repeated only in its term, and while it has no resp
   assert.deepEqual([sent(), repeated(0.9), repeated(1.1), repeated(2)], [[2, 1], [], [2, 1], []]);
   sender.reached(PEERS[1]!);
   assert.deepEqual(repeated(2), []);
-  const payload = encodeAnswers([{ slot: 0, answer: ANSWERS[0]![0] }], 4);
+  const payload = encodeResults([{ slot: 0, result: RESULTS[0]![0] }], 4);
   sender.received({
     type: 'forwardResponse',
     from,
@@ -233,7 +233,7 @@ test('[NODE-12] a request whose calls have all expired is forgotten', () => {
   send(1);
   const { requestId, from: to, to: from } = state.requests[0]!;
   sender.expire(1e9);
-  const result = { type: 'ok', payload: encodeAnswers([], 4) } as const;
+  const result = { type: 'ok', payload: encodeResults([], 4) } as const;
   sender.received({ type: 'forwardResponse', from, to, requestId, result });
   assert.deepEqual([sent(), state.outcomes], [[1], ['unknown', 'unasked']]);
 });

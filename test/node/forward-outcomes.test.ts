@@ -1,14 +1,14 @@
 /** The outcome of forwarded work when the leader does not know it either. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeAnswers, encodeAnswers } from '../../src/node/calls/forward-codec.ts';
+import { decodeResults, encodeResults } from '../../src/node/calls/forward-codec.ts';
 import { failure, tooManyPending } from '../../src/node/runtime/waiter.ts';
 import { Cluster, resultOf } from './support/cluster.ts';
 
 const overtaken = failure('not-leader', 'a snapshot overtook it', { outcome: 'unknown' });
-const ANSWERS = {
+const RESULTS = {
   'of one command': {
-    result: { type: 'ok', payload: encodeAnswers([{ slot: 0, answer: overtaken }], 4) },
+    result: { type: 'ok', payload: encodeResults([{ slot: 0, result: overtaken }], 4) },
     expected: 'not-leader unknown',
   },
   'of a whole message': {
@@ -23,7 +23,7 @@ const ANSWERS = {
   },
 } as const;
 
-for (const [what, { result, expected }] of Object.entries(ANSWERS)) {
+for (const [what, { result, expected }] of Object.entries(RESULTS)) {
   test(`[NODE-14] a leader that does not know the outcome ${what} is not asked again`, async () => {
     const cluster = new Cluster(['a', 'b', 'c']);
     const leader = await cluster.startAll();
@@ -33,7 +33,7 @@ for (const [what, { result, expected }] of Object.entries(ANSWERS)) {
       send(message.type === 'forwardResponse' ? { ...message, result } : message);
     };
     const call = cluster.propose(follower, 'once', 2_000);
-    await cluster.answered(call);
+    await cluster.settled(call);
     assert.equal(resultOf(call), expected);
     await cluster.converged();
     assert.equal(leader.machine.counts.get('once'), 1);
@@ -49,12 +49,12 @@ test('[NODE-14] a command waits for the next leader when the last one was restar
   cluster.start(old.id);
   await cluster.world.until('it is back', () => cluster.at(old.id).isStarted);
   const call = cluster.propose(follower, 'after');
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.match(resultOf(call), /^after#1@/);
 });
 
-function fieldsAt(level: number, answer: typeof overtaken): unknown {
-  const arrived = decodeAnswers(encodeAnswers([{ slot: 0, answer }], level))[0]!.answer;
+function fieldsAt(level: number, result: typeof overtaken): unknown {
+  const arrived = decodeResults(encodeResults([{ slot: 0, result }], level))[0]!.result;
   return arrived.type === 'error' && arrived.error.fields;
 }
 

@@ -87,7 +87,7 @@ test('[NODE-541] a follower waits for the result from a leader that has handed o
   assert.equal(cluster.currentLeader(), follower);
   for (const send of held) send();
   leader.transport.flush();
-  await cluster.answered(write);
+  await cluster.settled(write);
   assert.match(resultOf(write), /^once#1@/);
 });
 
@@ -101,7 +101,7 @@ test('[NODE-541] a command whose entry a snapshot replaced is not sent again', a
   for (let i = 0; i < 30; i++) await cluster.write(old, `w${i}`);
   old.life.pause(cluster.world.now + FROZEN_MS, false);
   cluster.heal();
-  await cluster.answered(write);
+  await cluster.settled(write);
   assert.equal(resultOf(write), 'not-leader unknown');
   await thawed(cluster);
   assert.equal(old.machine.counts.get('once'), 1);

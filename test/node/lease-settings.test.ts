@@ -58,6 +58,6 @@ test('[NODE-47] with equal timeouts a lease has its full length', async () => {
   cluster.isolate(leader.id);
   await cluster.world.run(1_000);
   const read = cluster.read(leader, 'x', 'lease', 100);
-  await cluster.answered(read);
+  await cluster.settled(read);
   assert.match(resultOf(read), /^1/);
 });

@@ -1,7 +1,7 @@
 /** A stall within one turn, whose time no tick has counted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { CallClock, defaultSettings } from '../../src/node/index.ts';
+import { CallTiming, defaultSettings } from '../../src/node/index.ts';
 import { Instruments } from '../../src/node/runtime/instruments.ts';
 import { Reads } from '../../src/node/calls/reads.ts';
 import type { Runtime } from '../../src/node/runtime/runtime.ts';
@@ -25,7 +25,7 @@ function leasing(environment: (life: Life) => Runtime['environment']): Served {
     settings: defaultSettings,
     environment: environment(new Life(world, 'a')),
     instruments: new Instruments(),
-    clock: new CallClock(),
+    clock: new CallTiming(),
     post: (completion) => completion(),
     schedule: () => {},
   };

@@ -22,7 +22,7 @@ async function restart(cluster: Cluster, name: string, options = {}): Promise<In
   return instance;
 }
 
-async function refusalOf(cluster: Cluster, raised: Promise<void>): Promise<string> {
+async function rejectionOf(cluster: Cluster, raised: Promise<void>): Promise<string> {
   let message = '';
   const watched = raised.then(
     () => assert.fail('it was raised'),
@@ -79,8 +79,8 @@ test('[LEVEL-6] the level rises once every member has known a higher one for a w
   await cluster.world.until('all have applied it', () =>
     IDS.every((name) => cluster.at(name).machine.counts.has('after')),
   );
-  const [told] = cluster.at('a').machine.levels;
-  for (const name of IDS) assert.deepEqual(cluster.at(name).machine.levels, [told]);
+  const [reported] = cluster.at('a').machine.levels;
+  for (const name of IDS) assert.deepEqual(cluster.at(name).machine.levels, [reported]);
   // What is restored, or replayed, is at the same level again.
   const back = await restart(cluster, 'b');
   await cluster.world.until('it has caught up', () => back.machine.levels.length > 0);
@@ -111,7 +111,7 @@ test('[LEVEL-7] with holdLevel the level waits for an operator', async () => {
   for (const name of IDS) cluster.start(name, cluster.peers, OLDER);
   await cluster.leader();
   await restart(cluster, 'a', { holdLevel: true });
-  const early = await refusalOf(
+  const early = await rejectionOf(
     cluster,
     cluster.at('a').node.changeMembership({ type: 'raiseLevel' }),
   );

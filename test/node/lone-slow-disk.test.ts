@@ -6,7 +6,7 @@ import { World } from '../../jepsen-lite/simulation/world.ts';
 import type { CampaignPermit } from '../../src/node/calls/campaign-permit.ts';
 import { DiskHealth } from '../../src/node/disk/disk-health.ts';
 import type { DiskWriter } from '../../src/node/disk/disk-writer.ts';
-import { CallClock, defaultSettings } from '../../src/node/index.ts';
+import { CallTiming, defaultSettings } from '../../src/node/index.ts';
 import { Instruments } from '../../src/node/runtime/instruments.ts';
 import type { NodeId, Raft } from '../../src/raft/index.ts';
 
@@ -18,7 +18,7 @@ function givesUp(voters: readonly string[]): boolean {
     settings: defaultSettings,
     environment: new Life(new World(), 'a'),
     instruments: new Instruments(),
-    clock: new CallClock(),
+    clock: new CallTiming(),
     post: (completion: () => void) => completion(),
     schedule: () => undefined,
   };

@@ -65,7 +65,7 @@ test('[NODE-81] reads wait for a long command, and the leader keeps its place', 
     .running()
     .flatMap((node) => CONSISTENCIES.map((consistency) => cluster.read(node, 'half', consistency)));
   const next = cluster.propose(leader, 'next');
-  await cluster.answered(long, next, ...reads);
+  await cluster.settled(long, next, ...reads);
   assert.deepEqual([resultOf(long), resultOf(next)], ['long#1@3', 'next#1@4']);
   assert.deepEqual(new Set(reads.map(resultOf)), new Set(['0']));
   assert.equal(leader.node.status().term, term);
@@ -73,12 +73,12 @@ test('[NODE-81] reads wait for a long command, and the leader keeps its place', 
 
 test('[NODE-81] the leader side is asked while a long command is unfinished', async () => {
   const { cluster, leader, long } = await amidLong(['a', 'b', 'c']);
-  let answer = '';
+  let result = '';
   leader.node.leaderQuery(bytes('renew'), (given) => {
-    answer = given.type === 'ok' ? text(given.payload) : given.error.code;
+    result = given.type === 'ok' ? text(given.payload) : given.error.code;
   });
-  await cluster.world.until('it is answered', () => answer !== '');
-  assert.deepEqual([answer, long.answers], ['renew', 0]);
+  await cluster.world.until('it is answered', () => result !== '');
+  assert.deepEqual([result, long.results], ['renew', 0]);
 });
 
 test('[NODE-81] a snapshot that is asked for within a long command shows all of it', async () => {
@@ -116,7 +116,7 @@ test('[NODE-81] a snapshot replaces the state of a node in the middle of a comma
     return true;
   };
   cluster.isolate(behind.id);
-  await cluster.answered(long);
+  await cluster.settled(long);
   for (let i = 0; i < 10; i++) await cluster.write(leader, `after ${i}`);
   cluster.heal();
   await cluster.converged();

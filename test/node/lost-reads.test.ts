@@ -26,7 +26,7 @@ for (const type of ['readIndexRequest', 'readIndexResponse']) {
       };
     }
     const read = cluster.read(cluster.follower(), 'x', 'linearizable');
-    await cluster.answered(read);
+    await cluster.settled(read);
     assert.deepEqual([resultOf(read), seen], ['1', 2]);
   });
 }
@@ -41,6 +41,6 @@ test('[NODE-540] reads finish when a round trip takes three election timeouts', 
   }
   await cluster.write(leader, 'x');
   const reads = cluster.running().map((one) => cluster.read(one, 'x', 'linearizable'));
-  await cluster.answered(...reads);
+  await cluster.settled(...reads);
   assert.deepEqual(reads.map(resultOf), ['1', '1', '1']);
 });

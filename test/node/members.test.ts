@@ -38,9 +38,9 @@ function votersAt(cluster: Cluster, name: string): string {
 /** What a caller of this node is told once its time is over. */
 async function unserved(cluster: Cluster, at: Instance): Promise<string> {
   const call = cluster.propose(at, 'unserved', 2_000);
-  await cluster.answered(call);
-  assert.ok(call.answer?.type === 'error');
-  const { code, outcome, message } = call.answer.error;
+  await cluster.settled(call);
+  assert.ok(call.result?.type === 'error');
+  const { code, outcome, message } = call.result.error;
   return `${code} ${outcome}: ${message}`;
 }
 
@@ -51,9 +51,9 @@ test('[NODE-30] founding waits for every founding member', async () => {
   await cluster.world.run(3_000);
   assert.equal(cluster.status('a').role, 'joining');
   const call = cluster.propose(cluster.at('a'), 'x');
-  await cluster.answered(call);
-  const { answer } = call;
-  assert.ok(answer?.type === 'error' && /waiting for c/.test(answer.error.message));
+  await cluster.settled(call);
+  const { result } = call;
+  assert.ok(result?.type === 'error' && /waiting for c/.test(result.error.message));
   cluster.start('c');
   await cluster.leader();
 });
@@ -207,9 +207,9 @@ test('[NODE-34] a wiped member gives no vote: two of three are not two any more'
   await cluster.world.run(10_000);
   assert.equal(cluster.currentLeader(), undefined);
   assert.match(await unserved(cluster, cluster.at(one!.id)), /^wiped-node not-applied/);
-  const told = await unserved(cluster, cluster.at(two!.id));
-  assert.match(told, /^no-quorum not-applied/);
-  assert.match(told, new RegExp(`${one!.id} came back with an empty disk`));
+  const reported = await unserved(cluster, cluster.at(two!.id));
+  assert.match(reported, /^no-quorum not-applied/);
+  assert.match(reported, new RegExp(`${one!.id} came back with an empty disk`));
   cluster.start(leader.id);
   await cluster.world.until('it is whole again', () => {
     return cluster.running().every(({ machine }) => machine.counts.has('more precious'));
@@ -270,12 +270,12 @@ test('[NODE-36] members are promoted, demoted and removed; bad changes are refus
   assert.ok(!votersAt(cluster, leader.id).includes(gone));
   assert.equal(await change(cluster, leader, { type: 'remove', id: gone }), 'done');
   assert.equal(cluster.status(leader.id).membership!.members[gone], undefined);
-  const refusals: [MembershipChange, RegExp][] = [
+  const rejections: [MembershipChange, RegExp][] = [
     [{ type: 'remove', id: id('zz') }, /zz is not a member/],
     [{ ...add, address: 'other:1' }, /member already, at d:1/],
     [{ type: 'add', id: id('e'), address: 'd:1', promote: true }, /address of d/],
   ];
-  for (const [wanted, reason] of refusals) {
+  for (const [wanted, reason] of rejections) {
     const outcome = await change(cluster, leader, wanted);
     assert.match(outcome, /^membership-refused not-applied/);
     assert.match(outcome, reason);
@@ -312,8 +312,8 @@ test('[NODE-36] a removed follower and a removed leader learn that they were rem
   const follower = cluster.follower();
   assert.equal(await change(cluster, leader, { type: 'remove', id: follower.id }), 'done');
   await cluster.world.run(1_000);
-  const told = await unserved(cluster, follower);
-  assert.match(told, /^removed-node not-applied: . was removed from the cluster, says .:/);
+  const reported = await unserved(cluster, follower);
+  assert.match(reported, /^removed-node not-applied: . was removed from the cluster, says .:/);
   assert.match(follower.node.status().unhealthy!, /was removed from the cluster/);
   assert.equal(await change(cluster, leader, { type: 'remove', id: leader.id }), 'done');
   await cluster.world.run(1_000);

@@ -87,7 +87,7 @@ test('[METRIC-3] a call is measured once, at the node where it arrived', async (
   await cluster.write(leader, 'x');
   await cluster.write(follower, 'y');
   await cluster.write(follower, 'z');
-  await cluster.answered(cluster.read(follower, 'x', 'linearizable'));
+  await cluster.settled(cluster.read(follower, 'x', 'linearizable'));
   assert.deepEqual(counts(), [
     [1, 0],
     [2, 1],
@@ -103,7 +103,7 @@ test('[METRIC-3] the time of a call is the time that its caller waited', async (
     cluster.propose(leader, 'x', 2_000),
     cluster.read(follower, 'x', 'linearizable', 3_000),
   ];
-  await cluster.answered(...late);
+  await cluster.settled(...late);
   assert.equal(Math.round(sumOf(leader.node, 'write_seconds')), 2);
   assert.equal(Math.round(sumOf(follower.node, 'read_seconds')), 3);
 });
@@ -116,12 +116,12 @@ test('[METRIC-3] a write that ends without a leader is measured, too', async () 
   const lost = cluster.propose(follower, 'x', 5_000);
   await cluster.world.run(500);
   await cluster.crash(leader.id);
-  await cluster.answered(lost);
+  await cluster.settled(lost);
   assert.equal(valueOf(follower.node, 'write_seconds'), 1);
   cluster.isolate(follower.id);
   await cluster.world.until('no leader', () => valueOf(follower.node, 'has_leader') === 0);
   const before = sumOf(follower.node, 'write_seconds');
-  await cluster.answered(cluster.propose(follower, 'y', 2_000));
+  await cluster.settled(cluster.propose(follower, 'y', 2_000));
   assert.equal(valueOf(follower.node, 'write_seconds'), 2);
   assert.equal(Math.round(sumOf(follower.node, 'write_seconds') - before), 2);
   await cluster.stopAll();

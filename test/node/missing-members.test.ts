@@ -70,9 +70,9 @@ test('[NODE-91] a node that nobody reaches says at which address', async () => {
   assert.equal(said(expected).length, 1);
   assert.match(cluster.at(lonely).node.status().missing ?? '', expected);
   const call = cluster.propose(cluster.at(lonely), 'x', 1_000);
-  await cluster.answered(call);
-  assert.ok(call.answer?.type === 'error');
-  assert.match(call.answer.error.message, expected);
+  await cluster.settled(call);
+  assert.ok(call.result?.type === 'error');
+  assert.match(call.result.error.message, expected);
   cluster.heal();
   await cluster.leader();
   assert.match(await cluster.write(cluster.at(lonely), 'x'), /^x#1/);

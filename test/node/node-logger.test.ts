@@ -1,11 +1,11 @@
 /** The log of a node: its level changes while it runs, and the newest lines are kept. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KeptLog, systemEnvironment, type LogLevel } from '../../src/node/index.ts';
+import { NodeLogger, systemEnvironment, type LogLevel } from '../../src/node/index.ts';
 
 test('[WHO-9] the level of a log changes while the node runs', () => {
   const lines: string[] = [];
-  const log = new KeptLog({ log: (level, line) => void lines.push(`${level} ${line}`) });
+  const log = new NodeLogger({ log: (level, line) => void lines.push(`${level} ${line}`) });
   const environment = systemEnvironment(log);
   environment.log('debug', 'first');
   log.level = 'debug';
@@ -23,14 +23,14 @@ test('[WHO-9] the level of a log changes while the node runs', () => {
 });
 
 test('[WHO-9] a level that does not exist, or that nobody would follow, is refused', () => {
-  const log = new KeptLog({ environment: {} });
+  const log = new NodeLogger({ environment: {} });
   assert.throws(() => (log.level = 'info'), { code: 'invalid-argument', message: /environment/ });
   const wrong = 'loud' as LogLevel;
-  assert.throws(() => (new KeptLog().level = wrong), { message: /debug, info, warn or error/ });
+  assert.throws(() => (new NodeLogger().level = wrong), { message: /debug, info, warn or error/ });
 });
 
 test('[WHO-9] a log keeps its newest lines, in bounded memory', () => {
-  const log = new KeptLog();
+  const log = new NodeLogger();
   for (const length of [0, 1_000]) {
     const count = 20_000;
     for (let i = 0; i < count; i++) log.write('info', `${'x'.repeat(length)} ${i}`);

@@ -6,10 +6,10 @@ import type { LogIndex, Message, NodeId, Term } from '../../src/raft/index.ts';
 import type { PeerIdentity } from '../../src/transport/index.ts';
 import { Cluster, id, type Instance } from './support/cluster.ts';
 
-type Place = readonly [term: number, lastIndex: number];
+type Position = readonly [term: number, lastIndex: number];
 
 /** The hello of a process on the store of c. */
-function hello(startId: string, [term, lastIndex]: Place, storeId = 'store'): PeerIdentity {
+function hello(startId: string, [term, lastIndex]: Position, storeId = 'store'): PeerIdentity {
   const position = { lastTerm: term, lastIndex, term };
   const identity: Partial<PeerIdentity> = {
     id: id('c'),
@@ -32,20 +32,24 @@ function acknowledged(term: number, matchIndex: number): Message {
 }
 
 /** Whether a later process is refused, after the first one has sent `messages`. */
-function isRefused(messages: readonly Message[], later: PeerIdentity): boolean {
+function isRejected(messages: readonly Message[], later: PeerIdentity): boolean {
   const positions = new KnownPositions();
   for (const message of messages) positions.received(message, hello('first', [9, 99]));
-  return positions.refuse(later) !== undefined;
+  return positions.check(later) !== undefined;
 }
 
 test('[NODE-400] a store is older if its term or, in the same term, its log is shorter', () => {
   const sent = [acknowledged(4, 30), acknowledged(5, 20), acknowledged(5, 18)];
-  assert.equal(isRefused(sent, hello('second', [5, 20])), false);
-  assert.equal(isRefused(sent, hello('second', [5, 19])), true);
-  assert.equal(isRefused(sent, hello('second', [4, 30])), true);
-  assert.equal(isRefused(sent, hello('second', [6, 12])), false, 'a later leader has truncated it');
-  assert.equal(isRefused(sent, hello('first', [5, 19])), false, 'its own hello came late');
-  assert.equal(isRefused(sent, hello('second', [0, 0], 'new store')), false, 'it was wiped');
+  assert.equal(isRejected(sent, hello('second', [5, 20])), false);
+  assert.equal(isRejected(sent, hello('second', [5, 19])), true);
+  assert.equal(isRejected(sent, hello('second', [4, 30])), true);
+  assert.equal(
+    isRejected(sent, hello('second', [6, 12])),
+    false,
+    'a later leader has truncated it',
+  );
+  assert.equal(isRejected(sent, hello('first', [5, 19])), false, 'its own hello came late');
+  assert.equal(isRejected(sent, hello('second', [0, 0], 'new store')), false, 'it was wiped');
 });
 
 test('[NODE-400] only what was durable when it was sent counts against a store', () => {
@@ -62,7 +66,7 @@ test('[NODE-400] only what was durable when it was sent counts against a store',
     { type: 'readIndexRequest', from, to, term, context: 1 },
   ];
   for (const message of early) {
-    assert.equal(isRefused([message], hello('second', [4, 1])), false, message.type);
+    assert.equal(isRejected([message], hello('second', [4, 1])), false, message.type);
   }
   const late: readonly Message[] = [
     { type: 'voteRequest', from, to, term, ...log, transfer: false },
@@ -71,8 +75,8 @@ test('[NODE-400] only what was durable when it was sent counts against a store',
     { ...rejected, result },
   ];
   for (const message of late) {
-    assert.equal(isRefused([message], hello('second', [4, 30])), true, message.type);
-    assert.equal(isRefused([message], hello('second', [5, 1])), false, message.type);
+    assert.equal(isRejected([message], hello('second', [4, 30])), true, message.type);
+    assert.equal(isRejected([message], hello('second', [5, 1])), false, message.type);
   }
 });
 

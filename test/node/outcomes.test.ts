@@ -34,7 +34,7 @@ test('[NODE-6] a command whose index has another entry is certainly not applied'
   await cluster.write(next, 'instead');
   assert.equal(resultOf(lost), 'pending');
   cluster.heal();
-  await cluster.answered(lost);
+  await cluster.settled(lost);
   assert.equal(resultOf(lost), 'not-leader not-applied');
   await cluster.converged();
   assert.equal(next.machine.counts.get('lost'), undefined);
@@ -45,7 +45,7 @@ test('[NODE-7] a timeout after the append: unknown, and perhaps applied later', 
   const leader = await cluster.startAll();
   cluster.isolate(leader.id);
   const call = cluster.propose(leader, 'late', 100);
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.match(resultOf(call), / unknown$/);
   cluster.heal();
   await cluster.converged();
@@ -59,7 +59,7 @@ test('[NODE-7] a timeout before a leader accepts it: certainly not applied', asy
   await cluster.world.until('it knows', () => one!.node.status().leader === undefined);
   for (const { id } of cluster.running()) if (id !== one!.id) await cluster.crash(id);
   const call = cluster.propose(one!, 'never', 1_000);
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.equal(resultOf(call), 'no-quorum not-applied');
 });
 
@@ -70,11 +70,11 @@ test('[NODE-8] without a quorum the answer says how many voters can be reached',
   await cluster.crash('c');
   const read = cluster.read(cluster.at('a'), 'x', 'linearizable', 1_500);
   const write = cluster.propose(cluster.at('a'), 'x', 1_500);
-  await cluster.answered(read, write);
-  for (const { answer } of [read, write]) {
-    assert.ok(answer?.type === 'error');
-    assert.equal(answer.error.code, 'no-quorum');
-    assert.match(answer.error.message, /a reaches 1 of 3 voters .* it takes 2/);
+  await cluster.settled(read, write);
+  for (const { result } of [read, write]) {
+    assert.ok(result?.type === 'error');
+    assert.equal(result.error.code, 'no-quorum');
+    assert.match(result.error.message, /a reaches 1 of 3 voters .* it takes 2/);
   }
 });
 
@@ -85,9 +85,9 @@ test('[NODE-9] calls wait for an election instead of failing', async () => {
   const [one] = cluster.running();
   await cluster.world.until('it knows', () => one!.node.status().leader === undefined);
   const calls = [cluster.propose(one!, 'patient'), cluster.read(one!, 'patient', 'linearizable')];
-  await cluster.answered(...calls);
+  await cluster.settled(...calls);
   assert.match(resultOf(calls[0]!), /^patient#1@/);
-  assert.equal(calls[1]!.answer!.type, 'ok');
+  assert.equal(calls[1]!.result!.type, 'ok');
 });
 
 test('[NODE-14] a connection that breaks leaves a forwarded command unknown', async () => {
@@ -99,7 +99,7 @@ test('[NODE-14] a connection that breaks leaves a forwarded command unknown', as
   await cluster.world.until('it is applied', () => leader.machine.counts.has('once'));
   assert.equal(resultOf(call), 'pending');
   follower.transport.lose(leader.id);
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.equal(resultOf(call), 'connection-lost unknown');
   cluster.heal();
   await cluster.world.run(2_000);
@@ -122,7 +122,7 @@ test('[NODE-14] a leader that stops amid a forwarded command leaves it unknown',
   transport.close = () => new Promise((resolve) => cluster.world.after(100, resolve));
   const follower = cluster.follower();
   const call = cluster.propose(follower, 'once', 60_000);
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.equal(resultOf(call), 'stopped unknown');
   await cluster.world.run(100);
   transport.close = close;
@@ -155,7 +155,7 @@ test('[NODE-14] nor is it sent again when a snapshot has replaced its entry', as
   cluster.heal();
   await cluster.converged();
   await cluster.world.run(2_000);
-  assert.equal(call.answers, 1);
+  assert.equal(call.results, 1);
   assert.equal(next.machine.counts.get('once'), 1);
 });
 
@@ -166,7 +166,7 @@ test('[NODE-12] a command that reached a node without leadership is retried', as
   // The follower still sends to the old leader while leadership moves on.
   const moving = leader.node.transfer(undefined);
   const calls = Array.from({ length: 30 }, (_, i) => cluster.propose(follower, `f${i}`));
-  await cluster.answered(...calls);
+  await cluster.settled(...calls);
   await moving;
   for (const [i, call] of calls.entries()) assert.match(resultOf(call), new RegExp(`^f${i}#1@`));
 });
@@ -178,7 +178,7 @@ test('[NODE-12] repeated messages apply nothing twice', async () => {
   cluster.faults.delayMs = 5;
   const follower = cluster.follower();
   const calls = Array.from({ length: 30 }, (_, i) => cluster.propose(follower, `f${i}`));
-  await cluster.answered(...calls);
+  await cluster.settled(...calls);
   await cluster.world.run(1_000);
   for (const [i, call] of calls.entries()) assert.match(resultOf(call), new RegExp(`^f${i}#1@`));
   assert.ok([...follower.machine.counts.values()].every((count) => count === 1));

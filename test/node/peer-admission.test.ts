@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PeerAdmission } from '../../src/node/members/peer-admission.ts';
-import { foundingMembership, type NodeId } from '../../src/raft/index.ts';
+import { initialMembership, type NodeId } from '../../src/raft/index.ts';
 import type { PeerIdentity } from '../../src/transport/index.ts';
 
 const own: PeerIdentity = {
@@ -30,10 +30,10 @@ interface Known {
 function admissionWith({ recorded = 'first', listed, isSilent = false }: Known): PeerAdmission {
   const peers = new Map(listed === undefined ? [] : [[first.id, listed]]);
   const options = { ...own, peers };
-  const self = { ...own, foundingTerms: '', release: {} };
+  const self = { ...own, bootstrapTerms: '', release: {} };
   const members = { [first.id]: { address: first.address, storeId: recorded } };
   return new PeerAdmission(options as never, self as never, {
-    membership: () => foundingMembership('', members),
+    membership: () => initialMembership('', members),
     disagreement: (text) => assert.fail(text),
     isLeader: () => true,
     connected: () => first,
@@ -42,16 +42,16 @@ function admissionWith({ recorded = 'first', listed, isSilent = false }: Known):
 }
 
 /** What is said of the second while the first is connected. */
-function judged(recorded: string, isSilent = false): string | undefined {
+function checked(recorded: string, isSilent = false): string | undefined {
   return admissionWith({ recorded, isSilent }).admit(second);
 }
 
 test('[NET-13] of two nodes with one name, the first stays while its store may count', () => {
-  assert.match(judged('first')!, /duplicate node id/);
-  assert.match(judged('')!, /duplicate node id/);
-  assert.equal(judged('first', true), undefined, 'it does not answer');
-  assert.equal(judged('second'), undefined, 'it was wiped, and its old connection is left');
-  assert.equal(judged('given-up:first'), undefined, 'a copy of the store it was rid of runs');
+  assert.match(checked('first')!, /duplicate node id/);
+  assert.match(checked('')!, /duplicate node id/);
+  assert.equal(checked('first', true), undefined, 'it does not answer');
+  assert.equal(checked('second'), undefined, 'it was wiped, and its old connection is left');
+  assert.equal(checked('given-up:first'), undefined, 'a copy of the store it was rid of runs');
 });
 
 test('[NODE-49] of copies started together, the one at the address on record goes on', () => {

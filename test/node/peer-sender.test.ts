@@ -11,8 +11,8 @@ const C = 'c' as NodeId;
 const TERM = 1 as Term;
 
 function append(to: NodeId, commit: number, entries: AppendRequest['entries'] = []): AppendRequest {
-  const places = { prevIndex: 1 as LogIndex, prevTerm: TERM, commit: commit as LogIndex };
-  return { type: 'appendRequest', from: A, to, term: TERM, round: 1, ...places, entries };
+  const positions = { prevIndex: 1 as LogIndex, prevTerm: TERM, commit: commit as LogIndex };
+  return { type: 'appendRequest', from: A, to, term: TERM, round: 1, ...positions, entries };
 }
 
 const begin = (): ReturnType<typeof beginSender> =>
@@ -24,8 +24,8 @@ const begin = (): ReturnType<typeof beginSender> =>
 const ENTRY = makeEntry(2 as LogIndex, TERM, 0, 'noop', new Uint8Array(0));
 
 function beat(to: NodeId, round: number, mayWait = true): PeerMessage {
-  const place = { round, commit: round as LogIndex };
-  return { type: 'heartbeatRequest', from: A, to, term: TERM, ...place, mayWait };
+  const position = { round, commit: round as LogIndex };
+  return { type: 'heartbeatRequest', from: A, to, term: TERM, ...position, mayWait };
 }
 
 test('[NODE-89] of the heartbeats that may wait, the last is sent a moment later', async () => {
@@ -45,8 +45,8 @@ test('[NODE-89] only a later heartbeat replaces one that waits', async () => {
   assert.deepEqual(left.splice(0), ['appendRequest 5 to c', 'heartbeatRequest 3 to c']);
   sender.send(beat(B, 4));
   sender.send(append(B, 6, [ENTRY]));
-  const answer = { term: TERM, context: 1, index: 5 as LogIndex };
-  sender.send({ type: 'readIndexResponse', from: A, to: B, ...answer });
+  const result = { term: TERM, context: 1, index: 5 as LogIndex };
+  sender.send({ type: 'readIndexResponse', from: A, to: B, ...result });
   await world.run(10);
   assert.deepEqual(left, [
     'appendRequest 6 to b',

@@ -14,12 +14,12 @@ const echo: LeaderSide = {
 };
 
 function ask(instance: Instance, timeoutMs: number): Call {
-  const call: Call = { answer: undefined, answers: 0 };
+  const call: Call = { result: undefined, results: 0 };
   instance.node.leaderQuery(
     bytes('q'),
-    (answer) => {
-      call.answer = answer;
-      call.answers += 1;
+    (result) => {
+      call.result = result;
+      call.results += 1;
     },
     { timeoutMs },
   );
@@ -33,7 +33,7 @@ for (const asked of ['leader', 'follower'] as const) {
     const leader = await cluster.startAll();
     const instance = asked === 'leader' ? leader : cluster.follower();
     const first = ask(instance, 5_000);
-    await cluster.answered(first);
+    await cluster.settled(first);
     assert.equal(resultOf(first), 'q');
     // Nobody answers the leader, and it does not answer anybody.
     for (const { id } of cluster.running()) {
@@ -45,14 +45,14 @@ for (const asked of ['leader', 'follower'] as const) {
       calls.push(ask(instance, 200));
       await cluster.world.run(1);
     }
-    await cluster.answered(...calls);
+    await cluster.settled(...calls);
     const overloaded = calls.filter((call) => resultOf(call) === 'overloaded not-applied');
     assert.equal(overloaded.length, 5);
     cluster.heal();
     await cluster.leader();
     // All that waited has left its place.
     const again = Array.from({ length: 10 }, () => ask(instance, 5_000));
-    await cluster.answered(...again);
+    await cluster.settled(...again);
     for (const call of again) assert.equal(resultOf(call), 'q');
   });
 }

@@ -157,15 +157,15 @@ test('[NODE-74] two nodes are not re-installed at once, even after a crash', asy
   const standDown = (which: Instance): Promise<string> =>
     change(cluster, which, { type: 'standDown', id: which.id });
   assert.equal(await standDown(one!), 'done');
-  const refusal = new RegExp(`^membership-refused not-applied: .*${one!.id} is being installed`);
-  assert.match(await standDown(two!), refusal);
+  const rejection = new RegExp(`^membership-refused not-applied: .*${one!.id} is being installed`);
+  assert.match(await standDown(two!), rejection);
   // The leader that let it stand down is gone, and back as another's follower.
   await cluster.crash(first.id);
   await cluster.leader();
   cluster.start(first.id);
   const next = await cluster.leader();
   const other = cluster.running().find(({ id }) => id !== one!.id && id !== next.id);
-  assert.match(await standDown(other!), refusal);
+  assert.match(await standDown(other!), rejection);
   await cluster.world.run(2_000);
   assert.ok(!votersAt(cluster, next.id).includes(one!.id), 'nor does it vote again by itself');
   // Asked to stand down again it goes on from there.
@@ -180,23 +180,23 @@ test('[NODE-74] two nodes are not re-installed at once, even after a crash', asy
 test('[NODE-72] a voter stands down while the others are connected; a leader never', async () => {
   const cluster = new Cluster(['a', 'b', 'c', 'd', 'e']);
   const leader = await cluster.startAll();
-  const refused = async (via: Instance, target: Instance, why: RegExp): Promise<void> => {
+  const rejected = async (via: Instance, target: Instance, why: RegExp): Promise<void> => {
     const outcome = await change(cluster, via, { type: 'standDown', id: target.id });
     assert.match(outcome, /^membership-refused not-applied/);
     assert.match(outcome, why);
   };
   const [one, two, dead] = cluster.running().filter((other) => other !== leader);
-  await refused(leader, leader, /it leads/);
+  await rejected(leader, leader, /it leads/);
   const keep = await change(cluster, leader, ofStore(one!));
   assert.match(keep, /^membership-refused not-applied: .* votes/);
   await giveUp(cluster, one!);
-  await refused(two!, two!, new RegExp(`${one!.id} is being installed`));
+  await rejected(two!, two!, new RegExp(`${one!.id} is being installed`));
   await cluster.wipe(one!.id);
   cluster.start(one!.id, NOBODY);
   await cluster.world.until('it votes', () => votersAt(cluster, leader.id) === 'a,b,c,d,e');
   await cluster.crash(dead!.id);
   await cluster.world.run(1_000);
-  await refused(two!, two!, new RegExp(`${dead!.id} cannot be reached`));
+  await rejected(two!, two!, new RegExp(`${dead!.id} cannot be reached`));
 });
 
 test('[NODE-73] a node that sits out does not lead, until it may again', async () => {

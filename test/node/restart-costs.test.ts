@@ -113,5 +113,5 @@ test('[NODE-64] a leader that replays its log makes only the results of new comm
   after.machine.onApply = () => after.life.clock.jump(20);
   await cluster.world.until('it replays', () => after.machine.applied.length > 0);
   assert.match(await cluster.write(after, 'new'), /^new#1@/);
-  assert.equal(after.machine.unanswered.length, 30);
+  assert.equal(after.machine.unawaited.length, 30);
 });

@@ -45,11 +45,11 @@ test('[NODE-133] a node votes while it restores its state, and says how far it i
   const { node, go } = await restartSlowly(cluster, late!);
   await cluster.world.until('it is in contact', () => cluster.status(late!).leader === leader.id);
   assert.match(node.node.status().unhealthy!, /^restores its state from a snapshot: 0%/);
-  const refused = cluster.propose(node, 'too early');
-  await cluster.answered(refused);
-  assert.ok(refused.answer?.type === 'error');
-  assert.equal(refused.answer.error.code, 'no-leader');
-  assert.match(refused.answer.error.message, /restores its state from a snapshot: 0%/);
+  const rejected = cluster.propose(node, 'too early');
+  await cluster.settled(rejected);
+  assert.ok(rejected.result?.type === 'error');
+  assert.equal(rejected.result.error.code, 'no-leader');
+  assert.match(rejected.result.error.message, /restores its state from a snapshot: 0%/);
 
   await cluster.crash(leader.id);
   const next = await cluster.leader();
@@ -82,14 +82,14 @@ test('[NODE-133] a node says how much of the log in its store it has applied', a
   for (let i = 0; i < 200; i++) await cluster.write(before, `w${i}`);
   await cluster.crash('a');
   const { node } = cluster.start('a');
-  const told = new Set<string | undefined>();
+  const reported = new Set<string | undefined>();
   await cluster.world.until('all is applied', () => {
     const { catchingUp, unhealthy, role, appliedIndex, lastIndex } = node.status();
-    if (role === 'leader') told.add(catchingUp);
+    if (role === 'leader') reported.add(catchingUp);
     if (role === 'leader') assert.equal(unhealthy, undefined);
     return role === 'leader' && appliedIndex === lastIndex;
   });
-  const [first, ...others] = [...told];
+  const [first, ...others] = [...reported];
   assert.match(first!, /^applies the log in its store: \d%$/);
   assert.equal(others.at(-1), undefined);
 });

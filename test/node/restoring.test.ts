@@ -6,7 +6,7 @@ import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
 import { MemoryLogStore } from '../../src/log-store/index.ts';
 import { Applier } from '../../src/node/disk/applier.ts';
 import { EntrySkips } from '../../src/node/disk/entry-skips.ts';
-import { CallClock, defaultSettings } from '../../src/node/index.ts';
+import { CallTiming, defaultSettings } from '../../src/node/index.ts';
 import { Instruments } from '../../src/node/runtime/instruments.ts';
 import { emptyMembership } from '../../src/raft/membership.ts';
 import { makeEntry } from '../../src/raft/index.ts';
@@ -39,7 +39,7 @@ async function applierWith(index: number): Promise<{
     settings: defaultSettings,
     environment: new Life(world, 'a'),
     instruments: new Instruments(),
-    clock: new CallClock(),
+    clock: new CallTiming(),
     post: (completion: () => void) => completion(),
     schedule: () => undefined,
   };

@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
 import {
   findSeed,
-  foundingIndex,
+  bootstrapIndex,
   leadOf,
-  plantSeed,
+  writeSeed,
   type Seed,
 } from '../../src/node/bootstrap/seed.ts';
 import type { LogIndex } from '../../src/raft/index.ts';
@@ -17,7 +17,7 @@ import { bytes } from './support/machine.ts';
 const NAMES = ['a', 'b', 'c'];
 const INDEX = 1_000_000 as LogIndex;
 /** The simulated date in microseconds: above the seed's own index. */
-const FOUNDED_AT = 1_767_225_600_000_000;
+const BOOTSTRAPPED_AT = 1_767_225_600_000_000;
 const TIME = 5_000;
 const DIGEST = 'ab'.repeat(32);
 const OTHER_DIGEST = 'cd'.repeat(32);
@@ -53,7 +53,7 @@ async function plant(
       ...overrides,
     };
     const newStoreId = `store of ${name}`;
-    await plantSeed(cluster.disk(name).inner, seed, chunks(), { newStoreId });
+    await writeSeed(cluster.disk(name).inner, seed, chunks(), { newStoreId });
   }
 }
 
@@ -63,7 +63,7 @@ function begun(cluster: Cluster, name: string): void {
   for (const { index } of machine.applied) assert.ok(index > INDEX);
 }
 
-async function refusals(cluster: Cluster, names: readonly string[]): Promise<string[]> {
+async function rejections(cluster: Cluster, names: readonly string[]): Promise<string[]> {
   await cluster.world.until('all are refused', () =>
     names.every((name) => cluster.at(name).startError !== undefined),
   );
@@ -79,7 +79,7 @@ test('[BACKUP-6] a cluster founded from a seed begins with its state, index and 
   const cluster = new Cluster(NAMES);
   await plant(cluster, NAMES);
   const leader = await cluster.startAll();
-  assert.equal(await cluster.write(leader, 'old'), `old#4@${FOUNDED_AT + 3}`);
+  assert.equal(await cluster.write(leader, 'old'), `old#4@${BOOTSTRAPPED_AT + 3}`);
   await cluster.converged();
   const ids = new Set(NAMES.map((name) => cluster.status(name).clusterId));
   assert.equal(ids.size, 1);
@@ -108,7 +108,7 @@ test('[BACKUP-7] members with different seeds refuse to found a cluster, naming 
   await plant(cluster, ['a', 'b']);
   await plant(cluster, ['c'], { digest: OTHER_DIGEST });
   for (const name of NAMES) cluster.start(name);
-  const [a = '', , c = ''] = await refusals(cluster, NAMES);
+  const [a = '', , c = ''] = await rejections(cluster, NAMES);
   assert.match(a, /a begins with the restored backup (ab){8}, c with the restored backup (cd){8}/);
   assert.match(c, /c begins with the restored backup (cd){8}/);
 });
@@ -117,7 +117,7 @@ test('[BACKUP-7] no cluster is founded while one member has no seed', async () =
   const cluster = new Cluster(NAMES);
   await plant(cluster, ['a', 'b']);
   for (const name of NAMES) cluster.start(name);
-  const [a = '', , c = ''] = await refusals(cluster, NAMES);
+  const [a = '', , c = ''] = await rejections(cluster, NAMES);
   assert.match(a, /a begins with the restored backup (ab){8}, c with no backup/);
   assert.match(c, /c begins with no backup, [ab] with the restored backup (ab){8}/);
 });
@@ -130,7 +130,7 @@ test('[BACKUP-7] a seeded node neither joins another cluster nor lets its nodes 
   await plant(cluster, ['a', 'b']);
   cluster.start('a');
   cluster.start('b');
-  const [a = ''] = await refusals(cluster, ['a', 'b']);
+  const [a = ''] = await rejections(cluster, ['a', 'b']);
   assert.match(a, /restored backup (ab){8}, but c belongs to another, [0-9a-f-]{41}: stop it/);
 });
 
@@ -147,7 +147,7 @@ test('[BACKUP-7] a seeded node starts only with the options of its restore', asy
     const cluster = new Cluster(NAMES);
     await plant(cluster, ['a'], overrides);
     cluster.start('a');
-    assert.match((await refusals(cluster, ['a']))[0] ?? '', message);
+    assert.match((await rejections(cluster, ['a']))[0] ?? '', message);
   }
 });
 
@@ -260,7 +260,7 @@ test('[BACKUP-9] wiped and new nodes receive the state that the cluster began wi
 /** The first index of a cluster that is bootstrapped at `date` from a backup of `savedAt`. */
 function firstIndex(index: number, savedAt: number, date: number): number {
   const seed = { index, lead: leadOf(index, savedAt) } as Seed;
-  return foundingIndex(seed, { date: () => date } as Environment);
+  return bootstrapIndex(seed, { date: () => date } as Environment);
 }
 
 test('[BACKUP-761] restores begin apart by their dates, with at most 14 digits', () => {
@@ -272,7 +272,11 @@ test('[BACKUP-761] restores begin apart by their dates, with at most 14 digits',
     assert.equal(second! - first!, 100_000);
   }
   assert.equal(firstIndex(recent, savedAt, 0), recent, 'a clock that is behind lowers nothing');
-  assert.equal(firstIndex(FOUNDED_AT, savedAt, savedAt), savedAt * 1_000, 'long numbers go on');
+  assert.equal(
+    firstIndex(BOOTSTRAPPED_AT, savedAt, savedAt),
+    savedAt * 1_000,
+    'long numbers go on',
+  );
 });
 
 test('[BACKUP-761] the lead of a seed is stored with it', async () => {

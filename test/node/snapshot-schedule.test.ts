@@ -1,7 +1,7 @@
 /** At which entries snapshots are taken. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SnapshotPoints } from '../../src/node/snapshots/snapshot-schedule.ts';
+import { SnapshotSchedule } from '../../src/node/snapshots/snapshot-schedule.ts';
 import { makeEntry } from '../../src/raft/index.ts';
 import type { LogIndex, Term } from '../../src/raft/index.ts';
 
@@ -17,12 +17,12 @@ interface Setup {
 
 /** A member that applies a log of entries of one size. */
 class Member {
-  readonly #points: SnapshotPoints;
+  readonly #points: SnapshotSchedule;
   readonly #data: Uint8Array;
   #index = 0;
 
   constructor({ everyEntries, everyBytes, entryBytes }: Setup, share: number) {
-    this.#points = new SnapshotPoints(everyEntries, everyBytes, hooks(share));
+    this.#points = new SnapshotSchedule(everyEntries, everyBytes, hooks(share));
     this.#data = new Uint8Array(entryBytes);
   }
 
@@ -52,7 +52,7 @@ function distances(indexes: readonly number[]): number[] {
 
 test('[NODE-21] after a snapshot entries and bytes are counted from nothing', () => {
   const entry = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(400));
-  const points = new SnapshotPoints(100, 1_000, hooks());
+  const points = new SnapshotSchedule(100, 1_000, hooks());
   const passed = Array.from({ length: 9 }, () => points.passed(entry, 0));
   const third = [false, false, true];
   assert.deepEqual(passed, [...third, ...third, ...third]);
@@ -60,7 +60,7 @@ test('[NODE-21] after a snapshot entries and bytes are counted from nothing', ()
 
 test('[NODE-21] each command of an entry counts', () => {
   const entry = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(4));
-  const points = new SnapshotPoints(100, MIB, hooks());
+  const points = new SnapshotSchedule(100, MIB, hooks());
   const passed = Array.from({ length: 6 }, () => points.passed(entry, 0, 40));
   assert.deepEqual(passed, [false, false, true, false, false, true]);
 });
@@ -125,7 +125,7 @@ test('[NODE-84] members save a large state in turns, and find back after a recei
 /** The sizes in MiB at which a state is saved that grows by this part of its log, up to 4 GiB. */
 function sizesSaved(grownPart: number): number[] {
   const entry = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(MIB - 32));
-  const points = new SnapshotPoints(1e9, 64 * MIB, hooks());
+  const points = new SnapshotSchedule(1e9, 64 * MIB, hooks());
   const sizes: number[] = [];
   for (let mib = 9; mib < 4096; mib += grownPart) {
     if (points.passed(entry, mib * MIB)) sizes.push(mib);
@@ -141,7 +141,7 @@ test('[NODE-76] log that only adds to a large state does not count', () => {
 test('[NODE-87] a snapshot that pays comes early, but keeps the distance of the settings', () => {
   const entry = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(4));
   const firstPoint = (stateMib: number, payback: number): number | undefined => {
-    const points = new SnapshotPoints(100, MIB, { ...hooks(), payback: () => payback });
+    const points = new SnapshotSchedule(100, MIB, { ...hooks(), payback: () => payback });
     for (let i = 1; i < 1000; i++) if (points.passed(entry, stateMib * MIB)) return i;
     return undefined;
   };
@@ -152,7 +152,7 @@ test('[NODE-87] a snapshot that pays comes early, but keeps the distance of the 
 
 test('[NODE-85] a large state is not saved before its turn while the log grows', () => {
   const entry = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(MIB));
-  const points = new SnapshotPoints(1e9, 64 * MIB, hooks());
+  const points = new SnapshotSchedule(1e9, 64 * MIB, hooks());
   const sizeBytes = 100 * MIB;
   // Nearly half of the way to the next point.
   for (let minute = 0; minute < 50; minute++) {

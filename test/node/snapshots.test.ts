@@ -193,7 +193,7 @@ test('[NODE-88] however small a state is, its size and that of the log do not ma
   assert.equal(cluster.status('a').snapshotIndex, cluster.status('a').lastIndex);
   const calls = Array.from({ length: 60_000 }, () => cluster.propose(node, 'x'));
   node.machine.onApply = undefined;
-  await cluster.answered(...calls);
+  await cluster.settled(...calls);
   assert.notEqual(await saveForRestart(large), undefined, 'reading so many entries takes time');
 });
 
@@ -324,9 +324,9 @@ test('[NODE-27] when the store refuses a received snapshot, the transfer starts 
   await writeMany(cluster, leader, 45);
   const { inner } = cluster.disk(late);
   const save = inner.saveSnapshot.bind(inner);
-  let refusals = 2;
+  let rejections = 2;
   inner.saveSnapshot = async (meta, chunks) => {
-    if (refusals-- > 0) {
+    if (rejections-- > 0) {
       for await (const chunk of chunks) assert.ok(chunk.length > 0);
       throw new Error('no room');
     }
@@ -334,7 +334,7 @@ test('[NODE-27] when the store refuses a received snapshot, the transfer starts 
   };
   const again = cluster.start(late);
   await cluster.world.until('it is taken in the end', () => again.machine.restores > 0);
-  assert.equal(refusals, -1);
+  assert.equal(rejections, -1);
   await cluster.converged();
 });
 
@@ -369,7 +369,7 @@ test('[NODE-22] after a snapshot that cannot be saved, the next one is saved', a
   await cluster.world.until('one is left early', () => cluster.status('a').snapshotIndex === 60);
   assert.equal(cuts, 0, 'also when the store leaves before the end');
   const call = cluster.read(leader, 'w0', 'linearizable');
-  await cluster.answered(call);
+  await cluster.settled(call);
   assert.equal(resultOf(call), '1');
 });
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
 import { MemoryLogStore } from '../../src/log-store/index.ts';
-import { CallClock, defaultSettings } from '../../src/node/index.ts';
+import { CallTiming, defaultSettings } from '../../src/node/index.ts';
 import { Instruments } from '../../src/node/runtime/instruments.ts';
 import { EntryReader } from '../../src/node/disk/entry-reader.ts';
 import type { Runtime } from '../../src/node/runtime/runtime.ts';
@@ -46,7 +46,7 @@ class ReadingRig {
       environment: new Life(this.world, 'a'),
       // As a turn does.
       instruments: new Instruments(),
-      clock: new CallClock(),
+      clock: new CallTiming(),
       post: (completion) => {
         completion();
         this.reader.resume();
@@ -192,11 +192,11 @@ test('[NODE-51] a store that is being reopened when the node stops stays closed'
 test('[NODE-51] after a starting node was stopped, its store can be used at once', async () => {
   const cluster = new Cluster(['a', 'b']);
   const { node, started } = cluster.start('a');
-  const refused = assert.rejects(started, { code: 'stopped' });
+  const rejected = assert.rejects(started, { code: 'stopped' });
   await cluster.world.run(100);
   await node.stop();
   await cluster.disk('a').inner.open({ newStoreId: 'never' });
-  await refused;
+  await rejected;
 });
 
 test('[NODE-24] a snapshot shows the state at its index, however late it is read', async () => {

@@ -197,7 +197,7 @@ const FLOODS: readonly Flood[] = [
       join(
         nativeHello(),
         times(20_000, (id) =>
-          nativeRequest({ type: 'examine', id, examination: { type: 'metrics' } }),
+          nativeRequest({ type: 'examine', id, diagnostic: { type: 'metrics' } }),
         ),
       ),
   },

@@ -50,7 +50,7 @@ test('[SRV-50] a node survives watches of the longest keys, and serves other cli
 });
 
 test('[SRV-50] a node survives clients that do not read, and serves other clients', async () => {
-  const [clients, answers] = [8, 60];
+  const [clients, responses] = [8, 60];
   await beside(async (node) => {
     const before = (await node.memory()).arrayBuffers;
     const greedy = await Promise.all(
@@ -58,14 +58,14 @@ test('[SRV-50] a node survives clients that do not read, and serves other client
     );
     for (const client of greedy) {
       client.socket.pause();
-      client.send(gets(answers));
+      client.send(gets(responses));
     }
     let most = 0;
     for (let i = 0; i < 20; i++) {
       const { arrayBuffers } = await node.memory();
       most = Math.max(most, arrayBuffers - before);
     }
-    assert.ok(most < (clients * answers * MIB) / 2, `${most} bytes are held for them`);
+    assert.ok(most < (clients * responses * MIB) / 2, `${most} bytes are held for them`);
     for (const client of greedy) client[Symbol.dispose]();
   });
 });

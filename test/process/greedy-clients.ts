@@ -44,7 +44,7 @@ export async function until(
   }
 }
 
-type Told = Partial<{ address: string; line: string; report: Report }>;
+type Reported = Partial<{ address: string; line: string; report: Report }>;
 
 /** The node's process, as its parent controls it. */
 export class SmallNode implements AsyncDisposable {
@@ -58,7 +58,7 @@ export class SmallNode implements AsyncDisposable {
     this.#process = fork(file, [JSON.stringify(options)], {
       execArgv: [`--max-old-space-size=${heapMiB}`],
     });
-    this.#process.on('message', ({ address, line, report }: Told) => {
+    this.#process.on('message', ({ address, line, report }: Reported) => {
       this.address = address ?? this.address;
       this.#report = report ?? this.#report;
       if (line !== undefined) this.log.push(line);

@@ -92,8 +92,8 @@ test('[SKIP-1] [SKIP-9] serve and recover take --skip-entry', async (t) => {
   const { root, peers } = await prepare(t);
   const list = IDS.map((id) => `${id}=${peers[id]}`).join(',');
   const cluster = new Processes(t, (id, args) => {
-    const place = ['--listen', peers[id]!, '--store', 'file', '--data', join(root, id)];
-    return startCli(['serve', '--id', id, '--peers', list, ...place, ...args]);
+    const nodeFlags = ['--listen', peers[id]!, '--store', 'file', '--data', join(root, id)];
+    return startCli(['serve', '--id', id, '--peers', list, ...nodeFlags, ...args]);
   });
   const holdfast = async (...args: readonly string[]): Promise<string> => {
     const { code, stdout, stderr } = await runCli([

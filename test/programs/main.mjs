@@ -86,8 +86,8 @@ function runPlan(folder, file, options) {
   });
 }
 
-async function judge(folder, plans, [name, options, code, wanted, change = (plan) => plan], place) {
-  const file = `${place}-${name}`;
+async function check(folder, plans, [name, options, code, wanted, change = (plan) => plan], path) {
+  const file = `${path}-${name}`;
   writeFileSync(join(folder, file), change(plans.get(name)));
   const result = await runPlan(folder, file, options);
   console.log(result.printed);
@@ -103,13 +103,13 @@ try {
   for (const [name, text] of plans) writeFileSync(join(folder, name), text);
   const verdicts = [];
   const left = [...RUNS.entries()];
-  const judgeAll = async () => {
+  const checkAll = async () => {
     for (let next = left.shift(); next !== undefined; next = left.shift()) {
-      verdicts.push(await judge(folder, plans, next[1], next[0]));
+      verdicts.push(await check(folder, plans, next[1], next[0]));
     }
   };
   // Servers mostly wait for faults and clients, so two runs at a time take hardly longer than one.
-  await Promise.all([judgeAll(), judgeAll()]);
+  await Promise.all([checkAll(), checkAll()]);
   if (verdicts.includes(false)) process.exitCode = 1;
   else console.log('all plans of the page do what it says');
 } finally {

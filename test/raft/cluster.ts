@@ -76,7 +76,7 @@ export class Cluster implements NodeHost {
   /** Commands whose proposer saw them applied, with where. */
   readonly acknowledged: Map<string, LogIndex> = new Map();
   readonly #settings: ClusterSettings;
-  readonly #founding: StoredSnapshot;
+  readonly #bootstrap: StoredSnapshot;
   readonly #pending = new Map<string, Pending>();
   readonly #readBounds = new Map<number, LogIndex>();
   #clock = 0;
@@ -86,8 +86,8 @@ export class Cluster implements NodeHost {
     this.chunkBytes = settings.chunkBytes;
     this.trace = settings.trace;
     this.oracle = new Oracle({ ...DEFAULT_OPTIONS, ...settings.options });
-    this.#founding = { meta: foundingMeta(settings), bytes: new Uint8Array() };
-    for (const id of [...settings.voters, ...settings.learners]) this.#add(id, this.#founding);
+    this.#bootstrap = { meta: bootstrapMeta(settings), bytes: new Uint8Array() };
+    for (const id of [...settings.voters, ...settings.learners]) this.#add(id, this.#bootstrap);
   }
 
   #add(id: NodeId, snapshot: StoredSnapshot | undefined): SimNode {
@@ -321,7 +321,7 @@ function firstStoreId(id: NodeId): string {
   return `store-${id}`;
 }
 
-function foundingMeta(settings: ClusterSettings): StoredSnapshot['meta'] {
+function bootstrapMeta(settings: ClusterSettings): StoredSnapshot['meta'] {
   const { voters, learners } = settings;
   const members = Object.fromEntries(
     [...voters, ...learners].map((id) => [id, { address: `${id}:1`, storeId: firstStoreId(id) }]),

@@ -89,10 +89,10 @@ test('[RAFT-120] a leader that raises the timeout and is deposed votes at once',
 });
 
 test('[RAFT-120] the promises of others bind a restarted node, unless a timeout is named', () => {
-  const toldPromises = { ticksOf: () => undefined, longestTicks: 30 };
+  const announcedPromises = { ticksOf: () => undefined, longestTicks: 30 };
   const { membership } = settledLeader().do((raft) => changeTimeout(raft, 20)).raft;
   const started = (isRestarted: boolean, more = {}): LoneCore =>
-    new LoneCore({ voters: VOTERS, options: { pacesOf, toldPromises, isRestarted }, ...more });
+    new LoneCore({ voters: VOTERS, options: { pacesOf, announcedPromises, isRestarted }, ...more });
   const cores = [started(false), started(true), started(true, { membership })];
   assert.deepEqual(cores.map(votesAfter), [0, 30, 20]);
 });

@@ -201,8 +201,8 @@ test('[RAFT-59] 5.2: a new leader sends a message at once, and then at every hea
   const core = new LoneCore({ voters: THREE }).campaign();
   core.takeAll();
   core.step(voteResponse('b', 1, true));
-  const told = core.takeAll().filter(({ type }) => type === 'appendRequest');
-  assert.deepEqual(told.map(({ to }) => to).toSorted(), ['b', 'c']);
+  const message = core.takeAll().filter(({ type }) => type === 'appendRequest');
+  assert.deepEqual(message.map(({ to }) => to).toSorted(), ['b', 'c']);
   core.accept('b', 1).accept('c', 1).takeAll();
   core.tick(HEARTBEAT_TICKS);
   const beats = core.takeAll().filter(({ type }) => /appendRequest|heartbeatRequest/.test(type));
@@ -244,11 +244,11 @@ test('[RAFT-82] 9.6: a pre-vote changes neither term nor vote, at either node', 
   assert.equal(asking.raft.role, 'preCandidate');
   assert.equal(asking.raft.term, 5);
   assert.equal(asking.take('preVoteRequest')[0]?.term, 6);
-  const answering = new LoneCore({ voters: THREE, log: [1], term: 5, votedFor: 'c' });
-  answering.step(preVoteRequest('b', 6, 1, 1));
-  assert.equal(answering.take('preVoteResponse')[0]?.granted, true);
-  assert.equal(answering.raft.term, 5);
-  assert.equal(answering.raft.status().votedFor, 'c');
+  const responding = new LoneCore({ voters: THREE, log: [1], term: 5, votedFor: 'c' });
+  responding.step(preVoteRequest('b', 6, 1, 1));
+  assert.equal(responding.take('preVoteResponse')[0]?.granted, true);
+  assert.equal(responding.raft.term, 5);
+  assert.equal(responding.raft.status().votedFor, 'c');
 });
 
 test('[RAFT-82] 9.6: late pre-votes do not count as votes', () => {
@@ -277,9 +277,9 @@ test('[RAFT-82] 9.6: a pre-vote at an earlier term is answered with the later on
   const core = new LoneCore({ voters: THREE, term: 7 }).tick(1);
   core.takeAll();
   core.step(preVoteRequest('b', 3, 9, 2));
-  const [answer] = core.take('preVoteResponse');
-  assert.equal(answer?.granted, false);
-  assert.equal(answer?.term, 7);
+  const [response] = core.take('preVoteResponse');
+  assert.equal(response?.granted, false);
+  assert.equal(response?.term, 7);
 });
 
 test("[RAFT-82] 9.6: a node's own pre-vote counts even if it had a leader before", () => {

@@ -120,8 +120,8 @@ test('[RAFT-72] 6: when a membership is truncated, the one before it is in force
   core.step({ ...appendRequest({ term: 1 }), entries: [membershipEntry(1, 1, next)] });
   core.step(appendRequest({ from: 'c', term: 2, terms: [2] }));
   assert.deepEqual(core.raft.membership.voters, THREE);
-  const told = core.events.filter((event) => event.type === 'membershipChanged');
-  assert.deepEqual(told.at(-1)?.membership.voters, THREE);
+  const reported = core.events.filter((event) => event.type === 'membershipChanged');
+  assert.deepEqual(reported.at(-1)?.membership.voters, THREE);
 });
 
 test('[RAFT-73] 6: a leader that is not in the new membership leads until it is committed', () => {
@@ -234,13 +234,13 @@ test('[RAFT-94] 6: a learner becomes a voter only once its log has its member re
   const core = leaderWithLearners();
   const { voters, learners, promotable, members } = core.raft.membership;
   const moved = { ...members['d' as NodeId]!, address: 'elsewhere:2' };
-  const told = { voters, learners, promotable, members: { ...members, d: moved } };
-  assert.equal(change(core, told).type, 'appended');
+  const reported = { voters, learners, promotable, members: { ...members, d: moved } };
+  assert.equal(change(core, reported).type, 'appended');
   const { lastIndex } = core.raft.status();
   core.accept('b', lastIndex);
   assert.equal(core.raft.commitIndex, lastIndex);
   const more = {
-    ...told,
+    ...reported,
     voters: [...voters, 'd' as NodeId],
     learners: learners.filter((id) => id !== 'd'),
   };

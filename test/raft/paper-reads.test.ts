@@ -110,10 +110,10 @@ test('[RAFT-81] 6.4: a follower forwards a read to the leader and returns the an
   const [request] = core.take('readIndexRequest');
   assert.deepEqual([request?.to, request?.context], ['b', 7]);
   const [from, to] = ['b' as NodeId, 'a' as NodeId];
-  const answer = { from, to, term: 1 as Term, context: 7, index: 4 as LogIndex };
-  core.step({ type: 'readIndexResponse', ...answer, from: 'c' as NodeId });
+  const response = { from, to, term: 1 as Term, context: 7, index: 4 as LogIndex };
+  core.step({ type: 'readIndexResponse', ...response, from: 'c' as NodeId });
   assert.deepEqual(core.reads, [], 'an answer of someone who was not asked');
-  core.step({ type: 'readIndexResponse', ...answer });
+  core.step({ type: 'readIndexResponse', ...response });
   assert.deepEqual(core.reads, [{ type: 'ready', context: 7, index: 4 }]);
 });
 
@@ -131,8 +131,8 @@ test('[RAFT-81] 6.4: a leader confirms a follower’s read before it answers', (
   assert.equal(sent.filter(({ type }) => type === 'readIndexResponse').length, 0);
   const rounds = sent.map((message) => ('round' in message ? message.round : 0));
   core.step(heartbeatResponse('b', 2, Math.max(...rounds)));
-  const [answer] = core.take('readIndexResponse');
-  assert.deepEqual([answer?.to, answer?.context, answer?.index], ['c', 9, 2]);
+  const [response] = core.take('readIndexResponse');
+  assert.deepEqual([response?.to, response?.context, response?.index], ['c', 9, 2]);
 });
 
 test('[RAFT-81] 6.4: a leader that steps down refuses the reads that wait', () => {

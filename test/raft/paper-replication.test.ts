@@ -84,11 +84,11 @@ for (const [log, prevIndex, prevTerm, accepted] of CHECKS) {
   test(`[RAFT-61] 5.3: [${log.join(' ')}] ${verb} what follows ${prevIndex}/${prevTerm}`, () => {
     const core = new LoneCore({ voters: THREE, log, term: 4 });
     core.step(appendRequest({ term: 4, prevIndex, prevTerm, terms: [4] }));
-    const [answer] = core.take('appendResponse');
-    assert.equal(answer?.result.type, accepted ? 'accepted' : 'rejected');
+    const [response] = core.take('appendResponse');
+    assert.equal(response?.result.type, accepted ? 'accepted' : 'rejected');
     assert.equal(core.written.length, accepted ? 1 : 0);
-    if (answer?.result.type === 'accepted') {
-      assert.equal(answer.result.matchIndex, prevIndex + 1);
+    if (response?.result.type === 'accepted') {
+      assert.equal(response.result.matchIndex, prevIndex + 1);
     }
   });
 }
@@ -173,12 +173,12 @@ const COMMITS: readonly (readonly [number, number])[] = [
   [99, 3],
 ];
 
-for (const [told, expected] of COMMITS) {
-  test(`[RAFT-63] 5.3: told that ${told} is committed, a follower commits ${expected}`, () => {
+for (const [reported, expected] of COMMITS) {
+  test(`[RAFT-63] 5.3: told that ${reported} is committed, a follower commits ${expected}`, () => {
     // Its own log reaches further, but only what the append verified counts.
     const core = new LoneCore({ voters: THREE, log: [1, 2, 2, 2, 2], term: 3 });
     const terms = [2, 2];
-    core.step(appendRequest({ term: 3, prevIndex: 1, prevTerm: 1, terms, commit: told }));
+    core.step(appendRequest({ term: 3, prevIndex: 1, prevTerm: 1, terms, commit: reported }));
     assert.equal(core.raft.commitIndex, expected);
     assert.deepEqual(
       core.committed.map(({ index }) => index),
@@ -228,18 +228,18 @@ test('[RAFT-64] 5.3: logs that differ in many entries are matched in a few round
     term: leader.raft.term,
     granted: true,
   });
-  let refusals = 0;
+  let rejections = 0;
   for (let rounds = 0; rounds < 50; rounds++) {
     for (const request of leader.take('appendRequest').filter(({ to }) => to === 'c')) {
       follower.step({ ...request, from: 'c' as never, to: 'a' as never });
-      for (const answer of follower.take('appendResponse')) {
-        if (answer.result.type === 'rejected') refusals++;
-        leader.step({ ...answer, from: 'c' as never, to: 'a' as never });
+      for (const response of follower.take('appendResponse')) {
+        if (response.result.type === 'rejected') rejections++;
+        leader.step({ ...response, from: 'c' as never, to: 'a' as never });
       }
     }
   }
   assert.equal(follower.raft.status().lastIndex, leader.raft.status().lastIndex);
-  assert.ok(refusals <= 4, `${refusals} refusals`);
+  assert.ok(rejections <= 4, `${rejections} refusals`);
 });
 
 test('[RAFT-65] 5.3: after a refusal the leader goes back and sends the missing entries', () => {
@@ -267,8 +267,8 @@ test('[RAFT-65] 5.3: a follower acknowledges only the entries that were sent', (
   // The follower's own tail of an older term reaches further than the append.
   const core = new LoneCore({ voters: THREE, log: [1, 1, 1, 1, 1], term: 3 });
   core.step(appendRequest({ term: 3, prevIndex: 1, prevTerm: 1, terms: [1] }));
-  const [answer] = core.take('appendResponse');
-  assert.deepEqual(answer?.result, { type: 'accepted', matchIndex: 2 });
+  const [response] = core.take('appendResponse');
+  assert.deepEqual(response?.result, { type: 'accepted', matchIndex: 2 });
 });
 
 test('[RAFT-67] 5.4.2: an entry of an earlier term is not committed by counting copies', () => {

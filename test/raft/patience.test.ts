@@ -68,15 +68,15 @@ test('[RAFT-110] a leader stays while a majority sends, without a lease and not 
 test('[RAFT-111] a probe that may be on its way is repeated without its entries', () => {
   const core = new LoneCore({ voters: ['a', 'b', 'c'] }).lead().accept('b', 1);
   core.propose('large');
-  const answer = (): number[] => {
+  const respond = (): number[] => {
     core.takeAll();
     const { term } = core.raft;
     core.step({ type: 'heartbeatResponse', from: C!, to: core.id, term, round: 0 });
     return core.take('appendRequest').map(({ entries }) => entries.length);
   };
-  assert.deepEqual([answer(), answer(), answer()], [[2], [0], [0]]);
+  assert.deepEqual([respond(), respond(), respond()], [[2], [0], [0]]);
   core.do((raft) => raft.peerUnreachable(C!));
-  assert.deepEqual([answer(), answer()], [[2], [0]], 'what was on its way is lost');
+  assert.deepEqual([respond(), respond()], [[2], [0]], 'what was on its way is lost');
   core.accept('c', 0);
   assert.deepEqual(
     core.take('appendRequest').map(({ entries }) => entries.length),

@@ -29,7 +29,7 @@ export function heal(state: RunState): void {
     const committedAt = cluster.oracle.commandCommittedAt(acknowledged);
     invariant(committedAt === index, 'an acknowledged command is lost', acknowledged);
   }
-  readsAreAnswered(state);
+  readsComplete(state);
 }
 
 /** Lets time pass in step until a condition holds; false when it never did. */
@@ -55,7 +55,7 @@ function proposeAgain({ cluster }: RunState, command: string): void {
 }
 
 /** Every member that is up answers a read now, with everything committed in it. */
-function readsAreAnswered(state: RunState): void {
+function readsComplete(state: RunState): void {
   const { cluster } = state;
   const membership = cluster.leader()?.raft?.membership;
   const contexts: number[] = [];
@@ -65,8 +65,8 @@ function readsAreAnswered(state: RunState): void {
     cluster.read(id, state.reads++);
   }
   const isReady = (context: number): boolean => cluster.readResults.get(context)?.type === 'ready';
-  const answered = passes(state, READ_TICKS, () => contexts.every(isReady));
-  invariant(answered, 'a read is never answered', contexts.map(isReady));
+  const responded = passes(state, READ_TICKS, () => contexts.every(isReady));
+  invariant(responded, 'a read is never answered', contexts.map(isReady));
 }
 
 function whatIsWrong(state: RunState): unknown {

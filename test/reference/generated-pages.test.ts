@@ -53,8 +53,8 @@ test('every link to a heading leads to one', () => {
       anchors.add(`${file}#${slug}${count === 0 ? '' : `-${count}`}`);
     }
     for (const [, target = '', slug = ''] of text.matchAll(/\]\(([^)#]*)#([^)]*)\)/g)) {
-      const place = target === '' ? file : join(file, '..', target);
-      links.push(`${place}#${slug}`);
+      const location = target === '' ? file : join(file, '..', target);
+      links.push(`${location}#${slug}`);
     }
   }
   assert.ok(links.length > 500);

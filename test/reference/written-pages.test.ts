@@ -54,8 +54,8 @@ test('no code is thrown that errors.md says is never returned', () => {
   assert.ok(unused.length > 0);
   for (const [code] of unused) {
     const thrown = new RegExp(`(HoldfastError|failure|refuse)\\(\\s*'${code}'`);
-    const places = sources.filter(({ text }) => thrown.test(text)).map(({ path }) => path);
-    assert.deepEqual(places, [], code);
+    const locations = sources.filter(({ text }) => thrown.test(text)).map(({ path }) => path);
+    assert.deepEqual(locations, [], code);
   }
 });
 
@@ -123,8 +123,8 @@ test('a default that another page repeats beside its name is the right one', () 
     ...Object.values(DEFAULTS),
   );
   const repeated = manualPages().flatMap((page) => {
-    const places = readFileSync(page, 'utf8').matchAll(DEFAULT_IN_PROSE);
-    return [...places].map(([, name = '', value = '']) => ({ page, name, value }));
+    const locations = readFileSync(page, 'utf8').matchAll(DEFAULT_IN_PROSE);
+    return [...locations].map(([, name = '', value = '']) => ({ page, name, value }));
   });
   assert.ok(repeated.length > 0);
   for (const { page, name, value } of repeated) {

@@ -4,7 +4,7 @@ import * as fc from 'fast-check';
 import {
   decodeResult,
   encodeCommand,
-  encodeJoined,
+  encodeBatch,
   splitResults,
   useOfCommand,
   type CommandHeader,
@@ -21,9 +21,9 @@ function put(key: string, text = 'v'): RegistryCommand {
   return { type: 'put', key, value: bytes(text), ttlMs: 0, ephemeral: false, lock: false };
 }
 
-function joined(rig: Rig, commands: readonly RegistryCommand[]): RegistryResult[] {
+function batch(rig: Rig, commands: readonly RegistryCommand[]): RegistryResult[] {
   const encoded = commands.map((command) => encodeCommand(HEADER, command));
-  const results = splitResults(rig.applyBytes(encodeJoined(encoded)), commands.length);
+  const results = splitResults(rig.applyBytes(encodeBatch(encoded)), commands.length);
   return results.map((result, i) => decodeResult(result, { command: commands[i]!, node: 'a' }));
 }
 
@@ -40,7 +40,7 @@ function* partsOf(log: readonly Uint8Array[], lengths: readonly number[]): Gener
   let part: Uint8Array[] = [];
   let parts = 0;
   for (const command of log) {
-    const joins = useOfCommand(encodeJoined([command])) === 'passed';
+    const joins = useOfCommand(encodeBatch([command])) === 'passed';
     if (part.length > 0 && (!joins || part.length >= lengths[parts % lengths.length]!)) {
       parts++;
       yield part;
@@ -62,15 +62,15 @@ test('[REG-86] joined commands do what they do one after another', () => {
       const commands = log.map(({ header, command }) => encodeCommand(header, command));
       for (const part of partsOf(commands, sizes)) {
         most = Math.max(most, part.length);
-        const joinedResults =
+        const batchResults =
           part.length === 1
             ? [together.applyBytes(part[0]!)]
-            : splitResults(together.applyBytes(encodeJoined(part)), part.length);
+            : splitResults(together.applyBytes(encodeBatch(part)), part.length);
         const results = part.map((command) => {
           alone.index = together.index - 1;
           return alone.applyBytes(command);
         });
-        assert.deepEqual(joinedResults.map(hex), results.map(hex));
+        assert.deepEqual(batchResults.map(hex), results.map(hex));
         for (const rig of [together, alone]) rig.time += 7;
       }
       assert.deepEqual(together.snapshot(), alone.snapshot());
@@ -87,8 +87,8 @@ function hex(result: Uint8Array): string {
 test('[REG-86] one of them may fail, and the others go on', () => {
   const rig = new Rig();
   rig.raise();
-  const [first, refused, last] = joined(rig, [put('a'), put(''), put('b')]);
-  assert.equal(resultOf(refused!, 'error').code, 'invalid-key');
+  const [first, rejected, last] = batch(rig, [put('a'), put(''), put('b')]);
+  assert.equal(resultOf(rejected!, 'error').code, 'invalid-key');
   assert.equal(resultOf(last!, 'key').revision, resultOf(first!, 'key').revision + 1);
 });
 
@@ -99,7 +99,7 @@ test('[REG-86] a refusal comes at once, also when there is no room for other res
   const get = { type: 'txn', compares: [], success: [{ type: 'get', key: 'long' }], failure: [] };
   const read = encodeCommand(HEADER, get as RegistryCommand);
   const parts = [...Array.from({ length: 9 }, () => read), encodeCommand(HEADER, put(''))];
-  const results = splitResults(rig.applyBytes(encodeJoined(parts)), parts.length);
+  const results = splitResults(rig.applyBytes(encodeBatch(parts)), parts.length);
   assert.deepEqual([results[0]!.length > 0, results[8]!.length], [true, 0]);
   assert.equal(resultOf(decodeResult(results[9]!), 'error').code, 'invalid-key');
 });
@@ -115,18 +115,18 @@ test('[REG-87] what the leader does, and what takes its name from the log, is ne
     { type: 'joined', commands: [encodeCommand(HEADER, put('k'))] },
   ];
   for (const command of others) {
-    const whole = encodeJoined([encodeCommand(HEADER, put('a')), encodeCommand(HEADER, command)]);
+    const whole = encodeBatch([encodeCommand(HEADER, put('a')), encodeCommand(HEADER, command)]);
     assert.equal(useOfCommand(whole), 'refused', command.type);
-    const [, result] = joined(rig, [put('a'), command]);
+    const [, result] = batch(rig, [put('a'), command]);
     assert.equal(resultOf(result!, 'error').code, 'invalid-command', command.type);
   }
-  assert.equal(useOfCommand(encodeJoined([encodeCommand(HEADER, put('a'))])), 'passed');
-  assert.equal(useOfCommand(encodeJoined([Uint8Array.of(1, 2, 3)])), 'refused');
+  assert.equal(useOfCommand(encodeBatch([encodeCommand(HEADER, put('a'))])), 'passed');
+  assert.equal(useOfCommand(encodeBatch([Uint8Array.of(1, 2, 3)])), 'refused');
 });
 
 test('[REG-87] below the third level joined commands are refused, and nothing happens', () => {
   const rig = new Rig();
-  const results = joined(rig, [put('a'), put('b')]);
+  const results = batch(rig, [put('a'), put('b')]);
   assert.deepEqual(
     results.map((result) => resultOf(result, 'error').code),
     ['invalid-command', 'invalid-command'],

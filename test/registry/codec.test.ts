@@ -3,27 +3,27 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { MalformedBytesError, NewerFormatError } from '../../src/base/index.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeCommand,
   decodeEvents,
-  decodeLeaseAnswer,
+  decodeLeaseResponse,
   decodeLeaseQuery,
   decodeQuery,
   decodeResult,
   defaultLimits,
-  encodeAnswer,
+  encodeQueryResponse,
   encodeCommand,
   encodeEvents,
-  encodeLeaseAnswer,
+  encodeLeaseResponse,
   encodeLeaseQuery,
   encodeQuery,
   encodeResult,
   leaseWith,
   NO_LEASE,
-  type LeaseAnswer,
+  type LeaseResponse,
   type LeaseId,
   type LeaseQuery,
-  type RegistryAnswer,
+  type QueryResponse,
   type RegistryQuery,
   type RegistryResult,
   type Revision,
@@ -71,7 +71,7 @@ const LOOK: LeaseQuery = {
   areSessions: false,
   leases: ['ffeeddccbbaa9988' as LeaseId, leaseWith(7)],
 };
-const LEASES: LeaseAnswer = {
+const LEASES: LeaseResponse = {
   type: 'leases',
   leases: [
     { ttlMs: 9e12, remainingMs: 1 },
@@ -109,13 +109,13 @@ test('[REG-23] commands, queries and lease queries decode to what was encoded', 
   const sessions = [1, 2 ** 53 - 1].map((id) => id as SessionId);
   const lease = { type: 'keepAlive', sessions } as const;
   assert.deepEqual(decodeLeaseQuery(encodeLeaseQuery(lease)), lease);
-  const answer = { type: 'keepAlive', ttlMs: [0, 86_400_000] } as const;
-  assert.deepEqual(decodeLeaseAnswer(encodeLeaseAnswer(answer)), answer);
+  const result = { type: 'keepAlive', ttlMs: [0, 86_400_000] } as const;
+  assert.deepEqual(decodeLeaseResponse(encodeLeaseResponse(result)), result);
   for (const renew of [true, false]) {
     const look: LeaseQuery = { ...LOOK, renew, areSessions: !renew };
     assert.deepEqual(decodeLeaseQuery(encodeLeaseQuery(look)), look);
   }
-  assert.deepEqual(decodeLeaseAnswer(encodeLeaseAnswer(LEASES)), LEASES);
+  assert.deepEqual(decodeLeaseResponse(encodeLeaseResponse(LEASES)), LEASES);
 });
 
 test('[REG-23] results and answers decode to what was encoded', () => {
@@ -127,8 +127,8 @@ test('[REG-23] results and answers decode to what was encoded', () => {
         assert.deepEqual(decodeResult(encodeResult(result)), result);
       }
       for (const query of QUERIES) {
-        const answer: RegistryAnswer = rig.ask(query);
-        assert.deepEqual(decodeAnswer(encodeAnswer(answer)), answer);
+        const result: QueryResponse = rig.ask(query);
+        assert.deepEqual(decodeQueryResponse(encodeQueryResponse(result)), result);
       }
     }),
     { numRuns: 40 },
@@ -142,7 +142,9 @@ test('[REG-23] every decoder refuses bytes that are cut, lengthened or of anothe
   rig.lock('k', rig.open());
   const header = { session, sequence: 3, acknowledged: 2, node: 'a' };
   const encoded: [Uint8Array, (bytes: Uint8Array) => unknown][] = [
-    ...QUERIES.map((query) => [rig.machine.query(encodeQuery(query)), decodeAnswer] as const),
+    ...QUERIES.map(
+      (query) => [rig.machine.query(encodeQuery(query)), decodeQueryResponse] as const,
+    ),
     ...QUERIES.map((query) => [encodeQuery(query), decodeQuery] as const),
     [encodeResult(rig.put('k', 'v', { by: session })), decodeResult],
     [encodeResult(rig.put('', '')), decodeResult],
@@ -152,9 +154,9 @@ test('[REG-23] every decoder refuses bytes that are cut, lengthened or of anothe
     [encodeCommand(header, { type: 'setLimits', limits: defaultLimits }), decodeCommand],
     [encodeEvents(rig.events(1)), decodeEvents],
     [encodeLeaseQuery({ type: 'keepAlive', sessions: [session] }), decodeLeaseQuery],
-    [encodeLeaseAnswer({ type: 'keepAlive', ttlMs: [5] }), decodeLeaseAnswer],
+    [encodeLeaseResponse({ type: 'keepAlive', ttlMs: [5] }), decodeLeaseResponse],
     [encodeLeaseQuery(LOOK), decodeLeaseQuery],
-    [encodeLeaseAnswer(LEASES), decodeLeaseAnswer],
+    [encodeLeaseResponse(LEASES), decodeLeaseResponse],
   ].map(([bytes, decode]) => [bytes, decode] as [Uint8Array, (bytes: Uint8Array) => unknown]);
   for (const [bytes, decode] of encoded) {
     decode(bytes);
@@ -169,10 +171,10 @@ test('[REG-23] every decoder refuses bytes that are cut, lengthened or of anothe
 });
 
 const DECODERS = [
-  decodeAnswer,
+  decodeQueryResponse,
   decodeCommand,
   decodeEvents,
-  decodeLeaseAnswer,
+  decodeLeaseResponse,
   decodeLeaseQuery,
   decodeQuery,
   decodeResult,
@@ -213,13 +215,13 @@ function sentAs(garbage: Uint8Array): SentCommand | undefined {
 test('[LEVEL-4] limits that a later release adds to an answer are skipped', () => {
   // Those that have their first value are not all written.
   const limits = { ...defaultLimits, maxMachineBytes: 7, maxMachineTimers: 7 };
-  const answer = { type: 'limits', revision: 1 as Revision, limits } as const;
-  const bytes = encodeAnswer(answer);
+  const result = { type: 'limits', revision: 1 as Revision, limits } as const;
+  const bytes = encodeQueryResponse(result);
   const count = Object.keys(defaultLimits).length;
   const at = 3;
   assert.equal(bytes[at], count, 'behind version, number and revision');
   const longer = Uint8Array.of(...bytes.subarray(0, at), count + 1, ...bytes.subarray(at + 1), 7);
-  assert.deepEqual(decodeAnswer(longer), answer);
+  assert.deepEqual(decodeQueryResponse(longer), result);
 });
 
 /** Whether the garbage happens to look like a command that only a later release can read. */
@@ -248,7 +250,7 @@ test('[REG-11] [REG-12] malformed commands and queries get the same error on all
         const [one, two] = rigs.map((rig) => Buffer.from(rig.applyBytes(garbage)));
         assert.deepEqual(one, two);
         decodeResult(one!, sentAs(garbage));
-        decodeAnswer(rigs[0]!.machine.query(garbage));
+        decodeQueryResponse(rigs[0]!.machine.query(garbage));
       }
       assert.ok(rigs[0]!.snapshot().equals(rigs[1]!.snapshot()));
     }),

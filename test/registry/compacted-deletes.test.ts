@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { finish, MIB } from '../../src/base/index.ts';
 import { decodeEvents, type Revision, type RevisionEvents } from '../../src/registry/index.ts';
 import { CompactedDeletes } from '../../src/registry/store/compacted-deletes.ts';
-import { refused, Rig } from './rig.ts';
+import { rejected, Rig } from './rig.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -91,7 +91,7 @@ test('[ETCD-763] the limits of history pause for an hour after a takeover', () =
   for (let i = 0; i < 10; i++) rig.put('k', '');
   assert.equal(rig.machine.compactRevision, compactRevision);
   const revision = (compactRevision + 1) as Revision;
-  refused(rig.do({ type: 'compact', revision, takesOver: true }), 'compacted');
+  rejected(rig.do({ type: 'compact', revision, takesOver: true }), 'compacted');
   rig.time += HOUR_MS;
   rig.put('k', '');
   assert.ok(rig.machine.compactRevision >= rig.machine.revision - 2);

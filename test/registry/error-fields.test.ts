@@ -7,7 +7,7 @@ import {
   encodeCommand,
   type RegistryCommand,
   type RegistryLimits,
-  type RegistryRefusal,
+  type RegistryError,
   resultsIn,
   resultsWithoutFields,
   type SessionId,
@@ -28,7 +28,7 @@ function put(key: string, text = ''): RegistryCommand {
 }
 
 /** Whether the bytes end with the message, as older releases require. */
-function endsWithMessage(encoded: Uint8Array, { message }: RegistryRefusal): boolean {
+function endsWithMessage(encoded: Uint8Array, { message }: RegistryError): boolean {
   return Buffer.from(new ByteWriter().byteString(message).finish()).equals(encoded.subarray(3));
 }
 
@@ -58,9 +58,9 @@ for (const level of [3, 4]) {
     const holder = rig.open();
     for (const name of ['config/maxSessions', ...RELEASED.map(([, message]) => message)]) {
       rig.token(name, holder);
-      const refusal = resultOf(rig.do(put(name)), 'error');
-      assert.deepEqual(fieldsOf(refusal), { holder }, name);
-      assert.equal(refusal.fields !== undefined, level === 4);
+      const rejection = resultOf(rig.do(put(name)), 'error');
+      assert.deepEqual(fieldsOf(rejection), { holder }, name);
+      assert.equal(rejection.fields !== undefined, level === 4);
     }
   });
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RegistryCommand, Revision } from '../../src/registry/index.ts';
 import { EXCLUSIVE } from '../../src/registry/store/lock-terms.ts';
-import { answerOf, resultOf, Rig, textOf } from './rig.ts';
+import { responseOf, resultOf, Rig, textOf } from './rig.ts';
 
 const DUE = 3000;
 const TTL_MS = 500;
@@ -34,7 +34,7 @@ function countAt(rig: Rig, revision: number): number {
     maxCreateRevision: all,
   };
   const select = { countOnly: true, sortBy: 'key', descending: false, ...bounds } as const;
-  const answer = rig.ask({
+  const result = rig.ask({
     type: 'range',
     start: 'a',
     end: undefined,
@@ -43,7 +43,7 @@ function countAt(rig: Rig, revision: number): number {
     revision: revision as Revision,
     select,
   });
-  return answerOf(answer, 'count').count;
+  return responseOf(result, 'count').count;
 }
 
 function expiredBy(rig: Rig, act: () => unknown): string[] {

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MalformedBytesError } from '../../src/base/index.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeCommand,
   decodeQuery,
   decodeResult,
-  encodeAnswer,
+  encodeQueryResponse,
   encodeCommand,
   encodeQuery,
   encodeResult,
@@ -16,7 +16,7 @@ import {
   type RegistryResult,
   type Revision,
   type SessionId,
-  type TreeAnswer,
+  type TreeResponse,
   type TreeQuery,
   type TreeState,
 } from '../../src/registry/index.ts';
@@ -50,7 +50,7 @@ const STATES: readonly TreeState[] = [
   { type: 'not_locked' },
 ];
 
-function answerOf(state: TreeState): TreeAnswer {
+function resultOf(state: TreeState): TreeResponse {
   const hashes = [
     { name: '', hash: '0000000000000001' },
     { name: '\0tjobs', hash: 'fedcba9876543210' },
@@ -67,15 +67,18 @@ test('[TREE-1] messages of hash trees decode to what was encoded', () => {
   for (const result of RESULTS) assert.deepEqual(decodeResult(encodeResult(result)), result);
   for (const query of QUERIES) assert.deepEqual(decodeQuery(encodeQuery(query)), query);
   for (const state of STATES) {
-    const answer = answerOf(state);
-    assert.deepEqual(decodeAnswer(encodeAnswer(answer)), answer);
+    const result = resultOf(state);
+    assert.deepEqual(decodeQueryResponse(encodeQueryResponse(result)), result);
   }
 });
 
 test('[TREE-1] malformed bytes of hash trees are refused', () => {
   const whole = [
     ...QUERIES.map((query) => ({ bytes: encodeQuery(query), decode: decodeQuery })),
-    ...STATES.map((state) => ({ bytes: encodeAnswer(answerOf(state)), decode: decodeAnswer })),
+    ...STATES.map((state) => ({
+      bytes: encodeQueryResponse(resultOf(state)),
+      decode: decodeQueryResponse,
+    })),
     ...RESULTS.map((result) => ({ bytes: encodeResult(result), decode: decodeResult })),
   ];
   for (const { bytes, decode } of whole) {
@@ -86,7 +89,7 @@ test('[TREE-1] malformed bytes of hash trees are refused', () => {
   const path = encodeQuery({ type: 'treeHash', path: ['', ''] });
   // Three empty names where two are the most.
   assert.throws(() => decodeQuery(Uint8Array.of(path[0]!, path[1]!, 3, 0, 0, 0)), /3 names/);
-  const answer = encodeAnswer(answerOf({ type: 'not_built' }));
-  answer[answer.indexOf(1, 3)] = 9; // the state's number
-  assert.throws(() => decodeAnswer(answer), MalformedBytesError);
+  const response = encodeQueryResponse(resultOf({ type: 'not_built' }));
+  response[response.indexOf(1, 3)] = 9; // the state's number
+  assert.throws(() => decodeQueryResponse(response), MalformedBytesError);
 });

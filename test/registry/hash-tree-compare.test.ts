@@ -5,14 +5,14 @@ import {
   TreeNotComparable,
   type RegistryCommand,
   type SessionId,
-  type TreeAnswer,
+  type TreeResponse,
   type TreeDifference,
   type TreeQuery,
 } from '../../src/registry/index.ts';
 import { RegistryState } from '../../src/registry/state.ts';
 import { bucketOf } from '../../src/registry/hash-tree/tree-hash.ts';
-import { answerTree } from '../../src/registry/queries/hash-trees.ts';
-import { answerOf, bytes } from './rig.ts';
+import { runTreeQuery } from '../../src/registry/queries/hash-trees.ts';
+import { responseOf, bytes } from './rig.ts';
 import { compare } from './tree-rig.ts';
 import { applyCommand } from './apply-command.ts';
 
@@ -57,7 +57,8 @@ class Replica {
     this.state.tree.step(ENDLESS);
   }
 
-  readonly ask = (query: TreeQuery): TreeAnswer => answerOf(answerTree(this.state, query), 'tree');
+  readonly ask = (query: TreeQuery): TreeResponse =>
+    responseOf(runTreeQuery(this.state, query), 'tree');
 }
 
 const KEYS = Array.from({ length: 400 }, (_, i) => `app/${i % 5}/${i}`);
@@ -87,7 +88,7 @@ test('[H7] [TREE-11] replicas of one log are equal, and one query shows it', () 
   const [local, remote] = [new Replica(KEYS), new Replica(KEYS)];
   for (const replica of [local, remote]) replica.lock();
   let questions = 0;
-  const counted = (query: TreeQuery): TreeAnswer => {
+  const counted = (query: TreeQuery): TreeResponse => {
     questions++;
     return local.ask(query);
   };
@@ -231,11 +232,11 @@ test('[H7] [TREE-11] answers that come in pages are compared page by page', () =
   /** Cuts an answer into several pages, of different sizes on each side. */
   const paged =
     ({ ask }: Replica, size: number) =>
-    (query: TreeQuery): TreeAnswer => {
-      const answer = ask(query);
-      if (query.type !== 'treeKeys' || answer.hashes.length <= size) return answer;
+    (query: TreeQuery): TreeResponse => {
+      const result = ask(query);
+      if (query.type !== 'treeKeys' || result.hashes.length <= size) return result;
       pages++;
-      return { ...answer, hashes: answer.hashes.slice(0, size), more: true };
+      return { ...result, hashes: result.hashes.slice(0, size), more: true };
     };
   const expected = compare(local.ask, remote.ask);
   const found = compare(paged(local, 3), paged(remote, 4));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SessionId } from '../../src/registry/index.ts';
-import { refused, resultOf, Rig } from './rig.ts';
+import { rejected, resultOf, Rig } from './rig.ts';
 import {
   askTree,
   hashAt,
@@ -92,13 +92,13 @@ test('[H3] [TREE-4] a bucket returns its children and their hashes, or none when
   assert.deepEqual(children.map(({ name }) => name).toSorted(), ['', 'b']);
   assert.equal(sum(children.map(({ hash }) => hash)), hashAt(rig, ['a']));
   for (const path of [['nobody'], ['a', 'nobody'], ['nobody', '']]) {
-    const answer = askTree(rig, { ...level0, path });
-    assert.deepEqual([answer.state.type, answer.hashes], ['ready', []]);
+    const result = askTree(rig, { ...level0, path });
+    assert.deepEqual([result.state.type, result.hashes], ['ready', []]);
   }
-  refused(rig.ask({ ...level0, path: [], level: 2 }), 'invalid-argument');
-  refused(rig.ask({ ...level0, path: [], bucket: 1 }), 'invalid-argument');
-  refused(rig.ask({ ...level0, path: [], level: 1, bucket: 1024 }), 'invalid-argument');
-  refused(rig.ask({ ...level0, path: ['a', 'b'], level: 1 }), 'invalid-argument');
+  rejected(rig.ask({ ...level0, path: [], level: 2 }), 'invalid-argument');
+  rejected(rig.ask({ ...level0, path: [], bucket: 1 }), 'invalid-argument');
+  rejected(rig.ask({ ...level0, path: [], level: 1, bucket: 1024 }), 'invalid-argument');
+  rejected(rig.ask({ ...level0, path: ['a', 'b'], level: 1 }), 'invalid-argument');
 });
 
 test('[H4] [TREE-5] the keys of a segment and their hashes add up to the sub-prefix', () => {
@@ -115,9 +115,9 @@ test('[H4] [TREE-5] the keys of a segment and their hashes add up to the sub-pre
   assert.equal(sum(keys.map(({ hash }) => hash)), hashAt(rig, path));
   const none = { type: 'treeKeys', path: ['b', 'x'], segment: 0, after: undefined } as const;
   assert.deepEqual(askTree(rig, none).hashes, []);
-  const message = refused(rig.ask({ ...none, path: ['b'] }), 'invalid-argument');
+  const message = rejected(rig.ask({ ...none, path: ['b'] }), 'invalid-argument');
   assert.match(message, /prefix and a sub-prefix/);
-  refused(rig.ask({ ...none, segment: 1024 }), 'invalid-argument');
+  rejected(rig.ask({ ...none, segment: 1024 }), 'invalid-argument');
 });
 
 /** Adds hashes as trees do: each half separately. */
@@ -150,8 +150,8 @@ test('[H5] [TREE-6] one session holds the lock: others get its id and cannot rel
     assert.deepEqual([result.why, result.holder], ['not_locked', 0]);
   }
   lockTree(rig, other);
-  refused(rig.do({ type: 'lockTree' }), 'invalid-argument');
-  refused(rig.do({ type: 'lockTree' }, { session: 999 as SessionId }), 'session-expired');
+  rejected(rig.do({ type: 'lockTree' }), 'invalid-argument');
+  rejected(rig.do({ type: 'lockTree' }, { session: 999 as SessionId }), 'session-expired');
 });
 
 test('[H5] [TREE-6] the lock ends with its session, and after its time limit', () => {

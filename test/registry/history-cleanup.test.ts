@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { resolveLimits } from '../../src/registry/schema/limits.ts';
-import { SnapshotCut } from '../../src/registry/snapshot/snapshot-writer.ts';
+import { SnapshotView } from '../../src/registry/snapshot/snapshot-writer.ts';
 import { changeAt } from '../../src/registry/store/history.ts';
 import { RegistryState } from '../../src/registry/state.ts';
 import { EXCLUSIVE, type RegistryCommand, type SessionId } from '../../src/registry/index.ts';
@@ -64,7 +64,7 @@ test('[REG-27] a lock without places in its queue or in history takes no memory'
 test('[REG-20] [REG-27] an open snapshot keeps the history that it needs until it is read', () => {
   const inside = new Inside();
   for (let i = 0; i < 10; i++) inside.put('k', '');
-  const cut = new SnapshotCut(inside.state);
+  const cut = new SnapshotView(inside.state);
   for (let i = 0; i < 500; i++) inside.put('k', '');
   inside.tidyUp();
   assert.equal(inside.versionsOf('k'), 504);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decodeEvents, encodeEvents, type Revision } from '../../src/registry/index.ts';
-import { refused, resultOf, Rig, textOf } from './rig.ts';
+import { rejected, resultOf, Rig, textOf } from './rig.ts';
 
 function since(rig: Rig, from: number, start: string, end: string | undefined, limit = 1e6) {
   return rig.machine.eventsSince(from as Revision, start, end, limit);
@@ -223,8 +223,8 @@ test('[REG-22] compact moves the oldest readable revision up, never down or ahea
   const compact = (revision: number) => rig.do({ type: 'compact', revision: revision as Revision });
   assert.equal(resultOf(compact(3), 'done').revision, 5);
   assert.equal(rig.machine.compactRevision, 3);
-  assert.match(refused(compact(3), 'compacted'), /compacted to revision 3/);
-  refused(compact(6), 'invalid-argument');
+  assert.match(rejected(compact(3), 'compacted'), /compacted to revision 3/);
+  rejected(compact(6), 'invalid-argument');
   resultOf(compact(5), 'done');
   assert.equal(textOf(rig.get('k')), '4');
   assert.equal(rig.machine.revision, 5);

@@ -10,7 +10,7 @@ import {
   type TxnCompare,
   type TxnOp,
 } from '../../src/registry/index.ts';
-import { answerOf, refused, resultOf, Rig } from './rig.ts';
+import { responseOf, rejected, resultOf, Rig } from './rig.ts';
 
 const LIMIT = 20;
 const FITS = 'k'.repeat(LIMIT);
@@ -50,11 +50,11 @@ test('[REG-85] keys, bounds and locks too long to exist are refused with the lim
   const rig = raised();
   const rule = /of 21 bytes: the limit is 20 \(maxKeyBytes\)/;
   for (const query of queries(LONG)) {
-    assert.match(refused(rig.ask(query), 'too-large'), rule, query.type);
+    assert.match(rejected(rig.ask(query), 'too-large'), rule, query.type);
   }
   for (const query of queries(FITS)) {
-    const answer = rig.ask(query);
-    assert.ok(answer.type !== 'error' || answer.code !== 'too-large', query.type);
+    const result = rig.ask(query);
+    assert.ok(result.type !== 'error' || result.code !== 'too-large', query.type);
   }
 });
 
@@ -69,7 +69,7 @@ test('[REG-85] so are compares and reads in any branch of a transaction', () => 
     { ...none, failure: [{ type: 'deleteRange', start: '', end: name } as const] },
   ];
   for (const txn of parts(LONG)) {
-    assert.match(refused(rig.do({ type: 'txn', ...txn }), 'too-large'), /maxKeyBytes/);
+    assert.match(rejected(rig.do({ type: 'txn', ...txn }), 'too-large'), /maxKeyBytes/);
   }
   for (const txn of parts(FITS)) resultOf(rig.do({ type: 'txn', ...txn }), 'txn');
 });
@@ -78,9 +78,9 @@ test("[REG-85] what a reserved key adds to a client's key does not count", () =>
   const rig = raised();
   const place = queueKey(FITS, 7 as SessionId);
   for (const key of [FITS, place, `\0m${'m'.repeat(255)}\0${FITS}`]) {
-    assert.equal(rig.machine.refuseRange({ start: key, end: `${key}\0` }), undefined);
+    assert.equal(rig.machine.checkRange({ start: key, end: `${key}\0` }), undefined);
   }
-  assert.notEqual(rig.machine.refuseRange({ start: `${LONG}/`, end: undefined }), undefined);
+  assert.notEqual(rig.machine.checkRange({ start: `${LONG}/`, end: undefined }), undefined);
 });
 
 test('[REG-84] a key beyond a lowered limit can be read, and a list continues after it', () => {
@@ -91,9 +91,9 @@ test('[REG-84] a key beyond a lowered limit can be read, and a list continues af
   const token = rig.token(LONG, session);
   resultOf(rig.do({ type: 'changeLimits', limits: { maxKeyBytes: 5 } }), 'done');
   assert.equal(rig.get(LONG)?.key, LONG);
-  assert.deepEqual(answerOf(rig.ask(range(`${LONG}\0`, undefined)), 'range').views, []);
+  assert.deepEqual(responseOf(rig.ask(range(`${LONG}\0`, undefined)), 'range').views, []);
   const place = rig.ask({ type: 'lockPlace', name: LONG, session, token });
-  assert.equal(answerOf(place, 'lockPlace').held, true);
-  assert.equal(rig.machine.refuseRange({ start: LONG, end: `${LONG}\0` }), undefined);
-  refused(rig.ask({ type: 'get', key: FITS }), 'too-large');
+  assert.equal(responseOf(place, 'lockPlace').held, true);
+  assert.equal(rig.machine.checkRange({ start: LONG, end: `${LONG}\0` }), undefined);
+  rejected(rig.ask({ type: 'get', key: FITS }), 'too-large');
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeCommand, type Revision, type SessionId } from '../../src/registry/index.ts';
-import { answerOf, bytes, refused, resultOf, Rig, textOf } from './rig.ts';
+import { responseOf, bytes, rejected, resultOf, Rig, textOf } from './rig.ts';
 
 const SMALL = { maxKeyBytes: 8, maxValueBytes: 4, maxTtlMs: 1000, maxLabelBytes: 5 };
 
@@ -115,9 +115,9 @@ test('[REG-8] compacted and future revisions are refused by number', () => {
       keysOnly: false,
       revision: revision as Revision,
     });
-  assert.match(refused(ask(2), 'compacted'), /oldest that can be read is 3/);
-  assert.equal(textOf(answerOf(ask(3), 'range').views[0]!.record), '2');
-  assert.match(refused(ask(6), 'invalid-argument'), /yet to come: the latest is 5/);
+  assert.match(rejected(ask(2), 'compacted'), /oldest that can be read is 3/);
+  assert.equal(textOf(responseOf(ask(3), 'range').views[0]!.record), '2');
+  assert.match(rejected(ask(6), 'invalid-argument'), /yet to come: the latest is 5/);
 });
 
 test('[REG-9] ranges come in key order, from start to before end, with limit and more', () => {
@@ -125,7 +125,7 @@ test('[REG-9] ranges come in key order, from start to before end, with limit and
   for (const key of ['b', 'a/2', 'a', 'a/1', 'c', 'a0']) rig.put(key, key);
   const ask = (start: string, end: string | undefined, limit = 0, keysOnly = false) => {
     const query = { type: 'range', start, end, limit, keysOnly, revision: 0 as Revision } as const;
-    const { views, more } = answerOf(rig.ask(query), 'range');
+    const { views, more } = responseOf(rig.ask(query), 'range');
     return [views.map(({ record }) => record!.key).join(), more];
   };
   assert.deepEqual(ask('', undefined), ['a,a/1,a/2,a0,b,c', false]);
@@ -136,7 +136,7 @@ test('[REG-9] ranges come in key order, from start to before end, with limit and
   assert.deepEqual(ask('', undefined, 2, true), ['a,a/1', true]);
   const query = { type: 'range', start: 'b', end: 'a', limit: 0, keysOnly: true } as const;
   const backwards = rig.ask({ ...query, revision: 0 as Revision });
-  assert.match(refused(backwards, 'invalid-argument'), /end of a range must not be before/);
+  assert.match(rejected(backwards, 'invalid-argument'), /end of a range must not be before/);
 });
 
 test('[REG-9] an answer too large is cut, with more set, and never empty', () => {
@@ -144,9 +144,9 @@ test('[REG-9] an answer too large is cut, with more set, and never empty', () =>
   const value = 'x'.repeat(600_000);
   for (const key of ['a', 'b', 'c']) rig.put(key, value);
   const query = { type: 'range', end: undefined, limit: 0, revision: 0 as Revision } as const;
-  const first = answerOf(rig.ask({ ...query, start: '', keysOnly: false }), 'range');
+  const first = responseOf(rig.ask({ ...query, start: '', keysOnly: false }), 'range');
   assert.deepEqual([first.views.length, first.more], [1, true]);
-  const bare = answerOf(rig.ask({ ...query, start: '', keysOnly: true }), 'range');
+  const bare = responseOf(rig.ask({ ...query, start: '', keysOnly: true }), 'range');
   assert.deepEqual([bare.views.length, bare.more], [3, false]);
   assert.equal(bare.views[0]!.record!.value.length, 0);
 });
@@ -168,7 +168,7 @@ test('[REG-10] each limit is named by the refusal', () => {
     [rig.lock('k', 0 as SessionId), 'invalid-argument', /lock needs a session/],
     [rig.do({ type: 'tick' }, { node: 'toolong' }), 'too-large', /node name of 7 bytes/],
   ];
-  for (const [result, code, message] of rows) assert.match(refused(result, code), message);
+  for (const [result, code, message] of rows) assert.match(rejected(result, code), message);
   resultOf(rig.put('12345678', '1234', { ttlMs: 1000 }), 'key');
 });
 
@@ -185,7 +185,7 @@ test('[REG-13] at the first level only locks write keys that look like their pla
     rig.lock(key, session),
     rig.put(`/${'0'.repeat(16)}`, ''),
   ];
-  for (const result of acts) assert.match(refused(result, 'invalid-key'), /reserved/);
+  for (const result of acts) assert.match(rejected(result, 'invalid-key'), /reserved/);
   for (const near of [`job/${'0'.repeat(15)}`, `job/${'A'.repeat(16)}`, `job.${'0'.repeat(16)}`]) {
     resultOf(rig.put(near, ''), 'key');
   }

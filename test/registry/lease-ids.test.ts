@@ -15,7 +15,7 @@ import {
 import { SnapshotImage } from '../../src/registry/snapshot/seed.ts';
 import { Session } from '../../src/registry/store/session-table.ts';
 import { Hasher } from '../../src/registry/hash-tree/tree-hash.ts';
-import { bytes, NONE, refused, resultOf, Rig, textOf } from './rig.ts';
+import { bytes, NONE, rejected, resultOf, Rig, textOf } from './rig.ts';
 
 const CHOSEN = 'f00dfeedf00dfeed' as LeaseId;
 const NO_LEASE = '0000000000000000' as LeaseId;
@@ -111,9 +111,9 @@ test('[SM-160] a missing lease refuses a transaction only if its branch needs it
   const { revision } = rig.machine;
   const lost = put('a', { text: '', lease: CHOSEN });
   const plain = put('b', { text: '', lease: NO_LEASE });
-  assert.match(refused(run(rig, [plain, lost]), 'session-expired'), /no session has lease f00d/);
+  assert.match(rejected(run(rig, [plain, lost]), 'session-expired'), /no session has lease f00d/);
   const inner = { type: 'txn', compares: [], success: [lost], failure: [] } as const;
-  refused(run(rig, [plain, inner]), 'session-expired');
+  rejected(run(rig, [plain, inner]), 'session-expired');
   assert.equal(rig.machine.revision, revision);
   assert.equal(resultOf(run(rig, [plain], [], [lost]), 'txn').succeeded, true);
   const no = ifLease('k', 'notEqual', NO_LEASE);
@@ -141,23 +141,23 @@ test('[SM-161] a put can keep the value or the owner of its key, which must be t
   const session = rig.open();
   const lease = leaseOf(session);
   for (const kept of [{ lease: NO_LEASE }, { text: 'v' }, {}]) {
-    assert.match(refused(run(rig, [put('k', kept)]), 'not-found'), /"k" is absent/);
+    assert.match(rejected(run(rig, [put('k', kept)]), 'not-found'), /"k" is absent/);
   }
   run(rig, [put('k', { text: 'value', lease })]);
   run(rig, [put('k', { lease: NO_LEASE })]);
-  const tell = () => [textOf(rig.get('k')), rig.get('k')?.session, rig.get('k')?.version];
-  assert.deepEqual(tell(), ['value', 0, 2]);
+  const summary = () => [textOf(rig.get('k')), rig.get('k')?.session, rig.get('k')?.version];
+  assert.deepEqual(summary(), ['value', 0, 2]);
   run(rig, [put('k', { lease })]);
   const keepOwner = put('k', { text: 'new', isSession: true });
   const result = resultOf(run(rig, [keepOwner]), 'txn').results[0]!;
-  assert.deepEqual(tell(), ['new', session, 4]);
+  assert.deepEqual(summary(), ['new', session, 4]);
   assert.deepEqual('view' in result && result.view, rig.view('k'));
   run(rig, [put('k', { ttlMs: 50 })]);
-  assert.deepEqual([...tell(), rig.get('k')?.expiresAt], ['new', session, 5, rig.time + 50]);
+  assert.deepEqual([...summary(), rig.get('k')?.expiresAt], ['new', session, 5, rig.time + 50]);
   // The answer has the kept values, though the command has not.
   for (const key of ['x', 'y', 'z']) run(rig, [put(key, { text: 'x'.repeat(400), lease })]);
   const keepAll = ['x', 'y', 'z'].map((key) => put(key, { lease }));
-  assert.match(refused(run(rig, keepAll), 'too-large'), /maxTxnReadBytes/);
+  assert.match(rejected(run(rig, keepAll), 'too-large'), /maxTxnReadBytes/);
 });
 
 test('[SM-161] puts with a lease obey locks, limits and reserved keys as others do', () => {
@@ -172,27 +172,27 @@ test('[SM-161] puts with a lease obey locks, limits and reserved keys as others 
     [put('\0k', { text: '', lease }), 'invalid-key'],
     [put('k', { text: '', lease, ttlMs: -1 }), 'invalid-argument'],
   ] as const;
-  for (const [op, code] of rows) refused(run(rig, [op]), code);
+  for (const [op, code] of rows) rejected(run(rig, [op]), code);
   const twice = [put('k', { text: '', lease }), put('k', { text: '', lease })];
-  assert.match(refused(run(rig, twice), 'invalid-argument'), /changed twice/);
+  assert.match(rejected(run(rig, twice), 'invalid-argument'), /changed twice/);
   assert.equal(rig.get('k'), undefined);
 });
 
 test('[SM-162] a client chooses a lease id that no open session has', () => {
   const rig = raised({ maxSessions: 3 });
   const own = rig.open();
-  refused(open(rig, NO_LEASE), 'invalid-argument');
-  assert.match(refused(open(rig, leaseOf(own)), 'lease-taken'), /in use by another session/);
+  rejected(open(rig, NO_LEASE), 'invalid-argument');
+  assert.match(rejected(open(rig, leaseOf(own)), 'lease-taken'), /in use by another session/);
   const header = { session: own, sequence: 1 };
   const first = open(rig, CHOSEN, header);
   const { session } = resultOf(first, 'session');
   assert.equal(session, rig.index);
-  refused(open(rig, CHOSEN), 'lease-taken');
+  rejected(open(rig, CHOSEN), 'lease-taken');
   assert.deepEqual(open(rig, CHOSEN, header), first, 'a retry gets the first answer');
   rig.close(session);
   assert.notEqual(sessionOf(rig, CHOSEN), session);
   sessionOf(rig, leaseOf(2 ** 52));
-  assert.match(refused(open(rig, leaseOf(2 ** 51)), 'overloaded'), /maxSessions/);
+  assert.match(rejected(open(rig, leaseOf(2 ** 51)), 'overloaded'), /maxSessions/);
 });
 
 test('[SM-163] a chosen id goes before the own id of a later session, and no two share one', () => {
@@ -244,13 +244,13 @@ test('[SM-164] leases need the third level, wherever a transaction names them', 
   for (const command of commands) {
     const encoded = encodeCommand(header, command);
     assert.equal(levelForCommand(encoded), 3);
-    assert.match(refused(rig.do(command), 'invalid-command'), /takes a cluster of level 3/);
+    assert.match(rejected(rig.do(command), 'invalid-command'), /takes a cluster of level 3/);
     // Under an earlier version the bytes are none that an earlier release could read.
     const early = Uint8Array.from(encoded);
     early[0]! -= 1;
     assert.throws(() => decodeCommand(early), /no operation has the number 8|no such compare/);
   }
-  refused(open(rig, CHOSEN), 'invalid-command');
+  rejected(open(rig, CHOSEN), 'invalid-command');
   rig.raise();
   for (const command of commands) resultOf(rig.do(command), 'txn');
 });
@@ -262,7 +262,7 @@ test('[SM-165] restored replicas and hash trees know the chosen ids', () => {
   for (const one of [rig, copy]) {
     run(one, [put('k', { text: '', lease: CHOSEN })]);
     assert.equal(one.get('k')?.session, session);
-    refused(open(one, CHOSEN), 'lease-taken');
+    rejected(open(one, CHOSEN), 'lease-taken');
   }
   assert.ok(copy.snapshot().equals(rig.snapshot()));
   const { heapBytes } = rig.machine.memory;
@@ -289,7 +289,7 @@ test('[SM-760] a small lease id never names a session that did not choose it', (
   const rig = raised();
   const own = rig.open();
   const small = digitsOf(own);
-  refused(run(rig, [put('k', { text: '', lease: small })]), 'session-expired');
+  rejected(run(rig, [put('k', { text: '', lease: small })]), 'session-expired');
   const chosen = sessionOf(rig, small);
   run(rig, [put('k', { text: '', lease: small })]);
   assert.equal(rig.get('k')?.session, chosen);
@@ -302,7 +302,7 @@ test('[SM-163] at level 3 the lease id of a session is its own id', () => {
   const own = rig.open();
   run(rig, [put('k', { text: '', lease: digitsOf(own) })]);
   assert.equal(rig.get('k')?.session, own);
-  refused(open(rig, digitsOf(own)), 'lease-taken');
+  rejected(open(rig, digitsOf(own)), 'lease-taken');
 });
 
 test('[SM-761] every replica knows the id of an ended lease while history has its keys', () => {
@@ -333,7 +333,7 @@ test('[BACKUP-760] a seed keeps leases with their keys, and no other session', (
   image.finish();
   const copy = rig.restored(Buffer.concat([...image.seed(rig.index, 1000).chunks()]));
   assert.deepEqual([copy.keys(), copy.stats().sessions], [['\0L', 'leased'], 1]);
-  refused(open(copy, CHOSEN), 'lease-taken');
+  rejected(open(copy, CHOSEN), 'lease-taken');
   copy.close(lease);
   assert.equal(copy.get('leased'), undefined);
 });

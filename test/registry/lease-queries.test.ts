@@ -5,15 +5,15 @@ import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { derivedLease } from '../../src/registry/schema/lease-id.ts';
 import {
   decodeCommand,
-  decodeLeaseAnswer,
+  decodeLeaseResponse,
   encodeLeaseQuery,
   leaseWith,
   NO_LEASE,
   type LeaseId,
-  type RegistryAnswer,
+  type QueryResponse,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { answerOf, bytes, NONE, refused, resultOf, Rig } from './rig.ts';
+import { responseOf, bytes, NONE, rejected, resultOf, Rig } from './rig.ts';
 
 const CHOSEN = 'f00dfeedf00dfeed' as LeaseId;
 const YEAR_MS = 365 * 86_400_000;
@@ -30,9 +30,9 @@ class Leader extends Rig {
   look(time: number, leases: readonly LeaseId[], how = {}): readonly (readonly number[])[] {
     const query = { type: 'leases', renew: false, areSessions: false, leases } as const;
     const request = encodeLeaseQuery({ ...query, ...how });
-    const answer = decodeLeaseAnswer(this.machine.leaderSide.query(request, time));
-    assert.equal(answer.type, 'leases');
-    return answer.type === 'leases' ? answer.leases.map((one) => [one.ttlMs, one.remainingMs]) : [];
+    const result = decodeLeaseResponse(this.machine.leaderSide.query(request, time));
+    assert.equal(result.type, 'leases');
+    return result.type === 'leases' ? result.leases.map((one) => [one.ttlMs, one.remainingMs]) : [];
   }
 
   choose(lease: LeaseId, ttlMs: number): SessionId {
@@ -63,7 +63,7 @@ test('[SM-166] a leader tells TTL and time left of leases, and renews them if as
   assert.deepEqual(rig.look(6000, leases, { renew: true }), [gone, gone, gone, gone]);
 });
 
-function ask(rig: Rig, session: number, more = {}): RegistryAnswer {
+function ask(rig: Rig, session: number, more = {}): QueryResponse {
   const query = { type: 'session', lease: NO_LEASE, after: '', limit: 0 } as const;
   return rig.ask({ ...query, session: session as SessionId, ...more });
 }
@@ -74,17 +74,17 @@ test('[SM-167] the keys of a session are listed in order, without places in lock
   for (const key of ['b', 'c', 'a']) rig.put(key, '', { ephemeral: true, by: session });
   rig.put('other', '', { by: session });
   rig.token('lock', session);
-  const whole = answerOf(ask(rig, session), 'session');
+  const whole = responseOf(ask(rig, session), 'session');
   assert.deepEqual([whole.names, whole.more, whole.lease], [['a', 'b', 'c'], false, CHOSEN]);
   assert.deepEqual([whole.session.id, whole.session.ttlMs, whole.session.keys], [session, 3000, 4]);
-  assert.deepEqual(answerOf(ask(rig, 0, { lease: CHOSEN }), 'session'), whole);
-  const page = answerOf(ask(rig, session, { after: 'a', limit: 1 }), 'session');
+  assert.deepEqual(responseOf(ask(rig, 0, { lease: CHOSEN }), 'session'), whole);
+  const page = responseOf(ask(rig, session, { after: 'a', limit: 1 }), 'session');
   assert.deepEqual([page.names, page.more], [['b'], true]);
   assert.match(
-    refused(ask(rig, 0, { lease: leaseWith(77) }), 'session-expired'),
+    rejected(ask(rig, 0, { lease: leaseWith(77) }), 'session-expired'),
     /a session with lease 0{14}4d/,
   );
-  refused(ask(rig, 77), 'session-expired');
+  rejected(ask(rig, 77), 'session-expired');
 });
 
 test('[SM-167] a session of very many keys is listed in pages, each key once', () => {
@@ -99,7 +99,7 @@ test('[SM-167] a session of very many keys is listed in pages, each key once', (
   }
   const found: string[] = [];
   for (let pages = 1; ; pages++) {
-    const page = answerOf(ask(rig, session, { after: found.at(-1) ?? '' }), 'session');
+    const page = responseOf(ask(rig, session, { after: found.at(-1) ?? '' }), 'session');
     found.push(...page.names);
     if (page.more) continue;
     assert.ok(pages >= 3 && pages < 10, `${pages} pages`);
@@ -113,15 +113,15 @@ test('[SM-168] a session with a chosen lease id may live for years, and ends in 
   const ttlMs = 9 * YEAR_MS;
   const about = { ttlMs, label: '', metadata: NONE, trapExits: false };
   const plain = rig.do({ type: 'openSession', ...about });
-  assert.match(refused(plain, 'invalid-argument'), /to 86400000 \(maxSessionTtlMs\)/);
+  assert.match(rejected(plain, 'invalid-argument'), /to 86400000 \(maxSessionTtlMs\)/);
   const longer = { ...about, ttlMs: 11 * YEAR_MS };
   const tooLong = rig.do({ type: 'openLease', lease: CHOSEN, ...longer });
-  assert.match(refused(tooLong, 'invalid-argument'), /to 316224000000 \(maxTtlMs\)/);
+  assert.match(rejected(tooLong, 'invalid-argument'), /to 316224000000 \(maxTtlMs\)/);
   rig.time = 5000.25;
   const session = rig.choose(CHOSEN, ttlMs);
   rig.put('k', 'v', { ephemeral: true, by: session });
   const copy = rig.restored(rig.snapshot());
-  assert.equal(answerOf(ask(copy, session), 'session').session.ttlMs, ttlMs);
+  assert.equal(responseOf(ask(copy, session), 'session').session.ttlMs, ttlMs);
   const [[ttl, left] = []] = rig.look(2 * YEAR_MS, [CHOSEN]);
   assert.deepEqual([ttl, left], [ttlMs, 5000 + 7 * YEAR_MS]);
   rig.look(2 * YEAR_MS, [CHOSEN], { renew: true });
@@ -152,5 +152,5 @@ test('[SM-169] thousands of keys that transactions put for a session end with it
   const [last] = rig.events(before + 1);
   assert.equal(last?.events.length, 1500);
   assert.ok(last?.events.every(({ cause }) => cause === 'sessionEnded'));
-  assert.equal(answerOf(ask(rig, first), 'session').session.keys, 1500);
+  assert.equal(responseOf(ask(rig, first), 'session').session.keys, 1500);
 });

@@ -2,21 +2,21 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   decodeCommand,
-  decodeLeaseAnswer,
+  decodeLeaseResponse,
   decodeResult,
   encodeLeaseQuery,
   type RegistryCommand,
   type Revision,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { bytes, refused, resultOf, Rig } from './rig.ts';
+import { bytes, rejected, resultOf, Rig } from './rig.ts';
 
 class Leader extends Rig {
   keepAlive(time: number, ...sessions: SessionId[]): readonly number[] {
     const query = encodeLeaseQuery({ type: 'keepAlive', sessions });
-    const answer = decodeLeaseAnswer(this.machine.leaderSide.query(query, time));
-    assert.equal(answer.type, 'keepAlive');
-    return answer.type === 'keepAlive' ? answer.ttlMs : [];
+    const result = decodeLeaseResponse(this.machine.leaderSide.query(query, time));
+    assert.equal(result.type, 'keepAlive');
+    return result.type === 'keepAlive' ? result.ttlMs : [];
   }
 
   due(time: number): RegistryCommand | undefined {
@@ -69,7 +69,7 @@ test('[SESS-12] no lease is renewed for a session that ended, or whose end was p
   assert.deepEqual(rig.keepAlive(500, three, two, 99 as SessionId), [1000, 0, 0]);
   rig.due(1000);
   assert.deepEqual(rig.keepAlive(1001, one, three), [0, 1000]);
-  const unreadable = decodeLeaseAnswer(rig.machine.leaderSide.query(bytes('?'), 0));
+  const unreadable = decodeLeaseResponse(rig.machine.leaderSide.query(bytes('?'), 0));
   assert.deepEqual(unreadable, { type: 'keepAlive', ttlMs: [] });
 });
 
@@ -201,7 +201,7 @@ test('[SM-131] the leader ends a login when its time is over, and tries again', 
   assert.equal(rig.due(7900), undefined);
   assert.deepEqual(rig.due(8000), { type: 'dropLogin', at, id: soon });
   resultOf(decodeResult(rig.applyBytes(first)), 'rights');
-  refused(decodeResult(rig.applyBytes(first)), 'not-found');
+  rejected(decodeResult(rig.applyBytes(first)), 'not-found');
   assert.equal(rig.due(8999), undefined);
   assert.deepEqual(rig.due(9000), { type: 'dropLogin', at, id: late });
 });

@@ -3,20 +3,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   encodeQuery,
   type Grant,
   type Power,
-  type RegistryAnswer,
+  type QueryResponse,
   type RegistryCommand,
   type RegistryQuery,
   type RegistryResult,
   type Revision,
 } from '../../src/registry/index.ts';
-import type { Need } from '../../src/registry/schema/rights-types.ts';
+import type { RequiredPermission } from '../../src/registry/schema/rights-types.ts';
 import type { Requirements } from '../../src/registry/authorization/permissions.ts';
-import { needsOf } from '../../src/registry/authorization/command-permissions.ts';
-import { needsOfQuery } from '../../src/registry/authorization/query-permissions.ts';
+import { permissionsForCommand } from '../../src/registry/authorization/command-permissions.ts';
+import { permissionsForQuery } from '../../src/registry/authorization/query-permissions.ts';
 import { COMMANDS, LEASE, NOW, QUERIES, SESSION, TOKEN, USER } from './permission-tables.ts';
 import { idOf, RightsRig } from './rights-rig.ts';
 import { NONE, resultOf } from './rig.ts';
@@ -42,7 +42,7 @@ class Closed extends RightsRig {
   /** Has opened `SESSION`. */
   readonly #owner: number;
   /** Belongs to another user with the same role. */
-  readonly #stranger: number;
+  readonly #outsider: number;
 
   constructor() {
     super();
@@ -51,7 +51,7 @@ class Closed extends RightsRig {
     const user = idOf(this.putUser({ name: 'owner', roles: [this.#role] }));
     assert.equal(user, USER);
     this.#owner = idOf(this.putLogin({ user }));
-    this.#stranger = this.userIn('stranger', this.#role);
+    this.#outsider = this.userIn('stranger', this.#role);
     while (this.index < SESSION - 1) this.tick();
     const asked = { ttlMs: 600_000, label: '', metadata: NONE, trapExits: true } as const;
     const opened = this.do({ type: 'openLease', lease: LEASE, ...asked }, { login: this.#owner });
@@ -65,64 +65,66 @@ class Closed extends RightsRig {
   }
 
   /** Gives both users these rights, and no others. The login to ask with has the rest. */
-  allow(needs: readonly Need[]): number {
+  allow(required: readonly RequiredPermission[]): number {
     const grants: Grant[] = [];
     const powers: Power[] = [];
-    for (const need of needs) {
-      if (need.type === 'power') powers.push(need.power);
-      if (need.type !== 'names') continue;
-      const { kind, verb, start, end } = need;
+    for (const permission of required) {
+      if (permission.type === 'power') powers.push(permission.power);
+      if (permission.type !== 'names') continue;
+      const { kind, verb, start, end } = permission;
       grants.push({ kind, verbs: [verb], start, end });
     }
     idOf(this.putRole({ id: this.#role, name: 'r', powers, grants }));
-    const isOwner = needs.some(({ type }) => type === 'session' || type === 'user');
-    return isOwner ? this.#owner : this.#stranger;
+    const isOwner = required.some(({ type }) => type === 'session' || type === 'user');
+    return isOwner ? this.#owner : this.#outsider;
   }
 }
 
 /** Every choice of needs that meets the requirements, and has none too many. */
-function choicesOf(requirements: Requirements): readonly (readonly Need[])[] {
-  let choices: readonly (readonly Need[])[] = [[]];
+function choicesOf(requirements: Requirements): readonly (readonly RequiredPermission[])[] {
+  let choices: readonly (readonly RequiredPermission[])[] = [[]];
   for (const one of requirements) {
     const anyOf = one.type === 'either' ? one.anyOf : [one];
-    choices = choices.flatMap((before) => anyOf.map((need) => [...before, need]));
+    choices = choices.flatMap((before) => anyOf.map((permission) => [...before, permission]));
   }
-  return choices.filter((needs) =>
-    needs.every(
+  return choices.filter((required) =>
+    required.every(
       (one) =>
         !meets(
           requirements,
-          needs.filter((other) => other !== one),
+          required.filter((other) => other !== one),
         ),
     ),
   );
 }
 
-function meets(requirements: Requirements, needs: readonly Need[]): boolean {
+function meets(requirements: Requirements, required: readonly RequiredPermission[]): boolean {
   return requirements.every((one) => {
     const anyOf = one.type === 'either' ? one.anyOf : [one];
-    return anyOf.some((need) => needs.some((other) => isDeepStrictEqual(need, other)));
+    return anyOf.some((permission) =>
+      required.some((other) => isDeepStrictEqual(permission, other)),
+    );
   });
 }
 
-function isDenied(result: RegistryResult | RegistryAnswer): boolean {
+function isDenied(result: RegistryResult | QueryResponse): boolean {
   return result.type === 'error' && result.code === 'denied';
 }
 
 function checkLeast(
   what: string,
   requirements: Requirements,
-  ask: (rig: Closed, login: number) => RegistryResult | RegistryAnswer,
+  ask: (rig: Closed, login: number) => RegistryResult | QueryResponse,
 ): void {
-  for (const needs of choicesOf(requirements)) {
+  for (const required of choicesOf(requirements)) {
     const rig = new Closed();
-    for (const missing of needs) {
-      const login = rig.allow(needs.filter((need) => need !== missing));
+    for (const missing of required) {
+      const login = rig.allow(required.filter((permission) => permission !== missing));
       const before = rig.snapshot();
       assert.ok(isDenied(ask(rig, login)), `${what} without ${JSON.stringify(missing)}`);
       assert.ok(rig.snapshot().equals(before), `${what} changed something`);
     }
-    const result = ask(rig, rig.allow(needs));
+    const result = ask(rig, rig.allow(required));
     assert.ok(!isDenied(result), `${what}: ${JSON.stringify(result)}`);
   }
 }
@@ -132,7 +134,7 @@ test('[SM-149] a command passes with exactly its rights, and changes nothing wit
     Object.values(COMMANDS).flat();
   for (const [command] of lines) {
     if (LEADERS.includes(command.type)) continue;
-    checkLeast(JSON.stringify(command), needsOf(command, NOW), (rig, login) =>
+    checkLeast(JSON.stringify(command), permissionsForCommand(command, NOW), (rig, login) =>
       rig.do(command, { login }),
     );
   }
@@ -141,8 +143,8 @@ test('[SM-149] a command passes with exactly its rights, and changes nothing wit
 test('[SM-149] a query passes with exactly its rights, and with no less', () => {
   const lines: readonly (readonly [RegistryQuery, ...string[]])[] = Object.values(QUERIES).flat();
   for (const [query] of lines) {
-    checkLeast(JSON.stringify(query), needsOfQuery(query, NOW), (rig, login) =>
-      decodeAnswer(rig.machine.query(encodeQuery(query), login)),
+    checkLeast(JSON.stringify(query), permissionsForQuery(query, NOW), (rig, login) =>
+      decodeQueryResponse(rig.machine.query(encodeQuery(query), login)),
     );
   }
 });

@@ -11,7 +11,7 @@ import {
 } from '../../src/registry/index.ts';
 import { everyLog, anyLog, type Step } from './generate.ts';
 import { Model } from './model.ts';
-import { refused, resultOf, Rig } from './rig.ts';
+import { rejected, resultOf, Rig } from './rig.ts';
 
 const LIMITS = { ...defaultLimits, maxWindow: 6, historyRevisions: 9, maxTxnOps: 10 };
 const DEFAULT_RUNS = process.env['HOLDFAST_LONG'] === undefined ? 100 : 300;
@@ -70,9 +70,9 @@ test('[LEVEL-21] replicas agree byte for byte on a rising level, restored or not
       for (const [at, step] of log.entries()) {
         if (at === restoredAt) copy = rig.restored(rig.snapshot());
         if (at === raisedAt) for (const one of [rig, other, copy]) one?.raise();
-        const answer = act(rig, step);
-        assert.deepEqual(act(other, step), answer);
-        if (copy !== undefined) assert.deepEqual(act(copy, step), answer);
+        const result = act(rig, step);
+        assert.deepEqual(act(other, step), result);
+        if (copy !== undefined) assert.deepEqual(act(copy, step), result);
       }
       const whole = rig.snapshot();
       assert.ok(other.snapshot().equals(whole));
@@ -106,14 +106,14 @@ test('[REG-13] [LEVEL-22] at the second level clients may use keys that look lik
   const session = rig.open();
   const token = rig.token('jobs', session);
   const like = queueKey('jobs', session);
-  refused(rig.put(like, 'refused at the first level'), 'invalid-key');
+  rejected(rig.put(like, 'refused at the first level'), 'invalid-key');
   rig.raise();
   resultOf(rig.put(like, 'mine'), 'key');
   assert.equal(rig.get(like)?.version, 1);
   assert.deepEqual(rig.view('jobs').lock, { session, token }, 'a key of that shape is no place');
   resultOf(rig.delete(like), 'key');
   assert.deepEqual(rig.view('jobs').lock, { session, token });
-  refused(rig.put('\0x', ''), 'invalid-key');
+  rejected(rig.put('\0x', ''), 'invalid-key');
 });
 
 test('[LEVEL-22] a key that looks like a place does not hide the place from a compare', () => {
@@ -125,9 +125,9 @@ test('[LEVEL-22] a key that looks like a place does not hide the place from a co
   const compare = { start: key, end: `${key}\0`, target: 'createRevision' } as const;
   const isHeld = (): boolean => {
     const compares = [{ ...compare, operator: 'equal', operand: token }] as const;
-    const answer = rig.do({ type: 'txn', compares, success: [], failure: [] });
-    assert.ok(answer.type === 'txn');
-    return answer.succeeded;
+    const result = rig.do({ type: 'txn', compares, success: [], failure: [] });
+    assert.ok(result.type === 'txn');
+    return result.succeeded;
   };
   assert.ok(isHeld());
   resultOf(rig.put(key, 'mine'), 'key');
@@ -158,9 +158,9 @@ test('[LEVEL-1] a command of a later level is refused under the version of an ea
   const disguised = command.slice();
   disguised[0] = encodeCommand(header, { type: 'tick' })[0]!;
   const rig = new Rig();
-  refused(decodeResult(rig.applyBytes(disguised)), 'invalid-command');
+  rejected(decodeResult(rig.applyBytes(disguised)), 'invalid-command');
   rig.raise();
-  refused(decodeResult(rig.applyBytes(disguised)), 'invalid-command');
+  rejected(decodeResult(rig.applyBytes(disguised)), 'invalid-command');
   resultOf(decodeResult(rig.applyBytes(command)), 'done');
 });
 

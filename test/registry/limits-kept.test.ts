@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defaultLimits, INITIAL_LIMITS } from '../../src/registry/schema/cluster-limits.ts';
-import { refused, resultOf, Rig } from './rig.ts';
+import { rejected, resultOf, Rig } from './rig.ts';
 
 test('[LEVEL-25] a limit that an operator set stays when nodes come with others', () => {
   const rig = new Rig();
@@ -30,5 +30,5 @@ test('[LEVEL-25] limits that operators set stay when a leader proposes the old o
     metadata: new Uint8Array(0),
     trapExits: false,
   } as const;
-  refused(rig.do({ type: 'openSession', ...asked }), 'overloaded');
+  rejected(rig.do({ type: 'openSession', ...asked }), 'overloaded');
 });

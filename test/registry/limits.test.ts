@@ -19,10 +19,10 @@ import {
 } from '../../src/registry/index.ts';
 import { CLUSTER_LIMIT_TABLE, INITIAL_LIMITS } from '../../src/registry/schema/cluster-limits.ts';
 import { limitsAt, limitsText } from '../../src/registry/schema/limits.ts';
-import { SnapshotCut, writeSnapshot } from '../../src/registry/snapshot/snapshot-writer.ts';
+import { SnapshotView, writeSnapshot } from '../../src/registry/snapshot/snapshot-writer.ts';
 import { RegistryState } from '../../src/registry/state.ts';
 import { anyLimits, everyLog, type Step } from './generate.ts';
-import { bytes, refused, restore, resultOf, Rig } from './rig.ts';
+import { bytes, rejected, restore, resultOf, Rig } from './rig.ts';
 import { NOBODY, TableRig } from './table-rig.ts';
 
 const LONG = 'k'.repeat(20);
@@ -116,7 +116,7 @@ test('[REG-80] a command is judged by the limits that the log set last before it
   resultOf(rig.put(LONG, '1'), 'key');
   const { revision } = rig.machine;
   assert.deepEqual(set(rig, SMALL), { type: 'done', revision });
-  assert.match(refused(rig.put(LONG, '2'), 'too-large'), /the limit is 10 \(maxKeyBytes\)/);
+  assert.match(rejected(rig.put(LONG, '2'), 'too-large'), /the limit is 10 \(maxKeyBytes\)/);
   set(rig, { maxKeyBytes: 20 });
   resultOf(rig.put(LONG, '3'), 'key');
   for (let i = 0; i < 5; i++) rig.put('k', `${i}`);
@@ -125,7 +125,7 @@ test('[REG-80] a command is judged by the limits that the log set last before it
 });
 
 test('[REG-81] replicas agree while limits change, whatever their own options', () => {
-  const place = fc.nat({ max: 80 });
+  const position = fc.nat({ max: 80 });
   const otherwise = { maxKeyBytes: 1, maxWindow: 1, historyRevisions: 1, maxTxnOps: 1 };
   const header: CommandHeader = { session: NOBODY, sequence: 0, acknowledged: 0, node: '' };
   const changes = anyLimits.map((limits): Step => {
@@ -133,7 +133,7 @@ test('[REG-81] replicas agree while limits change, whatever their own options', 
   });
   const parts = fc.array(fc.tuple(everyLog(20), changes), { minLength: 2, maxLength: 5 });
   fc.assert(
-    fc.property(parts, place, (some, restoredAt) => {
+    fc.property(parts, position, (some, restoredAt) => {
       const log = some.flatMap(([steps, change]) => [...steps, change]);
       const rig = new Configured();
       const other = new Configured(otherwise);
@@ -143,9 +143,9 @@ test('[REG-81] replicas agree while limits change, whatever their own options', 
           restore(copy.machine, [rig.snapshot()]);
           [copy.index, copy.time] = [rig.index, rig.time];
         }
-        const answer = rig.play(step);
-        assert.deepEqual(other.play(step), answer);
-        if (at >= restoredAt) assert.deepEqual(copy.play(step), answer);
+        const result = rig.play(step);
+        assert.deepEqual(other.play(step), result);
+        if (at >= restoredAt) assert.deepEqual(copy.play(step), result);
       }
       const whole = rig.snapshot();
       assert.deepEqual(other.snapshot(), whole);
@@ -166,7 +166,7 @@ test('[REG-81] snapshots and seeds carry the limits', () => {
   restore(grown.machine, image.seed(rig.index, 1000).chunks());
   grown.index = rig.index;
   for (const copy of [grown, new Configured().restored(rig.snapshot())]) {
-    assert.match(refused(copy.put(LONG, ''), 'too-large'), /the limit is 10/);
+    assert.match(rejected(copy.put(LONG, ''), 'too-large'), /the limit is 10/);
   }
 });
 
@@ -183,8 +183,8 @@ test('[REG-82] invalid limits change nothing, also in a snapshot', () => {
   const before = rig.snapshot();
   for (const [some, rule] of cases) {
     const limits = { ...defaultLimits, ...some };
-    assert.match(refused(set(rig, some), 'invalid-argument'), rule);
-    const chunks = writeSnapshot(new SnapshotCut(new RegistryState(limits)));
+    assert.match(rejected(set(rig, some), 'invalid-argument'), rule);
+    const chunks = writeSnapshot(new SnapshotView(new RegistryState(limits)));
     const into = new RegistryStateMachine();
     assert.throws(() => restore(into, chunks), rule);
   }
@@ -230,16 +230,16 @@ test('[REG-84] keys and locks longer than a lowered limit can still be removed',
   assert.equal(rig.get(kept)?.expiresAt, undefined);
   resultOf(rig.unlock(kept, session, token), 'done');
   const command = { type: 'breakLock', name: gone, token: broken } as const;
-  assert.match(refused(rig.do({ ...command, reason: LONG }), 'too-large'), /maxLabelBytes/);
+  assert.match(rejected(rig.do({ ...command, reason: LONG }), 'too-large'), /maxLabelBytes/);
   resultOf(rig.do({ ...command, reason: '' }), 'done');
   resultOf(rig.delete(gone), 'key');
   assert.equal(rig.get(gone), undefined);
   for (const result of [rig.delete(gone), rig.persist(gone), rig.unlock(gone, other, broken)]) {
-    assert.match(refused(result, 'too-large'), /maxKeyBytes/);
+    assert.match(rejected(result, 'too-large'), /maxKeyBytes/);
   }
-  refused(rig.put(kept, ''), 'too-large');
-  refused(rig.lock(kept, session), 'too-large');
-  refused(rig.delete(`a/${'0'.repeat(16)}`), 'too-large');
+  rejected(rig.put(kept, ''), 'too-large');
+  rejected(rig.lock(kept, session), 'too-large');
+  rejected(rig.delete(`a/${'0'.repeat(16)}`), 'too-large');
 });
 
 test('[REG-84] entries of maps and tables too, and notices beyond the limit', () => {
@@ -253,13 +253,13 @@ test('[REG-84] entries of maps and tables too, and notices beyond the limit', ()
   const edge = rig.connect('monitor', session, LONG);
   set(rig, SMALL);
   resultOf(rig.do({ type: 'mapRemove', ...map, key: LONG }), 'key');
-  refused(rig.do({ type: 'mapRemove', ...map, key: LONG }), 'too-large');
+  rejected(rig.do({ type: 'mapRemove', ...map, key: LONG }), 'too-large');
   assert.deepEqual(rig.disconnect(edge, session, LONG), [edge]);
   for (const key of ['a', 'b', LONG]) resultOf(rig.erase(key), 'done');
-  refused(rig.erase(LONG), 'too-large');
+  rejected(rig.erase(LONG), 'too-large');
   const connections = rig.notices(session).map(({ connection }) => connection);
   assert.equal(connections.length, 3);
   resultOf(rig.acknowledge(session, connections), 'done');
-  assert.match(refused(rig.acknowledge(session, connections), 'too-large'), /the limit is 1 /);
-  refused(rig.acknowledge(7777 as SessionId, connections), 'too-large');
+  assert.match(rejected(rig.acknowledge(session, connections), 'too-large'), /the limit is 1 /);
+  rejected(rig.acknowledge(7777 as SessionId, connections), 'too-large');
 });

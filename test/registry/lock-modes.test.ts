@@ -11,7 +11,7 @@ import {
   type SessionId,
 } from '../../src/registry/index.ts';
 import { mayHold } from './lock-model.ts';
-import { answerOf, bytes, NONE, refused, resultOf, Rig } from './rig.ts';
+import { responseOf, bytes, NONE, rejected, resultOf, Rig } from './rig.ts';
 
 const SHARED: LockTerms = { ...EXCLUSIVE, mode: 'shared' };
 
@@ -24,7 +24,7 @@ function delayed(delayMs: number, terms: LockTerms = EXCLUSIVE): LockTerms {
 }
 
 function queueOf(rig: Rig, name = 'k') {
-  return answerOf(rig.ask({ type: 'lockQueue', name, after: 0, limit: 0 }), 'lockQueue').queue;
+  return responseOf(rig.ask({ type: 'lockQueue', name, after: 0, limit: 0 }), 'lockQueue').queue;
 }
 
 function holdersOf(rig: Rig, name = 'k'): SessionId[] {
@@ -61,9 +61,9 @@ test('[LOCK-21] a waiting writer blocks later readers, who then hold together', 
   const first = rig.token('k', reader, SHARED);
   const token = rig.token('k', writer);
   for (const one of later) {
-    const answer = resultOf(rig.lock('k', one, true, SHARED), 'lock');
-    assert.equal(answer.held, false);
-    refused(rig.lock('k', rig.open(), false, SHARED), 'locked');
+    const result = resultOf(rig.lock('k', one, true, SHARED), 'lock');
+    assert.equal(result.held, false);
+    rejected(rig.lock('k', rig.open(), false, SHARED), 'locked');
   }
   rig.unlock('k', reader, first);
   assert.deepEqual(holdersOf(rig), [writer]);
@@ -86,7 +86,7 @@ test('[LOCK-22] later, smaller requests for permits do not overtake a large one'
   const [a, b, big, small] = sessions(rig, 4) as [SessionId, SessionId, SessionId, SessionId];
   const first = rig.token('k', a, permits(2, 3));
   rig.token('k', b, permits(1, 3));
-  refused(rig.lock('k', big, false, permits(3, 3)), 'locked');
+  rejected(rig.lock('k', big, false, permits(3, 3)), 'locked');
   rig.token('k', big, permits(2, 3));
   rig.token('k', small, permits(1, 3));
   assert.deepEqual(holdersOf(rig), [a, b]);
@@ -102,23 +102,23 @@ test('[LOCK-23] terms that conflict are refused and leave no place behind', () =
   rig.token('k', a, SHARED);
   rig.token('s', a, permits(1, 3));
   const { revision } = rig.machine;
-  refused(rig.lock('k', a), 'lock-conflict');
-  refused(rig.lock('k', a, true, permits(1, 2)), 'lock-conflict');
-  refused(rig.lock('k', b, true, permits(1, 2)), 'lock-conflict');
-  refused(rig.lock('s', a, true, permits(2, 3)), 'lock-conflict');
-  refused(rig.lock('s', b, true, permits(1, 4)), 'lock-conflict');
-  refused(rig.lock('s', b, true, SHARED), 'lock-conflict');
-  refused(rig.put('s', 'v', { by: a, lock: true }), 'lock-conflict');
+  rejected(rig.lock('k', a), 'lock-conflict');
+  rejected(rig.lock('k', a, true, permits(1, 2)), 'lock-conflict');
+  rejected(rig.lock('k', b, true, permits(1, 2)), 'lock-conflict');
+  rejected(rig.lock('s', a, true, permits(2, 3)), 'lock-conflict');
+  rejected(rig.lock('s', b, true, permits(1, 4)), 'lock-conflict');
+  rejected(rig.lock('s', b, true, SHARED), 'lock-conflict');
+  rejected(rig.put('s', 'v', { by: a, lock: true }), 'lock-conflict');
   for (const [count, limit] of [
     [0, 3],
     [4, 3],
     [0, 0],
   ] as const) {
-    refused(rig.lock('new', b, true, permits(count, limit)), 'invalid-argument');
+    rejected(rig.lock('new', b, true, permits(count, limit)), 'invalid-argument');
   }
-  refused(rig.lock('new', b, true, { ...SHARED, permits: 1 }), 'invalid-argument');
+  rejected(rig.lock('new', b, true, { ...SHARED, permits: 1 }), 'invalid-argument');
   for (const delayMs of [-1, 0.5, NaN, 300_001]) {
-    refused(rig.lock('new', b, true, delayed(delayMs)), 'invalid-argument');
+    rejected(rig.lock('new', b, true, delayed(delayMs)), 'invalid-argument');
   }
   assert.equal(rig.machine.revision, revision);
   assert.equal(resultOf(rig.lock('k', a, true, SHARED), 'lock').held, true, 'the same again');
@@ -130,9 +130,9 @@ test('[LOCK-24] readers keep all sessions from writing the key, permits all othe
   rig.put('k', 'v');
   const first = rig.token('k', a, SHARED);
   for (const by of [a, other, none]) {
-    refused(rig.put('k', 'x', { by }), 'locked');
-    refused(rig.delete('k', by), 'locked');
-    refused(rig.persist('k', by), 'locked');
+    rejected(rig.put('k', 'x', { by }), 'locked');
+    rejected(rig.delete('k', by), 'locked');
+    rejected(rig.persist('k', by), 'locked');
   }
   rig.unlock('k', a, first);
   rig.token('k', a, permits(1, 2));
@@ -140,8 +140,8 @@ test('[LOCK-24] readers keep all sessions from writing the key, permits all othe
   rig.token('k', other, permits(1, 2));
   resultOf(rig.put('k', 'x', { by: a }), 'key');
   resultOf(rig.put('k', 'y', { by: b }), 'key');
-  refused(rig.put('k', 'z', { by: other }), 'locked');
-  refused(rig.put('k', 'z'), 'locked');
+  rejected(rig.put('k', 'z', { by: other }), 'locked');
+  rejected(rig.put('k', 'z'), 'locked');
 });
 
 test('[LOCK-25] locks are granted in the order of tokens, in every mode', () => {
@@ -175,8 +175,8 @@ test('[LOCK-26] after its holder expired, a lock passes on only when its delay i
   rig.token('k', next);
   expire(rig, holder);
   assert.deepEqual(rig.view('k').lock, { session: holder, token });
-  refused(rig.put('k', 'x', { by: next }), 'locked');
-  refused(rig.lock('k', rig.open(), false), 'locked');
+  rejected(rig.put('k', 'x', { by: next }), 'locked');
+  rejected(rig.lock('k', rig.open(), false), 'locked');
   const [first] = queueOf(rig);
   assert.deepEqual([first?.delayed, first?.held, first?.remainingMs], [true, true, 500]);
   rig.time += 499;
@@ -229,7 +229,7 @@ test('[LOCK-28] a delay can be broken by an operator, and keeps only its own sha
   const broken = { type: 'breakLock', name: 's', token, reason: 'it is dead' } as const;
   resultOf(rig.do(broken), 'done');
   assert.deepEqual(holdersOf(rig, 's'), [b, c]);
-  refused(rig.do(broken), 'not-held');
+  rejected(rig.do(broken), 'not-held');
 });
 
 test('[LOCK-29] a delay is in the snapshot, and the leader proposes its end', () => {
@@ -264,9 +264,9 @@ test('[LOCK-30] the list of locks: by name, in pages, with holders and how many 
   lock('other', c, '');
   rig.unlock('gone', a, rig.token('gone', a));
   const ask = (start: string, end: string | undefined, limit = 0) =>
-    answerOf(rig.ask({ type: 'locks', start, end, limit }), 'locks');
-  const shown = (answer: ReturnType<typeof ask>) =>
-    answer.locks.map(({ name, held, waiting, permits: given }) => [name, held, waiting, given]);
+    responseOf(rig.ask({ type: 'locks', start, end, limit }), 'locks');
+  const shown = (result: ReturnType<typeof ask>) =>
+    result.locks.map(({ name, held, waiting, permits: given }) => [name, held, waiting, given]);
   assert.deepEqual(shown(ask('', undefined)), [
     ['jobs/a', 2, 0, 0],
     ['jobs/b', 1, 1, 0],
@@ -280,7 +280,7 @@ test('[LOCK-30] the list of locks: by name, in pages, with holders and how many 
   const [holder] = ask('jobs/b', undefined, 1).locks[0]!.holders;
   assert.equal(Buffer.from(holder!.metadata).toString(), 'host-1');
   assert.deepEqual([holder!.session, holder!.since, holder!.terms], [a, 1000, EXCLUSIVE]);
-  refused(rig.ask({ type: 'locks', start: 'b', end: 'a', limit: 0 }), 'invalid-argument');
+  rejected(rig.ask({ type: 'locks', start: 'b', end: 'a', limit: 0 }), 'invalid-argument');
 });
 
 test('[LOCK-30] a list of large metadata is cut, and never empty', () => {
@@ -294,7 +294,7 @@ test('[LOCK-30] a list of large metadata is cut, and never empty', () => {
   let start = '';
   let seen = 0;
   for (let pages = 0; ; pages++) {
-    const page = answerOf(rig.ask({ type: 'locks', start, end: undefined, limit: 0 }), 'locks');
+    const page = responseOf(rig.ask({ type: 'locks', start, end: undefined, limit: 0 }), 'locks');
     seen += page.locks.length;
     if (!page.more) {
       assert.ok(pages > 0, 'it did not fit into one');
@@ -313,11 +313,11 @@ test('[LOCK-31] only the leader returns how long a holder has left', () => {
   rig.token('k', session);
   leaderSide.due(rig.time + 1500);
   assert.equal(queueOf(rig)[0]?.remainingMs, 3500);
-  const answer = answerOf(
+  const result = responseOf(
     rig.ask({ type: 'lockQueue', name: 'k', after: 0, limit: 0 }),
     'lockQueue',
   );
-  assert.equal(answer.time, rig.time + 1500, 'time goes on while nothing is written');
+  assert.equal(result.time, rig.time + 1500, 'time goes on while nothing is written');
   leaderSide.deposed();
   assert.equal(queueOf(rig)[0]?.remainingMs, undefined);
 });
@@ -443,7 +443,7 @@ test('[LOCK-33] thousands of readers can join and leave one lock', () => {
   const writer = rig.open();
   rig.token('k', writer);
   assert.equal(
-    answerOf(rig.ask({ type: 'locks', start: '', end: undefined, limit: 0 }), 'locks').locks[0]!
+    responseOf(rig.ask({ type: 'locks', start: '', end: undefined, limit: 0 }), 'locks').locks[0]!
       .holders.length,
     16,
   );
@@ -473,8 +473,8 @@ test('[LOCK-35] a place waits, is held, and goes, and never turns back', () => {
   const rig = new Rig();
   const [a, b, c] = sessions(rig, 3) as [SessionId, SessionId, SessionId];
   const placeOf = (session: SessionId, token: FencingToken): string | boolean => {
-    const answer = rig.ask({ type: 'lockPlace', name: 'k', session, token });
-    return answer.type === 'error' ? answer.code : answerOf(answer, 'lockPlace').held;
+    const result = rig.ask({ type: 'lockPlace', name: 'k', session, token });
+    return result.type === 'error' ? result.code : responseOf(result, 'lockPlace').held;
   };
   const first = rig.token('k', a, delayed(1_000));
   const second = rig.token('k', b);

@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { EXCLUSIVE, type SessionId } from '../../src/registry/index.ts';
-import { answerOf, bytes, refused, resultOf, Rig, textOf } from './rig.ts';
+import { responseOf, bytes, rejected, resultOf, Rig, textOf } from './rig.ts';
 
 function queueOf(rig: Rig, name: string): [session: number, token: number][] {
-  const { queue } = answerOf(rig.ask({ type: 'lockQueue', name, after: 0, limit: 0 }), 'lockQueue');
+  const { queue } = responseOf(
+    rig.ask({ type: 'lockQueue', name, after: 0, limit: 0 }),
+    'lockQueue',
+  );
   return queue.map(({ session, token }) => [session, token]);
 }
 
@@ -64,7 +67,7 @@ test("[LOCK-4] a try against another's lock is refused and leaves nothing behind
   const [holder, other] = [rig.open(), rig.open()];
   const token = rig.token('k', holder);
   const { revision } = rig.machine;
-  const message = refused(rig.lock('k', other, false), 'locked');
+  const message = rejected(rig.lock('k', other, false), 'locked');
   assert.match(message, new RegExp(`"k" is locked by session ${holder} with token ${token}`));
   assert.equal(rig.machine.revision, revision);
   assert.equal(queueOf(rig, 'k').length, 1);
@@ -77,10 +80,10 @@ test('[LOCK-5] a waiting session leaves the queue by unlocking, with its own tok
   const [holder, waiter] = [rig.open(), rig.open()];
   const held = rig.token('k', holder);
   const token = rig.token('k', waiter);
-  refused(rig.unlock('k', waiter, held), 'not-held');
+  rejected(rig.unlock('k', waiter, held), 'not-held');
   resultOf(rig.unlock('k', waiter, token), 'done');
   assert.deepEqual(queueOf(rig, 'k'), [[holder, held]]);
-  const message = refused(rig.unlock('k', waiter, token), 'not-held');
+  const message = rejected(rig.unlock('k', waiter, token), 'not-held');
   assert.match(message, new RegExp(`session ${holder} holds it`));
 });
 
@@ -91,7 +94,7 @@ test('[LOCK-6] breakLock releases the present holder by token, and history shows
   const next = rig.token('k', second);
   const act = (which: typeof token) =>
     rig.do({ type: 'breakLock', name: 'k', token: which, reason: 'stuck host' }, { node: 'ops' });
-  refused(act(next), 'not-held');
+  rejected(act(next), 'not-held');
   resultOf(act(token), 'done');
   assert.deepEqual(rig.view('k').lock, { session: second, token: next });
   const event = rig.events(rig.machine.revision)[0]!.events[0]!;
@@ -99,7 +102,7 @@ test('[LOCK-6] breakLock releases the present holder by token, and history shows
   assert.equal(event.cause, 'broken');
   assert.equal(event.record.node, 'ops');
   assert.equal(textOf(event.record), 'stuck host');
-  refused(act(token), 'not-held');
+  rejected(act(token), 'not-held');
 });
 
 test('[LOCK-7] while a name is held, only its holder writes the key; reads go on', () => {
@@ -109,13 +112,13 @@ test('[LOCK-7] while a name is held, only its holder writes the key; reads go on
   const token = rig.token('k', holder);
   rig.token('k', waiter);
   for (const by of [waiter, 0 as SessionId]) {
-    refused(rig.put('k', 'x', { by }), 'locked');
-    refused(rig.delete('k', by), 'locked');
-    refused(rig.persist('k', by), 'locked');
+    rejected(rig.put('k', 'x', { by }), 'locked');
+    rejected(rig.delete('k', by), 'locked');
+    rejected(rig.persist('k', by), 'locked');
   }
   resultOf(rig.put('k/child', 'x', { by: waiter }), 'key');
   rig.unlock('k', holder, token);
-  refused(rig.put('k', 'x', { by: holder }), 'locked');
+  rejected(rig.put('k', 'x', { by: holder }), 'locked');
   resultOf(rig.put('k', 'x', { by: waiter }), 'key');
 });
 
@@ -126,7 +129,7 @@ test('[LOCK-8] put with lock takes the lock in the same revision, or does neithe
   assert.deepEqual(view.lock, { session: first, token: revision });
   assert.equal(rig.events(1).length, 1);
   assert.equal(rig.events(1)[0]!.events.length, 2);
-  refused(rig.put('k', '2', { lock: true, by: second }), 'locked');
+  rejected(rig.put('k', '2', { lock: true, by: second }), 'locked');
   assert.equal(textOf(rig.get('k')), '1');
   assert.deepEqual(rig.keys(), ['k', `k/${first.toString(16).padStart(16, '0')}`]);
   // The holder puts again: the lock and its token stay.
@@ -134,8 +137,11 @@ test('[LOCK-8] put with lock takes the lock in the same revision, or does neithe
   assert.deepEqual(again.view.lock, { session: first, token: revision });
   // A session that waits in the queue is refused as well.
   rig.lock('k', second);
-  refused(rig.put('k', '4', { lock: true, by: second }), 'locked');
-  assert.match(refused(rig.put('q', '', { lock: true }), 'invalid-argument'), /"lock" needs a ses/);
+  rejected(rig.put('k', '4', { lock: true, by: second }), 'locked');
+  assert.match(
+    rejected(rig.put('q', '', { lock: true }), 'invalid-argument'),
+    /"lock" needs a ses/,
+  );
 });
 
 test("[LOCK-9] a session's end releases what it holds and leaves what it waits for", () => {
@@ -171,7 +177,7 @@ test('[LOCK-10] a restored replica knows the same holders and queues', () => {
     [c, a, b],
   );
   assert.deepEqual(copy.view('other').lock, rig.view('other').lock);
-  refused(copy.put('k', 'x', { by: a }), 'locked');
+  rejected(copy.put('k', 'x', { by: a }), 'locked');
   copy.close(c);
   assert.equal(copy.view('k').lock?.session, a);
 });
@@ -204,7 +210,7 @@ test("[LOCK-12] the queue shows each one's metadata and since when it waits", ()
   join(one, 'host-1');
   rig.time = 2000;
   join(two, '');
-  const { queue } = answerOf(
+  const { queue } = responseOf(
     rig.ask({ type: 'lockQueue', name: 'k', after: 0, limit: 0 }),
     'lockQueue',
   );

@@ -7,8 +7,8 @@ import {
   decodeResult,
   denialIn,
   encodeCommand,
-  encodeJoined,
-  joinedIn,
+  encodeBatch,
+  commandsInBatch,
   levelForCommand,
   splitResults,
   useOfCommand,
@@ -18,7 +18,7 @@ import {
   type RegistryResult,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { bytes, NONE, refused, resultOf, Rig } from './rig.ts';
+import { bytes, NONE, rejected, resultOf, Rig } from './rig.ts';
 import { idOf, keys, RightsRig } from './rights-rig.ts';
 import { NOBODY } from './table-rig.ts';
 
@@ -54,9 +54,9 @@ test('[SM-125] a login stands before the bytes of the command, which stay as the
     assert.deepEqual(decodeCommand(whole).header, { ...decodeCommand(command).header, login });
     assert.equal(levelForCommand(whole), 3);
   }
-  const joined = encodeJoined([command, command]);
-  assert.deepEqual(joinedIn(withLogin(300, joined)), joinedIn(joined));
-  assert.equal(joinedIn(withLogin(300, command)), undefined);
+  const batch = encodeBatch([command, command]);
+  assert.deepEqual(commandsInBatch(withLogin(300, batch)), commandsInBatch(batch));
+  assert.equal(commandsInBatch(withLogin(300, command)), undefined);
 });
 
 test('[SM-125] clients cannot write a login', () => {
@@ -65,16 +65,16 @@ test('[SM-125] clients cannot write a login', () => {
   // The same number, in a header with a node's name.
   const named = Uint8Array.of(7, 0, 0, 0, 1, 97, 31, 1, ...command);
   const longer = Uint8Array.of(7, 0x80, 0, 0, 0, 0, 31, 1, ...command);
-  for (const bad of [own, named, longer, encodeJoined([own]), encodeJoined([named])]) {
+  for (const bad of [own, named, longer, encodeBatch([own]), encodeBatch([named])]) {
     assert.equal(useOfCommand(bad), 'refused');
   }
   const rig = new RightsRig();
   rig.closed();
   for (const bad of [named, longer, withLogin(5, own)]) {
-    refused(decodeResult(rig.applyBytes(bad)), 'invalid-command');
+    rejected(decodeResult(rig.applyBytes(bad)), 'invalid-command');
   }
-  const [part] = splitResults(rig.applyBytes(withLogin(1, encodeJoined([own]))), 1);
-  refused(decodeResult(part!), 'invalid-command');
+  const [part] = splitResults(rig.applyBytes(withLogin(1, encodeBatch([own]))), 1);
+  rejected(decodeResult(part!), 'invalid-command');
   assert.equal(rig.get('k'), undefined);
 });
 
@@ -84,14 +84,14 @@ test('[SM-125] behind a login, only commands of later releases stop a replica', 
   later[0] = 5 + NEWEST_LEVEL;
   assert.throws(() => rig.applyBytes(withLogin(9, later)), NewerFormatError);
   for (const garbage of [Uint8Array.of(255, 255), NONE, Uint8Array.of(5, 0)]) {
-    refused(decodeResult(rig.applyBytes(withLogin(9, garbage))), 'invalid-command');
+    rejected(decodeResult(rig.applyBytes(withLogin(9, garbage))), 'invalid-command');
   }
-  refused(
+  rejected(
     decodeResult(rig.applyBytes(withLogin(2 ** 53 - 1, NONE).subarray(0, 9))),
     'invalid-command',
   );
   const old = new Rig();
-  refused(decodeResult(old.applyBytes(withLogin(9, encoded(put('k'))))), 'invalid-command');
+  rejected(decodeResult(old.applyBytes(withLogin(9, encoded(put('k'))))), 'invalid-command');
 });
 
 test('[SM-126] a session belongs to the user who opened it, whatever the login', () => {
@@ -107,8 +107,8 @@ test('[SM-126] a session belongs to the user who opened it, whatever the login',
     rig.do(put('k', 'secret'), { login, session, sequence });
   assert.equal(resultOf(write(ann, 1), 'key').revision, rig.machine.revision);
   // The kept answer has data, so a stranger does not get it.
-  assert.match(refused(write(bob, 1), 'session-expired'), /another user/);
-  refused(write(0, 1), 'not-logged-in');
+  assert.match(rejected(write(bob, 1), 'session-expired'), /another user/);
+  rejected(write(0, 1), 'not-logged-in');
   assert.equal(resultOf(write(other, 1), 'key').revision, rig.machine.revision);
   resultOf(write(1, 2), 'key');
   const copy = rig.restored(rig.snapshot());
@@ -131,7 +131,7 @@ test('[SM-127] what an ended login asks for is refused, and done after the next 
   const way = { type: 'certificate', name: 'next' } as const;
   const next = idOf(rig.putLogin({ id: ann, user: rig.rights.userOf(ann)!, way }));
   const header = { session, sequence: 1 };
-  refused(rig.do(put('k'), { ...header, login: ann }), 'not-logged-in');
+  rejected(rig.do(put('k'), { ...header, login: ann }), 'not-logged-in');
   assert.equal(rig.get('k'), undefined);
   resultOf(rig.do(put('k'), { ...header, login: next }), 'key');
 });
@@ -142,7 +142,7 @@ test('[SM-127] the leader goes on with its own work while guests may do nothing'
   const session = opened(rig, 1);
   resultOf(rig.do({ type: 'expireSessions', sessions: [session] }, { login: 0 }), 'done');
   resultOf(rig.do({ type: 'tick' }, { login: 0 }), 'done');
-  refused(rig.do(OPEN, { login: 0 }), 'not-logged-in');
+  rejected(rig.do(OPEN, { login: 0 }), 'not-logged-in');
 });
 
 test('[SM-125] joined commands have the login of the whole', () => {
@@ -150,7 +150,7 @@ test('[SM-125] joined commands have the login of the whole', () => {
   rig.closed();
   const ann = rig.userWith('ann', [keys(['write'], '')]);
   const session = opened(rig, ann);
-  const whole = encodeJoined([encoded(put('a'), { session }), encoded(put('b'))]);
+  const whole = encodeBatch([encoded(put('a'), { session }), encoded(put('b'))]);
   const codes = (login: number): (string | undefined)[] =>
     splitResults(rig.applyBytes(withLogin(login, whole)), 2).map((result) => {
       const decoded = decodeResult(result, { command: put('k'), node: 'a' });
@@ -172,13 +172,13 @@ test('[SM-128] a right holds until the change that takes it away, and refusals a
   const header = { session, login: ann };
   resultOf(rig.do(put('a'), { ...header, sequence: 1 }), 'key');
   assert.match(
-    refused(rig.do(put('b'), { ...header, sequence: 2 }), 'denied'),
+    rejected(rig.do(put('b'), { ...header, sequence: 2 }), 'denied'),
     /"ann".*write.*"b"/,
   );
   idOf(rig.putRole({ id: role, name: 'writer', grants: [keys(['write'], 'b', 'c')] }));
   const { revision } = rig.machine;
-  refused(rig.do(put('a'), header), 'denied');
-  refused(rig.do(put('b'), { ...header, sequence: 2 }), 'denied');
+  rejected(rig.do(put('a'), header), 'denied');
+  rejected(rig.do(put('b'), { ...header, sequence: 2 }), 'denied');
   assert.equal(rig.machine.revision, revision);
   resultOf(rig.do(put('b'), { ...header, sequence: 3 }), 'key');
 });

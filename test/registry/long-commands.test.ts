@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import {
   encodeCommand,
-  encodeJoined,
+  encodeBatch,
   RegistryStateMachine,
   type CommandHeader,
   type RegistryCommand,
@@ -116,7 +116,7 @@ const LONG: Readonly<Record<string, (replicas: Replicas) => RegistryCommand>> = 
     const success = [{ type: 'deleteRange', start: 'd/', end: 'd0' }] as const;
     const clear: RegistryCommand = { type: 'txn', compares: [], success, failure: [] };
     const commands = ['a', 'b', 'c'].map((key) => putOf(key));
-    return joinedOf([...commands, clear, ...commands]);
+    return batchOf([...commands, clear, ...commands]);
   },
 };
 
@@ -124,7 +124,7 @@ function putOf(key: string): RegistryCommand {
   return { type: 'put', key, value: ONE, ttlMs: 0, ephemeral: false, lock: false };
 }
 
-function joinedOf(commands: readonly RegistryCommand[]): RegistryCommand {
+function batchOf(commands: readonly RegistryCommand[]): RegistryCommand {
   return { type: 'joined', commands: commands.map((command) => encodeCommand(HEADER, command)) };
 }
 
@@ -144,7 +144,7 @@ test('[NODE-81] many short commands that share an entry pause, too', () => {
   const replicas = new Replicas();
   replicas.raise();
   const many = Array.from({ length: KEYS }, (_, i) => putOf(`k/${i}`));
-  const { steps } = replicas.apply(joinedOf(many));
+  const { steps } = replicas.apply(batchOf(many));
   assert.ok(steps >= KEYS / 20, `${steps} steps`);
   replicas.check();
 });
@@ -154,7 +154,7 @@ test('[SRV-52] an error after a pause is no refusal either', () => {
   const context = { index: 1, term: 1, time: 1 };
   registry.levelRaised(NEWEST_LEVEL, context);
   const puts = Array.from({ length: 100 }, (_, i) => encodeCommand(HEADER, putOf(`k/${i}`)));
-  const steps = registry.applyInSteps(encodeJoined(puts), context, true);
+  const steps = registry.applyInSteps(encodeBatch(puts), context, true);
   assert.ok(!(steps instanceof Uint8Array));
   // Stands for any: a command meets a state that cannot be.
   Object.defineProperty(context, 'term', {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MapCommand, RegistryResult, Revision, SessionId } from '../../src/registry/index.ts';
-import { bytes, refused, resultOf, Rig, textOf } from './rig.ts';
+import { bytes, rejected, resultOf, Rig, textOf } from './rig.ts';
 
 const ANY = 0 as Revision;
 const NOBODY = 0 as SessionId;
@@ -76,23 +76,23 @@ test('[MAP-7] names, keys, values and sizes beyond the limits are refused with t
   const session = rig.open();
   for (const map of ['', 'a\0b', 'x'.repeat(256)]) {
     const command = { type: 'openMap', map, created: ANY, persist: true, prune: false } as const;
-    assert.match(refused(rig.as(session, command), 'invalid-argument'), /name has 1 to 255 bytes/);
+    assert.match(rejected(rig.as(session, command), 'invalid-argument'), /name has 1 to 255 bytes/);
   }
   rig.openMap('m'.repeat(255), session);
   rig.openMap('m', session);
-  refused(rig.mapPut('m', '', ''), 'invalid-key');
-  assert.match(refused(rig.mapPut('m', '12345', ''), 'too-large'), /maxKeyBytes/);
-  assert.match(refused(rig.mapRemove('m', '12345'), 'too-large'), /maxKeyBytes/);
-  assert.match(refused(rig.mapPut('m', 'a', '1234'), 'too-large'), /maxValueBytes/);
+  rejected(rig.mapPut('m', '', ''), 'invalid-key');
+  assert.match(rejected(rig.mapPut('m', '12345', ''), 'too-large'), /maxKeyBytes/);
+  assert.match(rejected(rig.mapRemove('m', '12345'), 'too-large'), /maxKeyBytes/);
+  assert.match(rejected(rig.mapPut('m', 'a', '1234'), 'too-large'), /maxValueBytes/);
   rig.mapPut('m', 'a', '');
   rig.mapPut('m', 'b', '');
-  assert.match(refused(rig.mapPut('m', 'c', ''), 'too-large'), /"m" has 2 entries.*maxMapEntries/);
+  assert.match(rejected(rig.mapPut('m', 'c', ''), 'too-large'), /"m" has 2 entries.*maxMapEntries/);
   resultOf(rig.mapPut('m', 'a', 'new'), 'key');
   rig.mapRemove('m', 'b');
   resultOf(rig.mapPut('m', 'c', ''), 'key');
   const restored = rig.restored(rig.snapshot());
   const full = { type: 'mapPut', map: 'm', created: ANY, key: 'd', value: bytes('') } as const;
-  assert.match(refused(restored.do(full), 'too-large'), /maxMapEntries/);
+  assert.match(rejected(restored.do(full), 'too-large'), /maxMapEntries/);
 });
 
 test('[MAP-8] the retry of a map command gets the first answer, also after a restore', () => {

@@ -145,7 +145,7 @@ test('[REG-15] replicas with the same log give the same answers and the same sna
       const rigs = [new Rig(LIMITS), new Rig(LIMITS), new Rig(LIMITS)];
       for (const [at, { header, command, advanceMs }] of log.entries()) {
         const bytes = encodeCommand(header, command);
-        const answers = rigs.map((rig, who) => {
+        const results = rigs.map((rig, who) => {
           rig.time += advanceMs;
           // A query or snapshot of one replica alone must not change it.
           if (who === 1 && at % 7 === 0) rig.snapshot();
@@ -153,8 +153,8 @@ test('[REG-15] replicas with the same log give the same answers and the same sna
           if (who === 2 && at % 5 === 0) rig.list();
           return Buffer.from(rig.applyBytes(bytes));
         });
-        assert.deepEqual(answers[1], answers[0]);
-        assert.deepEqual(answers[2], answers[0]);
+        assert.deepEqual(results[1], results[0]);
+        assert.deepEqual(results[2], results[0]);
       }
       const [first, ...others] = rigs.map((rig) => rig.snapshot());
       for (const other of others) assert.deepEqual(other, first);
@@ -173,8 +173,8 @@ test('[REG-17] a snapshot and the log after it give the same bytes as the full l
         // The later copy is a copy of a copy.
         if (at === second) copies.push((copies[0] ?? rig).restored(rig.snapshot()));
         if (at === first) copies.push(rig.restored(rig.snapshot()));
-        const answer = act(rig, step);
-        for (const copy of copies) assert.deepEqual(act(copy, step), answer);
+        const result = act(rig, step);
+        for (const copy of copies) assert.deepEqual(act(copy, step), result);
       }
       const whole = rig.snapshot();
       for (const copy of copies) assert.deepEqual(copy.snapshot(), whole);

@@ -19,7 +19,7 @@ import type {
 } from '../../src/registry/index.ts';
 import { EXCLUSIVE } from '../../src/registry/index.ts';
 import { holderOf, mayHold, termsOf, valueOf, type ModelPlace } from './lock-model.ts';
-import { TxnModel, TxnRefused, type TxnHost } from './txn-model.ts';
+import { TxnModel, TxnRejected, type TxnHost } from './txn-model.ts';
 
 type Command<Type> = Extract<RegistryCommand, { type: Type }>;
 
@@ -52,7 +52,7 @@ const NO_BYTES = new Uint8Array(0);
 interface ModelSession {
   readonly id: SessionId;
   readonly lease: LeaseId | undefined;
-  readonly answers: Map<number, RegistryResult>;
+  readonly results: Map<number, RegistryResult>;
   floor: number;
 }
 
@@ -146,11 +146,11 @@ export class Model implements TxnHost {
     if (session === undefined || acknowledged >= sequence) return error('invalid-argument');
     session.floor = Math.max(session.floor, acknowledged);
     if (sequence <= session.floor) return error('sequence-too-old');
-    const answered = session.answers.get(sequence);
-    if (answered !== undefined) return answered;
+    const responded = session.results.get(sequence);
+    if (responded !== undefined) return responded;
     if (sequence > session.floor + this.limits.maxWindow) return error('overloaded');
     const result = this.#execute(header, command, index);
-    session.answers.set(sequence, result);
+    session.results.set(sequence, result);
     return result;
   }
 
@@ -205,7 +205,7 @@ export class Model implements TxnHost {
 
   #open(ttlMs: number, id: SessionId, lease?: LeaseId): RegistryResult {
     if (!(ttlMs >= this.limits.minSessionTtlMs)) return error('invalid-argument');
-    this.sessions.set(id, { id, lease, answers: new Map(), floor: 0 });
+    this.sessions.set(id, { id, lease, results: new Map(), floor: 0 });
     return { type: 'session', revision: this.#commit(), session: id, ttlMs };
   }
 
@@ -240,10 +240,10 @@ export class Model implements TxnHost {
     try {
       const branch = new TxnModel(this, header).run(command);
       return { type: 'txn', revision: this.#commit(), ...branch };
-    } catch (refused) {
-      if (!(refused instanceof TxnRefused)) throw refused;
+    } catch (rejected) {
+      if (!(rejected instanceof TxnRejected)) throw rejected;
       this.#changed = changedBefore;
-      return error(refused.code);
+      return error(rejected.code);
     }
   }
 

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Revision, SessionId } from '../../src/registry/index.ts';
-import { answerOf, bytes, refused, restore, resultOf, Rig } from './rig.ts';
+import { responseOf, bytes, rejected, restore, resultOf, Rig } from './rig.ts';
 
 const LONG = 'n'.repeat(4000);
 
@@ -17,7 +17,7 @@ test('[REG-9] the name of the node counts towards the size of an answer', () => 
   const rig = new Rig();
   for (let i = 0; i < 400; i++) put(rig, `k${i}`, LONG);
   const all = { start: '', end: undefined, limit: 0, keysOnly: true, revision: 0 as Revision };
-  const { views, more } = answerOf(rig.ask({ type: 'range', ...all }), 'range');
+  const { views, more } = responseOf(rig.ask({ type: 'range', ...all }), 'range');
   assert.equal(more, true);
   assert.ok(views.length * LONG.length <= 1024 * 1024, `${views.length} records`);
   assert.ok(views.length > 200);
@@ -30,7 +30,7 @@ test('[REG-59] the name of the node counts towards what a transaction reads', ()
   const get = (key: string) =>
     rig.do({ type: 'txn', compares: [], success: [{ type: 'get', key }], failure: [] });
   resultOf(get('short'), 'txn');
-  assert.match(refused(get('long'), 'too-large'), /reads 40\d\d bytes.*maxTxnReadBytes/);
+  assert.match(rejected(get('long'), 'too-large'), /reads 40\d\d bytes.*maxTxnReadBytes/);
 });
 
 test('[REG-61] the name of the node counts towards the answers kept for retries', () => {
@@ -39,10 +39,10 @@ test('[REG-61] the name of the node counts towards the answers kept for retries'
   resultOf(put(rig, 'k', 'a', one, 1), 'key');
   resultOf(put(rig, 'k', 'a', one, 2), 'key');
   resultOf(put(rig, 'k', LONG, other, 1), 'key');
-  assert.match(refused(put(rig, 'k', LONG, other, 2), 'overloaded'), /3000 bytes/);
+  assert.match(rejected(put(rig, 'k', LONG, other, 2), 'overloaded'), /3000 bytes/);
   // A kept answer has the same size after a restore.
   const copy = rig.restored(rig.snapshot());
-  refused(put(copy, 'k', LONG, other, 2), 'overloaded');
+  rejected(put(copy, 'k', LONG, other, 2), 'overloaded');
 });
 
 setFlagsFromString('--expose-gc');

@@ -6,12 +6,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeQuery,
   encodeEvents,
   encodeLeaseQuery,
   encodeQuery,
-  judge,
+  authorize,
   NODE,
   readRange,
   withLeaseLogin,
@@ -61,20 +61,20 @@ class World extends RightsRig {
     this.machine.leaderSide.elected(this.time);
   }
 
-  answer(query: RegistryQuery): unknown {
-    const answer = decodeAnswer(this.machine.query(encodeQuery(query), this.login));
+  responseTo(query: RegistryQuery): unknown {
+    const result = decodeQueryResponse(this.machine.query(encodeQuery(query), this.login));
     // The totals are public: `/metrics` has them.
-    if (answer.type === 'stats') return { ...answer.stats, keys: 0, sessions: 0 };
+    if (result.type === 'stats') return { ...result.stats, keys: 0, sessions: 0 };
     // These two are the revision of the last change of permissions, and a log index.
-    if (answer.type !== 'rights') return answer;
-    return { ...answer, rights: { ...answer.rights, at: 0, lastId: 0 } };
+    if (result.type !== 'rights') return result;
+    return { ...result, rights: { ...result.rights, at: 0, lastId: 0 } };
   }
 
   /** What a watch of the range would send from the beginning, or why it is rejected. */
   watched(keys: KeyRange): unknown {
-    const needs = readRange(keys, { isOpen: (id) => this.machine.openedWith(id) !== undefined });
-    const refusal = judge(this.rights, this.login, needs);
-    return refusal ?? encodeEvents(this.events(1, keys.start, keys.end));
+    const required = readRange(keys, { isOpen: (id) => this.machine.openedWith(id) !== undefined });
+    const rejection = authorize(this.rights, this.login, required);
+    return rejection ?? encodeEvents(this.events(1, keys.start, keys.end));
   }
 
   catchUpWith(other: World): void {
@@ -111,7 +111,7 @@ const listedCommand = fc.constantFrom(
   ...Object.values(COMMANDS)
     .flat()
     // Only nodes propose these, and the user's own session has to stay.
-    .filter(([, need]: readonly unknown[]) => need !== 'admin')
+    .filter(([, permission]: readonly unknown[]) => permission !== 'admin')
     .map(([command]) => command),
 );
 
@@ -157,7 +157,7 @@ function run(steps: readonly Step[]): void {
     const { by, visible, own, queries, leases, watched } = one;
     for (const world of worlds) world.do(visible, { session: by });
     same(own, (world) => world.do(own, { session: OWN, login: world.login }));
-    for (const query of queries) same(query, (world) => world.answer(query));
+    for (const query of queries) same(query, (world) => world.responseTo(query));
     same(watched, (world) => world.watched(watched));
     same(leases, ({ machine, login, time }) => {
       return machine.leaderSide.query(withLeaseLogin(login, encodeLeaseQuery(leases)), time);

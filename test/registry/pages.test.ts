@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defaultLimits, type LockQueueEntry, type SessionInfo } from '../../src/registry/index.ts';
-import { answerOf, Rig } from './rig.ts';
+import { responseOf, Rig } from './rig.ts';
 
 /** Reads all pages, as a client does. */
 function queuePages(rig: Rig, limit: number): (readonly LockQueueEntry[])[] {
   const pages: (readonly LockQueueEntry[])[] = [];
   for (let after = 0, more = true; more;) {
-    const answer = answerOf(rig.ask({ type: 'lockQueue', name: 'k', after, limit }), 'lockQueue');
-    ({ more } = answer);
-    pages.push(answer.queue);
-    after = answer.queue.at(-1)?.token ?? 0;
+    const result = responseOf(rig.ask({ type: 'lockQueue', name: 'k', after, limit }), 'lockQueue');
+    ({ more } = result);
+    pages.push(result.queue);
+    after = result.queue.at(-1)?.token ?? 0;
   }
   return pages;
 }
@@ -18,10 +18,10 @@ function queuePages(rig: Rig, limit: number): (readonly LockQueueEntry[])[] {
 function sessionPages(rig: Rig, limit: number): (readonly SessionInfo[])[] {
   const pages: (readonly SessionInfo[])[] = [];
   for (let after = 0, more = true; more;) {
-    const answer = answerOf(rig.ask({ type: 'sessions', after, limit }), 'sessions');
-    ({ more } = answer);
-    pages.push(answer.sessions);
-    after = answer.sessions.at(-1)?.id ?? 0;
+    const result = responseOf(rig.ask({ type: 'sessions', after, limit }), 'sessions');
+    ({ more } = result);
+    pages.push(result.sessions);
+    after = result.sessions.at(-1)?.id ?? 0;
   }
   return pages;
 }
@@ -43,14 +43,14 @@ test('[LOCK-100] a queue is read in pages, by limit, each place once and in orde
     );
   }
   // A session that leaves between two pages is missing, and none appears twice.
-  const first = answerOf(
+  const first = responseOf(
     rig.ask({ type: 'lockQueue', name: 'k', after: 0, limit: 4 }),
     'lockQueue',
   );
   rig.close(order[0]!);
   rig.close(order[6]!);
   const after = first.queue.at(-1)!.token;
-  const rest = answerOf(rig.ask({ type: 'lockQueue', name: 'k', after, limit: 0 }), 'lockQueue');
+  const rest = responseOf(rig.ask({ type: 'lockQueue', name: 'k', after, limit: 0 }), 'lockQueue');
   assert.deepEqual(
     rest.queue.map(({ session }) => session),
     [4, 5, 7, 8, 9].map((i) => order[i]),

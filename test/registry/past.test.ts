@@ -8,20 +8,20 @@ import {
   EXCLUSIVE,
   type LockInfo,
   type LockQueueEntry,
-  type PastAnswer,
+  type PastResponse,
   type PastQuery,
   type Revision,
   type SessionId,
 } from '../../src/registry/index.ts';
 import { PLACE_UNITS } from '../../src/registry/queries/lock-history.ts';
-import type { RegistryAnswer } from '../../src/registry/schema/query-types.ts';
+import type { QueryResponse } from '../../src/registry/schema/query-types.ts';
 import { MAX_QUERY_SCANNED } from '../../src/registry/queries/scan.ts';
-import { answerQuery } from '../../src/registry/query.ts';
+import { runQuery } from '../../src/registry/query.ts';
 import { RegistryState } from '../../src/registry/state.ts';
 import { NODE } from '../../src/registry/store/rights.ts';
 import { Session } from '../../src/registry/store/session-table.ts';
 import { anyLog } from './generate.ts';
-import { answerOf, refused, resultOf, Rig } from './rig.ts';
+import { responseOf, rejected, resultOf, Rig } from './rig.ts';
 
 const ALL = { start: '\x01', end: undefined, limit: 0 } as const;
 const rev = (revision: number): Revision => revision as Revision;
@@ -36,31 +36,31 @@ function lockOf({ name, held, permits, waiting, holders }: LockInfo): object {
 }
 
 function locksNow(rig: Rig): object[] {
-  return answerOf(rig.ask({ type: 'locks', ...ALL }), 'locks').locks.map(lockOf);
+  return responseOf(rig.ask({ type: 'locks', ...ALL }), 'locks').locks.map(lockOf);
 }
 
 function locksAt(rig: Rig, revision: number): object[] {
-  const answer = rig.ask({ type: 'pastLocks', ...ALL, revision: rev(revision) });
-  return answerOf(answer, 'pastLocks').locks.map(lockOf);
+  const result = rig.ask({ type: 'pastLocks', ...ALL, revision: rev(revision) });
+  return responseOf(result, 'pastLocks').locks.map(lockOf);
 }
 
 function queueOf(rig: Rig, name: string, revision?: number): object[] {
   const page = { name, after: 0, limit: 0 };
-  const answer =
+  const result =
     revision === undefined
       ? rig.ask({ type: 'lockQueue', ...page })
       : rig.ask({ type: 'pastQueue', ...page, revision: rev(revision) });
-  return answerOf(answer, 'lockQueue').queue.map(placeOf);
+  return responseOf(result, 'lockQueue').queue.map(placeOf);
 }
 
 function sessionsAt(rig: Rig, revision: number): number[] {
-  const answer = rig.ask({ type: 'pastSessions', revision: rev(revision), after: 0, limit: 0 });
-  return answerOf(answer, 'pastSessions').sessions.map(({ id }) => id);
+  const result = rig.ask({ type: 'pastSessions', revision: rev(revision), after: 0, limit: 0 });
+  return responseOf(result, 'pastSessions').sessions.map(({ id }) => id);
 }
 
 function sessionsNow(rig: Rig): number[] {
-  const answer = rig.ask({ type: 'sessions', after: 0, limit: 0 });
-  return answerOf(answer, 'sessions').sessions.map(({ id }) => id);
+  const result = rig.ask({ type: 'sessions', after: 0, limit: 0 });
+  return responseOf(result, 'sessions').sessions.map(({ id }) => id);
 }
 
 test('[PAST-1] [PAST-2] locks, queues and sessions at a revision are those it had', () => {
@@ -86,11 +86,11 @@ test('[PAST-1] [PAST-2] locks, queues and sessions at a revision are those it ha
   );
 });
 
-type Changes = Extract<PastAnswer, { type: 'changes' }>;
+type Changes = Extract<PastResponse, { type: 'changes' }>;
 
 function changes(rig: Rig, some: Partial<Extract<PastQuery, { type: 'changes' }>> = {}): Changes {
   const all = { type: 'changes', ...ALL, before: rev(0), after: rev(0) } as const;
-  return answerOf(rig.ask({ ...all, ...some }), 'changes');
+  return responseOf(rig.ask({ ...all, ...some }), 'changes');
 }
 
 /** Each change as one line: type, key, session, then the cause if it was no command. */
@@ -120,8 +120,8 @@ test('[PAST-3] changes say which session got a lock, waited, lost it or left the
   rig.put('job', 'v', { by: fourth });
   rig.put('own', 'v', { by: fourth, ephemeral: true });
   rig.close(fourth);
-  const answer = changes(rig, { before: rev(0), after: rev(1) });
-  assert.deepEqual(linesOf(answer).toReversed(), [
+  const result = changes(rig, { before: rev(0), after: rev(1) });
+  assert.deepEqual(linesOf(result).toReversed(), [
     [`locked job ${first}`],
     [`waits job ${second}`],
     [`waits job ${third}`],
@@ -134,11 +134,11 @@ test('[PAST-3] changes say which session got a lock, waited, lost it or left the
     [`put own ${fourth}`],
     [`delete own ${fourth} sessionEnded`, `unlocked job ${fourth} sessionEnded`],
   ]);
-  assert.equal(answer.next, 0);
-  const [ended, ownPut] = answer.revisions;
+  assert.equal(result.next, 0);
+  const [ended, ownPut] = result.revisions;
   assert.deepEqual([ended?.session, ownPut?.session, ownPut?.node], [0, fourth, 'a']);
   assert.equal(ended?.changes[1]?.token, lastToken);
-  const known = new Map(answer.sessions.map(({ id, end }) => [id, end?.why]));
+  const known = new Map(result.sessions.map(({ id, end }) => [id, end?.why]));
   assert.deepEqual(
     [known.get(second), known.get(third), known.get(fourth)],
     ['expired', undefined, 'closed'],
@@ -231,10 +231,10 @@ test('[PAST-4] a page of sessions takes the same work wherever it begins', () =>
       looks = 0;
       const query = encodeQuery({ type, revision: rev(0), after, limit: 5 });
       const leases = { now: 0, remainingMs: () => undefined };
-      const answer = answerOf(answerQuery(state, leases, query, NODE) as RegistryAnswer, type);
+      const result = responseOf(runQuery(state, leases, query, NODE) as QueryResponse, type);
       const wanted = Array.from({ length: 8 }, (_, i) => after + 1 + i);
       assert.deepEqual(
-        answer.sessions.map(({ id }) => id),
+        result.sessions.map(({ id }) => id),
         wanted.filter((id) => id <= 1000 && !ended.has(id)).slice(0, 5),
       );
       assert.ok(looks <= 6, `${type} after ${after} looked at ${looks} sessions`);
@@ -254,25 +254,25 @@ test('[PAST-1] [PAST-5] a revision out of history is refused, and the timeline s
   rig.put('a', '');
   // Revision 2 is compacted for its age, and can be read until the next one was made.
   const timeline = (time?: number) => rig.ask({ type: 'timeline', time });
-  const { oldest, newest, found } = answerOf(timeline(), 'timeline');
+  const { oldest, newest, found } = responseOf(timeline(), 'timeline');
   assert.deepEqual(
     [oldest, newest, found],
     [{ revision: 2, time: 2000 }, { revision: 4, time: 5000 }, 4],
   );
   const at = [2000, 4499, 4500, 4999, 5000, 9000].map(
-    (time) => answerOf(timeline(time), 'timeline').found,
+    (time) => responseOf(timeline(time), 'timeline').found,
   );
   assert.deepEqual(at, [2, 2, 3, 3, 4, 4]);
-  refused(timeline(1999), 'compacted');
+  rejected(timeline(1999), 'compacted');
   assert.equal(locksAt(rig, 2).length, 1);
   for (const [revision, code] of [
     [1, 'compacted'],
     [5, 'invalid-argument'],
   ] as const) {
     const asked = { revision: rev(revision), after: 0, limit: 0 };
-    refused(rig.ask({ type: 'pastLocks', ...ALL, ...asked }), code);
-    refused(rig.ask({ type: 'pastQueue', name: 'job', ...asked }), code);
-    refused(rig.ask({ type: 'pastSessions', ...asked }), code);
+    rejected(rig.ask({ type: 'pastLocks', ...ALL, ...asked }), code);
+    rejected(rig.ask({ type: 'pastQueue', name: 'job', ...asked }), code);
+    rejected(rig.ask({ type: 'pastSessions', ...asked }), code);
   }
 });
 
@@ -302,14 +302,14 @@ test('[PAST-3] each revision in history has its author', () => {
   for (let i = 1; i <= 4000; i++) rig.put('k', '', { by: sessions[i % 3]! });
   const authorsFrom = (first: number) => {
     const revisions = Array.from({ length: 1000 }, (_, i) => rev(first + i));
-    return answerOf(rig.ask({ type: 'authors', revisions }), 'authors').authors;
+    return responseOf(rig.ask({ type: 'authors', revisions }), 'authors').authors;
   };
   for (const first of [1501, 2501, 3001]) {
     const wanted = Array.from({ length: 1000 }, (_, i) => sessions[(first + i) % 3]);
     assert.deepEqual(authorsFrom(first), wanted);
   }
   assert.deepEqual(new Set(authorsFrom(4001)), new Set([0]));
-  refused(rig.ask({ type: 'authors', revisions: Array(1001).fill(rev(1)) }), 'invalid-argument');
+  rejected(rig.ask({ type: 'authors', revisions: Array(1001).fill(rev(1)) }), 'invalid-argument');
 });
 
 test('[PAST-1] queries about the past decode to what was encoded', () => {

@@ -12,9 +12,9 @@ import type {
 import { defaultLimits, EXCLUSIVE, queueKey } from '../../src/registry/index.ts';
 import { NO_SESSION } from '../../src/registry/schema/basics.ts';
 import { leaseWith, NO_LEASE } from '../../src/registry/schema/lease-id.ts';
-import type { Circumstances } from '../../src/registry/authorization/authorization-state.ts';
+import type { AuthorizationState } from '../../src/registry/authorization/authorization-state.ts';
 import type { Requirements } from '../../src/registry/authorization/permissions.ts';
-import type { Need } from '../../src/registry/schema/rights-types.ts';
+import type { RequiredPermission } from '../../src/registry/schema/rights-types.ts';
 import { NONE } from './rig.ts';
 
 /** An open session, and one that has ended. */
@@ -29,7 +29,7 @@ const revision = 0 as Revision;
 const created = 0 as Revision;
 
 /** The map `m` exists. The open session is in the queue of the lock `job`. Login 8 is of user 7. */
-export const NOW: Circumstances = {
+export const NOW: AuthorizationState = {
   isOpen: (session) => session === SESSION,
   hasMap: (name) => name === 'm',
   hasPlace: (place) => place.name === 'job' && place.session === SESSION && place.token === token,
@@ -352,15 +352,14 @@ export const QUERIES: Table<RegistryQuery> = {
 
 export function inWords(requirements: Requirements): string[] {
   return requirements.map((one) =>
-    one.type === 'either' ? one.anyOf.map(needInWords).join(' or ') : needInWords(one),
+    one.type === 'either' ? one.anyOf.map(permissionInWords).join(' or ') : permissionInWords(one),
   );
 }
 
-function needInWords(need: Need): string {
-  if (need.type === 'power') return need.power;
-  if (need.type !== 'names')
-    return `${need.type} ${need.type === 'user' ? need.user : need.session}`;
-  const { kind, verb, start, end } = need;
+function permissionInWords(one: RequiredPermission): string {
+  if (one.type === 'power') return one.power;
+  if (one.type !== 'names') return `${one.type} ${one.type === 'user' ? one.user : one.session}`;
+  const { kind, verb, start, end } = one;
   if (end === `${start}\0`) return `${verb} ${kind.slice(0, -1)} ${start}`;
   return `${verb} ${kind} ${start}..${end ?? ''}`;
 }

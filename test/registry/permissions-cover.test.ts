@@ -6,7 +6,7 @@ import { NEWEST_LEVEL, unreachable } from '../../src/base/index.ts';
 import {
   defaultLimits,
   nameIn,
-  placeOfEdge,
+  entryOfEdge,
   reservedKind,
   type ByteString,
   type RegistryCommand,
@@ -16,10 +16,10 @@ import {
   type TxnOp,
 } from '../../src/registry/index.ts';
 import { lockOfPlace } from '../../src/registry/schema/lock-queue-keys.ts';
-import type { NameKind, Need, Verb } from '../../src/registry/schema/rights-types.ts';
+import type { NameKind, RequiredPermission, Verb } from '../../src/registry/schema/rights-types.ts';
 import { raiseLevel } from '../../src/registry/level-upgrade.ts';
-import { PresentCircumstances } from '../../src/registry/authorization/authorization-state.ts';
-import { needsOf } from '../../src/registry/authorization/command-permissions.ts';
+import { CurrentAuthorizationState } from '../../src/registry/authorization/authorization-state.ts';
+import { permissionsForCommand } from '../../src/registry/authorization/command-permissions.ts';
 import { RegistryState } from '../../src/registry/state.ts';
 import { changeAt, changeCount } from '../../src/registry/store/history.ts';
 import type { KeyVersion } from '../../src/registry/store/key-version.ts';
@@ -32,36 +32,42 @@ const LEADER_ONLY: readonly RegistryCommand['type'][] = ['expireSessions', 'tick
 const TABLE_COMMANDS = /^(?:dropTable|openTable|table)/;
 
 /** What a command needs, as questions about single names. */
-class Needs {
-  readonly #all: readonly Need[];
+class RequiredPermissions {
+  readonly #all: readonly RequiredPermission[];
 
   constructor(state: RegistryState, command: RegistryCommand) {
-    const needs = needsOf(command, new PresentCircumstances(state));
-    this.#all = needs.flatMap((one) => (one.type === 'either' ? one.anyOf : one));
+    const required = permissionsForCommand(command, new CurrentAuthorizationState(state));
+    this.#all = required.flatMap((one) => (one.type === 'either' ? one.anyOf : one));
   }
 
   get #readsAll(): boolean {
     return this.#all.some(
-      (need) => need.type === 'names' && need.kind === 'machines' && need.end === undefined,
+      (permission) =>
+        permission.type === 'names' &&
+        permission.kind === 'machines' &&
+        permission.end === undefined,
     );
   }
 
   covers(kind: NameKind, verbs: readonly Verb[], name: ByteString): boolean {
     return this.#all.some(
-      (need) =>
-        need.type === 'names' &&
-        need.kind === kind &&
-        verbs.includes(need.verb) &&
-        need.start <= name &&
-        (need.end === undefined || name < need.end),
+      (permission) =>
+        permission.type === 'names' &&
+        permission.kind === kind &&
+        verbs.includes(permission.verb) &&
+        permission.start <= name &&
+        (permission.end === undefined || name < permission.end),
     );
   }
 
   has(type: 'session' | 'power', which: number | string): boolean {
     return this.#all.some(
-      (need) =>
-        need.type === type &&
-        which === (need.type === 'session' ? need.session : need.type === 'power' && need.power),
+      (permission) =>
+        permission.type === type &&
+        which ===
+          (permission.type === 'session'
+            ? permission.session
+            : permission.type === 'power' && permission.power),
     );
   }
 
@@ -75,46 +81,54 @@ class Needs {
 }
 
 /** Whether the command's needs, or the header's session, allow this change. */
-function mayChange(needs: Needs, { command, header }: Step, change: KeyVersion): boolean {
+function mayChange(
+  required: RequiredPermissions,
+  { command, header }: Step,
+  change: KeyVersion,
+): boolean {
   const { key } = change;
   const kind = reservedKind(key);
   const isTable = TABLE_COMMANDS.test(command.type);
   switch (kind) {
     case undefined:
-      return needs.covers('keys', ['write'], key);
+      return required.covers('keys', ['write'], key);
     case 'place':
       // A session that ends with an entry may leave a lock-delay.
       return (
         isTable ||
-        needs.covers('keys', ['lock', 'write'], lockOfPlace(key)) ||
-        needs.has('session', Number.parseInt(key.slice(-16), 16))
+        required.covers('keys', ['lock', 'write'], lockOfPlace(key)) ||
+        required.has('session', Number.parseInt(key.slice(-16), 16))
       );
     case 'table':
-      return needs.covers('tables', ['write'], key.slice(2));
+      return required.covers('tables', ['write'], key.slice(2));
     case 'tableEntry':
-      return needs.covers('tables', ['write'], nameIn(key));
+      return required.covers('tables', ['write'], nameIn(key));
     case 'edge':
-      return needs.covers('tables', ['write'], placeOfEdge(key).table);
+      return required.covers('tables', ['write'], entryOfEdge(key).table);
     case 'notice':
       // They tell of what went with a session or an entry.
       return (
         isTable ||
         command.type === 'closeSession' ||
-        needs.has('session', Number.parseInt(key.slice(2, 18), 16))
+        required.has('session', Number.parseInt(key.slice(2, 18), 16))
       );
     case 'map':
     case 'mapMark': {
       const name = key.slice(2);
-      return needs.covers('maps', command.type === 'detachMap' ? ['read'] : ['write'], name);
+      return required.covers('maps', command.type === 'detachMap' ? ['read'] : ['write'], name);
     }
     case 'mapEntry':
-      return needs.covers('maps', command.type === 'detachMap' ? ['read'] : ['write'], nameIn(key));
+      return required.covers(
+        'maps',
+        command.type === 'detachMap' ? ['read'] : ['write'],
+        nameIn(key),
+      );
     case 'opener':
       return (change.deleted ? change.previous?.session : change.session) === header.session
-        ? needs.covers('maps', ['read', 'write'], nameIn(key))
-        : needs.covers('maps', ['write'], nameIn(key));
+        ? required.covers('maps', ['read', 'write'], nameIn(key))
+        : required.covers('maps', ['write'], nameIn(key));
     case 'treeLock':
-      return needs.has('power', 'operate');
+      return required.has('power', 'operate');
     case 'events':
     case 'eventOrder':
     case 'timer':
@@ -125,15 +139,15 @@ function mayChange(needs: Needs, { command, header }: Step, change: KeyVersion):
       return false;
     case 'rights':
     case 'dropped':
-      return needs.has('power', 'admin');
+      return required.has('power', 'admin');
     default:
       return unreachable(kind);
   }
 }
 
 /** What ended with a session: its own user ended it, or the command removed a linked entry. */
-function mayEnd(needs: Needs, { command }: Step): boolean {
-  if (command.type === 'closeSession') return needs.has('session', command.session);
+function mayEnd(required: RequiredPermissions, { command }: Step): boolean {
+  if (command.type === 'closeSession') return required.has('session', command.session);
   return TABLE_COMMANDS.test(command.type);
 }
 
@@ -161,7 +175,7 @@ function* shownInBranch(txn: TxnCommand, branch: TxnBranchResult): Generator<Byt
 
 function checkStep(state: RegistryState, step: Step, index: number): void {
   const { command } = step;
-  const needs = new Needs(state, command);
+  const required = new RequiredPermissions(state, command);
   const { revision } = state.store;
   const header = { ...step.header, sequence: 0, acknowledged: 0 };
   const result = applyCommand(state, { header, command }, index, state.store.time + step.advanceMs);
@@ -173,11 +187,13 @@ function checkStep(state: RegistryState, step: Step, index: number): void {
       const change = changeAt(changes, i);
       if (change.cause === 'expired') continue;
       const isCovered =
-        change.cause === 'sessionEnded' ? mayEnd(needs, step) : mayChange(needs, step, change);
+        change.cause === 'sessionEnded'
+          ? mayEnd(required, step)
+          : mayChange(required, step, change);
       assert.ok(isCovered, `changed ${what(change.key)}`);
     }
   }
-  for (const key of shownIn(command, result)) assert.ok(needs.reads(key), `showed ${what(key)}`);
+  for (const key of shownIn(command, result)) assert.ok(required.reads(key), `showed ${what(key)}`);
 }
 
 test('[SM-142] no command changes or returns more than its rights cover', () => {

@@ -1,18 +1,18 @@
 /** What each command and query needs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { needsOf } from '../../src/registry/authorization/command-permissions.ts';
-import { needsOfQuery } from '../../src/registry/authorization/query-permissions.ts';
+import { permissionsForCommand } from '../../src/registry/authorization/command-permissions.ts';
+import { permissionsForQuery } from '../../src/registry/authorization/query-permissions.ts';
 import { COMMANDS, inWords, NOW, QUERIES } from './permission-tables.ts';
 
 test('[SM-140] each command needs the rights of its line, a transaction all of its parts', () => {
-  for (const [command, ...needs] of Object.values(COMMANDS).flat()) {
-    assert.deepEqual(inWords(needsOf(command, NOW)), needs, command.type);
+  for (const [command, ...required] of Object.values(COMMANDS).flat()) {
+    assert.deepEqual(inWords(permissionsForCommand(command, NOW)), required, command.type);
   }
 });
 
 test('[SM-141] each query needs the rights of its line, also where it reads keys as stored', () => {
-  for (const [query, ...needs] of Object.values(QUERIES).flat()) {
-    assert.deepEqual(inWords(needsOfQuery(query, NOW)), needs, JSON.stringify(query));
+  for (const [query, ...required] of Object.values(QUERIES).flat()) {
+    assert.deepEqual(inWords(permissionsForQuery(query, NOW)), required, JSON.stringify(query));
   }
 });

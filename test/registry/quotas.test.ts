@@ -12,7 +12,7 @@ import {
 import { anyLog } from './generate.ts';
 import { anyRightsCommand } from './rights-generate.ts';
 import { idOf, RightsRig } from './rights-rig.ts';
-import { bytes, NONE, refused, restore, resultOf, type Rig } from './rig.ts';
+import { bytes, NONE, rejected, restore, resultOf, type Rig } from './rig.ts';
 
 const NOBODY = 0 as SessionId;
 const HEADER = { session: NOBODY, sequence: 0, acknowledged: 0, node: 'a' };
@@ -79,7 +79,7 @@ function isTooMuch(rig: RightsRig, command: RegistryCommand, session: SessionId)
 test('[SM-133] [SM-134] [SM-135] random commands keep to the quotas, which count all keys', () => {
   const quotas = anyRightsCommand.filter(({ type }) => type === 'putQuota');
   const changes = fc.array(quotas, { minLength: 1, maxLength: 8 });
-  let refusals = 0;
+  let rejections = 0;
   fc.assert(
     fc.property(anyLog(60), changes, (log, some) => {
       let rig = new RightsRig();
@@ -97,12 +97,12 @@ test('[SM-133] [SM-134] [SM-135] random commands keep to the quotas, which count
         assert.ok(!isWorse(rig, before));
         if (result.type !== 'error' || result.code !== 'state-full') continue;
         assert.ok(isTooMuch(rig, command, header.session));
-        refusals++;
+        rejections++;
       }
     }),
     { numRuns: 100 },
   );
-  assert.ok(refusals > 10, `${refusals} refusals`);
+  assert.ok(rejections > 10, `${rejections} refusals`);
 });
 
 test('[SM-133] a quota refuses what grows beyond it, and says how to go on', () => {
@@ -111,19 +111,19 @@ test('[SM-133] a quota refuses what grows beyond it, and says how to go on', () 
   rig.put('team/a', '1');
   rig.put('team/b', '1');
   rig.put('teams', '1');
-  const text = refused(rig.put('team/c', '1'), 'state-full');
+  const text = rejected(rig.put('team/c', '1'), 'state-full');
   assert.match(text, /"team\/" would be 3, and their quota is 2: delete some, .*holdfast quota/);
   resultOf(rig.put('team/a', 'longer'), 'key');
   idOf(rig.quota('team/', 1, 12));
   resultOf(rig.put('team/a', 'short'), 'key');
-  refused(rig.put('team/a', 'longer'), 'state-full');
+  rejected(rig.put('team/a', 'longer'), 'state-full');
   resultOf(rig.delete('team/b'), 'key');
-  assert.match(refused(rig.put('team/a', 'longer!'), 'state-full'), /take 13 bytes.* is 12/);
+  assert.match(rejected(rig.put('team/a', 'longer!'), 'state-full'), /take 13 bytes.* is 12/);
   idOf(rig.quota('team/', 0));
   resultOf(rig.put('team/c', '1'), 'key');
   assert.deepEqual(rig.machine.use.quotas.all(), []);
-  refused(rig.quota('team/', 0), 'not-found');
-  refused(rig.quota('\0s', 1), 'invalid-key');
+  rejected(rig.quota('team/', 0), 'not-found');
+  rejected(rig.quota('\0s', 1), 'invalid-key');
 });
 
 test('[SM-134] what a transaction changes counts together', () => {
@@ -132,13 +132,13 @@ test('[SM-134] what a transaction changes counts together', () => {
   idOf(rig.quota('a/b', 1));
   rig.put('a/1', '1');
   rig.put('a/b1', '1');
-  refused(txn(rig, put('a/2', '1')), 'state-full');
-  refused(txn(rig, put('a/b2', '1'), { type: 'delete', key: 'a/1' }), 'state-full');
+  rejected(txn(rig, put('a/2', '1')), 'state-full');
+  rejected(txn(rig, put('a/b2', '1'), { type: 'delete', key: 'a/1' }), 'state-full');
   resultOf(txn(rig, put('a/b2', '1'), { type: 'delete', key: 'a/b1' }), 'txn');
   resultOf(txn(rig, { type: 'deleteRange', start: 'a/1', end: 'a/2' }, put('a/2', '')), 'txn');
-  refused(txn(rig, { type: 'increment', key: 'a/3', by: 1 }), 'state-full');
+  rejected(txn(rig, { type: 'increment', key: 'a/3', by: 1 }), 'state-full');
   const nested = { type: 'txn', compares: [], success: [put('a/4', '')], failure: [] } as const;
-  refused(txn(rig, nested), 'state-full');
+  rejected(txn(rig, nested), 'state-full');
   assert.deepEqual(talliesOf(rig), { 'a/': [2, 8], 'a/b': [1, 5] });
 });
 
@@ -160,7 +160,7 @@ test('[SM-135] a new quota counts many keys in steps, also where they are still 
     assert.ok(steps > 10, `${steps} steps`);
     one.index++;
     assert.deepEqual(talliesOf(one), recount(one));
-    refused(one.put('k/more', ''), 'state-full');
+    rejected(one.put('k/more', ''), 'state-full');
   }
 });
 
@@ -174,10 +174,10 @@ test('[SM-136] a user has only so many sessions', () => {
   };
   const { session } = resultOf(open(login), 'session');
   resultOf(open(login), 'session');
-  assert.match(refused(open(login), 'overloaded'), /"ann" has 2 .* `holdfast user limit`/);
+  assert.match(rejected(open(login), 'overloaded'), /"ann" has 2 .* `holdfast user limit`/);
   resultOf(open(other), 'session');
   const copy = copyOf(rig);
-  refused(open(login, copy), 'overloaded');
+  rejected(open(login, copy), 'overloaded');
   resultOf(copy.close(session), 'done');
   resultOf(open(login, copy), 'session');
 });

@@ -3,18 +3,18 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   encodeQuery,
   NODE,
   type KeyRecord,
   type RangeQuery,
   type RangeSelection,
-  type RegistryAnswer,
+  type QueryResponse,
   type Revision,
   type Steps,
 } from '../../src/registry/index.ts';
 import { ITEMS_PER_STEP } from '../../src/registry/steps.ts';
-import { answerOf, Rig, textOf } from './rig.ts';
+import { responseOf, Rig, textOf } from './rig.ts';
 
 type Asked = Partial<Record<keyof RangeQuery | keyof RangeSelection, unknown>>;
 
@@ -44,15 +44,15 @@ function taken<T>(steps: Steps<T>, between = (): void => undefined): { value: T;
   }
 }
 
-function ask(rig: Rig, asked: Asked, between?: () => void): RegistryAnswer & { steps: number } {
+function ask(rig: Rig, asked: Asked, between?: () => void): QueryResponse & { steps: number } {
   const begun = rig.machine.queryInSteps(encodeQuery(rangeOf(asked)), NODE);
   const { value, steps } =
     begun instanceof Uint8Array ? { value: begun, steps: 1 } : taken(begun, between);
-  return { ...decodeAnswer(value), steps };
+  return { ...decodeQueryResponse(value), steps };
 }
 
-function recordsOf(answer: RegistryAnswer): KeyRecord[] {
-  return answerOf(answer, 'range').views.map(({ record }) => record!);
+function recordsOf(result: QueryResponse): KeyRecord[] {
+  return responseOf(result, 'range').views.map(({ record }) => record!);
 }
 
 const shown = (records: readonly KeyRecord[]): string[] =>
@@ -106,7 +106,7 @@ test('[REG-125] a range is as of its first step, whatever is written or compacte
       const found = ask(rig, asked, between);
       const limit = asked.limit || Infinity;
       assert.deepEqual(shown(recordsOf(found)), shown(wanted.slice(0, limit)));
-      assert.equal(answerOf(found, 'range').more, wanted.length > limit);
+      assert.equal(responseOf(found, 'range').more, wanted.length > limit);
     }
   });
   fc.assert(property, { numRuns: 15 });
@@ -120,7 +120,7 @@ test('[REG-126] the count of what a listing has left is that of a scan, beside w
     for (let at = 0; at < KEYS; at += 40) {
       const rest = descending ? { end: keyOf(KEYS - at) } : { start: keyOf(at) };
       const { length } = recordsOf(ask(rig, { ...rest, revision }));
-      const { count } = answerOf(ask(rig, { ...rest, revision, countOnly: true }), 'count');
+      const { count } = responseOf(ask(rig, { ...rest, revision, countOnly: true }), 'count');
       assert.equal(count, length);
       for (const one of later.slice(at / 10, at / 10 + 12)) write(rig, one);
     }
@@ -140,7 +140,7 @@ test('[REG-126] each page of a listing beside writes takes as few steps as the f
       const page = ask(rig, { ...rest, revision, descending, limit: PAGE });
       const count = ask(rig, { ...rest, revision, countOnly: true });
       assert.equal(recordsOf(page).length, PAGE);
-      assert.equal(answerOf(count, 'count').count, MANY - done);
+      assert.equal(responseOf(count, 'count').count, MANY - done);
       assert.ok(page.steps <= 6 && count.steps <= 4, `${page.steps} and ${count.steps} steps`);
       for (let i = 0; i < 100; i++) rig.put(`other${i}`, '');
     }

@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  decodeLeaseAnswer,
+  decodeLeaseResponse,
   decodeResult,
   encodeLeaseQuery,
-  type LeaseAnswer,
+  type LeaseResponse,
   type LeaseQuery,
   type SessionId,
 } from '../../src/registry/index.ts';
 import { withLeaseLogin } from '../../src/registry/schema/codec/lease.ts';
 import { derivedLease, LEASE_SPACE_LEVEL, leaseWith } from '../../src/registry/schema/lease-id.ts';
 import { idOf, RightsRig } from './rights-rig.ts';
-import { NONE, refused, resultOf } from './rig.ts';
+import { NONE, rejected, resultOf } from './rig.ts';
 
 const OPEN = { type: 'openSession', label: '', metadata: NONE, trapExits: false } as const;
 
@@ -32,8 +32,8 @@ class LeadingRig extends RightsRig {
     return this.machine.leaderSide.query(request, this.time);
   }
 
-  answerTo(login: number, query: LeaseQuery): LeaseAnswer {
-    return decodeLeaseAnswer(this.bytesFor(login, query));
+  responseTo(login: number, query: LeaseQuery): LeaseResponse {
+    return decodeLeaseResponse(this.bytesFor(login, query));
   }
 }
 
@@ -42,7 +42,8 @@ test('[SM-150] a session is renewed for its user and for operators', () => {
   const [ann, bob] = [rig.userWith('ann', []), rig.userWith('bob', [])];
   const operator = rig.userWith('operator', [], ['operate']);
   const sessions = [rig.openedBy(ann), rig.openedBy(bob)];
-  const renewed = (login: number): unknown => rig.answerTo(login, { type: 'keepAlive', sessions });
+  const renewed = (login: number): unknown =>
+    rig.responseTo(login, { type: 'keepAlive', sessions });
   assert.deepEqual(renewed(ann), { type: 'keepAlive', ttlMs: [10_000, 0] });
   assert.deepEqual(renewed(bob), { type: 'keepAlive', ttlMs: [0, 10_000] });
   for (const login of [operator, 1]) {
@@ -57,7 +58,7 @@ test('[SM-150] a removed user renews nothing, so the sessions end', () => {
   const { at } = rig.rights;
   idOf(rig.do({ type: 'dropUser', at, id: rig.rights.userOf(ann)! }));
   for (const login of [ann, 0]) {
-    refused(decodeResult(rig.bytesFor(login, { type: 'keepAlive', sessions })), 'not-logged-in');
+    rejected(decodeResult(rig.bytesFor(login, { type: 'keepAlive', sessions })), 'not-logged-in');
   }
   const { leaderSide } = rig.machine;
   assert.equal(leaderSide.leases.remainingMs(sessions[0]!), 10_000);
@@ -66,14 +67,14 @@ test('[SM-150] a removed user renews nothing, so the sessions end', () => {
 test('[SM-150] who may see sessions sees how long they have left, but does not renew them', () => {
   const rig = new LeadingRig();
   const session = rig.openedBy(rig.userWith('ann', []));
-  const stranger = rig.userWith('bob', []);
+  const outsider = rig.userWith('bob', []);
   const viewer = rig.userWith('viewer', [], ['sessions']);
   const look = (login: number, renew: boolean, areSessions = true): number => {
     const leases = [areSessions ? leaseWith(session) : derivedLease(session, LEASE_SPACE_LEVEL)];
-    const answer = rig.answerTo(login, { type: 'leases', renew, areSessions, leases });
-    return answer.type === 'leases' ? answer.leases[0]!.ttlMs : -1;
+    const result = rig.responseTo(login, { type: 'leases', renew, areSessions, leases });
+    return result.type === 'leases' ? result.leases[0]!.ttlMs : -1;
   };
   assert.deepEqual([look(viewer, false), look(viewer, true)], [10_000, 0]);
-  assert.deepEqual([look(stranger, false), look(stranger, true)], [0, 0]);
-  assert.equal(look(stranger, false, false), 0, 'no key tells of it as a lease');
+  assert.deepEqual([look(outsider, false), look(outsider, true)], [0, 0]);
+  assert.equal(look(outsider, false, false), 0, 'no key tells of it as a lease');
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/base/index.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeResult,
   encodeCommand,
   encodeQuery,
@@ -10,11 +10,11 @@ import {
   RegistryStateMachine,
   type CommandHeader,
   type FencingToken,
-  type Guest,
+  type HostedMachine,
   type KeyRecord,
   type KeyView,
   type LockTerms,
-  type RegistryAnswer,
+  type QueryResponse,
   type RegistryCommand,
   type RegistryLimits,
   type RegistryQuery,
@@ -37,9 +37,9 @@ export function textOf(record: KeyRecord | undefined): string | undefined {
 }
 
 type ResultOf<Type extends RegistryResult['type']> = Extract<RegistryResult, { type: Type }>;
-type AnswerOf<Type extends RegistryAnswer['type']> = Extract<RegistryAnswer, { type: Type }>;
+type ResponseOf<Type extends QueryResponse['type']> = Extract<QueryResponse, { type: Type }>;
 
-type Guests = ReadonlyMap<string, Guest>;
+type HostedMachines = ReadonlyMap<string, HostedMachine>;
 
 export interface PutOptions {
   readonly ttlMs?: number;
@@ -61,13 +61,16 @@ export class Rig {
   time = 1000;
 
   readonly #limits: Partial<RegistryLimits>;
-  readonly #guests: () => Guests;
+  readonly #machines: () => HostedMachines;
 
-  /** `guests` makes the state machines of users for one replica. */
-  constructor(limits: Partial<RegistryLimits> = {}, guests: () => Guests = () => new Map()) {
+  /** `machines` makes the state machines of users for one replica. */
+  constructor(
+    limits: Partial<RegistryLimits> = {},
+    machines: () => HostedMachines = () => new Map(),
+  ) {
     this.#limits = limits;
-    this.#guests = guests;
-    this.machine = registryWith(limits, guests());
+    this.#machines = machines;
+    this.machine = registryWith(limits, machines());
   }
 
   applyBytes(command: Uint8Array): Uint8Array {
@@ -85,8 +88,8 @@ export class Rig {
 
   do(command: RegistryCommand, header: Partial<CommandHeader> = {}): RegistryResult {
     const whole = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a', ...header };
-    const answer = this.applyBytes(encodeCommand(whole, command));
-    return decodeResult(answer, { command, node: whole.node });
+    const result = this.applyBytes(encodeCommand(whole, command));
+    return decodeResult(result, { command, node: whole.node });
   }
 
   put(key: string, text: string, options: PutOptions = {}): RegistryResult {
@@ -137,12 +140,12 @@ export class Rig {
 
   ask<Type extends RegistryQuery['type']>(
     query: Extract<RegistryQuery, { type: Type }>,
-  ): RegistryAnswer {
-    return decodeAnswer(this.machine.query(encodeQuery(query)));
+  ): QueryResponse {
+    return decodeQueryResponse(this.machine.query(encodeQuery(query)));
   }
 
   view(key: string): KeyView {
-    return answerOf(this.ask({ type: 'get', key }), 'get').view;
+    return responseOf(this.ask({ type: 'get', key }), 'get').view;
   }
 
   get(key: string): KeyRecord | undefined {
@@ -151,7 +154,7 @@ export class Rig {
 
   /** Every key from `start`, as of `revision` (0: now). */
   list(start = '', revision = 0): KeyView[] {
-    const answer = this.ask({
+    const result = this.ask({
       type: 'range',
       start,
       end: undefined,
@@ -159,15 +162,15 @@ export class Rig {
       keysOnly: false,
       revision: revision as Revision,
     });
-    return [...answerOf(answer, 'range').views];
+    return [...responseOf(result, 'range').views];
   }
 
   keys(revision = 0): string[] {
     return this.list('', revision).map(({ record }) => record!.key);
   }
 
-  stats(): AnswerOf<'stats'>['stats'] {
-    return answerOf(this.ask({ type: 'stats' }), 'stats').stats;
+  stats(): ResponseOf<'stats'>['stats'] {
+    return responseOf(this.ask({ type: 'stats' }), 'stats').stats;
   }
 
   events(from: number, start = '', end?: string): readonly RevisionEvents[] {
@@ -182,7 +185,7 @@ export class Rig {
 
   /** A registry restored from `snapshot`, at the same log index as this one. */
   restored(snapshot: Uint8Array): Rig {
-    const rig = new Rig(this.#limits, this.#guests);
+    const rig = new Rig(this.#limits, this.#machines);
     restore(rig.machine, [snapshot]);
     rig.index = this.index;
     rig.time = this.time;
@@ -193,7 +196,7 @@ export class Rig {
 /** A registry whose first command puts these limits in force. */
 export function registryWith(
   limits: Partial<RegistryLimits>,
-  machines?: Guests,
+  machines?: HostedMachines,
 ): RegistryStateMachine {
   const machine = new RegistryStateMachine({ limits, machines });
   const command = { type: 'setLimits', limits: limitsAt(FIRST_LEVEL, limits) } as const;
@@ -215,16 +218,16 @@ export function resultOf<Type extends RegistryResult['type']>(
   return result as ResultOf<Type>;
 }
 
-export function answerOf<Type extends RegistryAnswer['type']>(
-  answer: RegistryAnswer,
+export function responseOf<Type extends QueryResponse['type']>(
+  result: QueryResponse,
   type: Type,
-): AnswerOf<Type> {
-  assert.equal(answer.type, type, JSON.stringify(answer));
-  return answer as AnswerOf<Type>;
+): ResponseOf<Type> {
+  assert.equal(result.type, type, JSON.stringify(result));
+  return result as ResponseOf<Type>;
 }
 
 /** Asserts a refusal and returns its message. */
-export function refused(result: RegistryResult | RegistryAnswer, code: string): string {
+export function rejected(result: RegistryResult | QueryResponse, code: string): string {
   assert.equal(result.type, 'error', JSON.stringify(result));
   if (result.type !== 'error') return '';
   assert.equal(result.code, code, result.message);

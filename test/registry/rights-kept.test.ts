@@ -6,7 +6,7 @@ import { SnapshotImage } from '../../src/registry/index.ts';
 import { RIGHTS_KEY } from '../../src/registry/schema/reserved-keys.ts';
 import { everyLog } from './generate.ts';
 import { anyRightsCommand } from './rights-generate.ts';
-import { refused, restore } from './rig.ts';
+import { rejected, restore } from './rig.ts';
 import { idOf, keys, RightsRig } from './rights-rig.ts';
 
 function copyOf(rig: RightsRig, snapshot: Uint8Array): RightsRig {
@@ -48,8 +48,8 @@ test('[SM-129] a cluster that is restored from a backup is as closed as the firs
   const ann = rig.userWith('ann', [keys(['read'], 'a', 'b')]);
   const copy = copyOf(rig, seedOf(rig));
   assert.deepEqual(copy.rights.records, rig.rights.records);
-  refused(copy.do({ type: 'delete', key: 'a' }, { login: ann }), 'denied');
-  refused(copy.do({ type: 'delete', key: 'a' }, { login: 0 }), 'not-logged-in');
+  rejected(copy.do({ type: 'delete', key: 'a' }, { login: ann }), 'denied');
+  rejected(copy.do({ type: 'delete', key: 'a' }, { login: 0 }), 'not-logged-in');
   // The new log may begin anew, but ids do not.
   copy.index = 0;
   assert.ok(idOf(copy.putUser({ name: 'bob' })) > ann);

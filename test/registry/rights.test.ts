@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeCommand,
   encodeCommand,
   encodeQuery,
@@ -11,22 +11,27 @@ import {
   type Grant,
   type LoginWay,
   type NameKind,
-  type Need,
-  type RegistryAnswer,
+  type RequiredPermission,
+  type QueryResponse,
   type Revision,
   type SessionId,
   type Verb,
 } from '../../src/registry/index.ts';
 import { anyGrant, anyRightsCommand, NAMES } from './rights-generate.ts';
-import { answerOf, bytes, refused, resultOf, Rig } from './rig.ts';
+import { responseOf, bytes, rejected, resultOf, Rig } from './rig.ts';
 import { idOf, keys, RightsRig, ROOT_ROLE } from './rights-rig.ts';
 import { NOBODY } from './table-rig.ts';
 
 const HEADER: CommandHeader = { session: NOBODY, sequence: 0, acknowledged: 0, node: 'a' };
-const ADMIN: Need = { type: 'power', power: 'admin' };
+const ADMIN: RequiredPermission = { type: 'power', power: 'admin' };
 const READ_A = needed('read', 'a', 'a\0');
 
-function needed(verb: Verb, start: string, end?: string, kind: NameKind = 'keys'): Need {
+function needed(
+  verb: Verb,
+  start: string,
+  end?: string,
+  kind: NameKind = 'keys',
+): RequiredPermission {
   return { type: 'names', kind, verb, start, end };
 }
 
@@ -52,7 +57,7 @@ test('[REG-11] commands that change rights are read as they were written', () =>
 });
 
 test('[SM-120] a range is allowed if the grants of all roles together have each name in it', () => {
-  const need = fc.record({
+  const permission = fc.record({
     kind: fc.constantFrom<NameKind>('keys', 'maps'),
     verb: fc.constantFrom<Verb>('read', 'write', 'lock'),
     from: fc.nat({ max: NAMES.length - 1 }),
@@ -70,11 +75,11 @@ test('[SM-120] a range is allowed if the grants of all roles together have each 
   const login = rig.userIn('user', first, second);
   const some = fc.array(valid, { maxLength: 3 });
   fc.assert(
-    fc.property(some, some, some, fc.array(need), (one, two, all, needs) => {
+    fc.property(some, some, some, fc.array(permission), (one, two, all, required) => {
       idOf(rig.putRole({ id: first, name: 'one', grants: one }));
       idOf(rig.putRole({ id: second, name: 'two', grants: two }));
       idOf(rig.putRole({ id: guest, name: 'guest', grants: all }));
-      for (const { kind, verb, from, count } of needs) {
+      for (const { kind, verb, from, count } of required) {
         const end = NAMES[from + count];
         const within = NAMES.slice(from, from + count);
         // Grants begin and end at these names, so names between two of them are like the first.
@@ -93,7 +98,7 @@ test('[SM-121] a change names the last one that it knows, and ids never return',
   const first = idOf(rig.putUser({ name: 'first' }));
   const { at } = rig.rights;
   const second = idOf(rig.putUser({ name: 'second' }, at));
-  assert.match(refused(rig.putUser({ name: 'third' }, at), 'rights-changed'), /revision/);
+  assert.match(rejected(rig.putUser({ name: 'third' }, at), 'rights-changed'), /revision/);
   idOf(rig.putUser({ id: second, name: 'renamed' }, rig.rights.at));
   assert.equal(rig.rights.userNamed('second'), undefined);
   assert.equal(rig.rights.userNamed('renamed')?.id, second);
@@ -102,8 +107,8 @@ test('[SM-121] a change names the last one that it knows, and ids never return',
   rig.index = 0;
   const third = idOf(rig.putUser({ name: 'third' }));
   assert.ok(first < second && second < third);
-  refused(rig.putUser({ name: 'first' }), 'invalid-argument');
-  refused(rig.putUser({ id: 99, name: 'other' }), 'not-found');
+  rejected(rig.putUser({ name: 'first' }), 'invalid-argument');
+  rejected(rig.putUser({ id: 99, name: 'other' }), 'not-found');
 });
 
 test('[SM-138] names of users may have a colon from level 4 on, and the role root stays', () => {
@@ -111,14 +116,14 @@ test('[SM-138] names of users may have a colon from level 4 on, and the role roo
   older.machine.levelRaised(3, { index: older.index, term: 1, time: older.time });
   const user = { id: 0, name: 'ops:pw', roles: [], maxSessions: 0, writesPerSecond: 0 };
   const put = older.do({ type: 'putUser', at: older.machine.rights.at, user });
-  assert.match(refused(put, 'invalid-argument'), /no colon/);
+  assert.match(rejected(put, 'invalid-argument'), /no colon/);
   const plain = { ...user, name: 'ops' };
   resultOf(older.do({ type: 'putUser', at: older.machine.rights.at, user: plain }), 'rights');
   const rig = new RightsRig();
   rig.putUser({ name: 'system:master' });
   assert.equal(rig.rights.userNamed('system:master')?.name, 'system:master');
   const drop = rig.do({ type: 'dropRole', at: rig.rights.at, id: ROOT_ROLE });
-  assert.match(refused(drop, 'invalid-argument'), /built in/);
+  assert.match(rejected(drop, 'invalid-argument'), /built in/);
 });
 
 test('[SM-122] everybody may do everything until guests lose the role root', () => {
@@ -141,17 +146,17 @@ test('[SM-122] everybody may do everything until guests lose the role root', () 
 
 test('[SM-123] somebody can always change rights', () => {
   const rig = new RightsRig();
-  refused(rig.guests(), 'invalid-argument');
+  rejected(rig.guests(), 'invalid-argument');
   const user = idOf(rig.putUser({ name: 'ops', roles: [ROOT_ROLE] }));
   const passing = idOf(rig.putLogin({ user, endsAt: 1e9 }));
-  assert.match(refused(rig.guests(), 'invalid-argument'), /login that has no end/);
+  assert.match(rejected(rig.guests(), 'invalid-argument'), /login that has no end/);
   const login = idOf(rig.putLogin({ user, way: { type: 'certificate', name: 'ops' } }));
   idOf(rig.guests());
   const { at } = rig.rights;
-  refused(rig.do({ type: 'dropLogin', at, id: login }), 'invalid-argument');
-  refused(rig.do({ type: 'dropUser', at, id: user }), 'invalid-argument');
-  refused(rig.putUser({ id: user, name: 'ops' }), 'invalid-argument');
-  refused(rig.putLogin({ id: login, user, endsAt: 1e9 }), 'invalid-argument');
+  rejected(rig.do({ type: 'dropLogin', at, id: login }), 'invalid-argument');
+  rejected(rig.do({ type: 'dropUser', at, id: user }), 'invalid-argument');
+  rejected(rig.putUser({ id: user, name: 'ops' }), 'invalid-argument');
+  rejected(rig.putLogin({ id: login, user, endsAt: 1e9 }), 'invalid-argument');
   assert.equal(rig.rights.at, at);
   idOf(rig.do({ type: 'dropLogin', at, id: passing }));
 });
@@ -177,8 +182,8 @@ test('[SM-121] a name in certificates stands for one user, and a new login ends 
   const [ann, bob] = [idOf(rig.putUser({ name: 'ann' })), idOf(rig.putUser({ name: 'bob' }))];
   const way = { type: 'certificate', name: 'CN' } as const;
   const login = idOf(rig.putLogin({ user: ann, way }));
-  assert.match(refused(rig.putLogin({ user: bob, way }), 'invalid-argument'), /for user "ann"/);
-  refused(rig.putLogin({ id: login, user: bob, way }), 'not-found');
+  assert.match(rejected(rig.putLogin({ user: bob, way }), 'invalid-argument'), /for user "ann"/);
+  rejected(rig.putLogin({ id: login, user: bob, way }), 'not-found');
   const next = idOf(rig.putLogin({ id: login, user: ann, way }));
   assert.equal(rig.rights.certificateLogin('CN')?.id, next);
   assert.equal(rig.rights.userOf(login), undefined);
@@ -197,12 +202,12 @@ test('[SM-130] admins see all rights, users their own, and nobody any secrets', 
   const cost = { log2N: 15, blockSize: 8, parallelism: 1 };
   const password = idOf(rig.putLogin({ user, way: { type: 'password', ...verifier, ...cost } }));
   idOf(rig.putLogin({ user, way: { type: 'token', stored: secret, server: secret } }));
-  const ask = (login: number, all: boolean): RegistryAnswer =>
-    decodeAnswer(rig.machine.query(encodeQuery({ type: 'rights', all }), login));
+  const ask = (login: number, all: boolean): QueryResponse =>
+    decodeQueryResponse(rig.machine.query(encodeQuery({ type: 'rights', all }), login));
   const names = (login: number, all: boolean): string[] => {
-    const answer = answerOf(ask(login, all), 'rights');
-    assert.equal(answer.user, rig.rights.userOf(login));
-    const { users, roles, logins } = answer.rights;
+    const result = responseOf(ask(login, all), 'rights');
+    assert.equal(result.user, rig.rights.userOf(login));
+    const { users, roles, logins } = result.rights;
     return [...users.values(), ...roles.values(), ...logins.values()].map((record) =>
       'name' in record ? record.name : record.way.type,
     );
@@ -211,8 +216,8 @@ test('[SM-130] admins see all rights, users their own, and nobody any secrets', 
   assert.deepEqual(names(admin, true), ['admin', 'ann', 'ann', 'certificate', ...ways]);
   assert.deepEqual(names(ann, false), ['ann', 'ann', ...ways]);
   assert.deepEqual(names(0, false), []);
-  refused(ask(ann, true), 'denied');
-  refused(ask(password + 99, false), 'not-logged-in');
+  rejected(ask(ann, true), 'denied');
+  rejected(ask(password + 99, false), 'not-logged-in');
   for (const [login, all] of [
     [admin, true],
     [1, true],
@@ -229,11 +234,11 @@ test('[SM-132] a user has at most 100 logins, and a role 100 grants', () => {
   const hash = bytes('s'.padEnd(32));
   const way = { type: 'token', stored: hash, server: hash } as const;
   const logins = Array.from({ length: 100 }, () => idOf(rig.putLogin({ user, way })));
-  assert.match(refused(rig.putLogin({ user, way }), 'overloaded'), /100 logins of one user/);
+  assert.match(rejected(rig.putLogin({ user, way }), 'overloaded'), /100 logins of one user/);
   idOf(rig.putLogin({ id: logins[0]!, user, way }));
   idOf(rig.putLogin({ user: idOf(rig.putUser({ name: 'bob' })), way }));
   const grants = Array.from({ length: 101 }, () => keys(['read'], 'a'));
-  refused(rig.putRole({ grants }), 'overloaded');
+  rejected(rig.putRole({ grants }), 'overloaded');
   idOf(rig.putRole({ grants: grants.slice(1) }));
 });
 
@@ -246,8 +251,8 @@ test('[SM-132] a login that ends first makes room for one that lasts longer', ()
   const logins = Array.from({ length: 100 }, (_, i) =>
     idOf(rig.putLogin({ user, way, endsAt: i < 2 ? end - i : 0 })),
   );
-  refused(rig.putLogin({ user, way, endsAt: end - 2 }), 'overloaded');
-  refused(rig.putLogin({ user, way }), 'overloaded');
+  rejected(rig.putLogin({ user, way, endsAt: end - 2 }), 'overloaded');
+  rejected(rig.putLogin({ user, way }), 'overloaded');
   idOf(rig.putLogin({ user, way, endsAt: end }));
   const left = new Set(rig.rights.loginsOf('ann').map(({ id }) => id));
   assert.deepEqual(
@@ -273,7 +278,7 @@ test('[SM-137] nobody keeps nodes busy with logins that take very much to check'
     { ...usual, ...cost, stored: new Uint8Array(1_000_000) },
     { type: 'token', stored: hash, server: new Uint8Array(31) },
   ];
-  for (const way of bad) refused(rig.putLogin({ user, way }), 'invalid-argument');
+  for (const way of bad) rejected(rig.putLogin({ user, way }), 'invalid-argument');
   assert.equal(rig.rights.loginsOf('ann').length, 1);
 });
 
@@ -287,7 +292,7 @@ test('[SM-126] a replica tells who made a revision, with a session or without on
   const put = { type: 'put', key: 'a', ...value } as const;
   const by = [{ login: ada }, { login: ada, session }, { login: 0 }, { login: 1 }];
   const revisions = by.map((header) => resultOf(rig.do(put, header), 'key').revision);
-  const { owners } = answerOf(rig.ask({ type: 'owners', sessions: [], revisions }), 'owners');
+  const { owners } = responseOf(rig.ask({ type: 'owners', sessions: [], revisions }), 'owners');
   assert.deepEqual(
     owners.map(({ name }) => name),
     ['ada', 'ada', '', ''],
@@ -295,7 +300,7 @@ test('[SM-126] a replica tells who made a revision, with a session or without on
   assert.deepEqual(owners[3], owners[2], 'a node is no user');
   const changes = { type: 'changes', start: 'a', end: undefined, limit: 0 } as const;
   const none = 0 as Revision;
-  const listed = answerOf(rig.ask({ ...changes, before: none, after: none }), 'changes');
+  const listed = responseOf(rig.ask({ ...changes, before: none, after: none }), 'changes');
   assert.deepEqual(
     listed.revisions.map((one) => one.session),
     [0, 0, session, 0],
@@ -313,7 +318,7 @@ test('[SM-126] a replica tells to whom a session belongs, also once it has ended
   const [own, guests, nodes] = [open(ada), open(0), open(1)];
   const sessions = [own, guests, nodes, 999 as SessionId];
   const owners = (): unknown =>
-    answerOf(rig.ask({ type: 'owners', sessions, revisions: [] }), 'owners').owners;
+    responseOf(rig.ask({ type: 'owners', sessions, revisions: [] }), 'owners').owners;
   const user = rig.rights.userNamed('ada')?.id;
   const expected = [
     { id: user, name: 'ada' },
@@ -329,7 +334,7 @@ test('[SM-126] a replica tells to whom a session belongs, also once it has ended
     sessions: Array<SessionId>(1001).fill(own),
     revisions: [],
   } as const;
-  refused(rig.ask(many), 'invalid-argument');
+  rejected(rig.ask(many), 'invalid-argument');
 });
 
 test('[ETCD-766] a user is not added if one of its logins is rejected', () => {
@@ -337,7 +342,7 @@ test('[ETCD-766] a user is not added if one of its logins is rejected', () => {
   const way = { type: 'certificate', name: 'twice' } as const;
   const user = { id: 0, name: 'ann', roles: [], maxSessions: 0, writesPerSecond: 0 };
   const { at, records } = rig.rights;
-  refused(rig.do({ type: 'putUser', at, user, ways: [way, way] }), 'invalid-argument');
+  rejected(rig.do({ type: 'putUser', at, user, ways: [way, way] }), 'invalid-argument');
   assert.equal(rig.rights.records, records);
   const id = idOf(rig.do({ type: 'putUser', at, user, ways: [way, { ...way, name: 'other' }] }));
   const logins = [...rig.rights.records.logins.values()].filter((login) => login.user === id);

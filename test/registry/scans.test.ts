@@ -12,7 +12,7 @@ import type {
   TxnCompare,
   TxnOp,
 } from '../../src/registry/index.ts';
-import { answerOf, bytes, refused, resultOf, Rig } from './rig.ts';
+import { responseOf, bytes, rejected, resultOf, Rig } from './rig.ts';
 
 const EVERYTHING: RangeSelection = {
   countOnly: false,
@@ -46,7 +46,7 @@ function compareAll(operand = 0): TxnCompare {
 }
 
 function isTooMuch(result: RegistryResult): void {
-  assert.match(refused(result, 'too-large'), /visit more than 10 keys \(maxTxnScanned\)/);
+  assert.match(rejected(result, 'too-large'), /visit more than 10 keys \(maxTxnScanned\)/);
 }
 
 function filled(keys: number, limits = {}): Rig {
@@ -152,15 +152,15 @@ test('[REG-71] one answer visits at most its limit of keys, and returns where to
   const late = { minModRevision: (MAX_QUERY_SCANNED + 1) as Revision };
   rig.do({ type: 'compact', revision: rig.machine.revision });
   const last = `k${MAX_QUERY_SCANNED}`;
-  const list = answerOf(rig.ask(selected(late, { limit: 5 })), 'range');
+  const list = responseOf(rig.ask(selected(late, { limit: 5 })), 'range');
   assert.deepEqual([list.views.length, list.more, list.next], [0, true, last]);
-  const rest = answerOf(rig.ask(selected(late, { limit: 5, start: last })), 'range');
+  const rest = responseOf(rig.ask(selected(late, { limit: 5, start: last })), 'range');
   assert.deepEqual([rest.views.length, rest.more, rest.next], [1, false, undefined]);
-  const part = answerOf(rig.ask(countedSince), 'count');
+  const part = responseOf(rig.ask(countedSince), 'count');
   assert.deepEqual([part.count, part.next], [MAX_QUERY_SCANNED, last]);
-  assert.deepEqual(answerOf(rig.ask(counted), 'count').count, MAX_QUERY_SCANNED + 1);
-  assert.match(refused(rig.ask(sortedByAge), 'too-large'), /sorted may visit 100000 keys at most/);
-  answerOf(rig.ask({ ...sortedByAge, start: 'k000001' }), 'range');
+  assert.deepEqual(responseOf(rig.ask(counted), 'count').count, MAX_QUERY_SCANNED + 1);
+  assert.match(rejected(rig.ask(sortedByAge), 'too-large'), /sorted may visit 100000 keys at most/);
+  responseOf(rig.ask({ ...sortedByAge, start: 'k000001' }), 'range');
 });
 
 test('[REG-71] an answer gets past a key that exceeds its budget', () => {
@@ -168,7 +168,7 @@ test('[REG-71] an answer gets past a key that exceeds its budget', () => {
   for (let i = 0; i <= MAX_QUERY_SCANNED + 1; i++) rig.put('hot', `${i}`);
   rig.put('other', '');
   const old = { revision: 1 as Revision };
-  const first = answerOf(rig.ask(selected({ countOnly: true }, old)), 'count');
+  const first = responseOf(rig.ask(selected({ countOnly: true }, old)), 'count');
   assert.deepEqual([first.count, first.next], [1, 'other']);
 });
 
@@ -179,8 +179,8 @@ test('[REG-63] the first of many sorted keys are those of the whole range', () =
   for (const [i, key] of keys.entries()) rig.put(key, `${(i * 7919) % 40}`);
   for (let i = 0; i < 300; i += 7) rig.put(keys[(i * 31) % 300]!, `${i % 11}`);
   const read = (limit: number, select: Partial<RangeSelection>) => {
-    const answer = answerOf(rig.ask(selected(select, { limit, keysOnly: false })), 'range');
-    return { keys: answer.views.map(({ record }) => record?.key), more: answer.more };
+    const result = responseOf(rig.ask(selected(select, { limit, keysOnly: false })), 'range');
+    return { keys: result.views.map(({ record }) => record?.key), more: result.more };
   };
   for (const sortBy of ['key', 'version', 'createRevision', 'modRevision', 'value'] as const) {
     for (const descending of [false, true]) {

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import * as fc from 'fast-check';
 import { SnapshotImage, type RegistrySeed } from '../../src/registry/index.ts';
 import { everyLog } from './generate.ts';
-import { NONE, refused, resultOf, Rig, textOf } from './rig.ts';
+import { NONE, rejected, resultOf, Rig, textOf } from './rig.ts';
 
 const RAISE = 1_000_000_000;
 const EXCLUSIVE = { mode: 'exclusive', permits: 0, limit: 0, delayMs: 0 } as const;
@@ -50,7 +50,7 @@ test('[BACKUP-4] a seed has no sessions, nothing they owned, and no places in qu
   assert.deepEqual(copy.get('ttl'), rig.get('ttl'), 'records are as they were, expiry included');
   assert.equal(copy.stats().sessions, 0);
   assert.equal(copy.view('job').lock, undefined);
-  refused(copy.lock('job', one), 'session-expired');
+  rejected(copy.lock('job', one), 'session-expired');
 });
 
 test('[BACKUP-5] revisions and tokens go on far above those of the old cluster', () => {
@@ -79,7 +79,7 @@ test('[BACKUP-4] a lock-delay outlives the restore, as it outlives the holder', 
   const copy = grown(rig, seedOf(rig));
   const other = copy.open();
   assert.notEqual(copy.view('job').lock, undefined);
-  refused(copy.lock('job', other, false), 'locked');
+  rejected(copy.lock('job', other, false), 'locked');
   copy.time += 5_001;
   resultOf(copy.lock('job', other, false), 'lock');
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GUEST, type SessionId } from '../../src/registry/index.ts';
-import { NONE, refused, resultOf } from './rig.ts';
+import { NONE, rejected, resultOf } from './rig.ts';
 import { keys, RightsRig } from './rights-rig.ts';
 
 function open(rig: RightsRig, login: number): SessionId {
@@ -27,7 +27,7 @@ test('[SM-154] a claim takes sessions of guests, and none of another user', () =
     const close = (session: SessionId): ReturnType<RightsRig['do']> =>
       replica.do({ type: 'closeSession', session }, { login: ada! });
     assert.equal(replica.machine.sessions.ownedBy(GUEST), 0);
-    refused(close(sessions[1]!), 'denied');
+    rejected(close(sessions[1]!), 'denied');
     resultOf(close(sessions[0]!), 'done');
   }
 });

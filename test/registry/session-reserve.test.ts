@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RegistryCommand } from '../../src/registry/index.ts';
-import { refused, resultOf, Rig } from './rig.ts';
+import { rejected, resultOf, Rig } from './rig.ts';
 
 const LIMIT_BYTES = 1_200_000;
 
@@ -18,9 +18,9 @@ test('[SRV-60] a state far beyond its limit admits a few small sessions, to shri
     for (let i = 0; i < 10; i++) rig.put(`long/${i}`, 'x'.repeat(500_000));
     const limit = { heapBytes: 2 * LIMIT_BYTES, totalBytes: 2 * LIMIT_BYTES };
     rig.do({ type: 'setMemoryLimit', limit: { ...limit, [smaller]: LIMIT_BYTES } });
-    refused(rig.do(opening(2000)), 'state-full');
+    rejected(rig.do(opening(2000)), 'state-full');
     const sessions = Array.from({ length: 10 }, () => resultOf(rig.do(opening(0)), 'session'));
-    refused(rig.do(opening(0)), 'state-full');
+    rejected(rig.do(opening(0)), 'state-full');
     assert.notEqual(rig.delete('long/0', sessions[0]!.session).type, 'error');
   }
 });
@@ -36,7 +36,7 @@ test('[SRV-60] without memory for results, a session still has one write at a ti
   rig.do({ type: 'tick' }, { session: rig.open(), sequence: 1 });
   rig.put('long', 'x'.repeat(500_000));
   resultOf(rig.do({ type: 'setMemoryLimit', limit: { heapBytes: 1, totalBytes: 1 } }), 'done');
-  refused(write(2, 0), 'overloaded');
+  rejected(write(2, 0), 'overloaded');
   resultOf(write(1, 0), 'done');
   resultOf(write(2, 1), 'done');
 });

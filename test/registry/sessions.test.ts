@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RegistryCommand, RegistryResult, SessionId } from '../../src/registry/index.ts';
-import { answerOf, bytes, NONE, refused, resultOf, Rig, textOf } from './rig.ts';
+import { responseOf, bytes, NONE, rejected, resultOf, Rig, textOf } from './rig.ts';
 
 const LIMITS = { minSessionTtlMs: 100, maxSessionTtlMs: 1000, maxSessions: 3, maxLabelBytes: 4 };
 
@@ -29,7 +29,7 @@ test('[SESS-1] a session is named by the log index that opened it', () => {
   rig.put('a', '');
   const session = rig.open(5000);
   assert.equal(session, 2);
-  const { sessions } = answerOf(rig.ask({ type: 'sessions', after: 0, limit: 0 }), 'sessions');
+  const { sessions } = responseOf(rig.ask({ type: 'sessions', after: 0, limit: 0 }), 'sessions');
   assert.deepEqual(sessions, [
     { id: 2, ttlMs: 5000, label: 'l', metadata: NONE, openedAt: 1000, trapExits: false, keys: 0 },
   ]);
@@ -40,7 +40,7 @@ test('[SESS-1] a session keeps what it was opened with, also through a snapshot'
   const given = { ttlMs: 5000, label: 'label', metadata: bytes('metadata'), trapExits: true };
   rig.do({ type: 'openSession', ...given });
   for (const replica of [rig, rig.restored(rig.snapshot())]) {
-    const listed = answerOf(replica.ask({ type: 'sessions', after: 0, limit: 0 }), 'sessions');
+    const listed = responseOf(replica.ask({ type: 'sessions', after: 0, limit: 0 }), 'sessions');
     assert.deepEqual(listed.sessions, [{ id: 1, ...given, openedAt: 1000, keys: 0 }]);
   }
 });
@@ -57,12 +57,12 @@ test('[SESS-1] [SESS-16] TTL, label, metadata and number of sessions have limits
   const open = (ttlMs: number, label = '', metadata = NONE) =>
     rig.do({ type: 'openSession', ttlMs, label, metadata, trapExits: false });
   for (const ttlMs of [99, 1001, NaN, -1, 0, 100.5]) {
-    assert.match(refused(open(ttlMs), 'invalid-argument'), /from 100 .* to 1000 /);
+    assert.match(rejected(open(ttlMs), 'invalid-argument'), /from 100 .* to 1000 /);
   }
-  assert.match(refused(open(100, 'label'), 'too-large'), /label of 5 bytes/);
-  assert.match(refused(open(100, '', bytes('12345')), 'too-large'), /metadata of 5 bytes/);
+  assert.match(rejected(open(100, 'label'), 'too-large'), /label of 5 bytes/);
+  assert.match(rejected(open(100, '', bytes('12345')), 'too-large'), /metadata of 5 bytes/);
   for (let i = 0; i < 3; i++) resultOf(open(1000), 'session');
-  assert.match(refused(open(1000), 'overloaded'), /3 sessions are open \(maxSessions\)/);
+  assert.match(rejected(open(1000), 'overloaded'), /3 sessions are open \(maxSessions\)/);
 });
 
 test('[SESS-2] closing deletes all a session owns in one revision, in key order, once', () => {
@@ -82,7 +82,7 @@ test('[SESS-2] closing deletes all a session owns in one revision, in key order,
       ['z', 'sessionEnded'],
     ],
   );
-  refused(rig.close(session), 'session-expired');
+  rejected(rig.close(session), 'session-expired');
   assert.equal(rig.machine.revision, revision);
   assert.deepEqual(rig.keys(), ['kept']);
 });
@@ -116,7 +116,7 @@ test('[SESS-4] commands for a session that is not open are refused', () => {
     rig.delete('k', session),
     rig.put('k', 'v', { by: 99 as SessionId }),
   ];
-  for (const result of results) refused(result, 'session-expired');
+  for (const result of results) rejected(result, 'session-expired');
   assert.equal(rig.machine.revision, 0);
 });
 
@@ -131,10 +131,10 @@ test('[SESS-5] a retry gets the first answer again and is applied once', () => {
   // by now.
   const holder = rig.open();
   const token = rig.token('k2', holder);
-  const refusal = numbered(rig, session, 2, 0);
-  refused(refusal, 'locked');
+  const rejection = numbered(rig, session, 2, 0);
+  rejected(rejection, 'locked');
   rig.unlock('k2', holder, token);
-  assert.deepEqual(numbered(rig, session, 2, 0), refusal);
+  assert.deepEqual(numbered(rig, session, 2, 0), rejection);
 });
 
 test("[SESS-5] numbers may arrive out of order, and two sessions' numbers are apart", () => {
@@ -154,17 +154,17 @@ test('[SESS-6] an acknowledged answer is removed, and another retry is refused',
   const session = rig.open();
   for (let sequence = 1; sequence <= 20; sequence++) numbered(rig, session, sequence, 0);
   numbered(rig, session, 21, 15);
-  assert.match(refused(numbered(rig, session, 15, 0), 'sequence-too-old'), /all up to 15 are/);
+  assert.match(rejected(numbered(rig, session, 15, 0), 'sequence-too-old'), /all up to 15 are/);
   resultOf(numbered(rig, session, 16, 0), 'key');
   assert.equal(rig.get('k15')!.version, 1);
   numbered(rig, session, 10_000, 9_999);
-  refused(numbered(rig, session, 21, 0), 'sequence-too-old');
+  rejected(numbered(rig, session, 21, 0), 'sequence-too-old');
   assert.match(
-    refused(numbered(rig, session, 10_001, 10_001), 'invalid-argument'),
+    rejected(numbered(rig, session, 10_001, 10_001), 'invalid-argument'),
     /must be below/,
   );
   const without = rig.do({ type: 'tick' }, { sequence: 1 });
-  assert.match(refused(without, 'invalid-argument'), /needs a session/);
+  assert.match(rejected(without, 'invalid-argument'), /needs a session/);
 });
 
 test('[SESS-7] a command beyond the window is refused as overloaded', () => {
@@ -173,7 +173,7 @@ test('[SESS-7] a command beyond the window is refused as overloaded', () => {
   for (let sequence = 1; sequence <= 10; sequence++) {
     resultOf(numbered(rig, session, sequence, 0), 'key');
   }
-  assert.match(refused(numbered(rig, session, 11, 0), 'overloaded'), /maxWindow/);
+  assert.match(rejected(numbered(rig, session, 11, 0), 'overloaded'), /maxWindow/);
   assert.equal(rig.get('k11'), undefined);
   resultOf(numbered(rig, session, 11, 1), 'key');
 });
@@ -184,7 +184,7 @@ test('[SESS-7] large answers fill the window by their bytes', () => {
   const large = 'x'.repeat(2000);
   resultOf(numbered(rig, session, 1, 0, large), 'key');
   resultOf(numbered(rig, session, 2, 0, large), 'key');
-  assert.match(refused(numbered(rig, session, 3, 0), 'overloaded'), /maxWindowBytes/);
+  assert.match(rejected(numbered(rig, session, 3, 0), 'overloaded'), /maxWindowBytes/);
   resultOf(numbered(rig, session, 3, 1), 'key');
   resultOf(numbered(rig, session, 4, 3), 'key');
 });
@@ -198,7 +198,7 @@ test('[SESS-8] a restored replica still knows which retries were answered, and h
   const copy = rig.restored(rig.snapshot());
   assert.deepEqual(numbered(copy, session, 9, 4), ninth);
   assert.equal(textOf(copy.get('k9')), 'overwritten');
-  refused(numbered(copy, session, 4, 0), 'sequence-too-old');
-  refused(numbered(copy, session, 15, 0), 'overloaded');
+  rejected(numbered(copy, session, 4, 0), 'sequence-too-old');
+  rejected(numbered(copy, session, 15, 0), 'overloaded');
   resultOf(numbered(copy, session, 14, 0), 'key');
 });

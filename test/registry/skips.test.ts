@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import {
   decodeResult,
   encodeCommand,
-  encodeJoined,
+  encodeBatch,
   splitResults,
   type SessionId,
 } from '../../src/registry/index.ts';
@@ -32,7 +32,7 @@ test('[SKIP-2] a retry further on in the log gets the rejection, also after a sn
   rig.raise();
   const session = rig.open();
   const commands = ['a', 'b', 'c'].map((key, i) => put(key, session, i + 1));
-  const [, rejection] = splitResults(applySkipping(rig, encodeJoined(commands), 2), 3);
+  const [, rejection] = splitResults(applySkipping(rig, encodeBatch(commands), 2), 3);
   assert.deepEqual(clientKeys(rig), ['a', 'c']);
   for (const replica of [rig.restored(rig.snapshot()), rig]) {
     const result = decodeResult(replica.applyBytes(commands[1]!));

@@ -6,7 +6,7 @@ import type { StateMemory } from '../../src/registry/store/state-memory.ts';
 import { bytes, NONE, Rig } from './rig.ts';
 
 const LIMIT = 100_000;
-const SHORT_OF_ROOM = { isAgreed: true, level: 1, stateShare: 0.95 };
+const NEARLY_FULL = { isAgreed: true, level: 1, stateShare: 0.95 };
 
 function growth(rig: Rig, command: RegistryCommand, left: number, header = {}): number | undefined {
   const whole = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a', ...header };
@@ -48,7 +48,7 @@ test('[SRV-60] the count of memory ends where it began, however keys and session
   // The leader compacts again and again, and its node cleans up without further commands.
   for (let i = 0; i < 100; i++) {
     rig.time += 250;
-    const due = leaderSide.due(rig.time, SHORT_OF_ROOM);
+    const due = leaderSide.due(rig.time, NEARLY_FULL);
     if (due !== undefined) rig.applyBytes(due);
     rig.machine.freeMemory();
   }
@@ -73,7 +73,7 @@ test('[SRV-60] keys deleted in one step make room, though no write follows', () 
   assert.ok(memory.valueBytes >= 100_000, 'history still has them');
   for (let i = 0; i < 10; i++) {
     rig.time += 250;
-    const due = leaderSide.due(rig.time, SHORT_OF_ROOM);
+    const due = leaderSide.due(rig.time, NEARLY_FULL);
     if (due !== undefined) rig.applyBytes(due);
     rig.machine.freeMemory();
   }

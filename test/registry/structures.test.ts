@@ -96,10 +96,10 @@ test('[REG-25] the ordered index agrees with a sorted array on random inserts an
     readonly key: string;
     counts: boolean;
   }
-  const place = fc.integer({ min: 0, max: 900 });
-  const change = fc.tuple(fc.constantFrom('insert', 'remove', 'recount'), place);
+  const position = fc.integer({ min: 0, max: 900 });
+  const change = fc.tuple(fc.constantFrom('insert', 'remove', 'recount'), position);
   fc.assert(
-    fc.property(fc.array(change, { maxLength: 3000, size: 'max' }), place, (changes, from) => {
+    fc.property(fc.array(change, { maxLength: 3000, size: 'max' }), position, (changes, from) => {
       const index = new OrderedIndex<Item>(({ counts }) => counts);
       const model = new Map<string, Item>();
       for (const [what, number] of changes) {
@@ -213,35 +213,35 @@ test('[SESS-6] [SESS-7] a window agrees with a map of answers that are not ackno
   fc.assert(
     fc.property(fc.array(call, { maxLength: 150, size: 'max' }), (calls) => {
       let window = new DedupWindow();
-      const answers = new Map<number, RegistryResult>();
+      const results = new Map<number, RegistryResult>();
       let floor = 0;
       calls.forEach(([sequence, behind], at) => {
         const acknowledged = Math.max(sequence - behind - 1, 0);
         window.shared = at % 5 === 0;
         const before = window;
-        const kept = [...before.answers()];
+        const kept = [...before.results()];
         window = window.writable();
         window.acknowledge(acknowledged);
         floor = Math.max(floor, acknowledged);
-        const verdict = window.judge(sequence, limits);
+        const verdict = window.classify(sequence, limits);
         const expected =
           sequence <= floor
             ? 'sequence-too-old'
-            : (answers.get(sequence) ?? (sequence > floor + 20 ? 'overloaded' : 'new'));
+            : (results.get(sequence) ?? (sequence > floor + 20 ? 'overloaded' : 'new'));
         if (verdict.type === 'refused') assert.equal(verdict.code, expected);
         else if (verdict.type === 'answered') assert.equal(verdict.result, expected);
         else assert.equal(expected, 'new');
         if (verdict.type === 'new') {
           const result = done(at);
           window.record(sequence, result);
-          answers.set(sequence, result);
+          results.set(sequence, result);
         }
-        if (before.shared) assert.deepEqual([...before.answers()], kept);
+        if (before.shared) assert.deepEqual([...before.results()], kept);
       });
-      const left = [...answers]
+      const left = [...results]
         .filter(([sequence]) => sequence > floor)
         .toSorted((a, b) => a[0] - b[0]);
-      assert.deepEqual([...window.answers()], left);
+      assert.deepEqual([...window.results()], left);
     }),
     { numRuns: 150 },
   );

@@ -29,12 +29,12 @@ class Scene extends TableRig {
 
   /** Whether the entry is there, and the notices of peer and witness. */
   outcome(): readonly [entry: boolean, peer: unknown, witness: unknown] {
-    const told = (session: SessionId): unknown => {
+    const reported = (session: SessionId): unknown => {
       const notices = this.notices(session).map(({ type, reason }) => [type, reason]);
       assert.ok(notices.length <= 1, 'told once');
       return notices[0];
     };
-    return [this.keysIn().includes('k'), told(this.peer), told(this.witness)];
+    return [this.keysIn().includes('k'), reported(this.peer), reported(this.witness)];
   }
 }
 

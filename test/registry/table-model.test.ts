@@ -9,7 +9,7 @@ import {
 } from '../../src/registry/index.ts';
 import { NONE, Rig, textOf } from './rig.ts';
 import { anySession, anyTableCommand, TABLES } from './table-generate.ts';
-import { TableModel, type ModelAnswer, type ModelCommand, type ModelEdge } from './table-model.ts';
+import { TableModel, type ModelResult, type ModelCommand, type ModelEdge } from './table-model.ts';
 import { NOBODY, TableRig } from './table-rig.ts';
 
 const DEFAULT_RUNS = process.env['HOLDFAST_LONG'] === undefined ? 50 : 150;
@@ -93,8 +93,8 @@ function at<Item>(items: readonly Item[], pick: number): Item | undefined {
   return items.length === 0 ? undefined : items[pick % items.length];
 }
 
-function answerOf(result: RegistryResult): ModelAnswer {
-  if (result.type === 'error') return { refused: result.code };
+function resultOf(result: RegistryResult): ModelResult {
+  if (result.type === 'error') return { rejected: result.code };
   if (result.type === 'table') return { existed: result.existed };
   if (result.type === 'connections') return { connections: result.connections };
   if (result.type !== 'stored') return { done: true };
@@ -151,7 +151,7 @@ test(`${RULES} tables under random commands equal a naive model`, () => {
             const expected = model.apply(acting, command, rig.index + 1);
             const { revision } = rig.machine;
             const result = rig.do(command, { session: acting });
-            assert.deepEqual(answerOf(result), expected, JSON.stringify(command));
+            assert.deepEqual(resultOf(result), expected, JSON.stringify(command));
             assert.ok(rig.machine.revision <= revision + 1, 'one revision');
             assert.deepEqual(copy.do(command, { session: acting }), result);
           }

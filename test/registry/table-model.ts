@@ -33,14 +33,14 @@ interface ModelEntry {
 }
 
 /** An answer, if it says more than "done". */
-export type ModelAnswer =
-  | { readonly refused: string }
+export type ModelResult =
+  | { readonly rejected: string }
   | { readonly done: true }
   | { readonly existed: boolean }
   | { readonly stored: boolean; readonly text: string; readonly connection: number | undefined }
   | { readonly connections: readonly number[] };
 
-const DONE: ModelAnswer = { done: true };
+const DONE: ModelResult = { done: true };
 
 export class TableModel {
   /** Open sessions, and whether they trap exits. */
@@ -61,29 +61,29 @@ export class TableModel {
     this.#maxRecords = maxRecords;
   }
 
-  apply(acting: SessionId, command: ModelCommand, index: number): ModelAnswer {
-    if (acting !== 0 && !this.sessions.has(acting)) return { refused: 'session-expired' };
+  apply(acting: SessionId, command: ModelCommand, index: number): ModelResult {
+    if (acting !== 0 && !this.sessions.has(acting)) return { rejected: 'session-expired' };
     this.#ending = [];
     this.#ended = 0;
-    const answer = this.#execute(acting, command, index);
+    const result = this.#execute(acting, command, index);
     while (this.#ended < this.#ending.length) this.#end(this.#ending[this.#ended++]!);
-    return answer;
+    return result;
   }
 
-  #execute(acting: SessionId, command: ModelCommand, index: number): ModelAnswer {
+  #execute(acting: SessionId, command: ModelCommand, index: number): ModelResult {
     switch (command.type) {
       case 'openSession':
         this.sessions.set(index as SessionId, command.trapExits);
         return DONE;
       case 'closeSession':
-        if (!this.sessions.has(command.session)) return { refused: 'session-expired' };
+        if (!this.sessions.has(command.session)) return { rejected: 'session-expired' };
         this.#doom(command.session, 'closed');
         return DONE;
       case 'expireSessions':
         for (const id of [...command.sessions].toSorted((a, b) => a - b)) this.#doom(id, 'expired');
         return DONE;
       case 'openTable': {
-        if (command.linked && acting === 0) return { refused: 'invalid-argument' };
+        if (command.linked && acting === 0) return { rejected: 'invalid-argument' };
         const existed = this.tables.has(command.table);
         if (!existed) this.tables.set(command.table, command.linked ? acting : (0 as SessionId));
         return { existed };
@@ -100,7 +100,7 @@ export class TableModel {
       case 'tableConnect':
       case 'tableDisconnect':
       case 'tableDisconnectAll':
-        if (!this.tables.has(command.table)) return { refused: 'no-such-table' };
+        if (!this.tables.has(command.table)) return { rejected: 'no-such-table' };
         return this.#change(acting, command, index);
       default:
         return unreachable(command);
@@ -111,7 +111,7 @@ export class TableModel {
     acting: SessionId,
     command: Exclude<TableCommand, { type: 'openTable' | 'acknowledgeNotices' }>,
     index: number,
-  ): ModelAnswer {
+  ): ModelResult {
     switch (command.type) {
       case 'dropTable':
         this.#down(command.table, 'dropped');
@@ -122,8 +122,8 @@ export class TableModel {
         this.#erase(command.table, command.key, { type: 'erased', by: acting });
         return DONE;
       case 'tableConnect': {
-        const refused = this.#refusePeer(command.peer, index) ?? this.#refuseFull(command, 1);
-        if (refused !== undefined) return { refused };
+        const rejected = this.#checkPeer(command.peer, index) ?? this.#checkNotFull(command, 1);
+        if (rejected !== undefined) return { rejected };
         this.#connect({ ...command, connection: index as ConnectionId });
         return { connections: [index] };
       }
@@ -150,14 +150,17 @@ export class TableModel {
     }
   }
 
-  #store(command: Extract<TableCommand, { type: 'tableStore' }>, index: number): ModelAnswer {
+  #store(command: Extract<TableCommand, { type: 'tableStore' }>, index: number): ModelResult {
     const { table, key, connect } = command;
-    const wrong = connect === undefined ? undefined : this.#refusePeer(connect.peer, index);
-    if (wrong !== undefined) return { refused: wrong };
+    const wrong = connect === undefined ? undefined : this.#checkPeer(connect.peer, index);
+    if (wrong !== undefined) return { rejected: wrong };
     const there = this.#find(table, key);
     if (there !== undefined) return { stored: false, text: there.text, connection: undefined };
-    const refused = this.#refuseFull({ table, peer: connect?.peer }, connect === undefined ? 1 : 2);
-    if (refused !== undefined) return { refused };
+    const rejected = this.#checkNotFull(
+      { table, peer: connect?.peer },
+      connect === undefined ? 1 : 2,
+    );
+    if (rejected !== undefined) return { rejected };
     const text = Buffer.from(command.value).toString();
     this.entries.push({ table, key, text });
     const connection = connect === undefined ? undefined : (index as ConnectionId);
@@ -167,18 +170,18 @@ export class TableModel {
 
   #connect({ table, key, edge, peer, connection }: ModelEdge): void {
     const made = { table, key, edge, peer, connection };
-    if (this.#find(table, key) === undefined) this.#tell(made, { type: 'noentry' });
+    if (this.#find(table, key) === undefined) this.#notify(made, { type: 'noentry' });
     else if (this.sessions.has(peer)) this.edges.push(made);
     else if (edge === 'link' || edge === 'backward_link') {
       this.#erase(table, key, { type: 'exit', peer, why: 'unknown' });
     }
   }
 
-  #refusePeer(peer: SessionId, index: number): string | undefined {
+  #checkPeer(peer: SessionId, index: number): string | undefined {
     return peer === 0 || peer >= index ? 'invalid-argument' : undefined;
   }
 
-  #refuseFull(
+  #checkNotFull(
     { table, peer }: { readonly table: string; readonly peer: SessionId | undefined },
     more: number,
   ): string | undefined {
@@ -203,10 +206,10 @@ export class TableModel {
     this.entries = this.entries.filter((one) => one.table !== table || one.key !== key);
     const cut = this.#edgesOf(table, key);
     this.edges = this.edges.filter((one) => !cut.includes(one));
-    for (const edge of cut) this.#tell(edge, reason);
+    for (const edge of cut) this.#notify(edge, reason);
   }
 
-  #tell(edge: ModelEdge, reason: DisconnectReason): void {
+  #notify(edge: ModelEdge, reason: DisconnectReason): void {
     const traps = this.sessions.get(edge.peer);
     const isEnding = this.#ending.some(({ session }) => session === edge.peer);
     if (traps === undefined || isEnding || edge.edge === 'backward_link') return;

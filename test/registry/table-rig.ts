@@ -90,8 +90,8 @@ export class TableRig extends Rig {
   }
 
   openSessions(): SessionId[] {
-    const answer = this.ask({ type: 'sessions', after: 0, limit: 0 });
-    return answer.type === 'sessions' ? answer.sessions.map(({ id }) => id) : [];
+    const result = this.ask({ type: 'sessions', after: 0, limit: 0 });
+    return result.type === 'sessions' ? result.sessions.map(({ id }) => id) : [];
   }
 
   #under(prefix: string): ReturnType<Rig['list']> {

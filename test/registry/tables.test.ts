@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ConnectionId, RegistryCommand, TxnCommand, TxnOp } from '../../src/registry/index.ts';
-import { bytes, NONE, refused, resultOf, Rig } from './rig.ts';
+import { bytes, NONE, rejected, resultOf, Rig } from './rig.ts';
 import { NOBODY, TableRig } from './table-rig.ts';
 
 /** An open table `t` with an entry `k`. */
@@ -34,7 +34,7 @@ test('[TABLE-13] no client command writes a reserved key, or locks one', () => {
       rig.do(txn({ type: 'delete', key })),
       rig.do(txn(txn(put))),
     ];
-    for (const result of results) assert.match(refused(result, 'invalid-key'), /reserved: .*zero/);
+    for (const result of results) assert.match(rejected(result, 'invalid-key'), /reserved: .*zero/);
   }
   assert.deepEqual(rig.entries(), [['k', 'v']]);
 });
@@ -78,27 +78,27 @@ test('[TABLE-12] bad names, keys, values and absent tables are refused with the 
       rig.erase('k', NOBODY, table),
     ]) {
       assert.match(
-        refused(result, 'invalid-argument'),
+        rejected(result, 'invalid-argument'),
         /name has 1 to 255 bytes, none of them zero/,
       );
     }
   }
   resultOf(rig.openTable('x'.repeat(255)), 'table');
-  const place = { table: 'none', key: 'k' };
+  const ref = { table: 'none', key: 'k' };
   const onAbsent: RegistryCommand[] = [
     { type: 'dropTable', table: 'none' },
-    { type: 'tableStore', ...place, value: NONE, connect: undefined },
-    { type: 'tableErase', ...place },
-    { type: 'tableConnect', ...place, edge: 'link', peer: session },
-    { type: 'tableDisconnect', ...place, peer: session, connection: 1 as ConnectionId },
-    { type: 'tableDisconnectAll', ...place, peer: session },
+    { type: 'tableStore', ...ref, value: NONE, connect: undefined },
+    { type: 'tableErase', ...ref },
+    { type: 'tableConnect', ...ref, edge: 'link', peer: session },
+    { type: 'tableDisconnect', ...ref, peer: session, connection: 1 as ConnectionId },
+    { type: 'tableDisconnectAll', ...ref, peer: session },
   ];
   for (const command of onAbsent) {
-    assert.match(refused(rig.do(command), 'no-such-table'), /no table "none"/);
+    assert.match(rejected(rig.do(command), 'no-such-table'), /no table "none"/);
   }
-  refused(rig.store('', 'v'), 'invalid-key');
-  assert.match(refused(rig.store('1234', 'v'), 'too-large'), /limit is 3 \(maxKeyBytes\)/);
-  assert.match(refused(rig.store('l', '123'), 'too-large'), /limit is 2 \(maxValueBytes\)/);
+  rejected(rig.store('', 'v'), 'invalid-key');
+  assert.match(rejected(rig.store('1234', 'v'), 'too-large'), /limit is 3 \(maxKeyBytes\)/);
+  assert.match(rejected(rig.store('l', '123'), 'too-large'), /limit is 2 \(maxValueBytes\)/);
   assert.deepEqual(rig.entries(), [['k', 'v']]);
 });
 
@@ -109,24 +109,24 @@ test('[TABLE-12] edges and notices of a session are bounded, together', () => {
   const second = rig.connect('backward_link', one, 'k');
   const third = rig.connect('monitor', one, 'none');
   const full = /session \d+ has 3 edges .* limit is 3 \(maxSessionEdges\)/;
-  assert.match(refused(rig.tryConnect('monitor', one, 'k'), 'overloaded'), full);
-  assert.match(refused(rig.tryConnect('monitor', one, 'none'), 'overloaded'), full);
-  assert.match(refused(rig.store('l', 'v', 'link', one), 'overloaded'), full);
+  assert.match(rejected(rig.tryConnect('monitor', one, 'k'), 'overloaded'), full);
+  assert.match(rejected(rig.tryConnect('monitor', one, 'none'), 'overloaded'), full);
+  assert.match(rejected(rig.store('l', 'v', 'link', one), 'overloaded'), full);
   assert.deepEqual(rig.keysIn(), ['k']);
   // Other sessions still have room for edges, and a restored copy counts the same.
   rig.connect('monitor', two, 'k');
   const copy = rig.restored(rig.snapshot());
   const again = { type: 'tableConnect', table: 't', key: 'k', edge: 'monitor', peer: one } as const;
-  refused(copy.do(again), 'overloaded');
+  rejected(copy.do(again), 'overloaded');
   rig.acknowledge(one, [third]);
   rig.disconnect(second, one, 'k');
   rig.connect('monitor', one, 'k');
   rig.connect('monitor', one, 'k');
-  refused(rig.tryConnect('monitor', one, 'k'), 'overloaded');
+  rejected(rig.tryConnect('monitor', one, 'k'), 'overloaded');
   rig.erase('k');
   assert.equal(rig.notices(one).length, 3, 'as many notices as there were edges');
   assert.equal(rig.notices(one)[0]!.connection, first);
-  assert.match(refused(rig.acknowledge(one, [1, 2, 3, 4] as never[]), 'too-large'), /maxSession/);
+  assert.match(rejected(rig.acknowledge(one, [1, 2, 3, 4] as never[]), 'too-large'), /maxSession/);
 });
 
 test('[TABLE-12] entries and edges of a table are bounded, together', () => {
@@ -135,15 +135,15 @@ test('[TABLE-12] entries and edges of a table are bounded, together', () => {
   rig.openTable('u');
   rig.connect('monitor', session, 'k');
   const full = /table "t" has 2 entries and edges: the limit is 3 \(maxTableRecords\)/;
-  assert.match(refused(rig.store('l', 'v', 'link', session), 'overloaded'), full);
+  assert.match(rejected(rig.store('l', 'v', 'link', session), 'overloaded'), full);
   rig.store('l', 'v');
-  refused(rig.store('m', 'v'), 'overloaded');
-  refused(rig.tryConnect('monitor', session, 'k'), 'overloaded');
+  rejected(rig.store('m', 'v'), 'overloaded');
+  rejected(rig.tryConnect('monitor', session, 'k'), 'overloaded');
   assert.equal(resultOf(rig.store('l', 'w'), 'stored').stored, false, 'what is there is told');
   rig.store('l', 'v', 'link', session, 'u');
   rig.erase('k');
   rig.store('m', 'v', 'link', session);
-  refused(rig.store('n', 'v'), 'overloaded');
+  rejected(rig.store('n', 'v'), 'overloaded');
 });
 
 test('[TABLE-11] the retry of a table command gets the first answer', () => {
@@ -159,14 +159,14 @@ test('[TABLE-11] the retry of a table command gets the first answer', () => {
     connect: edge,
   };
   const connect: RegistryCommand = { type: 'tableConnect', table: 't', key: 'k', ...edge };
-  const answers = [store, connect].map((command, i) => {
+  const results = [store, connect].map((command, i) => {
     return rig.do(command, { session, sequence: i + 1 });
   });
   const { revision } = rig.machine;
   const copy = rig.restored(rig.snapshot());
   for (const one of [rig, copy]) {
     [store, connect].forEach((command, i) => {
-      assert.deepEqual(one.do(command, { session, sequence: i + 1 }), answers[i]);
+      assert.deepEqual(one.do(command, { session, sequence: i + 1 }), results[i]);
     });
     assert.equal(one.machine.revision, revision);
   }

@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import {
   compareTrees,
-  decodeAnswer,
+  decodeQueryResponse,
   encodeQuery,
   type NamedHash,
   type SessionId,
-  type TreeAnswer,
+  type TreeResponse,
   type TreeDifference,
   type TreePath,
   type TreeQuery,
   type TreeState,
 } from '../../src/registry/index.ts';
-import { answerOf, resultOf, type Rig } from './rig.ts';
+import { responseOf, resultOf, type Rig } from './rig.ts';
 
 export interface Point {
   readonly index: number;
@@ -41,8 +41,8 @@ export function work(rig: Rig): number {
   return slices;
 }
 
-export function askTree(rig: Rig, query: TreeQuery): TreeAnswer {
-  return answerOf(decodeAnswer(rig.machine.query(encodeQuery(query))), 'tree');
+export function askTree(rig: Rig, query: TreeQuery): TreeResponse {
+  return responseOf(decodeQueryResponse(rig.machine.query(encodeQuery(query))), 'tree');
 }
 
 export function stateOf(rig: Rig): TreeState {
@@ -59,14 +59,14 @@ export function hashAt(rig: Rig, path: TreePath): string | undefined {
 function all(rig: Rig, query: Extract<TreeQuery, { after: unknown }>): NamedHash[] {
   const found: NamedHash[] = [];
   for (;;) {
-    let answer = askTree(rig, { ...query, after: found.at(-1)?.name });
-    while (answer.state.type === 'ongoing_update') {
+    let result = askTree(rig, { ...query, after: found.at(-1)?.name });
+    while (result.state.type === 'ongoing_update') {
       work(rig);
-      answer = askTree(rig, { ...query, after: found.at(-1)?.name });
+      result = askTree(rig, { ...query, after: found.at(-1)?.name });
     }
-    assert.equal(answer.state.type, 'ready', JSON.stringify(query));
-    found.push(...answer.hashes);
-    if (!answer.more) return found;
+    assert.equal(result.state.type, 'ready', JSON.stringify(query));
+    found.push(...result.hashes);
+    if (!result.more) return found;
   }
 }
 
@@ -111,8 +111,8 @@ export function keysIn(tree: readonly string[]): string[] {
 
 /** Compares two replicas' trees and lists the differences. */
 export function compare(
-  local: (query: TreeQuery) => TreeAnswer,
-  remote: (query: TreeQuery) => TreeAnswer,
+  local: (query: TreeQuery) => TreeResponse,
+  remote: (query: TreeQuery) => TreeResponse,
 ): TreeDifference[] {
   const comparing = compareTrees<TreeDifference[]>((one, found) => [...found, one], []);
   let step = comparing.next();

@@ -45,7 +45,7 @@ type Change = Extract<TxnOp, { type: 'put' | 'leasePut' | 'increment' | 'delete'
 
 const NONE = '0000000000000000' as LeaseId;
 
-export class TxnRefused extends Error {
+export class TxnRejected extends Error {
   readonly code: RegistryErrorCode;
   constructor(code: RegistryErrorCode) {
     super(code);
@@ -54,7 +54,7 @@ export class TxnRefused extends Error {
 }
 
 function insist(condition: boolean, code: RegistryErrorCode): void {
-  if (!condition) throw new TxnRefused(code);
+  if (!condition) throw new TxnRejected(code);
 }
 
 /** An election checks with this compare that it still leads. */
@@ -74,7 +74,7 @@ export class TxnModel {
     this.#before = new Map(host.keys);
   }
 
-  /** @throws TxnRefused */
+  /** @throws TxnRejected */
   run(txn: TxnCommand): TxnBranchResult {
     const { limits, keys } = this.#host;
     insist(depthOf(txn) <= limits.maxTxnDepth, 'too-large');

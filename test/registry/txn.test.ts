@@ -15,7 +15,7 @@ import {
   type TxnOpResult,
 } from '../../src/registry/index.ts';
 import { anyLog, anyRange } from './generate.ts';
-import { answerOf, bytes, refused, resultOf, Rig, textOf } from './rig.ts';
+import { responseOf, bytes, rejected, resultOf, Rig, textOf } from './rig.ts';
 import { select } from './txn-model.ts';
 
 type Target = Exclude<TxnCompare['target'], 'lease'>;
@@ -74,7 +74,7 @@ function resultsOf(result: RegistryResult): readonly TxnOpResult[] {
 }
 
 /** Describes a result in a few words. */
-function tell(result: TxnOpResult): string {
+function summary(result: TxnOpResult): string {
   if ('view' in result) return `${result.type} ${textOf(result.view.record) ?? '-'}`;
   if (result.type === 'range') {
     const keys = result.views.map(({ record }) => record!.key).join();
@@ -83,7 +83,7 @@ function tell(result: TxnOpResult): string {
   if (result.type === 'count') return `count ${result.count}`;
   if (result.type === 'deleteRange') return `deleted ${result.deleted}`;
   if (result.type === 'machine') return `machine ${result.payload.length}`;
-  return `txn ${result.succeeded} (${result.results.map(tell).join('; ')})`;
+  return `txn ${result.succeeded} (${result.results.map(summary).join('; ')})`;
 }
 
 /** a: version 3, created at 1, changed at 4, value "m". b: version 1, at 2, of session 1. */
@@ -114,7 +114,7 @@ test('[REG-53] every operation, and its result', () => {
     op.deleteRange('a', 'b'),
     txn([compare('version', 'a', 'equal', 3)], [op.get('a')], [op.get('c')]),
   ]);
-  assert.deepEqual(resultsOf(result).map(tell), [
+  assert.deepEqual(resultsOf(result).map(summary), [
     'put new',
     'get new',
     'put 5',
@@ -177,7 +177,7 @@ test('[REG-56] a transaction that may change a key twice is refused', () => {
       [[], ops],
     ]) {
       const rig = sample();
-      const message = refused(rig.do(txn([], then!, otherwise)), 'invalid-argument');
+      const message = rejected(rig.do(txn([], then!, otherwise)), 'invalid-argument');
       assert.match(message, /key "k" is changed twice/);
       assert.equal(rig.machine.revision, 4);
     }
@@ -210,7 +210,7 @@ test('[REG-57] one locked key refuses the whole transaction, but not its holder'
   ];
   for (const act of acts) {
     for (const by of [0 as SessionId, other]) {
-      assert.match(refused(run(rig, [op.put('b', ''), act], by), 'locked'), /"k" is locked/);
+      assert.match(rejected(run(rig, [op.put('b', ''), act], by), 'locked'), /"k" is locked/);
     }
   }
   assert.equal(rig.machine.revision, revision);
@@ -234,11 +234,11 @@ test('[REG-58] the keys of lock queues are refused, and skipped by ranges', () =
       [[act], []],
       [[], [act]],
     ]) {
-      assert.match(refused(rig.do(txn([], ops[0]!, ops[1])), 'invalid-key'), /reserved/);
+      assert.match(rejected(rig.do(txn([], ops[0]!, ops[1])), 'invalid-key'), /reserved/);
     }
   }
   const results = resultsOf(run(rig, [op.deleteRange('', undefined), op.range('', undefined)]));
-  assert.deepEqual(results.map(tell), ['deleted 2', `range ${queue}`]);
+  assert.deepEqual(results.map(summary), ['deleted 2', `range ${queue}`]);
   assert.equal(rig.view('job').lock?.session, holder);
 });
 
@@ -263,9 +263,9 @@ test('[REG-59] every limit of a transaction is named by its refusal', () => {
     [run(rig, [op.range('b', 'a')]), 'invalid-argument', /end of a range/],
     [run(rig, [op.range('', 'a', { revision: 9 as Revision })]), 'invalid-argument', /to come/],
   ];
-  for (const [result, code, message] of rows) assert.match(refused(result, code), message);
+  for (const [result, code, message] of rows) assert.match(rejected(result, code), message);
   assert.equal(rig.machine.revision, 3);
-  const cut = resultsOf(run(rig, [op.range('', undefined), op.range('', undefined)])).map(tell);
+  const cut = resultsOf(run(rig, [op.range('', undefined), op.range('', undefined)])).map(summary);
   assert.deepEqual(cut, ['range a...', 'range ...']);
   assert.throws(() => new Rig({ maxTxnDepth: 33 }), /maxTxnDepth must not be above 32/);
 });
@@ -274,7 +274,7 @@ test('[REG-59] a read at a compacted revision refuses the whole transaction', ()
   const rig = sample();
   rig.do({ type: 'compact', revision: 3 as Revision });
   const ops = [op.put('x', ''), op.range('', undefined, { revision: 2 as Revision })];
-  assert.match(refused(run(rig, ops), 'compacted'), /oldest that can be read is 3/);
+  assert.match(rejected(run(rig, ops), 'compacted'), /oldest that can be read is 3/);
   assert.equal(rig.machine.revision, 4);
 });
 
@@ -283,10 +283,10 @@ test('[REG-60] an increment adds to decimal text, keeping TTL and session', () =
   const session = rig.open();
   rig.put('n', '41', { ttlMs: 5000, ephemeral: true, by: session });
   const before = rig.get('n')!;
-  assert.deepEqual(resultsOf(run(rig, [op.increment('n')])).map(tell), ['put 42']);
+  assert.deepEqual(resultsOf(run(rig, [op.increment('n')])).map(summary), ['put 42']);
   const after = rig.get('n')!;
   assert.deepEqual([after.session, after.expiresAt], [session, before.expiresAt]);
-  assert.deepEqual(resultsOf(run(rig, [op.increment('n', -50)])).map(tell), ['put -8']);
+  assert.deepEqual(resultsOf(run(rig, [op.increment('n', -50)])).map(summary), ['put -8']);
   for (const [text, by] of [
     ['', 1],
     ['1.5', 1],
@@ -299,7 +299,7 @@ test('[REG-60] an increment adds to decimal text, keeping TTL and session', () =
     ['1', NaN],
   ] as const) {
     rig.put('n', text);
-    refused(run(rig, [op.put('other', ''), op.increment('n', by)]), 'invalid-argument');
+    rejected(run(rig, [op.put('other', ''), op.increment('n', by)]), 'invalid-argument');
     assert.equal(textOf(rig.get('n')), text);
   }
   assert.equal(rig.get('other'), undefined);
@@ -328,7 +328,7 @@ test('[REG-62] transactions nested deeper than any limit are refused without rec
   const level = Buffer.from(encodeCommand(header, txn([], [nest([])]))).subarray(-7, -4);
   const levels = Array.from({ length: 100_000 }, () => level);
   const result = rig.applyBytes(Buffer.concat([empty.subarray(0, -3), ...levels]));
-  assert.match(refused(decodeResult(result), 'invalid-command'), /nested deeper than 32/);
+  assert.match(rejected(decodeResult(result), 'invalid-command'), /nested deeper than 32/);
 });
 
 test('[REG-63] a range is selected, sorted, then cut, as a plain list would be', () => {
@@ -342,12 +342,12 @@ test('[REG-63] a range is selected, sorted, then cut, as a plain list would be',
         if (query.end !== undefined && query.end < query.start) continue;
         const all = rig.list('', query.revision).map(({ record }) => record!);
         const expected = select(query, all);
-        const answer = rig.ask(query);
+        const result = rig.ask(query);
         if (query.select?.countOnly === true) {
-          assert.equal(answerOf(answer, 'count').count, expected.length);
+          assert.equal(responseOf(result, 'count').count, expected.length);
           continue;
         }
-        const { views, more } = answerOf(answer, 'range');
+        const { views, more } = responseOf(result, 'range');
         const cut = query.limit === 0 ? expected : expected.slice(0, query.limit);
         assert.deepEqual(
           views.map(({ record }) => record!.key),

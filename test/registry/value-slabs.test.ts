@@ -5,7 +5,7 @@ import { bytesOf, KeyVersion, Page, SlabValue } from '../../src/registry/store/k
 import { RegistryState } from '../../src/registry/state.ts';
 import { MAX_SLAB_VALUE, SLAB_BYTES, ValueSlabs } from '../../src/registry/store/value-slabs.ts';
 import { EXCLUSIVE } from '../../src/registry/store/lock-terms.ts';
-import { refused, Rig } from './rig.ts';
+import { rejected, Rig } from './rig.ts';
 import { applyCommand } from './apply-command.ts';
 
 const KEYS = 2_000;
@@ -104,9 +104,9 @@ test('[REG-27] a kept answer keeps its own value, not the rest of the slab', () 
   };
   put(2, 'asked for again', 1);
   for (let i = 3; i < 20; i++) put(i, 'newer', 0);
-  const [answer] = [...state.store.sessions.get(1 as SessionId)!.window.answers()];
-  assert.ok(answer?.[1].type === 'key');
-  const record = answer[1].view.record as NonNullable<
+  const [result] = [...state.store.sessions.get(1 as SessionId)!.window.results()];
+  assert.ok(result?.[1].type === 'key');
+  const record = result[1].view.record as NonNullable<
     ReturnType<typeof state.store.find>
   >['latest'];
   assert.ok(!(record.stored instanceof SlabValue));
@@ -213,7 +213,7 @@ for (const [what, change] of [
     }
     const rig = before.restored(before.snapshot());
     change(rig, session);
-    assert.equal(refused(rig.lock('x', rig.open(), false), 'locked').includes('x'), true);
+    assert.equal(rejected(rig.lock('x', rig.open(), false), 'locked').includes('x'), true);
     for (let i = 0; i < 5_000; i++) rig.put('k', 'v'.repeat(200));
     assert.equal(rig.view('k').record?.version, 5_000);
   });

@@ -24,8 +24,12 @@ const TREE: Tree = {
 const THIRD = { level: 3, release: '0.3.0', brings: [] };
 
 test('the package, the image in deploy and RELEASE name the same version', () => {
-  for (const [place, version] of Object.entries(versionsIn())) {
-    assert.equal(version, RELEASE, `${place}: \`npm run release -- VERSION --set-only\` sets all`);
+  for (const [location, version] of Object.entries(versionsIn())) {
+    assert.equal(
+      version,
+      RELEASE,
+      `${location}: \`npm run release -- VERSION --set-only\` sets all`,
+    );
   }
 });
 

@@ -65,11 +65,11 @@ test('[WHO-13] a full disk costs lines, which are counted, and cuts none', async
   const handles = Object.getPrototypeOf(probe) as typeof probe;
   await probe.close();
   const { write } = handles as unknown as { readonly write: Write };
-  let room = 5;
+  let bytesLeft = 5;
   t.mock.method(handles, 'write', function (this: typeof probe, bytes: Buffer, from: number) {
-    if (room === 0) throw new Error('ENOSPC: no space left on device, write');
-    const taken = Math.min(room, bytes.length - from);
-    room -= taken;
+    if (bytesLeft === 0) throw new Error('ENOSPC: no space left on device, write');
+    const taken = Math.min(bytesLeft, bytes.length - from);
+    bytesLeft -= taken;
     return write.call(this, bytes, from, taken);
   });
   log.length = 0;
@@ -78,7 +78,7 @@ test('[WHO-13] a full disk costs lines, which are counted, and cuts none', async
   file.append('five');
   assert.equal(await written(file, path), 'one\nt');
   assert.deepEqual(figures(file), [1, 3]);
-  room = Infinity;
+  bytesLeft = Infinity;
   file.append('six');
   const text = await written(file, path);
   assert.match(text, /^one\ntwo\nsix\n\{"time":"[^"]+","missingLines":3\}\n$/);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
 import type { Request } from '../../src/protocol/index.ts';
 import {
-  encodeJoined,
+  encodeBatch,
   encodeQuery,
   type RegistryCommand,
   type SessionId,
@@ -135,7 +135,7 @@ test('[WHO-12] a transaction has the names that its branch changed', async () =>
         ],
       ),
     ),
-    sent(4, encodeJoined([txn(many), remove('deep')])),
+    sent(4, encodeBatch([txn(many), remove('deep')])),
   );
   service.node.turn();
   await delivered();
@@ -151,11 +151,11 @@ test('[WHO-12] a transaction has the names that its branch changed', async () =>
 test('[WHO-10] a write that may have been carried out says so', async () => {
   const { service, lines } = audited();
   const client = service.open();
-  service.node.propose = (_command, answer) => {
+  service.node.propose = (_command, response) => {
     const error = new HoldfastError('timeout', 'no answer', { outcome: 'unknown' });
-    answer({ type: 'error', error });
+    response({ type: 'error', error });
   };
-  client.send(sent(1, encodeJoined([put('a', SECRET), put('b', SECRET)])));
+  client.send(sent(1, encodeBatch([put('a', SECRET), put('b', SECRET)])));
   await delivered();
   const unknown = { result: 'timeout', outcome: 'unknown' };
   assert.deepEqual(lines(), [

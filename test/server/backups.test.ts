@@ -29,12 +29,12 @@ async function begin(service: TestService, channel: TestChannel, id: number): Pr
 }
 
 /** Counts the cuts that are still held. */
-function countCuts(service: TestService): () => number {
+function countSnapshots(service: TestService): () => number {
   const { registry } = service.node;
-  const cut = registry.snapshotChunks.bind(registry);
+  const captured = registry.snapshotChunks.bind(registry);
   let held = 0;
   registry.snapshotChunks = () => {
-    const chunks = cut();
+    const chunks = captured();
     const leave = chunks.return!.bind(chunks);
     let open = true;
     held++;
@@ -114,13 +114,13 @@ test('[BACKUP-2] no more is sent than credit allows, and one chunk a turn', asyn
 test('[BACKUP-3] a client that goes, cancels or is told no longer holds history', async () => {
   const service = serviceWith(400, { maxBackups: 1 });
   const { node } = service;
-  const held = countCuts(service);
+  const held = countSnapshots(service);
   const channel = service.open();
   await begin(service, channel, 1);
   await begin(service, channel, 2);
-  const [refused] = channel.of(2);
-  assert.ok(refused?.type === 'error' && refused.code === 'overloaded');
-  assert.match(refused.message, /maxBackups/);
+  const [rejected] = channel.of(2);
+  assert.ok(rejected?.type === 'error' && rejected.code === 'overloaded');
+  assert.match(rejected.message, /maxBackups/);
   assert.equal(held(), 1);
   channel.send({ type: 'cancel', id: 1 });
   assert.equal(held(), 0);

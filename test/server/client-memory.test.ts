@@ -55,7 +55,7 @@ async function stuckClient(service: NetworkService): Promise<NetworkClient> {
   return client;
 }
 
-function refusedFor(service: NetworkService, reason: RegExp): boolean {
+function rejectedFor(service: NetworkService, reason: RegExp): boolean {
   return service.log.some((line) => reason.test(line));
 }
 
@@ -149,7 +149,7 @@ test('[SRV-34] a client that takes no answers is disconnected, and others go on'
   using stuck = await stuckClient(service);
   await until(() => service.service.clients === 1, 'the client is gone');
   assert.ok(
-    refusedFor(
+    rejectedFor(
       service,
       /^warn: .* does not read its answers: \d+ bytes .* 200 ms \(clientStallMs\)/,
     ),
@@ -166,22 +166,25 @@ test('[SRV-34] so is one that sends part of a request and then nothing', async (
   const frame = encodeFrame(REQUEST_FRAME, encodeRequest(get(1, query)));
   client.socket.write(frame.subarray(0, BIG_BYTES / 2));
   await until(() => client.closed, 'the client is gone');
-  assert.ok(refusedFor(service, /sent only part of a request/));
+  assert.ok(rejectedFor(service, /sent only part of a request/));
 });
 
 test('[SRV-48] when too much waits for all, who took nothing for longest goes first', async () => {
-  const room = 4 * BIG_BYTES;
-  const limits = { pauseOutputBytes: BIG_BYTES, maxBacklogBytes: room, clientStallMs: 60_000 };
+  const bytesLeft = 4 * BIG_BYTES;
+  const limits = { pauseOutputBytes: BIG_BYTES, maxBacklogBytes: bytesLeft, clientStallMs: 60_000 };
   await using service = await serviceWithBig(limits);
   const clients: NetworkClient[] = [];
   for (let i = 0; i < 6; i++) clients.push(await stuckClient(service));
   const waiting = service.accepted.map((socket) => (socket.destroyed ? 0 : socket.writableLength));
-  assert.ok(waiting.reduce((sum, bytes) => sum + bytes) <= room, `${waiting.join(' + ')} bytes`);
+  assert.ok(
+    waiting.reduce((sum, bytes) => sum + bytes) <= bytesLeft,
+    `${waiting.join(' + ')} bytes`,
+  );
   const gone = service.accepted.map((socket) => socket.destroyed);
   assert.ok(gone[0], 'the first is gone');
   assert.ok(!gone.at(-1), 'the last is not');
   assert.equal(gone.lastIndexOf(true), gone.indexOf(false) - 1, 'in their order');
-  assert.ok(refusedFor(service, /wait for all clients \(maxBacklogBytes\)/));
+  assert.ok(rejectedFor(service, /wait for all clients \(maxBacklogBytes\)/));
   for (const client of clients) client.socket.destroy();
 });
 
@@ -209,9 +212,9 @@ test('[SRV-14] what a client watches and waits for is limited in bytes', async (
   greedy.send(watch(3, 'a'.repeat(10), 'b'.repeat(10)), watch(4, 'a', 'b'));
   other.send(watch(1, 'a'.repeat(40), 'b'.repeat(40)));
   await delivered();
-  const refusal = greedy.single(2);
-  assert.ok(refusal?.type === 'error' && refusal.code === 'overloaded');
-  assert.match(refusal.message, /100 bytes together, the limit \(maxWatchBytesPerClient\)/);
+  const rejection = greedy.single(2);
+  assert.ok(rejection?.type === 'error' && rejection.code === 'overloaded');
+  assert.match(rejection.message, /100 bytes together, the limit \(maxWatchBytesPerClient\)/);
   assert.equal(greedy.single(3)?.type, 'watchStarted');
   assert.equal(greedy.single(4)?.type, 'error');
   assert.equal(other.single(1)?.type, 'watchStarted');
@@ -226,8 +229,8 @@ test('[SRV-14] so are the bytes of its requests in flight', async () => {
   const long = encodeQuery({ type: 'get', key: 'k'.repeat(90) });
   client.send(get(1, long), get(2, long));
   await delivered();
-  const refusal = client.single(2);
-  assert.match(refusal?.type === 'error' ? refusal.message : '', /maxRequestBytesInFlight/);
+  const rejection = client.single(2);
+  assert.match(rejection?.type === 'error' ? rejection.message : '', /maxRequestBytesInFlight/);
   service.node.turn();
   client.send(get(3, long));
   service.node.turn();
@@ -246,9 +249,9 @@ test('[REG-85] a watch and a wait for a lock name no longer key than there can b
   service.node.turn();
   await delivered();
   for (const id of [1, 2, 3]) {
-    const refusal = client.single(id);
-    assert.ok(refusal?.type === 'error' && refusal.code === 'too-large', `request ${id}`);
-    assert.match(refusal.message, /11 bytes: the limit is 10 \(maxKeyBytes\)/);
+    const rejection = client.single(id);
+    assert.ok(rejection?.type === 'error' && rejection.code === 'too-large', `request ${id}`);
+    assert.match(rejection.message, /11 bytes: the limit is 10 \(maxKeyBytes\)/);
   }
   assert.equal(client.single(4)?.type, 'watchStarted');
 });

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { MemoryLogStore } from '../../src/log-store/index.ts';
 import {
   UNFILTERED,
-  decodeAnswer,
+  decodeQueryResponse,
   decodeEvents,
   encodeQuery,
   type Response,
@@ -36,9 +36,9 @@ async function read(asker: Asker, key: string): Promise<string | undefined> {
   const consistency = 'linearizable';
   const response = await asker.ask({ type: 'query', ...PATIENCE, consistency, query });
   assert.equal(response.type, 'ok', JSON.stringify(response));
-  const answer = decodeAnswer(response.payload);
-  assert.equal(answer.type, 'get');
-  const value = answer.view.record?.value;
+  const result = decodeQueryResponse(response.payload);
+  assert.equal(result.type, 'get');
+  const value = result.view.record?.value;
   return value === undefined ? undefined : Buffer.from(value).toString();
 }
 

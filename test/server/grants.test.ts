@@ -2,7 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
-import { decodeAnswer, decodeResult, UNFILTERED, type Request } from '../../src/protocol/index.ts';
+import {
+  decodeQueryResponse,
+  decodeResult,
+  UNFILTERED,
+  type Request,
+} from '../../src/protocol/index.ts';
 import {
   encodeCommand,
   EXCLUSIVE,
@@ -60,7 +65,7 @@ class Log {
 class Model {
   readonly log: Log = new Log(registryWith({}));
   readonly grants: Grants = new Grants(this.log.registry);
-  readonly told: LockPlaceRef[] = [];
+  readonly reported: LockPlaceRef[] = [];
   readonly waits: GrantWait[] = [];
 
   constructor() {
@@ -70,7 +75,7 @@ class Model {
   readonly wait = (place: LockPlaceRef): void => {
     const wait = {
       place,
-      decided: () => void this.told.push(place),
+      decided: () => void this.reported.push(place),
       stopped: () => undefined,
     };
     this.waits.push(wait);
@@ -78,25 +83,25 @@ class Model {
   };
 
   readonly batch = (): void => {
-    this.grants.answerDecided();
+    this.grants.respondToDecided();
   };
 }
 
 test('[SRV-24] a release tells the one it lets in, however many wait', () => {
-  const { log, grants, told, wait, batch } = new Model();
+  const { log, grants, reported, wait, batch } = new Model();
   const places = Array.from({ length: 100 }, () => log.join('n', log.open()));
   // In any order: some of them wait here only since they lost another node.
   for (const place of places.toReversed()) wait(place);
   batch();
-  assert.deepEqual(told, places.slice(0, 1), 'the holder');
+  assert.deepEqual(reported, places.slice(0, 1), 'the holder');
   for (const next of [1, 2, 3]) {
     log.leave(places[next - 1]!);
     batch();
-    assert.deepEqual(told.slice(next), [places[next]]);
+    assert.deepEqual(reported.slice(next), [places[next]]);
   }
   const readers = Array.from({ length: 3 }, () => log.join('m', log.open(), SHARED));
   for (const reader of readers) wait(reader);
-  assert.deepEqual(told.slice(4), readers, 'at once, when it is held by then');
+  assert.deepEqual(reported.slice(4), readers, 'at once, when it is held by then');
   grants.stop('over');
 });
 
@@ -121,29 +126,29 @@ test('[SRV-24] a release looks only at those it lets in', () => {
 });
 
 test('[SRV-24] thousands that are let in together are answered in several steps', () => {
-  const { log, grants, told, wait, waits, batch } = new Model();
+  const { log, grants, reported, wait, waits, batch } = new Model();
   const writer = log.join('n', log.open());
   const readers = Array.from({ length: 3000 }, () => log.join('n', log.open(), SHARED));
   for (const reader of readers) wait(reader);
   batch();
-  assert.deepEqual([told, grants.isBehind], [[], false]);
+  assert.deepEqual([reported, grants.isBehind], [[], false]);
   log.leave(writer);
   batch();
-  assert.ok(told.length > 0 && told.length < 1000, `${told.length} at once`);
+  assert.ok(reported.length > 0 && reported.length < 1000, `${reported.length} at once`);
   assert.ok(grants.isBehind);
   grants.drop(waits[2000]!);
   while (grants.isBehind) batch();
-  assert.deepEqual(told, readers.toSpliced(2000, 1));
+  assert.deepEqual(reported, readers.toSpliced(2000, 1));
 });
 
 test('[SRV-22] a wait that is dropped while another is told hears nothing', () => {
   const { log, grants, batch } = new Model();
   const writer = log.join('m', log.open());
-  const told: LockPlaceRef[] = [];
+  const reported: LockPlaceRef[] = [];
   const waits = [0, 1].map((which): GrantWait => {
     const place = log.join('m', log.open(), SHARED);
     const decided = (): void => {
-      told.push(place);
+      reported.push(place);
       grants.drop(waits[1 - which]!);
     };
     return { place, decided, stopped: () => undefined };
@@ -151,38 +156,38 @@ test('[SRV-22] a wait that is dropped while another is told hears nothing', () =
   for (const wait of waits) grants.open(wait);
   log.leave(writer);
   batch();
-  assert.deepEqual(told, [waits[0]!.place]);
+  assert.deepEqual(reported, [waits[0]!.place]);
 });
 
 test('[SRV-25] a place that goes before its turn is told of, wherever it stands', () => {
-  const { log, told, wait, batch } = new Model();
+  const { log, reported, wait, batch } = new Model();
   const sessions = [log.open(), log.open(), log.open()] as const;
   const places = sessions.map((session) => log.join('n', session));
   for (const place of places.slice(1)) wait(place);
   log.do({ type: 'closeSession', session: sessions[2] });
   batch();
-  assert.deepEqual(told, [places[2]]);
+  assert.deepEqual(reported, [places[2]]);
 });
 
 test('[SRV-25] who waits on a node that lags is told once it has caught up', () => {
-  const { log, told, wait, batch } = new Model();
+  const { log, reported, wait, batch } = new Model();
   const ahead = new Log(registryWith({}));
   const name = 'n';
   for (const one of [log, ahead]) one.join(name, one.open());
   const place = ahead.join(name, ahead.open());
   wait(place);
   batch();
-  assert.deepEqual(told, [], 'a place not heard of yet is not gone');
+  assert.deepEqual(reported, [], 'a place not heard of yet is not gone');
   assert.deepEqual(log.join(name, log.open()), place);
   batch();
-  assert.deepEqual(told, []);
+  assert.deepEqual(reported, []);
   log.leave({ name, session: 1 as SessionId, token: (place.token - 1) as typeof place.token });
   batch();
-  assert.deepEqual(told, [place]);
+  assert.deepEqual(reported, [place]);
 });
 
 test('[SRV-25] a state replaced by a snapshot is looked at as a whole', () => {
-  const { log, told, wait, batch } = new Model();
+  const { log, reported, wait, batch } = new Model();
   const places = [0, 1, 2].map(() => log.join('n', log.open()));
   for (const place of places.slice(1)) wait(place);
   batch();
@@ -194,7 +199,7 @@ test('[SRV-25] a state replaced by a snapshot is looked at as a whole', () => {
   for (const chunk of ahead.registry.snapshotChunks()) restorer.push(chunk);
   restorer.finish();
   batch();
-  assert.deepEqual(told, places.slice(1), 'one is gone, one holds');
+  assert.deepEqual(reported, places.slice(1), 'one is gone, one holds');
 });
 
 test('[SRV-24] whatever joins, leaves and ends, who waits is told when it is decided', () => {
@@ -207,7 +212,7 @@ test('[SRV-24] whatever joins, leaves and ends, who waits is told when it is dec
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const model = new Model();
-      const { log, told, waits } = model;
+      const { log, reported, waits } = model;
       const places: LockPlaceRef[] = [];
       for (const { what, which, name, shared } of steps) {
         const place = places[which % Math.max(1, places.length)];
@@ -225,7 +230,7 @@ test('[SRV-24] whatever joins, leaves and ends, who waits is told when it is dec
       }
       model.batch();
       for (const { place } of waits) {
-        const times = told.filter((one) => one === place).length;
+        const times = reported.filter((one) => one === place).length;
         assert.equal(times, log.registry.standingOf(place) === 'waits' ? 0 : 1);
       }
     }),
@@ -266,11 +271,15 @@ test('[SRV-23] a wait for a grant is answered with how the place stands', async 
   const granted = client.single(1);
   assert.ok(granted?.type === 'ok');
   const { revision } = log.registry;
-  assert.deepEqual(decodeAnswer(granted.payload), { type: 'lockPlace', revision, held: true });
+  assert.deepEqual(decodeQueryResponse(granted.payload), {
+    type: 'lockPlace',
+    revision,
+    held: true,
+  });
   const gone = client.single(2);
   assert.ok(gone?.type === 'ok');
-  const refusal = decodeAnswer(gone.payload);
-  assert.ok(refusal.type === 'error' && refusal.code === 'not-held');
+  const rejection = decodeQueryResponse(gone.payload);
+  assert.ok(rejection.type === 'error' && rejection.code === 'not-held');
 });
 
 test('[SRV-23] a wait for a grant is cancelled, refused and ended as a watch is', async () => {

@@ -125,9 +125,9 @@ test('[LEVEL-27] clients learn the level, and their watches stay when it rises a
   service.node.onApplied();
   const late = service.open();
   await settled(service);
-  const told = { type: 'leader', id: 0, address: 'b:1' } as const;
-  assert.deepEqual(early.of(0), [told, { ...told, level: 2 }, { ...told, level: 3 }]);
-  assert.deepEqual(late.of(0), [{ ...told, level: 3 }]);
+  const reported = { type: 'leader', id: 0, address: 'b:1' } as const;
+  assert.deepEqual(early.of(0), [reported, { ...reported, level: 2 }, { ...reported, level: 3 }]);
+  assert.deepEqual(late.of(0), [{ ...reported, level: 3 }]);
   assert.ok(early.of(1).every(({ type }) => type !== 'watchEnded'));
 });
 
@@ -173,10 +173,10 @@ test('[LEVEL-6] a command of a level that was not reached does not get into the 
   client.send({ type: 'propose', id: 1, timeoutMs: 0, command });
   service.node.turn();
   await delivered();
-  const refused = client.single(1);
-  assert.ok(refused?.type === 'error');
+  const rejected = client.single(1);
+  assert.ok(rejected?.type === 'error');
   assert.match(
-    refused.message,
+    rejected.message,
     /needs level 2, and the cluster is at level 1; `holdfast level` shows/,
   );
   // This node has not heard of it yet when it is asked, but the cluster is there.

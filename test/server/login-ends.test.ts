@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { passwordLogin, tokenLogin } from '../../src/client/auth/new-login.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeCommand,
   decodeResult,
   encodeCommand,
@@ -153,9 +153,11 @@ test('[SM-131] a follower of an idle cluster shows the time left by the calendar
   const id = cluster.add({ endsAt: cluster.time + 3 * HOUR });
   cluster.outage(HOUR - 1);
   cluster.run(HOUR);
-  const answer = decodeAnswer(cluster.machine.query(encodeQuery({ type: 'rights', all: true })));
-  assert.ok(answer.type === 'rights');
-  assert.equal(answer.rights.logins.get(id)!.endsAt - answer.time, HOUR);
+  const response = decodeQueryResponse(
+    cluster.machine.query(encodeQuery({ type: 'rights', all: true })),
+  );
+  assert.ok(response.type === 'rights');
+  assert.equal(response.rights.logins.get(id)!.endsAt - response.time, HOUR);
 });
 
 test('[SM-850] a token that a token creates ends no later than that', () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { passwordLogin, tokenLogin } from '../../src/client/auth/new-login.ts';
-import { decodeLoginAnswer, type SecretType, type Response } from '../../src/protocol/index.ts';
+import { decodeLoginResponse, type SecretType, type Response } from '../../src/protocol/index.ts';
 import { encodeQuery, GUEST, NODE, type Revision } from '../../src/registry/index.ts';
 import {
   isNodesProof,
@@ -24,7 +24,7 @@ const KEYS = await keysOfPassword('pass', KEPT);
 const WRONG = keysOf(new Uint8Array(32));
 
 /** A client that logs in by hand. */
-class Visitor {
+class TestClient {
   readonly channel: TestChannel;
   readonly #service: TestService;
   #id = 0;
@@ -61,22 +61,22 @@ class Visitor {
 
 class Attempt {
   readonly hash: PasswordHash | undefined;
-  readonly #visitor: Visitor;
+  readonly #client: TestClient;
   readonly #terms;
 
-  constructor(visitor: Visitor, name: string, clientNonce: Uint8Array, begun: Response) {
-    const answer = answerIn(begun);
-    assert.equal(answer?.type, 'challenge', JSON.stringify(begun));
-    this.#visitor = visitor;
-    this.hash = answer.hash;
-    this.#terms = { clusterId: 'cluster', name, clientNonce, nodeNonce: answer.nonce };
+  constructor(client: TestClient, name: string, clientNonce: Uint8Array, begun: Response) {
+    const response = responseIn(begun);
+    assert.equal(response?.type, 'challenge', JSON.stringify(begun));
+    this.#client = client;
+    this.hash = response.hash;
+    this.#terms = { clusterId: 'cluster', name, clientNonce, nodeNonce: response.nonce };
   }
 
   async prove(keys: LoginKeys): Promise<Response> {
-    const response = await this.#visitor.ask(this.proof(keys));
-    const answer = answerIn(response);
-    if (answer?.type === 'accepted') {
-      assert.ok(isNodesProof(answer.proof, keys, this.#terms), 'the node proves itself');
+    const response = await this.#client.ask(this.proof(keys));
+    const result = responseIn(response);
+    if (result?.type === 'accepted') {
+      assert.ok(isNodesProof(result.proof, keys, this.#terms), 'the node proves itself');
     }
     return response;
   }
@@ -86,8 +86,8 @@ class Attempt {
   }
 }
 
-function answerIn(response: Response): ReturnType<typeof decodeLoginAnswer> | undefined {
-  return response.type === 'ok' ? decodeLoginAnswer(response.payload) : undefined;
+function responseIn(response: Response): ReturnType<typeof decodeLoginResponse> | undefined {
+  return response.type === 'ok' ? decodeLoginResponse(response.payload) : undefined;
 }
 
 /** A service with the user `ann`, who may read `a`, and her password `pass`. */
@@ -106,16 +106,16 @@ function withAnn(): { service: ClosedService; user: number; login: number } {
 
 test('[SRV-73] whoever proves the password has the rights of its user, until it ends', async () => {
   const { service, login } = withAnn();
-  const visitor = new Visitor(service);
-  assert.equal(await visitor.read('a'), 'not-logged-in');
-  const attempt = await visitor.begin('password', 'ann');
+  const client = new TestClient(service);
+  assert.equal(await client.read('a'), 'not-logged-in');
+  const attempt = await client.begin('password', 'ann');
   assert.equal((await attempt.prove(KEYS)).type, 'ok');
-  assert.equal(await visitor.read('a'), 'ok');
-  assert.equal(await visitor.read('b'), 'denied');
+  assert.equal(await client.read('a'), 'ok');
+  assert.equal(await client.read('b'), 'denied');
   service.change({ type: 'dropLogin', at: ANY, id: login });
-  assert.equal(await visitor.read('a'), 'not-logged-in');
+  assert.equal(await client.read('a'), 'not-logged-in');
   // Everybody may ask for a status.
-  assert.equal((await visitor.ask({ type: 'status' })).type, 'status');
+  assert.equal((await client.ask({ type: 'status' })).type, 'status');
 });
 
 test('[SRV-73] a token is a login of its own', async () => {
@@ -127,26 +127,26 @@ test('[SRV-73] a token is a login of its own', async () => {
     login: { id: 0, user, endsAt: 0, way },
   });
   const [, id, secret] = textFor(login).split('.');
-  const visitor = new Visitor(service);
-  const attempt = await visitor.begin('token', id!);
+  const client = new TestClient(service);
+  const attempt = await client.begin('token', id!);
   assert.equal(attempt.hash, undefined);
   assert.equal((await attempt.prove(keysOf(Buffer.from(secret!, 'base64url')))).type, 'ok');
-  assert.equal(await visitor.read('a'), 'ok');
+  assert.equal(await client.read('a'), 'ok');
 });
 
 test('[SRV-72] a wrong password and an unknown user get the same answers', async () => {
   const { service } = withAnn();
   const messages = [];
   for (const name of ['ann', 'eve']) {
-    const visitor = new Visitor(service);
-    const first = await visitor.begin('password', name);
-    const again = await visitor.begin('password', name);
+    const client = new TestClient(service);
+    const first = await client.begin('password', name);
+    const again = await client.begin('password', name);
     assert.deepEqual(again.hash, first.hash);
-    const refused = await again.prove(WRONG);
-    assert.ok(refused.type === 'error' && refused.code === 'not-logged-in');
-    assert.equal(refused.outcome, 'not-applied');
-    messages.push(refused.message.replaceAll(name, 'NAME'));
-    assert.equal(await visitor.read('a'), 'not-logged-in');
+    const rejected = await again.prove(WRONG);
+    assert.ok(rejected.type === 'error' && rejected.code === 'not-logged-in');
+    assert.equal(rejected.outcome, 'not-applied');
+    messages.push(rejected.message.replaceAll(name, 'NAME'));
+    assert.equal(await client.read('a'), 'not-logged-in');
   }
   assert.equal(messages[0], messages[1]);
   assert.match(messages[0]!, /no user 'NAME' with this password.*holdfast user password NAME/);
@@ -155,12 +155,12 @@ test('[SRV-72] a wrong password and an unknown user get the same answers', async
 
 test('[SRV-74] a challenge is good for one proof, which nobody else can use', async () => {
   const { service } = withAnn();
-  const visitor = new Visitor(service);
-  const attempt = await visitor.begin('password', 'ann');
+  const client = new TestClient(service);
+  const attempt = await client.begin('password', 'ann');
   const proof = attempt.proof(KEYS);
   assert.equal((await attempt.prove(KEYS)).type, 'ok');
-  const thief = new Visitor(service);
-  for (const who of [visitor, thief]) {
+  const thief = new TestClient(service);
+  for (const who of [client, thief]) {
     const response = await who.ask(proof);
     assert.ok(response.type === 'error' && response.code === 'invalid-argument');
   }
@@ -171,67 +171,67 @@ test('[SRV-74] a challenge is good for one proof, which nobody else can use', as
 
 test('[SRV-75] a node that has not heard of a new password asks for another proof', async () => {
   const { service, user, login } = withAnn();
-  const visitor = new Visitor(service);
-  const attempt = await visitor.begin('password', 'ann');
+  const client = new TestClient(service);
+  const attempt = await client.begin('password', 'ann');
   const way = { ...KEPT, salt: randomBytes(16) };
   service.change({ type: 'putLogin', at: ANY, login: { id: login, user, endsAt: 0, way } });
-  const answer = answerIn(await attempt.prove(WRONG));
-  assert.equal(answer?.type, 'challenge');
-  assert.notDeepEqual(answer.hash, attempt.hash);
+  const response = responseIn(await attempt.prove(WRONG));
+  assert.equal(response?.type, 'challenge');
+  assert.notDeepEqual(response.hash, attempt.hash);
   assert.ok(!service.log.some((line) => /could not log in/.test(line)));
 });
 
 test('[SRV-75] a node that has not heard of the end of a login learns of it first', async () => {
   const { service, user, login } = withAnn();
-  const visitor = new Visitor(service);
-  await (await visitor.begin('password', 'ann')).prove(KEYS);
+  const client = new TestClient(service);
+  await (await client.begin('password', 'ann')).prove(KEYS);
   const way = await passwordLogin('next');
   assert.ok(way.type === 'password');
   // The leader has refused the login that this node still knows.
   const step = { type: 'begin', way: 'password', name: 'ann', nonce: randomBytes(16) } as const;
-  visitor.channel.send({ type: 'login', id: 99, step });
+  client.channel.send({ type: 'login', id: 99, step });
   service.change({ type: 'putLogin', at: ANY, login: { id: login, user, endsAt: 0, way } });
-  await visitor.ask({ type: 'status' });
-  const answer = answerIn(visitor.channel.single(99)!);
-  assert.ok(answer?.type === 'challenge');
-  assert.deepEqual(answer.hash?.salt, new Uint8Array(way.salt));
+  await client.ask({ type: 'status' });
+  const response = responseIn(client.channel.single(99)!);
+  assert.ok(response?.type === 'challenge');
+  assert.deepEqual(response.hash?.salt, new Uint8Array(way.salt));
 });
 
 test('[SRV-76] after 5 wrong proofs in a second, answers wait, right ones too', async () => {
   const { service } = withAnn();
-  const visitor = new Visitor(service);
+  const client = new TestClient(service);
   for (let tries = 0; tries < 4; tries++) {
-    const attempt = await visitor.begin('password', 'ann');
+    const attempt = await client.begin('password', 'ann');
     assert.equal((await attempt.prove(WRONG)).type, 'error');
   }
-  const fifth = await visitor.begin('password', 'ann');
-  assert.equal(await visitor.ask(fifth.proof(WRONG)), undefined);
+  const fifth = await client.begin('password', 'ann');
+  assert.equal(await client.ask(fifth.proof(WRONG)), undefined);
   const step = { type: 'begin', way: 'password', name: 'ann', nonce: randomBytes(16) };
-  assert.equal(await visitor.ask({ type: 'login', step }), undefined);
+  assert.equal(await client.ask({ type: 'login', step }), undefined);
   service.timers.splice(0).forEach((ring) => ring());
   await delivered();
-  assert.equal(visitor.channel.responses.at(-1)?.type, 'ok');
+  assert.equal(client.channel.responses.at(-1)?.type, 'ok');
   service.unseenMs = 1_000;
-  const after = await visitor.begin('password', 'ann');
+  const after = await client.begin('password', 'ann');
   assert.ok(after.hash !== undefined);
 });
 
 test('[SRV-77] a cluster without users says so, and its clients go on', async () => {
-  const visitor = new Visitor(new TestService());
+  const client = new TestClient(new TestService());
   const step = { type: 'begin', way: 'password', name: 'ann', nonce: randomBytes(16) };
-  const response = await visitor.ask({ type: 'login', step });
+  const response = await client.ask({ type: 'login', step });
   assert.ok(response.type === 'error' && response.code === 'wrong-version');
-  assert.equal(await visitor.read('a'), 'ok');
+  assert.equal(await client.read('a'), 'ok');
 });
 
 test('[SRV-79] only a node may act for another login, and then has no more rights', async () => {
   const { service, login } = withAnn();
-  const stranger = new Visitor(service);
+  const outsider = new TestClient(service);
   const actFor = { type: 'login', step: { type: 'actFor', login } };
-  const refused = await stranger.ask(actFor);
-  assert.ok(refused.type === 'error' && refused.code === 'not-logged-in');
-  assert.equal(await stranger.read('a'), 'not-logged-in');
-  const node = new Visitor(service, NODE);
+  const rejected = await outsider.ask(actFor);
+  assert.ok(rejected.type === 'error' && rejected.code === 'not-logged-in');
+  assert.equal(await outsider.read('a'), 'not-logged-in');
+  const node = new TestClient(service, NODE);
   assert.equal(await node.read('b'), 'ok');
   assert.equal((await node.ask(actFor)).type, 'ok');
   assert.deepEqual([await node.read('a'), await node.read('b')], ['ok', 'denied']);

@@ -17,9 +17,9 @@ class Node {
     defer: (callback) => void this.#deferred.push(callback),
   });
 
-  client(...names: string[]): { outlet: { writable: boolean }; held: HeldQueries } {
-    const outlet = { writable: true };
-    const held = new HeldQueries(outlet as never, this.#queries, () => undefined);
+  client(...names: string[]): { sink: { writable: boolean }; held: HeldQueries } {
+    const sink = { writable: true };
+    const held = new HeldQueries(sink as never, this.#queries, () => undefined);
     for (const name of names) {
       held.holdLong({
         steps: this.#steps(name),
@@ -27,7 +27,7 @@ class Node {
         done: (result) => void this.log.push(result === undefined ? `no ${name}` : name),
       });
     }
-    return { outlet, held };
+    return { sink, held };
   }
 
   turns(count: number): void {
@@ -60,11 +60,11 @@ test('[REG-125] long queries get a part of each turn, and their clients alternat
 
 test('[REG-125] a long query waits while its client does not read, and ends when cancelled', () => {
   const node = new Node();
-  const { outlet, held } = node.client('first', 'second');
-  outlet.writable = false;
+  const { sink, held } = node.client('first', 'second');
+  sink.writable = false;
   node.turns(10);
   assert.deepEqual(node.log, ['first']);
-  outlet.writable = true;
+  sink.writable = true;
   held.release();
   node.turns(1);
   node.cancelled.add('second');

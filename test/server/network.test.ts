@@ -179,14 +179,14 @@ test('[SRV-63] a node that applies its log sends network clients to other nodes'
   client.send({ ...get(1), consistency: 'linearizable' } as Request, get(2));
   await asked(service, 1);
   await until(() => client.responses.length === 2, 'both are answered');
-  const [refused, answered] = client.responses;
-  assert.ok(refused?.type === 'error' && refused.id === 1);
+  const [rejected, responded] = client.responses;
+  assert.ok(rejected?.type === 'error' && rejected.id === 1);
   assert.equal(
-    `${refused.code} ${refused.outcome} ${refused.leader}`,
+    `${rejected.code} ${rejected.outcome} ${rejected.leader}`,
     'timeout not-applied b:7400',
   );
-  assert.match(refused.message, /still applies its log; use another node/);
-  assert.ok(answered?.type === 'ok', 'the state that this node has is enough for a local read');
+  assert.match(rejected.message, /still applies its log; use another node/);
+  assert.ok(responded?.type === 'ok', 'the state that this node has is enough for a local read');
 });
 
 test('[SRV-32] using a request id twice ends the connection', async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
   dateOf,
-  decodeAnswer,
+  decodeQueryResponse,
   encodeQuery,
   RegistryStateMachine,
   timeAt,
@@ -71,8 +71,8 @@ test('[PAST-5] the present goes on at a follower that has nothing to apply', () 
   registry.datedBy(clock);
   date += 60_000;
   const query = encodeQuery({ type: 'timeline', time: undefined });
-  const answer = decodeAnswer(registry.query(query));
-  assert.equal(answer.type === 'timeline' && dateOf(answer.clock, answer.now), date);
+  const response = decodeQueryResponse(registry.query(query));
+  assert.equal(response.type === 'timeline' && dateOf(response.clock, response.now), date);
 });
 
 test('[PAST-7] a clock that drifts for long makes few steps, all in order', () => {

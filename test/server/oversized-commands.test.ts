@@ -5,7 +5,7 @@ import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import {
   decodeResult,
   encodeCommand,
-  encodeJoined,
+  encodeBatch,
   MAX_BATCH_BYTES,
   MAX_PART_BYTES,
   type RegistryCommand,
@@ -130,11 +130,11 @@ test('[REG-124] a node enforces the rules of batches, and audits one line for ea
   const service = serviceAt(3, lines);
   const ofLaterLevel = remove('k').with(0, remove('k')[0]! + NEWEST_LEVEL - 1);
   let nested = remove('k');
-  for (let i = 0; i < 8000; i++) nested = encodeJoined([nested]);
+  for (let i = 0; i < 8000; i++) nested = encodeBatch([nested]);
   const batches = [
-    encodeJoined([put('k', new Uint8Array(MAX_PART_BYTES))]),
-    encodeJoined(Array<Uint8Array>(MAX_BATCH_BYTES / 8).fill(remove('k'))),
-    encodeJoined([ofLaterLevel]),
+    encodeBatch([put('k', new Uint8Array(MAX_PART_BYTES))]),
+    encodeBatch(Array<Uint8Array>(MAX_BATCH_BYTES / 8).fill(remove('k'))),
+    encodeBatch([ofLaterLevel]),
     nested,
   ];
   for (const batch of batches)

@@ -1,11 +1,11 @@
 /** How a node keeps the cost of checking passwords small. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KnownPasswords } from '../../src/server/auth/password-cache.ts';
-import { Turns } from '../../src/server/auth/serial-queue.ts';
+import { PasswordCache } from '../../src/server/auth/password-cache.ts';
+import { SerialQueue } from '../../src/server/auth/serial-queue.ts';
 
 test('[HTTP-35] one password is hashed at a time, and few wait', async () => {
-  const turns = new Turns(2);
+  const turns = new SerialQueue(2);
   const ends: (() => void)[] = [];
   const work = (): Promise<void> => new Promise((resolve) => ends.push(resolve));
   const all = [1, 2, 3].map(() => turns.take(work));
@@ -23,7 +23,7 @@ test('[HTTP-35] one password is hashed at a time, and few wait', async () => {
 });
 
 test('[HTTP-35] a right password is hashed once, until its login ends', async () => {
-  const known = new KnownPasswords<number>();
+  const known = new PasswordCache<number>();
   let checks = 0;
   let ended = 0;
   const find = async (password: string): Promise<number> => {

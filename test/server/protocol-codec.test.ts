@@ -47,10 +47,10 @@ test('[SRV-2] a payload is decoded as a view of what arrived, not as a copy', ()
   const request = decodeRequest(asked);
   assert.equal(request.type, 'propose');
   assert.equal(request.command.buffer, asked.buffer);
-  const answered = encodeResponse({ type: 'ok', id: 1, payload: command });
-  const response = decodeResponse(answered);
+  const responded = encodeResponse({ type: 'ok', id: 1, payload: command });
+  const response = decodeResponse(responded);
   assert.equal(response.type, 'ok');
-  assert.equal(response.payload.buffer, answered.buffer);
+  assert.equal(response.payload.buffer, responded.buffer);
 });
 
 test('[SRV-2] a large payload goes to the socket uncopied', () => {

@@ -40,11 +40,11 @@ test('[TREE-50] a quarantined node ends watches and refuses clients', async () =
   node.turn();
   await delivered();
   for (const id of [2, 3, 4, 5]) {
-    const refused = client.single(id);
-    assert.ok(refused?.type === 'error', `request ${id}`);
-    assert.equal(refused.code, 'quarantined');
-    assert.equal(refused.outcome, 'not-applied');
-    assert.match(refused.message, /it is not to be trusted; use another node/);
+    const rejected = client.single(id);
+    assert.ok(rejected?.type === 'error', `request ${id}`);
+    assert.equal(rejected.code, 'quarantined');
+    assert.equal(rejected.outcome, 'not-applied');
+    assert.match(rejected.message, /it is not to be trusted; use another node/);
   }
   for (const id of [6, 8, 9]) assert.equal(client.single(id)?.type, 'ok', `request ${id}`);
   assert.equal(client.single(7)?.type, 'status');

@@ -3,7 +3,7 @@ import { hostname } from 'node:os';
 import { test } from 'node:test';
 import type { Request } from '../../src/protocol/index.ts';
 import {
-  encodeJoined,
+  encodeBatch,
   encodeQuery,
   encodeSessionMetadata,
   EXCLUSIVE,
@@ -85,7 +85,7 @@ test('[WHO-6] a slow request is logged with its key, client and stages', async (
   const client = open();
   const lock = { type: 'lock', name: 'jobs', wait: false, metadata: NOTHING } as const;
   const get = encodeQuery({ type: 'get', key: 'a' });
-  const both = encodeJoined([put('a', 'x'), put('b', 'x')]);
+  const both = encodeBatch([put('a', 'x'), put('b', 'x')]);
   client.send(
     { type: 'propose', id: 1, timeoutMs: 0, command: put('config/rate', 'x') },
     { type: 'query', id: 2, timeoutMs: 0, consistency: 'linearizable', query: get },

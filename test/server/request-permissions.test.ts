@@ -8,7 +8,7 @@ import { ROUTES } from '../../src/gateways/http/routes.ts';
 import type { Right } from '../../src/gateways/http/rights.ts';
 import { UNFILTERED, type Request } from '../../src/protocol/index.ts';
 import { queueKey, type FencingToken } from '../../src/registry/index.ts';
-import { needsOfRequest } from '../../src/server/requests/request-permissions.ts';
+import { permissionsForRequest } from '../../src/server/requests/request-permissions.ts';
 import {
   ALL,
   COMMANDS,
@@ -68,17 +68,17 @@ const REQUESTS: Table<Request> = {
     [{ ...same, type: 'maintain', action: 'reinstall' }, 'admin'],
   ],
   examine: [
-    [{ type: 'examine', id: 1, examination: { type: 'metrics' } }],
-    [{ type: 'examine', id: 1, examination: { type: 'log' } }, 'operate'],
-    [{ type: 'examine', id: 1, examination: { type: 'configuration' } }, 'operate'],
-    [{ type: 'examine', id: 1, examination: { type: 'logLevel', level: 'info' } }, 'operate'],
-    [{ type: 'examine', id: 1, examination: { type: 'profile', durationMs: 1 } }, 'operate'],
+    [{ type: 'examine', id: 1, diagnostic: { type: 'metrics' } }],
+    [{ type: 'examine', id: 1, diagnostic: { type: 'log' } }, 'operate'],
+    [{ type: 'examine', id: 1, diagnostic: { type: 'configuration' } }, 'operate'],
+    [{ type: 'examine', id: 1, diagnostic: { type: 'logLevel', level: 'info' } }, 'operate'],
+    [{ type: 'examine', id: 1, diagnostic: { type: 'profile', durationMs: 1 } }, 'operate'],
     [
-      { type: 'examine', id: 1, examination: { type: 'machines', timeoutMs: 0, values: false } },
+      { type: 'examine', id: 1, diagnostic: { type: 'machines', timeoutMs: 0, values: false } },
       'operate',
     ],
     [
-      { type: 'examine', id: 1, examination: { type: 'machines', timeoutMs: 0, values: true } },
+      { type: 'examine', id: 1, diagnostic: { type: 'machines', timeoutMs: 0, values: true } },
       'operate',
       ...ALL,
     ],
@@ -115,8 +115,12 @@ test('[SM-143] each request that is no command needs the rights of its line', ()
     keyOfPlace: (name: string, from: number) =>
       from === 1 || name !== place ? name : `\0qjob${place.slice(-16)}`,
   };
-  for (const [request, ...needs] of Object.values(REQUESTS).flat()) {
-    assert.deepEqual(inWords(needsOfRequest(request, now)), needs, JSON.stringify(request));
+  for (const [request, ...required] of Object.values(REQUESTS).flat()) {
+    assert.deepEqual(
+      inWords(permissionsForRequest(request, now)),
+      required,
+      JSON.stringify(request),
+    );
   }
 });
 

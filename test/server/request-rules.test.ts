@@ -26,7 +26,7 @@ const BROKEN: readonly (readonly [Request, RegExp])[] = [
   [{ ...CALL, type: 'transfer', to: 'a\nb' }, /invalid-argument/],
   [{ ...CALL, type: 'member', change: { ...ADD, id: LONG } }, /a node id has at most/],
   [{ ...CALL, type: 'member', change: { ...ADD, address: 'nowhere' } }, /is host:port/],
-  [{ type: 'examine', id: 1, examination: { type: 'profile', durationMs: 1e9 } }, /at most 60 s/],
+  [{ type: 'examine', id: 1, diagnostic: { type: 'profile', durationMs: 1e9 } }, /at most 60 s/],
   [{ type: 'login', id: 1, step: { ...BEGIN, name: LONG } }, /name of a user has at most/],
   [{ type: 'login', id: 1, step: { ...BEGIN, nonce: new Uint8Array(1) } }, /16 to 64 bytes/],
 ];

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { HoldfastError, NEWEST_LEVEL } from '../../src/base/index.ts';
 import { decodeEvents, UNFILTERED, type Request, type Response } from '../../src/protocol/index.ts';
 import {
-  decodeLeaseAnswer,
+  decodeLeaseResponse,
   encodeLeaseQuery,
   encodeQuery,
   GUEST,
@@ -29,7 +29,7 @@ async function settle(service: TestService): Promise<void> {
   }
 }
 
-async function answerTo(
+async function responseTo(
   service: TestService,
   client: TestChannel,
   request: Request,
@@ -39,7 +39,7 @@ async function answerTo(
   return client.single(request.id);
 }
 
-function refusal(response: Response | undefined): string {
+function rejection(response: Response | undefined): string {
   assert.equal(response?.type, 'error', JSON.stringify(response));
   return response?.type === 'error' ? response.code : '';
 }
@@ -58,11 +58,11 @@ test('[SM-144] earlier clients can read why a query is refused', async () => {
   const client = service.client('ann', [toRead('a', 'b')]);
   const ask = (id: number, key: string): Promise<Response | undefined> => {
     const query = encodeQuery({ type: 'get', key });
-    return answerTo(service, client, { ...same, id, type: 'query', consistency: 'local', query });
+    return responseTo(service, client, { ...same, id, type: 'query', consistency: 'local', query });
   };
   assert.equal((await ask(1, 'a'))?.type, 'ok');
   const denied = await ask(2, 'b');
-  assert.equal(refusal(denied), 'denied');
+  assert.equal(rejection(denied), 'denied');
   assert.match(
     JSON.stringify(denied),
     /ann.* may not read key .*"b.*holdfast role grant ROLE read/,
@@ -93,7 +93,7 @@ test('[SM-145] a watch is sent nothing from a state in which its right is gone',
     assert.ok(end?.type === 'watchEnded' && end.code === 'stopped', JSON.stringify(end));
   }
   const again = { ...watch, id: 4, start: 'b', end: 'c' } as const;
-  assert.equal(refusal(await answerTo(service, client, again)), 'denied');
+  assert.equal(rejection(await responseTo(service, client, again)), 'denied');
   service.role('ann', [toRead('a', 'c')]);
   client.send({ ...again, id: 5 });
   await settle(service);
@@ -159,7 +159,7 @@ test('[SM-146] a backup takes its right, and ends when that is taken away', asyn
   for (let i = 0; i < 60; i++) service.write(put(`k${i}`, new Uint8Array(20_000)));
   const backup = { ...same, type: 'backup', consistency: 'linearizable' } as const;
   const reader = service.client('reader', [toRead('', undefined)]);
-  assert.equal(refusal(await answerTo(service, reader, backup)), 'denied');
+  assert.equal(rejection(await responseTo(service, reader, backup)), 'denied');
   const client = service.client('ann', NOTHING, ['backup']);
   client.send(backup);
   await settle(service);
@@ -169,7 +169,7 @@ test('[SM-146] a backup takes its right, and ends when that is taken away', asyn
   client.send({ type: 'watchCredit', id: 1, bytes: 1_000_000 });
   service.schedule.drain();
   await delivered();
-  assert.equal(refusal(client.of(1).at(-1)), 'denied');
+  assert.equal(rejection(client.of(1).at(-1)), 'denied');
   assert.equal(client.of(1).length, length + 1);
 });
 
@@ -181,12 +181,12 @@ test('[SM-147] a node learns of the latest rights before it acts for an operator
   client.send(REMOVE);
   service.role('ann', NOTHING);
   await settle(service);
-  assert.equal(refusal(client.single(1)), 'denied');
+  assert.equal(rejection(client.single(1)), 'denied');
   assert.deepEqual(service.node.membershipChanges, []);
   service.role('ann', NOTHING, ['admin', 'operate']);
-  assert.equal((await answerTo(service, client, { ...REMOVE, id: 2 }))?.type, 'ok');
+  assert.equal((await responseTo(service, client, { ...REMOVE, id: 2 }))?.type, 'ok');
   const transfer = { ...same, id: 3, type: 'transfer', to: '' } as const;
-  assert.equal((await answerTo(service, client, transfer))?.type, 'ok');
+  assert.equal((await responseTo(service, client, transfer))?.type, 'ok');
   assert.deepEqual([service.node.membershipChanges.length, service.node.transfers.length], [1, 1]);
 });
 
@@ -195,7 +195,7 @@ test('[SM-147] a node that has yet to apply that there are users waits for that'
   service.node.level = NEWEST_LEVEL;
   const guest = new TestChannel(service.service, GUEST);
   service.node.barrierError = new HoldfastError('no-quorum', 'cut off');
-  assert.equal(refusal(await answerTo(service, guest, REMOVE)), 'no-quorum');
+  assert.equal(rejection(await responseTo(service, guest, REMOVE)), 'no-quorum');
   assert.deepEqual(service.node.membershipChanges, []);
 });
 
@@ -204,22 +204,22 @@ test('[SM-147] without a quorum a node goes by the rights that it knows', async 
   service.fail(new HoldfastError('no-quorum', 'cut off'));
   const client = service.client('ann', NOTHING, ['operate', 'admin']);
   const quarantine = { ...same, type: 'maintain', action: 'quarantine' } as const;
-  assert.equal((await answerTo(service, client, quarantine))?.type, 'ok');
-  assert.equal(refusal(await answerTo(service, client, { ...REMOVE, id: 2 })), 'no-quorum');
+  assert.equal((await responseTo(service, client, quarantine))?.type, 'ok');
+  assert.equal(rejection(await responseTo(service, client, { ...REMOVE, id: 2 })), 'no-quorum');
   const guest = new TestChannel(service.service, GUEST);
-  assert.equal(refusal(await answerTo(service, guest, quarantine)), 'not-logged-in');
+  assert.equal(rejection(await responseTo(service, guest, quarantine)), 'not-logged-in');
   assert.deepEqual(service.maintained, ['quarantine']);
 });
 
 test('[SM-147] everybody may ask for the status, and operators for the log', async () => {
   const service = new ClosedService();
   const guest = new TestChannel(service.service, GUEST);
-  assert.equal((await answerTo(service, guest, { type: 'status', id: 1 }))?.type, 'status');
-  const examine = { type: 'examine', id: 2, examination: { type: 'log' } } as const;
-  assert.equal(refusal(await answerTo(service, guest, examine)), 'not-logged-in');
+  assert.equal((await responseTo(service, guest, { type: 'status', id: 1 }))?.type, 'status');
+  const diagnose = { type: 'examine', id: 2, diagnostic: { type: 'log' } } as const;
+  assert.equal(rejection(await responseTo(service, guest, diagnose)), 'not-logged-in');
   // This node cannot be examined, which only those learn who may ask.
   const operator = service.client('ann', NOTHING, ['operate']);
-  assert.equal(refusal(await answerTo(service, operator, examine)), 'invalid-argument');
+  assert.equal(rejection(await responseTo(service, operator, diagnose)), 'invalid-argument');
 });
 
 test('[SM-148] only the user of a session waits for its lock', async () => {
@@ -228,10 +228,10 @@ test('[SM-148] only the user of a session waits for its lock', async () => {
   service.write(encoded({ type: 'openSession', ...asked }));
   const session = service.node.appliedIndex as SessionId;
   const wait = { type: 'awaitGrant', id: 1, name: 'job', session, token: 1 } as Request;
-  const stranger = service.client('ann', NOTHING);
-  assert.equal(refusal(await answerTo(service, stranger, wait)), 'denied');
+  const outsider = service.client('ann', NOTHING);
+  assert.equal(rejection(await responseTo(service, outsider, wait)), 'denied');
   const owner = new TestChannel(service.service, NODE);
-  assert.equal((await answerTo(service, owner, wait))?.type, 'ok');
+  assert.equal((await responseTo(service, owner, wait))?.type, 'ok');
 });
 
 test('[SM-150] the node tells the leader who renews a session, and the client cannot', async () => {
@@ -243,14 +243,14 @@ test('[SM-150] the node tells the leader who renews a session, and the client ca
   const query = encodeLeaseQuery({ type: 'keepAlive', sessions });
   const renew = { ...same, type: 'leaderQuery', query } as const;
   const renewed = async (client: TestChannel, id: number): Promise<unknown> => {
-    const answer = await answerTo(service, client, { ...renew, id });
-    return answer?.type === 'ok' ? decodeLeaseAnswer(answer.payload) : refusal(answer);
+    const response = await responseTo(service, client, { ...renew, id });
+    return response?.type === 'ok' ? decodeLeaseResponse(response.payload) : rejection(response);
   };
   const [owner, guest] = [NODE, GUEST].map((login) => new TestChannel(service.service, login));
-  const stranger = service.client('ann', NOTHING);
+  const outsider = service.client('ann', NOTHING);
   assert.deepEqual(await renewed(owner!, 1), { type: 'keepAlive', ttlMs: [60_000] });
-  assert.deepEqual(await renewed(stranger, 1), { type: 'keepAlive', ttlMs: [0] });
+  assert.deepEqual(await renewed(outsider, 1), { type: 'keepAlive', ttlMs: [0] });
   assert.equal(await renewed(guest!, 1), 'not-logged-in');
   const forged = { ...renew, id: 2, query: withLeaseLogin(NODE, query) } as const;
-  assert.equal(refusal(await answerTo(service, stranger, forged)), 'invalid-command');
+  assert.equal(rejection(await responseTo(service, outsider, forged)), 'invalid-command');
 });

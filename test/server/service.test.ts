@@ -4,9 +4,9 @@ import * as fc from 'fast-check';
 import { HoldfastError } from '../../src/base/index.ts';
 import {
   UNFILTERED,
-  decodeAnswer,
+  decodeQueryResponse,
   decodeEvents,
-  decodeLeaseAnswer,
+  decodeLeaseResponse,
   decodeResult,
   encodeLeaseQuery,
   encodeQuery,
@@ -70,9 +70,9 @@ test('[SRV-11] a query waits for the barrier of its consistency', async () => {
   await delivered();
   assert.deepEqual(node.barriers, ['linearizable', 'lease', 'local']);
   for (const id of [1, 2, 3]) {
-    const answer = decodeAnswer(payloadOf(client.single(id)));
-    assert.equal(answer.type, 'get');
-    assert.equal(answer.view.record?.modRevision, 1);
+    const response = decodeQueryResponse(payloadOf(client.single(id)));
+    assert.equal(response.type, 'get');
+    assert.equal(response.view.record?.modRevision, 1);
   }
 });
 
@@ -193,7 +193,7 @@ test('[SRV-15] cancelling answers at once, and the late answer is dropped', asyn
     client.of(1).map((response) => response.type),
     ['error', 'ok'],
   );
-  assert.equal(decodeAnswer(payloadOf(client.of(1)[1])).type, 'lockQueue');
+  assert.equal(decodeQueryResponse(payloadOf(client.of(1)[1])).type, 'lockQueue');
   assert.equal(client.of(2).length, 1);
 });
 
@@ -264,8 +264,8 @@ test('[SRV-18] keep-alives reach the leader side', async () => {
   client.send({ type: 'leaderQuery', id: 1, timeoutMs: 0, query: lease });
   node.turn();
   await delivered();
-  const answer = decodeLeaseAnswer(payloadOf(client.single(1)));
-  assert.deepEqual(answer, { type: 'keepAlive', ttlMs: [0] });
+  const response = decodeLeaseResponse(payloadOf(client.single(1)));
+  assert.deepEqual(response, { type: 'keepAlive', ttlMs: [0] });
 });
 
 test('[SRV-19] every client is told when the leader changes, and at first who leads', async () => {
@@ -278,9 +278,9 @@ test('[SRV-19] every client is told when the leader changes, and at first who le
   const late = open();
   node.setLeader(undefined);
   await delivered();
-  const told: Response[] = ['b:1', ''].map((address) => ({ type: 'leader', id: 0, address }));
-  assert.deepEqual(early.responses, told);
-  assert.deepEqual(late.responses, told);
+  const reported: Response[] = ['b:1', ''].map((address) => ({ type: 'leader', id: 0, address }));
+  assert.deepEqual(early.responses, reported);
+  assert.deepEqual(late.responses, reported);
 });
 
 test('[WATCH-63] a watch from now waits until what was committed is applied', async () => {

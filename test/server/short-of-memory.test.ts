@@ -1,7 +1,7 @@
 /** A node that lacks memory for one entry, which the others apply. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { decodeAnswer, encodeQuery } from '../../src/protocol/index.ts';
+import { decodeQueryResponse, encodeQuery } from '../../src/protocol/index.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import type { RunningServer } from '../../src/server/index.ts';
 import { Asker, TestCluster } from './support/cluster.ts';
@@ -39,8 +39,8 @@ async function missingAt(server: RunningServer): Promise<number[]> {
     const consistency = 'linearizable';
     const response = await asker.ask({ type: 'query', ...PATIENCE, consistency, query });
     assert.equal(response.type, 'ok', JSON.stringify(response));
-    const answer = decodeAnswer(response.payload);
-    if (answer.type !== 'get' || answer.view.record === undefined) missing.push(i);
+    const result = decodeQueryResponse(response.payload);
+    if (result.type !== 'get' || result.view.record === undefined) missing.push(i);
   }
   return missing;
 }

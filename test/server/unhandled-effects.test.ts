@@ -1,7 +1,7 @@
 /** When a node warns that effects of its state machines wait in vain. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Guest } from '../../src/registry/index.ts';
+import type { HostedMachine } from '../../src/registry/index.ts';
 import { UnhandledEffects } from '../../src/server/monitoring/unhandled-effects.ts';
 
 test('[SM-107] a leader warns once of effects that stay, not of those that go on', () => {
@@ -16,7 +16,7 @@ test('[SM-107] a leader warns once of effects that stay, not of those that go on
   const unhandled = new UnhandledEffects({
     registry: {
       machines: { known: versions, inForce: versions, dropped: new Set() },
-      machineOf: (name) => ({ unhandled: oldest[name] }) as Guest,
+      machineOf: (name) => ({ unhandled: oldest[name] }) as HostedMachine,
     },
     environment: {
       setTimer: (_delayMs, callback) => {

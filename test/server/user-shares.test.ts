@@ -7,8 +7,8 @@ import { put } from './support/registry.ts';
 import { ClosedService, ROOT_ROLE, toRead } from './support/rights.ts';
 import { delivered, TestChannel, TestService } from './support/service.ts';
 
-const ROOM = 12;
-const SENT = 2 * ROOM;
+const CAPACITY = 12;
+const SENT = 2 * CAPACITY;
 
 let lastId = 0;
 
@@ -25,36 +25,36 @@ async function fill(...clients: readonly TestChannel[]): Promise<number> {
   const before = clients.map(({ responses }) => responses.length);
   for (let i = 0; i < SENT; i++) for (const client of clients) client.send(propose());
   await delivered();
-  const refusals = clients.flatMap(({ responses }, i) => responses.slice(before[i]));
-  for (const refusal of refusals) {
-    assert.ok(refusal.type === 'error' && refusal.code === 'overloaded');
-    assert.equal(refusal.outcome, 'not-applied');
+  const rejections = clients.flatMap(({ responses }, i) => responses.slice(before[i]));
+  for (const rejection of rejections) {
+    assert.ok(rejection.type === 'error' && rejection.code === 'overloaded');
+    assert.equal(rejection.outcome, 'not-applied');
   }
-  return SENT * clients.length - refusals.length;
+  return SENT * clients.length - rejections.length;
 }
 
 test('[SRV-80] one user fills half of a node, and two a third each', async () => {
-  const service = new ClosedService({ room: ROOM });
+  const service = new ClosedService({ capacity: CAPACITY });
   const ada = service.user('ada', [ROOT_ROLE]);
   const bob = service.user('bob', [ROOT_ROLE]);
   const open = (login: number): TestChannel => new TestChannel(service.service, login);
   const [first, second, other] = [open(ada), open(ada), open(bob)];
-  assert.equal(await fill(first, second), ROOM / 2);
+  assert.equal(await fill(first, second), CAPACITY / 2);
   const query = encodeLeaseQuery({ type: 'keepAlive', sessions: [] });
   first.send({ type: 'leaderQuery', id: ++lastId, timeoutMs: 0, query });
   await delivered();
   assert.equal(first.single(lastId), undefined, 'sessions are still renewed');
   service.node.turn();
   await delivered();
-  assert.equal(await fill(first, other), (ROOM / 3) * 2);
+  assert.equal(await fill(first, other), (CAPACITY / 3) * 2);
   service.node.turn();
   other.channel.close();
   await delivered();
-  assert.equal(await fill(second), ROOM / 2);
+  assert.equal(await fill(second), CAPACITY / 2);
 });
 
 test('[SRV-81] while nobody has logged in, one client has all the room', async () => {
-  const service = new TestService({ room: ROOM });
+  const service = new TestService({ capacity: CAPACITY });
   const guest = new TestChannel(service.service, GUEST);
   assert.equal(await fill(guest), SENT);
 });
@@ -67,9 +67,9 @@ test('[SRV-82] the watches of a user are limited over all of its connections', a
   two!.send(watch(1), watch(2));
   await delivered();
   assert.equal(two!.single(1)?.type, 'watchStarted');
-  const refusal = two!.single(2);
-  assert.ok(refusal?.type === 'error' && refusal.code === 'overloaded');
-  assert.match(refusal.message, /user 'ada' has 2 watches .*\(maxWatchesPerUser\)/);
+  const rejection = two!.single(2);
+  assert.ok(rejection?.type === 'error' && rejection.code === 'overloaded');
+  assert.match(rejection.message, /user 'ada' has 2 watches .*\(maxWatchesPerUser\)/);
   assert.deepEqual(service.service.statusReport().nearLimits, ["watches of 'ada': 2 of 2"]);
   one!.channel.close();
   two!.send(watch(3));
@@ -83,12 +83,12 @@ test('[SRV-83] a user writes only so often, and hears when to go on', async () =
   const ada = new TestChannel(service.service, login);
   for (let i = 0; i < 12; i++) ada.send(propose());
   await delivered();
-  const refusals = ada.responses.map((response) =>
+  const rejections = ada.responses.map((response) =>
     response.type === 'error' ? response.message : response.type,
   );
-  assert.equal(refusals.length, 2);
-  assert.match(refusals[0]!, /user 'ada' .* 10 writes a second.*: try again in 100 ms$/);
-  assert.match(refusals[1]!, /try again in 200 ms$/);
+  assert.equal(rejections.length, 2);
+  assert.match(rejections[0]!, /user 'ada' .* 10 writes a second.*: try again in 100 ms$/);
+  assert.match(rejections[1]!, /try again in 200 ms$/);
   assert.deepEqual(service.service.statusReport().nearLimits, [
     "writes a second of 'ada': 10 of 10",
   ]);

@@ -60,9 +60,9 @@ test('[WATCH-55] watchers of one range and filter share one encoding, wherever t
   const first = runs.slice(0, 4).reduce((sum, run) => sum + run.target.payloads.length, 0);
   const marks = runs.filter(({ target }) => target.revisions.length === 0);
   assert.equal(marks.length, 3, 'nothing was deleted');
-  const told = first - marks[0]!.target.payloads.length;
+  const received = first - marks[0]!.target.payloads.length;
   const sent = [...encodings].filter((payload) => payload.length > 10).length;
-  assert.equal(sent, told, 'each slice was encoded once, though three watches were sent it');
+  assert.equal(sent, received, 'each slice was encoded once, though three watches were sent it');
   for (const run of runs) model.check(run);
 });
 
@@ -76,8 +76,8 @@ test('[WATCH-66] what a filter leaves out is not sent, and does not cost credit'
   assert.deepEqual(deletes.target.revisions, []);
   model.apply(remove('a'));
   model.hub.dispatch();
-  const told = describeEvents(deletes.target.revisions).at(-1);
-  assert.match(told ?? '', /:delete:a=$/);
+  const received = describeEvents(deletes.target.revisions).at(-1);
+  assert.match(received ?? '', /:delete:a=$/);
   assert.ok(expired.target.revisions.every(({ events }) => events[0]?.record.key === 'b'));
   for (const run of model.runs) model.check(run);
 });
@@ -89,7 +89,7 @@ test('[WATCH-68] a mark that was asked for comes once everything up to it was se
   for (let i = 1; i <= 30; i++) model.apply(put('a', 'x'.repeat(200)));
   model.hub.dispatch();
   for (const run of [idle, slow]) model.askForMark(run, 30);
-  assert.deepEqual(idle.target.marks, [{ revision: 30, told: 0 }], 'at once');
+  assert.deepEqual(idle.target.marks, [{ revision: 30, received: 0 }], 'at once');
   assert.deepEqual(slow.target.marks, [], 'not before the events');
   model.askForMark(idle, 32);
   model.apply(put('a', '1'));
@@ -97,7 +97,7 @@ test('[WATCH-68] a mark that was asked for comes once everything up to it was se
   assert.equal(idle.target.marks.length, 1);
   model.apply(put('a', '2'));
   model.hub.dispatch();
-  assert.deepEqual(idle.target.marks[1], { revision: 32, told: 0 }, 'when it is reached');
+  assert.deepEqual(idle.target.marks[1], { revision: 32, received: 0 }, 'when it is reached');
   model.settle();
   assert.ok(slow.target.newest >= 30);
   for (const run of model.runs) model.check(run);
@@ -310,7 +310,7 @@ test('[WATCH-61] a quiet watch whose client gives credit while it is sent to com
     model.acknowledge(run);
   };
   model.schedule.drain();
-  assert.deepEqual(target.marks, [{ revision: 5, told: 0 }]);
+  assert.deepEqual(target.marks, [{ revision: 5, received: 0 }]);
   model.apply(put('x', 'at last'));
   model.hub.dispatch();
   model.schedule.drain();

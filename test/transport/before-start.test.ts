@@ -44,7 +44,7 @@ test('[NET-51] before the start, probes are served, and others are told to come 
   const client = speaking(address).send(clientHello());
   await eventually('the client is turned away', () => client.closed);
   const reason = 'it is still opening its store';
-  assert.deepEqual(decodeHelloReply(client.answer()!), {
+  assert.deepEqual(decodeHelloReply(client.response()!), {
     type: 'refused',
     code: 'no-leader',
     reason,

@@ -13,7 +13,7 @@ import {
   type FrameSink,
   type WireRule,
 } from '../../src/wire/index.ts';
-import { JOINED_HEADER_BYTES, writeFrameHeader } from '../../src/wire/frame.ts';
+import { BATCHED_HEADER_BYTES, writeFrameHeader } from '../../src/wire/frame.ts';
 import { concat, cutAt } from './support/bytes.ts';
 
 const LIMIT = 1 << 20;
@@ -157,7 +157,7 @@ const SMALL = [0, 9, 70].map((length, i) => ({
 
 test('[NET-2] [NET-5] small frames that leave together have one header and one checksum', () => {
   const stream = concat(gather(SMALL));
-  assert.equal(stream.length, FRAME_HEADER_BYTES + 2 * JOINED_HEADER_BYTES + 79);
+  assert.equal(stream.length, FRAME_HEADER_BYTES + 2 * BATCHED_HEADER_BYTES + 79);
   const whole = decodeAll([stream]).map((frame) => plain(frame));
   assert.deepEqual(
     whole,

@@ -20,7 +20,7 @@ import {
   HelloReader,
   parseAddress,
   PROTOCOL_VERSION,
-  refuseClient,
+  checkClient,
   WireError,
   type Opening,
 } from '../../src/wire/index.ts';
@@ -103,8 +103,8 @@ test('[NET-7] a hello may be neither long nor another frame', () => {
   const payload = new Uint8Array(70_000);
   const long = encodeHello({ streamKind: 'peer', version: PROTOCOL_VERSION, payload });
   assertBroken(long, 'too-large', /limit/);
-  const answered = { streamKind: 'peer', version: PROTOCOL_VERSION } as const;
-  const reply = encodeHelloReply(answered, { type: 'accepted', payload: PAYLOAD });
+  const responded = { streamKind: 'peer', version: PROTOCOL_VERSION } as const;
+  const reply = encodeHelloReply(responded, { type: 'accepted', payload: PAYLOAD });
   assertBroken(reply, 'unexpected-frame', /kind 2/);
 });
 
@@ -113,8 +113,8 @@ test('[NET-7] replies are read back: accepted with a payload, refused with a rea
     { type: 'accepted', payload: PAYLOAD },
     { type: 'refused', code: 'wrong-cluster', reason: 'größer' },
   ] as const) {
-    const answered = { streamKind: 'client', version: PROTOCOL_VERSION } as const;
-    const opening = read([encodeHelloReply(answered, reply)], 'helloReply');
+    const responded = { streamKind: 'client', version: PROTOCOL_VERSION } as const;
+    const opening = read([encodeHelloReply(responded, reply)], 'helloReply');
     const decoded = decodeHelloReply(opening.frame.head.slice());
     assert.deepEqual(decoded, reply);
   }
@@ -162,10 +162,10 @@ test('[LEVEL-3] a client that knows more is spoken to in the highest version kno
 
 test('[NET-23] a client of another cluster or version is refused, one naming none is not', () => {
   const hello = { clientProtocolVersion: CLIENT_PROTOCOL_VERSION, clusterName: 'mine' };
-  assert.equal(refuseClient(hello, 'mine'), undefined);
-  assert.equal(refuseClient({ ...hello, clusterName: '' }, 'mine'), undefined);
-  assert.equal(refuseClient(hello, 'other')?.code, 'wrong-cluster');
-  assert.equal(refuseClient({ ...hello, clientProtocolVersion: 9 }, 'mine')?.code, 'wrong-version');
+  assert.equal(checkClient(hello, 'mine'), undefined);
+  assert.equal(checkClient({ ...hello, clusterName: '' }, 'mine'), undefined);
+  assert.equal(checkClient(hello, 'other')?.code, 'wrong-cluster');
+  assert.equal(checkClient({ ...hello, clientProtocolVersion: 9 }, 'mine')?.code, 'wrong-version');
 });
 
 test('[NET-28] addresses are read and written, IPv6 in brackets', () => {

@@ -111,9 +111,9 @@ function entryAt(index: number, length: number): Entry {
 }
 
 function appendOf(entries: readonly Entry[]): PeerMessage {
-  const place = { prevIndex: 10 as LogIndex, prevTerm: 3 as Term, commit: 10 as LogIndex };
+  const position = { prevIndex: 10 as LogIndex, prevTerm: 3 as Term, commit: 10 as LogIndex };
   const base = { type: 'appendRequest', from: FROM, to: TO, term: 3 as Term, round: 1 } as const;
-  return { ...base, ...place, entries };
+  return { ...base, ...position, entries };
 }
 
 test('[NET-10] a flipped bit in an entry on its way is detected', () => {
@@ -164,8 +164,8 @@ function readFirst(bytes: Uint8Array): PeerIdentity {
 
 test('[NET-8] an identity comes out as it went in, and is malformed when cut', () => {
   fc.assert(
-    fc.property(fc.option(anySnapshot, { nil: undefined }), fc.string(), (founding, text) => {
-      const identity = { ...identityOf('a'), foundingPeers: text, founding };
+    fc.property(fc.option(anySnapshot, { nil: undefined }), fc.string(), (bootstrap, text) => {
+      const identity = { ...identityOf('a'), foundingPeers: text, founding: bootstrap };
       const bytes = encodeIdentity(identity, FIRST_PROTOCOL_VERSION);
       assert.deepEqual(comparable(readFirst(bytes)), comparable(identity));
       for (let end = 0; end < bytes.length; end++) {

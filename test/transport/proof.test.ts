@@ -9,8 +9,8 @@ import {
   newPasswordHash,
   prove,
   proveNode,
-  refuseHash,
-  strangersHash,
+  checkHash,
+  unknownUserHash,
   verifierOf,
   type ProofTerms,
 } from '../../src/wire/index.ts';
@@ -82,10 +82,10 @@ test('[SRV-71] a proof is good for one cluster, name and pair of nonces', () => 
 
 test('[SRV-72] a user who does not exist has a salt that stays, like everybody else', () => {
   const secret = new Uint8Array(16).fill(9);
-  const made = strangersHash(secret, 'nobody');
-  assert.deepEqual(strangersHash(secret, 'nobody'), made);
-  assert.notDeepEqual(strangersHash(secret, 'somebody').salt, made.salt);
-  assert.notDeepEqual(strangersHash(new Uint8Array(16), 'nobody').salt, made.salt);
+  const made = unknownUserHash(secret, 'nobody');
+  assert.deepEqual(unknownUserHash(secret, 'nobody'), made);
+  assert.notDeepEqual(unknownUserHash(secret, 'somebody').salt, made.salt);
+  assert.notDeepEqual(unknownUserHash(new Uint8Array(16), 'nobody').salt, made.salt);
   const real = newPasswordHash();
   assert.equal(made.salt.length, real.salt.length);
   assert.deepEqual({ ...made, salt: real.salt }, real);
@@ -94,10 +94,10 @@ test('[SRV-72] a user who does not exist has a salt that stays, like everybody e
 
 test('[API-525] a client refuses to hash its password cheaply, or with much memory', () => {
   const hash = newPasswordHash();
-  assert.equal(refuseHash(hash), undefined);
-  assert.match(refuseHash({ ...hash, log2N: 14 }) ?? '', /too easy to guess/);
-  assert.match(refuseHash({ ...hash, blockSize: 1 }) ?? '', /too easy to guess/);
-  assert.match(refuseHash({ ...hash, parallelism: 0 }) ?? '', /too easy to guess/);
-  assert.match(refuseHash({ ...hash, log2N: 40 }) ?? '', /too much memory/);
-  assert.match(refuseHash({ ...hash, parallelism: 200 }) ?? '', /too much memory/);
+  assert.equal(checkHash(hash), undefined);
+  assert.match(checkHash({ ...hash, log2N: 14 }) ?? '', /too easy to guess/);
+  assert.match(checkHash({ ...hash, blockSize: 1 }) ?? '', /too easy to guess/);
+  assert.match(checkHash({ ...hash, parallelism: 0 }) ?? '', /too easy to guess/);
+  assert.match(checkHash({ ...hash, log2N: 40 }) ?? '', /too much memory/);
+  assert.match(checkHash({ ...hash, parallelism: 200 }) ?? '', /too much memory/);
 });

@@ -13,21 +13,21 @@ let network: TcpTestNetwork;
 let stuck: StuckServer;
 let a: TcpTestNode;
 /** What `a` was told of its peer, in order. */
-let told: string[];
+let reported: string[];
 
 beforeEach(async () => {
   network = new TcpTestNetwork();
   stuck = new StuckServer('x', () => false);
   await stuck.listen();
-  told = [];
+  reported = [];
   const limits = { maxQueueBytes: 1 << 20, maxSnapshotQueueBytes: 1 << 20, missedPings: 10_000 };
   a = await network.start('a', {}, '127.0.0.1:0', { limits });
   const { recorder } = a;
-  recorder.peerSeen = ({ id }) => void told.push(`seen ${id}`);
-  recorder.peerLost = (id) => void told.push(`lost ${id}`);
+  recorder.peerSeen = ({ id }) => void reported.push(`seen ${id}`);
+  recorder.peerLost = (id) => void reported.push(`lost ${id}`);
   a.transport.setPeers(new Map([[nodeId('x'), stuck.address]]));
   await eventually('both streams are open', () => a.transport.snapshotReady(nodeId('x')));
-  assert.deepEqual(told, ['seen x']);
+  assert.deepEqual(reported, ['seen x']);
 });
 afterEach(async () => {
   await network.closeAll();
@@ -35,7 +35,7 @@ afterEach(async () => {
 });
 
 async function sendUntilLost(message: PeerMessage): Promise<void> {
-  for (let i = 0; !told.includes('lost x'); i++) {
+  for (let i = 0; !reported.includes('lost x'); i++) {
     assert.ok(i < 2000, 'the queue takes no end of messages');
     a.transport.send(message);
     a.transport.flush();
@@ -45,21 +45,21 @@ async function sendUntilLost(message: PeerMessage): Promise<void> {
 
 test('[NET-21] a peer whose queue overflowed is seen again: it is not gone', async () => {
   await sendUntilLost(forward('a', 'x', PAYLOAD));
-  assert.deepEqual(told, ['seen x', 'lost x', 'seen x']);
+  assert.deepEqual(reported, ['seen x', 'lost x', 'seen x']);
 });
 
 test('[NET-21] nor is it gone when the queue of its small messages overflows', async () => {
   await sendUntilLost({ ...forward('a', 'x', PAYLOAD), kind: 'leaderQuery' } as PeerMessage);
-  assert.deepEqual(told, ['seen x', 'lost x', 'seen x']);
+  assert.deepEqual(reported, ['seen x', 'lost x', 'seen x']);
 });
 
 test('[NET-22] a loss of snapshot chunks does not make the peer be gone', async () => {
   await sendUntilLost(snapshotChunk('a', 'x', PAYLOAD));
-  assert.deepEqual(told, ['seen x', 'lost x', 'seen x']);
+  assert.deepEqual(reported, ['seen x', 'lost x', 'seen x']);
 });
 
 test('[NET-21] a peer that hung up is gone until it is reached again', async () => {
   await stuck.close();
-  await eventually('the loss is told', () => told.includes('lost x'));
-  assert.deepEqual(told, ['seen x', 'lost x']);
+  await eventually('the loss is told', () => reported.includes('lost x'));
+  assert.deepEqual(reported, ['seen x', 'lost x']);
 });

@@ -84,15 +84,15 @@ test('[NET-21] a peer that stops reading costs its queue, and others flow', asyn
 });
 
 test('[NET-21] a queue that was full takes nothing until half has left, and tells once', () => {
-  let told = 0;
-  const limit = new QueueLimit(100, () => told++);
+  let reported = 0;
+  const limit = new QueueLimit(100, () => reported++);
   assert.deepEqual(
     [0, 99, 100, 150, 99, 51, 50].map((queued) => limit.admits(queued)),
     [true, true, false, false, false, false, false],
   );
-  assert.equal(told, 1);
+  assert.equal(reported, 1);
   assert.deepEqual([limit.admits(49), limit.admits(99), limit.admits(100)], [true, true, false]);
-  assert.equal(told, 2);
+  assert.equal(reported, 2);
 });
 
 test('[NET-22] heartbeats pass while the stream for bulk data is stuck', async () => {

@@ -89,14 +89,14 @@ test('[NET-20] a protocol version that no release speaks, which is told the reas
   const hello = { streamKind: 'peer', version: 2, payload: new Uint8Array(0) } as const;
   const one = newRogue().send(encodeHello(hello));
   await assertThrownOut(one, /protocol version 2, this side speaks 3 to 4/);
-  const reply = decodeHelloReply(one.answer()!);
+  const reply = decodeHelloReply(one.response()!);
   assert.equal(reply.type === 'refused' && reply.code, 'wrong-version');
 });
 
 test('[NET-20] a foreign cluster, which is told the reason', async () => {
   const one = newRogue().greet(identityOf('x', { clusterName: 'foreign' }));
   await assertThrownOut(one, /cluster 'foreign' is not this one/);
-  const reply = decodeHelloReply(one.answer()!);
+  const reply = decodeHelloReply(one.response()!);
   assert.equal(reply.type === 'refused' && reply.code, 'wrong-cluster');
 });
 
@@ -179,11 +179,11 @@ test('[NET-20] a health check that sends nothing is not logged', async () => {
 test('[NET-13] the node says whether a second store gets the id of a connected peer', async () => {
   const first = await insider();
   // Only the node knows which store is on record.
-  b.recorder.refusal = 'another node has this name';
+  b.recorder.rejection = 'another node has this name';
   const second = newRogue().greet(identityOf('x', { storeId: 'another' }));
   await assertThrownOut(second, /refused peer 'x'.*another node has this name/);
   assert.equal(first.closed, false);
-  b.recorder.refusal = undefined;
+  b.recorder.rejection = undefined;
   const third = newRogue().greet(identityOf('x', { storeId: 'another' }));
   await eventually('the first is closed', () => first.closed);
   third.send(framed(heartbeat('x', 'b', 6000)));
@@ -237,7 +237,7 @@ test('[NET-23] a client is handed over with what it sent after its hello', async
     [40, 41],
   );
   await eventually('the welcome is there', () => one.received.length > 0);
-  const reply = decodeHelloReply(one.answer()!);
+  const reply = decodeHelloReply(one.response()!);
   assert.ok(reply.type === 'accepted');
   assert.deepEqual(decodeClientWelcome(reply.payload), welcome);
 });
@@ -248,7 +248,7 @@ test('[NET-23] a client that is refused is told why, and the log too', async () 
   });
   const one = newRogue().send(clientHello({ clusterName: 'elsewhere' }));
   await eventually('the connection is closed', () => one.closed);
-  const reply = decodeHelloReply(one.answer()!);
+  const reply = decodeHelloReply(one.response()!);
   assert.deepEqual(reply, {
     type: 'refused',
     code: 'wrong-cluster',
@@ -260,7 +260,7 @@ test('[NET-23] a client that is refused is told why, and the log too', async () 
 test('[NET-23] a node that serves no clients says so', async () => {
   const one = newRogue().send(clientHello());
   await eventually('the connection is closed', () => one.closed);
-  const reply = decodeHelloReply(one.answer()!);
+  const reply = decodeHelloReply(one.response()!);
   assert.match(reply.type === 'refused' ? reply.reason : '', /serves no clients/);
 });
 

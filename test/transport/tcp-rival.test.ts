@@ -27,8 +27,8 @@ function started(startId: string, address = 'c:1'): PeerIdentity {
   return identityOf('c', { address, start });
 }
 
-function answerTo(rogue: Rogue): string {
-  const head = rogue.answer();
+function responseTo(rogue: Rogue): string {
+  const head = rogue.response();
   if (head === undefined) return 'none yet';
   const reply = decodeHelloReply(head);
   return reply.type === 'accepted' ? 'accepted' : reply.code;
@@ -37,14 +37,14 @@ function answerTo(rogue: Rogue): string {
 test('[NET-48] a restarted process is let in though the one before seems connected', async () => {
   const b = await network.start('b');
   const before = new Rogue(b.address).greet(started('first'));
-  await eventually('the first is in', () => answerTo(before) === 'accepted');
+  await eventually('the first is in', () => responseTo(before) === 'accepted');
   // It has ended, and the system still sends what it has written. Nobody answers questions.
   const after = new Rogue(b.address).greet(started('second'));
   await eventually('the second is in', () => {
     if (!before.closed) before.send(encodeFrame(FrameKind.ping, new Uint8Array(0)));
-    return answerTo(after) === 'accepted';
+    return responseTo(after) === 'accepted';
   });
-  assert.deepEqual(b.recorder.refusals, []);
+  assert.deepEqual(b.recorder.rejections, []);
   await eventually('the connection of the first is given up', () => before.closed);
 });
 
@@ -54,7 +54,7 @@ test('[NET-48] a running process keeps a second one with its store out', async (
   c.transport.setPeers(addressesOf(b));
   await eventually('c is in', () => b.recorder.hasSeen('c'));
   const copy = new Rogue(b.address).greet(started('second', 'copy:1'));
-  await eventually('the copy is refused', () => answerTo(copy) === 'data-in-use');
+  await eventually('the copy is refused', () => responseTo(copy) === 'data-in-use');
   assert.ok(b.recorder.noticed(/runs twice/) > 0);
   assert.deepEqual(c.recorder.lost, []);
 });
@@ -68,6 +68,6 @@ test('[NET-48] the first is refused where all nodes prefer the second', async ()
   const other = await network.start('c', started('second'));
   other.transport.setPeers(addressesOf(b));
   await eventually('the second is in', () => other.recorder.hasSeen('b'));
-  await eventually('the first hears why', () => c.recorder.refusals.length > 0);
-  assert.equal(c.recorder.refusals[0]?.code, 'data-in-use');
+  await eventually('the first hears why', () => c.recorder.rejections.length > 0);
+  assert.equal(c.recorder.rejections[0]?.code, 'data-in-use');
 });

@@ -28,7 +28,7 @@ const network = new TcpTestNetwork();
 afterEach(() => network.closeAll());
 
 interface Visit {
-  readonly answer: OfferResult;
+  readonly response: OfferResult;
   readonly resumed: boolean;
   /** With which the next connection can resume the session; it may come after the answer. */
   readonly ticket: () => Buffer | undefined;
@@ -48,9 +48,9 @@ function visit(
     const socket = connectTls({ ...parseAddress(node.address), ca, ...options }, () => {
       const resumed = socket.isSessionReused();
       const hello = { streamKind, version: PROTOCOL_VERSION, payload };
-      offerHello(socket, hello, { timeoutMs: 2000, setTimer }, (answer) => {
+      offerHello(socket, hello, { timeoutMs: 2000, setTimer }, (response) => {
         socket.destroy();
-        resolve({ answer, resumed, ticket: () => ticket });
+        resolve({ response, resumed, ticket: () => ticket });
       });
     });
     socket.on('session', (given: Buffer) => (ticket = given)).on('error', () => undefined);
@@ -63,9 +63,12 @@ for (const streamKind of ['client', 'peer', 'bulk'] as const) {
     const first = await visit(node, streamKind, {});
     await eventually('it gets a ticket all the same', () => first.ticket() !== undefined);
     const second = await visit(node, streamKind, { session: first.ticket() });
-    for (const { answer } of [first, second]) {
-      assert.ok(answer.type === 'refused' && answer.code === 'wrong-certificate', answer.type);
-      assert.match(answer.reason, /your certificate is missing/);
+    for (const { response } of [first, second]) {
+      assert.ok(
+        response.type === 'refused' && response.code === 'wrong-certificate',
+        response.type,
+      );
+      assert.match(response.reason, /your certificate is missing/);
     }
     assert.deepEqual(node.recorder.seen, []);
   });
@@ -81,23 +84,26 @@ for (const peerCertificates of ['any', 'id'] as const) {
     const resumed = await visit(node, 'peer', { session: client.ticket() });
     const bulk = await visit(node, 'bulk', {});
     // This node serves no clients, and says so.
-    assert.ok(client.answer.type === 'refused' && client.answer.code !== 'wrong-certificate');
-    for (const { answer } of [peer, resumed, bulk]) {
-      assert.ok(answer.type === 'refused' && answer.code === 'wrong-certificate', answer.type);
-      assert.match(answer.reason, /a node needs a certificate/);
+    assert.ok(client.response.type === 'refused' && client.response.code !== 'wrong-certificate');
+    for (const { response } of [peer, resumed, bulk]) {
+      assert.ok(
+        response.type === 'refused' && response.code === 'wrong-certificate',
+        response.type,
+      );
+      assert.match(response.reason, /a node needs a certificate/);
     }
     const named = await visit(node, 'peer', own);
-    assert.equal(named.answer.type, 'accepted');
+    assert.equal(named.response.type, 'accepted');
   });
 }
 
 test('[NET-63] a certificate of a stranger is refused though clients need none', async () => {
   const tls = { ...mutual, clientCertificates: 'optional' } as const;
   const node = await network.start('a', {}, '127.0.0.1:0', { tls });
-  const stranger = { key: pem('stranger.key'), cert: pem('stranger.pem') };
-  const { answer } = await visit(node, 'client', stranger);
-  assert.ok(answer.type === 'refused' && answer.code === 'wrong-certificate', answer.type);
-  assert.match(answer.reason, /your certificate is not trusted/);
+  const outsider = { key: pem('stranger.key'), cert: pem('stranger.pem') };
+  const { response } = await visit(node, 'client', outsider);
+  assert.ok(response.type === 'refused' && response.code === 'wrong-certificate', response.type);
+  assert.match(response.reason, /your certificate is not trusted/);
 });
 
 test('[NET-26] a session that began with a certificate is resumed and let in', async () => {
@@ -105,7 +111,7 @@ test('[NET-26] a session that began with a certificate is resumed and let in', a
   const first = await visit(node, 'peer', own);
   await eventually('it gets a ticket', () => first.ticket() !== undefined);
   const second = await visit(node, 'peer', { ...own, session: first.ticket() });
-  assert.deepEqual([first.answer.type, second.answer.type], ['accepted', 'accepted']);
+  assert.deepEqual([first.response.type, second.response.type], ['accepted', 'accepted']);
   assert.deepEqual([first.resumed, second.resumed], [false, true]);
 });
 
@@ -114,9 +120,9 @@ test('[NET-40] a node is checked though the environment turns TLS checks off', a
   const before = process.env[name];
   process.env[name] = '0';
   try {
-    const stranger = { key: pem('stranger.key'), cert: pem('stranger.pem') };
+    const outsider = { key: pem('stranger.key'), cert: pem('stranger.pem') };
     const a = await network.start('a', {}, '127.0.0.1:0', { tls: mutual });
-    const b = await network.start('b', {}, '127.0.0.1:0', { tls: stranger });
+    const b = await network.start('b', {}, '127.0.0.1:0', { tls: outsider });
     a.transport.setPeers(new Map([[b.recorder.own.id, b.address]]));
     await eventually('the dialer says why', () => a.recorder.noticed(/peer 'b'.*verify/) > 0);
     assert.deepEqual(b.recorder.seen, []);

@@ -18,7 +18,7 @@ function fixture(name: string): string {
 }
 
 const cluster = { key: fixture('cluster.key'), cert: fixture('cluster.pem') };
-const stranger = { key: fixture('stranger.key'), cert: fixture('stranger.pem') };
+const outsider = { key: fixture('stranger.key'), cert: fixture('stranger.pem') };
 const ca = fixture('cluster-ca.pem');
 const mutual: TlsOptions = { ...cluster, ca, requestClientCertificate: true };
 
@@ -43,7 +43,7 @@ test('[NET-26] peers with certificates of one authority talk, snapshots included
 
 test('[NET-26] a peer whose certificate another authority signed is refused', async () => {
   const a = await start('a', mutual);
-  const b = await start('b', { ...stranger, ca, requestClientCertificate: true });
+  const b = await start('b', { ...outsider, ca, requestClientCertificate: true });
   a.transport.setPeers(new Map([[nodeId('b'), b.address]]));
   b.transport.setPeers(new Map([[nodeId('a'), a.address]]));
   await eventually('the dialer says why', () => a.recorder.noticed(/peer 'b'.*verify/) > 0);

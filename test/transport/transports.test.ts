@@ -27,7 +27,7 @@ for (const [name, create] of Object.entries(NETWORKS)) {
     afterEach(() => network.closeAll());
 
     handshakeTests(() => network);
-    refusalTests(() => network);
+    rejectionTests(() => network);
     admissionTests(() => network);
     peerTests(() => network);
     lifeTests(() => network);
@@ -104,7 +104,7 @@ function handshakeTests(network: () => TestNetwork): void {
   });
 }
 
-async function assertRefused(a: TestNode, b: TestNode, reason: RegExp): Promise<void> {
+async function assertRejected(a: TestNode, b: TestNode, reason: RegExp): Promise<void> {
   a.transport.setPeers(addressesOf(b));
   await eventually('the dialer names the reason', () => a.recorder.noticed(reason) > 0);
   a.transport.send(heartbeat('a', b.name, 1));
@@ -112,11 +112,11 @@ async function assertRefused(a: TestNode, b: TestNode, reason: RegExp): Promise<
   assert.deepEqual([a.recorder.seen, b.recorder.seen], [[], []]);
 }
 
-function refusalTests(network: () => TestNetwork): void {
+function rejectionTests(network: () => TestNetwork): void {
   test('[NET-12] another cluster name is refused, and both sides log why', async () => {
     const a = await network().start('a');
     const b = await network().start('b', { clusterName: 'other' });
-    await assertRefused(a, b, /cluster 'test' is not this one, 'other'/);
+    await assertRejected(a, b, /cluster 'test' is not this one, 'other'/);
     assert.ok(b.recorder.noticed(/cluster 'test' is not this one, 'other'/) > 0);
     assert.deepEqual(b.recorder.received, []);
   });
@@ -124,7 +124,7 @@ function refusalTests(network: () => TestNetwork): void {
   test('[NET-12] known cluster ids that differ are refused, an unknown one is not', async () => {
     const a = await network().start('a', { clusterId: 'one' });
     const b = await network().start('b', { clusterId: 'two' });
-    await assertRefused(a, b, /cluster id one is not this cluster's, two/);
+    await assertRejected(a, b, /cluster id one is not this cluster's, two/);
     const c = await network().start('c');
     c.transport.setPeers(addressesOf(b));
     await eventually('a node without a cluster gets in', () => b.recorder.hasSeen('c'));
@@ -168,16 +168,16 @@ function admissionTests(network: () => TestNetwork): void {
     let asked = 0;
     b.recorder.admit = () => {
       asked++;
-      return b.recorder.refusal;
+      return b.recorder.rejection;
     };
-    b.recorder.refusal = 'not a member';
+    b.recorder.rejection = 'not a member';
     a.transport.setPeers(addressesOf(b));
     await eventually('it was tried several times', () => asked >= 4);
     assert.equal(a.recorder.noticed(/refused this node: not a member/), 1);
     assert.equal(b.recorder.noticed(/refused .*'a'.*not a member/), 1);
-    b.recorder.refusal = 'still not a member';
+    b.recorder.rejection = 'still not a member';
     await eventually('the new reason is told', () => a.recorder.noticed(/still not/) === 1);
-    b.recorder.refusal = undefined;
+    b.recorder.rejection = undefined;
     await eventually('it is admitted', () => a.recorder.hasSeen('b'));
     a.transport.send(heartbeat('a', 'b', 1));
     await eventually('and heard', () => b.recorder.received.length === 1);
@@ -186,7 +186,7 @@ function admissionTests(network: () => TestNetwork): void {
   test('[NET-15] the dialer may refuse too', async () => {
     const a = await network().start('a');
     const b = await network().start('b');
-    a.recorder.refusal = 'wiped';
+    a.recorder.rejection = 'wiped';
     a.transport.setPeers(addressesOf(b));
     await eventually('it says so', () => a.recorder.noticed(/refused by this node: wiped/) === 1);
     assert.deepEqual(a.recorder.seen, []);
@@ -246,13 +246,17 @@ function lifeTests(network: () => TestNetwork): void {
     b.transport.send(heartbeat('b', 'a', 1));
     await Promise.all([a.transport.close(), a.transport.close()]);
     await a.transport.close();
-    const told = [a.recorder.received.length, a.recorder.lost.length, a.recorder.notices.length];
+    const reported = [
+      a.recorder.received.length,
+      a.recorder.lost.length,
+      a.recorder.notices.length,
+    ];
     await eventually('the other side notices', () => b.recorder.lost.length > 0);
     a.transport.send(heartbeat('a', 'b', 1));
     a.transport.flush();
     assert.equal(a.transport.snapshotReady(nodeId('b')), false);
     const now = [a.recorder.received.length, a.recorder.lost.length, a.recorder.notices.length];
-    assert.deepEqual(now, told);
+    assert.deepEqual(now, reported);
     await assert.rejects(a.transport.start(a.recorder), (error) => {
       return error instanceof HoldfastError && error.code === 'closed';
     });

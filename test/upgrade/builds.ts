@@ -118,8 +118,8 @@ function isServedByOurs(directory: string, others: readonly string[]): boolean {
     ...Object.entries(devDependencies).filter(([name]) => others.includes(name)),
   ];
   return needs.every(([name, version]) => {
-    const place = join('node_modules', name);
-    return existsSync(place) && manifestIn(place).version === version;
+    const path = join('node_modules', name);
+    return existsSync(path) && manifestIn(path).version === version;
   });
 }
 

@@ -41,13 +41,13 @@ const accesses = new Map<number, (output: number | boolean | null) => void>();
 let accessCount = 0;
 let isStopped = false;
 
-function tell(message: FromClients): void {
+function send(message: FromClients): void {
   process.send?.(message);
 }
 
 function access(what: Access): Promise<number | boolean | null> {
   const id = accessCount++;
-  tell({ type: 'access', id, ...what });
+  send({ type: 'access', id, ...what });
   return new Promise((resolve) => accesses.set(id, resolve));
 }
 
@@ -78,11 +78,11 @@ interface Running {
   readonly contexts: readonly RecordingContext[];
 }
 
-async function prepare(workload: Workload, place: number): Promise<Running> {
+async function prepare(workload: Workload, position: number): Promise<Running> {
   const recorder = new Recorder(BigInt(settings.beganNs));
   const contexts: RecordingContext[] = [];
   for (let client = 0; client < CLIENTS; client++) {
-    contexts.push(await contextOf(recorder, settings.number + place + client));
+    contexts.push(await contextOf(recorder, settings.number + position + client));
   }
   return { workload, recorder, contexts };
 }
@@ -100,7 +100,7 @@ async function finish(running: readonly Running[]): Promise<void> {
 }
 
 function failed(error: unknown): void {
-  tell({ type: 'failed', message: error instanceof Error ? (error.stack ?? '') : String(error) });
+  send({ type: 'failed', message: error instanceof Error ? (error.stack ?? '') : String(error) });
 }
 
 async function main(): Promise<void> {
@@ -113,16 +113,16 @@ async function main(): Promise<void> {
     } else if (message.type === 'stop') {
       isStopped = true;
     } else {
-      finish(running).then(() => tell({ type: 'finished' }), failed);
+      finish(running).then(() => send({ type: 'finished' }), failed);
     }
   });
-  tell({ type: 'running' });
+  send({ type: 'running' });
   await Promise.all(
     running.flatMap(({ workload, contexts }) =>
       contexts.map((context, client) => workload.run(context, client)),
     ),
   );
-  tell({ type: 'stopped' });
+  send({ type: 'stopped' });
 }
 
 process.on('disconnect', () => process.exit());

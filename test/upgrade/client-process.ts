@@ -28,7 +28,7 @@ export class ClientProcess {
     });
   }
 
-  tell(message: ToClients): void {
+  post(message: ToClients): void {
     // One that is gone has told why.
     if (this.#process.connected) this.#process.send(message, () => undefined);
   }
@@ -54,7 +54,7 @@ export class ClientProcess {
 
   #take(message: FromClients, resource: GuardedResource): void {
     if (message.type === 'access') {
-      this.tell({ type: 'accessed', id: message.id, output: resource.access(message) });
+      this.post({ type: 'accessed', id: message.id, output: resource.access(message) });
     } else if (message.type === 'failed') {
       this.#fail(message.message);
     } else {

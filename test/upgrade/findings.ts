@@ -2,7 +2,7 @@
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { readHistory } from '../../jepsen-lite/history/read.ts';
 import type { Verdict } from '../../jepsen-lite/checkers/verdict.ts';
-import { judge } from '../../jepsen-lite/workloads/evaluate.ts';
+import { evaluate } from '../../jepsen-lite/workloads/evaluate.ts';
 import { historyFile } from './client-messages.ts';
 import { workloadsOf } from './load.ts';
 
@@ -32,7 +32,7 @@ const UNSERVED: ReadonlySet<string> = new Set([
   'connection-lost',
 ]);
 /** What the workloads ask for: they wait for locks in vain, and let sessions end. */
-const ANSWERS: ReadonlySet<string> = new Set([
+const RESULTS: ReadonlySet<string> = new Set([
   'locked',
   'lock-timeout',
   'lock-conflict',
@@ -63,7 +63,7 @@ export async function findingsIn(histories: Histories): Promise<readonly Finding
       for (const one of own) history.push({ ...one, process: first + one.process });
     }
     all.push(...history);
-    for (const { checker, promise, verdict } of judge(workload, history).results) {
+    for (const { checker, promise, verdict } of evaluate(workload, history).results) {
       findings.push({
         what: `${name}, ${checker}: ${promise}${checkedIn(verdict)}`,
         isGood: verdict.type === 'ok',
@@ -72,7 +72,7 @@ export async function findingsIn(histories: Histories): Promise<readonly Finding
     }
   }
   const calls = all.filter((one) => one.call !== one.return && one.call < stoppedNs);
-  return [...findings, refusals(all), unserved(calls), silence(calls, stoppedNs)];
+  return [...findings, rejections(all), unserved(calls), silence(calls, stoppedNs)];
 }
 
 function checkedIn(verdict: Verdict): string {
@@ -87,16 +87,16 @@ function codeOf({ f, error, output }: Operation): string | undefined {
   return (output as { readonly code: string }).code;
 }
 
-function refusals(all: readonly Operation[]): Finding {
-  const refused = all.flatMap((one) => {
+function rejections(all: readonly Operation[]): Finding {
+  const rejected = all.flatMap((one) => {
     const code = codeOf(one);
     if (code === undefined || UNSERVED.has(code)) return [];
     // These wait for long enough, and what they hold is renewed: they lose nothing.
     const isPatient = one.f === 'with-lock' || one.f === 'watch-ended';
-    return ANSWERS.has(code) && !isPatient ? [] : [`${one.f} ${one.key ?? ''}: ${code}`];
+    return RESULTS.has(code) && !isPatient ? [] : [`${one.f} ${one.key ?? ''}: ${code}`];
   });
-  const why = `${refused.length} were: ${[...new Set(refused)].slice(0, 5).join('; ')}`;
-  return { what: 'no client was refused', isGood: refused.length === 0, why };
+  const why = `${rejected.length} were: ${[...new Set(rejected)].slice(0, 5).join('; ')}`;
+  return { what: 'no client was refused', isGood: rejected.length === 0, why };
 }
 
 function unserved(calls: readonly Operation[]): Finding {
@@ -114,8 +114,8 @@ function unserved(calls: readonly Operation[]): Finding {
 function silence(calls: readonly Operation[], stoppedNs: number): Finding {
   const latest = new Map<number, number>();
   let longestNs = 0;
-  const answered = calls.filter(({ type, return: end }) => type === 'ok' && end! < stoppedNs);
-  for (const { process, return: end } of answered.toSorted((a, b) => a.return! - b.return!)) {
+  const responded = calls.filter(({ type, return: end }) => type === 'ok' && end! < stoppedNs);
+  for (const { process, return: end } of responded.toSorted((a, b) => a.return! - b.return!)) {
     const clients = Math.floor(process / PROCESSES_EACH);
     longestNs = Math.max(longestNs, end! - (latest.get(clients) ?? end!));
     latest.set(clients, end!);

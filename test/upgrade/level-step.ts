@@ -27,14 +27,14 @@ export async function levelArguments(build: Build): Promise<readonly string[]> {
   return (await hasLevels(build)) ? ['--hold-level'] : [];
 }
 
-interface LevelAnswer {
+interface LevelResponse {
   readonly level: number;
   readonly newestLevel: number;
   readonly waitsFor: string | null;
   readonly members: readonly { readonly id: string; readonly newestLevel?: number }[];
 }
 
-async function levelOf(nodes: Nodes, build: Build): Promise<LevelAnswer> {
+async function levelOf(nodes: Nodes, build: Build): Promise<LevelResponse> {
   const endpoints = nodes.cluster.endpoints.join(',');
   return JSON.parse(await holdfast(build, 'level', '--endpoints', endpoints, '-w', 'json'));
 }
@@ -102,6 +102,6 @@ export async function raiseLevel(
   );
   const [id] = nodes.cluster.ids;
   await step(`${older.name} refuses the data of ${id}, which then goes on with them`, () =>
-    nodes.refusesDataOf(id!, older),
+    nodes.rejectsDataOf(id!, older),
   );
 }

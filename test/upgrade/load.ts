@@ -8,7 +8,7 @@ import { watch } from '../../jepsen-lite/checkers/watch.ts';
 import { inBackground } from '../../jepsen-lite/workloads/background.ts';
 import { compareAndSwapWorkload } from '../../jepsen-lite/workloads/compare-and-swap.ts';
 import { lockRounds, type LockPlan } from '../../jepsen-lite/workloads/lock-rounds.ts';
-import { writtenAnswer } from '../../jepsen-lite/workloads/records.ts';
+import { writeResult } from '../../jepsen-lite/workloads/records.ts';
 import { setWorkload } from '../../jepsen-lite/workloads/set.ts';
 import { WatchFollower } from '../../jepsen-lite/workloads/watch-follower.ts';
 import type { Workload, WorkloadContext } from '../../jepsen-lite/workloads/workload.ts';
@@ -108,7 +108,7 @@ function watchWorkload(first: number): Workload {
     const value = `v${written++}`;
     const key = WATCHED_KEYS[written % WATCHED_KEYS.length]!;
     const call = () => context.registry.put(key, value);
-    return (await context.invoke('put', { key, value }, call, writtenAnswer))?.modRevision;
+    return (await context.invoke('put', { key, value }, call, writeResult))?.modRevision;
   };
   return {
     name: 'watch',
@@ -123,8 +123,8 @@ function watchWorkload(first: number): Workload {
       }
       const last = await put(context);
       // The judge does not wait for ever for a client that is told no more.
-      const isTold = (): boolean => last === undefined || (follower.from ?? 0) > last;
-      while (!isTold()) await context.pause(LOOK_MS);
+      const isReported = (): boolean => last === undefined || (follower.from ?? 0) > last;
+      while (!isReported()) await context.pause(LOOK_MS);
       await watching.stop();
     },
   };

@@ -47,7 +47,7 @@ function say(line: string): void {
   console.log(`${(performance.now() / 1_000).toFixed(1).padStart(6)} s  ${line}`);
 }
 
-function tell(title: string, { what, isGood, why }: Finding): void {
+function send(title: string, { what, isGood, why }: Finding): void {
   counts[isGood ? 'passed' : 'failed'] += 1;
   say(`${title}: ${what}${isGood ? '' : `\n          FAILED: ${why}`}`);
 }
@@ -62,10 +62,10 @@ async function upgradeFrom(release: Release, store: Store, wanted: Origin): Prom
       from: buildOf(release, origin),
       to,
       directory: mkdtempSync(join(tmpdir(), 'holdfast-upgrade-')),
-      tell: (finding) => tell(title, finding),
+      report: (finding) => send(title, finding),
     });
   } catch (error) {
-    tell(title, { what: 'the judge comes to its end', isGood: false, why: String(error) });
+    send(title, { what: 'the judge comes to its end', isGood: false, why: String(error) });
   }
 }
 
@@ -80,11 +80,11 @@ const cases = releases.flatMap((release) =>
 /** A run that reports its own steps. An error outside of them is a failure, too. */
 async function runTitled(
   title: string,
-  run: (directory: string, tell: (finding: Finding) => void) => Promise<void>,
+  run: (directory: string, report: (finding: Finding) => void) => Promise<void>,
 ): Promise<void> {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-upgrade-'));
-  await run(directory, (finding) => tell(title, finding)).catch((error: unknown) => {
-    tell(title, { what: 'it comes to its end', isGood: false, why: String(error) });
+  await run(directory, (finding) => send(title, finding)).catch((error: unknown) => {
+    send(title, { what: 'it comes to its end', isGood: false, why: String(error) });
   });
 }
 
@@ -93,9 +93,9 @@ async function closeAccessAfter({ version }: Release): Promise<void> {
   const main = fileURLToPath(new URL('../access-upgrade/main.js', import.meta.url));
   const child = fork(main, [version]);
   const title = `access after ${version}`;
-  child.on('message', (finding: Finding) => tell(title, finding));
+  child.on('message', (finding: Finding) => send(title, finding));
   const [code] = (await once(child, 'exit')) as [number | null];
-  if (code !== 0) tell(title, { what: 'it comes to its end', isGood: false, why: `code ${code}` });
+  if (code !== 0) send(title, { what: 'it comes to its end', isGood: false, why: `code ${code}` });
 }
 
 const parts = (['access', 'embedded', 'machines', 'stuck'] as const).filter((part) => values[part]);

@@ -32,7 +32,7 @@ const SETTINGS = ['snapshotEveryEntries=300', 'trailingEntries=50', 'snapshotChu
 const PATIENCE_MS = 20_000;
 const LOOK_PATIENCE_MS = 1_000;
 const POLL_MS = 50;
-const LINES_TOLD = 5;
+const LINES_SHOWN = 5;
 
 export class Nodes {
   readonly cluster: ProcessCluster;
@@ -87,7 +87,7 @@ export class Nodes {
     if (this.#mayFail.has(id) && code !== 0) return;
     // Null: it was killed.
     if (this.#ending.has(id) && (code === 0 || code === null)) return;
-    const lines = this.cluster.log(id).slice(-LINES_TOLD).join('\n');
+    const lines = this.cluster.log(id).slice(-LINES_SHOWN).join('\n');
     this.#unexpected.push(`${id}, ${this.buildOf(id).name}, with code ${code}:\n${lines}`);
   }
 
@@ -131,7 +131,7 @@ export class Nodes {
    * Starts the node with a build that cannot read its data, waits until that gives up, and starts
    * the node again as it was.
    */
-  async refusesDataOf(id: string, build: Build): Promise<void> {
+  async rejectsDataOf(id: string, build: Build): Promise<void> {
     const own = this.buildOf(id);
     await this.#end(id, 'SIGTERM');
     this.#builds.set(id, build);
@@ -167,8 +167,8 @@ export class Nodes {
   async #statuses(ids: readonly string[]): Promise<readonly StatusReport[]> {
     const { clusterName } = this.cluster;
     const endpoints = ids.map((id) => this.cluster.endpoint(id));
-    const answers = await statusOf({ endpoints, clusterName, requestTimeout: LOOK_PATIENCE_MS });
-    return answers.flatMap(({ status }) => (status === undefined ? [] : [status]));
+    const responses = await statusOf({ endpoints, clusterName, requestTimeout: LOOK_PATIENCE_MS });
+    return responses.flatMap(({ status }) => (status === undefined ? [] : [status]));
   }
 
   /** @throws when it takes too long, or a node has ended by itself */

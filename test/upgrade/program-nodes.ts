@@ -23,7 +23,7 @@ export interface ProgramNodesOptions {
   readonly directory: string;
   /** The module that each process runs; it calls `runNode`. */
   readonly main: URL;
-  readonly founders: readonly string[];
+  readonly initialMembers: readonly string[];
   /** Nodes that may join later. */
   readonly later: readonly string[];
   /** Options of Node.js for each process. */
@@ -45,7 +45,7 @@ export class ProgramNodes<Variant> {
 
   /** No node runs yet. */
   static async prepare<Variant>(options: ProgramNodesOptions): Promise<ProgramNodes<Variant>> {
-    const ids = [...options.founders, ...options.later];
+    const ids = [...options.initialMembers, ...options.later];
     const ports = await freePorts(ids.length);
     const addresses = new Map(ids.map((id, at) => [id, `127.0.0.1:${ports[at]}`]));
     return new ProgramNodes(options, addresses);
@@ -56,13 +56,15 @@ export class ProgramNodes<Variant> {
   }
 
   start(id: string, variant: Variant): void {
-    const { guard, directory, main, founders, execArgv = process.execArgv } = this.#options;
-    const isFounder = founders.includes(id);
+    const { guard, directory, main, initialMembers, execArgv = process.execArgv } = this.#options;
+    const isInitialMember = initialMembers.includes(id);
     const settings: ProgramSettings<Variant> = {
       id,
       variant,
       listen: this.addressOf(id),
-      peers: isFounder ? Object.fromEntries(founders.map((one) => [one, this.addressOf(one)])) : {},
+      peers: isInitialMember
+        ? Object.fromEntries(initialMembers.map((one) => [one, this.addressOf(one)]))
+        : {},
       path: join(directory, id),
     };
     const child = fork(main, [JSON.stringify(settings)], { silent: true, execArgv: [...execArgv] });

@@ -15,7 +15,7 @@ export interface UpgradeOptions {
   readonly to: Build;
   /** For all that is written; it goes at the end, however that comes. */
   readonly directory: string;
-  readonly tell: (finding: Finding) => void;
+  readonly report: (finding: Finding) => void;
 }
 
 /** How long clients work between two steps. */
@@ -73,14 +73,14 @@ class Upgrade {
 
   async #try(what: string, act: () => Promise<unknown>): Promise<boolean> {
     const begunMs = performance.now();
-    const { tell } = this.#options;
+    const { report } = this.#options;
     try {
       await act();
       const seconds = ((performance.now() - begunMs) / 1_000).toFixed(1);
-      tell({ what: `${what} (${seconds} s)`, isGood: true, why: '' });
+      report({ what: `${what} (${seconds} s)`, isGood: true, why: '' });
       return true;
     } catch (error) {
-      tell({ what, isGood: false, why: String(error) });
+      report({ what, isGood: false, why: String(error) });
       return false;
     }
   }
@@ -104,14 +104,14 @@ class Upgrade {
 
   /** Also after a step that failed: the histories may tell why. */
   async #end(nodes: Nodes): Promise<void> {
-    const { directory, tell } = this.#options;
+    const { directory, report } = this.#options;
     const stoppedNs = this.#recorder.nowNs();
     const haveEnded = await this.#try(
       'clients come to their end, and read what is there',
       async () => {
-        for (const client of this.#clients) client.tell({ type: 'stop' });
+        for (const client of this.#clients) client.post({ type: 'stop' });
         await this.#reach('stopped', END_MS);
-        for (const client of this.#clients) client.tell({ type: 'finish' });
+        for (const client of this.#clients) client.post({ type: 'finish' });
         await this.#reach('finished', END_MS);
       },
     );
@@ -120,6 +120,6 @@ class Upgrade {
     await this.#try('no node ended by itself', async () => nodes.checkEnds());
     const [processes, guarded] = [this.#clients.length, this.#recorder.history()];
     for (const finding of await findingsIn({ directory, processes, guarded, stoppedNs }))
-      tell(finding);
+      report(finding);
   }
 }

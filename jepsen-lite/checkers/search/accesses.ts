@@ -23,9 +23,9 @@ export class Accesses {
 
   static of<State>(model: Model<State>, operations: readonly Operation[]): Accesses {
     const accesses = new Accesses(operations.length, model.textOf(model.initial));
-    const told = model.accesses?.(operations);
+    const declared = model.accesses?.(operations);
     for (const [i, operation] of operations.entries()) {
-      const access = told === undefined ? model.access?.(operation) : told[i];
+      const access = declared === undefined ? model.access?.(operation) : declared[i];
       if (access !== undefined && isClear(access)) accesses.#note(i, access);
       else accesses.isOther[i] = true;
     }

@@ -9,11 +9,11 @@ import type { Operation } from '../../history/operation.ts';
 import type { Contradiction } from '../rules.ts';
 import { byCall } from '../values.ts';
 import { NONE, type Accesses } from './accesses.ts';
-import { placeRefused } from './no-op-calls.ts';
+import { placeRejected } from './no-op-calls.ts';
 import { explainConflict, explainInversion, sortRuns, type RunStory } from './run-order.ts';
 import { ValueLinks, type Run } from './value-links.ts';
 
-export type Judged =
+export type SearchOutcome =
   /** Positions in the list that was judged. */
   | { readonly type: 'order'; readonly order: readonly number[] }
   | ({ readonly type: 'none' } & Contradiction);
@@ -22,11 +22,11 @@ export type Judged =
  * `operations` are sorted by the time of their calls. Returns undefined if the values do not tell
  * the order; nothing is known then.
  */
-export function judgeDistinct(
+export function checkDistinct(
   operations: readonly Operation[],
   accesses: Accesses,
-): Judged | undefined {
-  return new DistinctValues(operations, accesses).judge();
+): SearchOutcome | undefined {
+  return new DistinctValues(operations, accesses).check();
 }
 
 class DistinctValues {
@@ -47,16 +47,16 @@ class DistinctValues {
     this.#isWrittenAgain = Array<number>(states).fill(0);
     this.#isCertain = Array<number>(operations.length).fill(0);
     for (let i = 0; i < operations.length; i++) {
-      if (this.#isAnswered(i)) this.#note(i);
+      if (this.#isCompleted(i)) this.#note(i);
       const state = writes[i]!;
       if (state === NONE) continue;
       const writer = this.#writer[state]!;
       if (writer !== NONE || state === initial) this.#isWrittenAgain[state] = 1;
-      if (writer === NONE || !this.#isAnswered(writer)) this.#writer[state] = i;
+      if (writer === NONE || !this.#isCompleted(writer)) this.#writer[state] = i;
     }
   }
 
-  judge(): Judged | undefined {
+  check(): SearchOutcome | undefined {
     const { reads, writes, initial } = this.#accesses;
     for (const i of this.#certain) {
       const state = reads[i]!;
@@ -78,16 +78,16 @@ class DistinctValues {
       const other = writes[i] === NONE ? links.addReader(state, i) : links.addSwap(state, i);
       if (other !== NONE) return this.#swappedTwice(state, other, i);
     }
-    return this.#judgeRuns(links);
+    return this.#checkRuns(links);
   }
 
-  #judgeRuns(links: ValueLinks): Judged | undefined {
+  #checkRuns(links: ValueLinks): SearchOutcome | undefined {
     const { reads, writes, initial } = this.#accesses;
     // Operations that found nothing in particular and changed nothing, such as refused swaps.
-    const refused = this.#certain.filter((i) => reads[i] === NONE && writes[i] === NONE);
+    const rejected = this.#certain.filter((i) => reads[i] === NONE && writes[i] === NONE);
     const starts = this.#certain.filter((i) => reads[i] === NONE && writes[i] !== NONE);
     const runs: Run[] = [];
-    let left = this.#certain.length - refused.length;
+    let left = this.#certain.length - rejected.length;
     for (const writer of [NONE, ...starts]) {
       const from = writer === NONE ? initial : writes[writer]!;
       const run = links.runFrom(from, writer);
@@ -103,19 +103,19 @@ class DistinctValues {
       return { type: 'none', ...explainConflict(this.#storyOf(a, links), this.#storyOf(b, links)) };
     }
     const changes = runs.flatMap((run) => links.groupsOf(run).flat());
-    if (refused.length === 0) return { type: 'order', order: changes };
-    const order = placeRefused(this.#operations, this.#accesses, changes, refused);
+    if (rejected.length === 0) return { type: 'order', order: changes };
+    const order = placeRejected(this.#operations, this.#accesses, changes, rejected);
     return order && { type: 'order', order };
   }
 
-  #invented(i: number): Judged {
+  #invented(i: number): SearchOutcome {
     const operation = this.#operations[i]!;
     const state = this.#accesses.textOf(this.#accesses.reads[i]!);
     const message = `${describeOperation(operation)} found ${state}, which nothing wrote`;
     return { type: 'none', message, operations: [operation] };
   }
 
-  #swappedTwice(state: number, a: number, b: number): Judged {
+  #swappedTwice(state: number, a: number, b: number): SearchOutcome {
     const operations = byCall([this.#operations[a]!, this.#operations[b]!]);
     const [first, second] = operations.map(describeOperation);
     const text = this.#accesses.textOf(state);
@@ -123,9 +123,11 @@ class DistinctValues {
     return { type: 'none', message, operations };
   }
 
-  #inverted(groups: readonly (readonly number[])[]): Judged {
-    const told = explainInversion(groups.map((group) => group.map((i) => this.#operations[i]!)));
-    return { type: 'none', ...told };
+  #inverted(groups: readonly (readonly number[])[]): SearchOutcome {
+    const explanation = explainInversion(
+      groups.map((group) => group.map((i) => this.#operations[i]!)),
+    );
+    return { type: 'none', ...explanation };
   }
 
   #storyOf(run: Run, links: ValueLinks): RunStory {
@@ -147,7 +149,7 @@ class DistinctValues {
     };
   }
 
-  #isAnswered(i: number): boolean {
+  #isCompleted(i: number): boolean {
     return this.#operations[i]!.return !== null;
   }
 

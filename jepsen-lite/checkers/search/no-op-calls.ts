@@ -4,23 +4,23 @@ import { endOf } from '../values.ts';
 import { NONE, type Accesses } from './accesses.ts';
 
 /**
- * Puts each of `refused` at the first place that its times allow and where the state is not the one
- * that it did not find. Numbers are positions in `operations`, which are sorted by the time of
- * their calls; so are those in `refused`. Returns undefined if a place is missing. Another order of
- * the others may have one.
+ * Puts each of `rejected` at the first place that its times allow and where the state is not the
+ * one that it did not find. Numbers are positions in `operations`, which are sorted by the time of
+ * their calls; so are those in `rejected`. Returns undefined if a place is missing. Another order
+ * of the others may have one.
  */
-export function placeRefused(
+export function placeRejected(
   operations: readonly Operation[],
   accesses: Accesses,
   order: readonly number[],
-  refused: readonly number[],
+  rejected: readonly number[],
 ): readonly number[] | undefined {
   const gaps = gapsOf(operations, accesses, order);
-  const byEnd = refused.toSorted((a, b) => endOf(operations[a]!) - endOf(operations[b]!));
+  const byEnd = rejected.toSorted((a, b) => endOf(operations[a]!) - endOf(operations[b]!));
   const gapOf = new Map<number, number>();
   const inGap: (number[] | undefined)[] = [];
   let [earliest, ended] = [0, 0];
-  for (const i of refused) {
+  for (const i of rejected) {
     const { call } = operations[i]!;
     while (gaps.firstEnd[earliest]! < call) earliest++;
     // It also comes after the refusals that ended before its call.

@@ -1,6 +1,6 @@
 /** The search for an order that explains a history; see `linearizability.ts`. */
 import type { Operation } from '../../history/operation.ts';
-import { MetPositions } from './visited-positions.ts';
+import { VisitedPositions } from './visited-positions.ts';
 import { PendingList } from './pending-list.ts';
 import type { Rules } from './rules.ts';
 import { IMPOSSIBLE } from './rules.ts';
@@ -26,7 +26,7 @@ export class OrderSearch {
   readonly #rules: Rules;
   readonly #pending: PendingList;
   readonly #used = new UsedCalls();
-  readonly #met = new MetPositions();
+  readonly #met = new VisitedPositions();
   /** The operations placed so far, the state before each, and which of the choices it was. */
   readonly #order: number[] = [];
   readonly #before: number[] = [];

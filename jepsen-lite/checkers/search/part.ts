@@ -5,7 +5,7 @@ import type { Model } from '../model.ts';
 import type { Contradiction } from '../rules.ts';
 import { byCall } from '../values.ts';
 import { Accesses } from './accesses.ts';
-import { judgeDistinct } from './distinct-values.ts';
+import { checkDistinct } from './distinct-values.ts';
 import { ModelRules } from './model-rules.ts';
 import { OrderSearch } from './order-search.ts';
 import { ValueRules } from './value-rules.ts';
@@ -31,7 +31,7 @@ const SHORT = 1_000;
 const MOST_LOOKS = 50;
 
 /** The result, if the operations tell it themselves; otherwise a search that has not begun. */
-export function judgePart<State>(
+export function checkPart<State>(
   model: Model<State>,
   part: readonly Operation[],
 ): PartResult | PartSearch<State> {
@@ -39,10 +39,10 @@ export function judgePart<State>(
   if (witness !== undefined) return { type: 'order', order: witness };
   const operations = byCall(part);
   const accesses = Accesses.of(model, operations);
-  const judged = accesses.isWhole ? judgeDistinct(operations, accesses) : undefined;
-  if (judged === undefined) return new PartSearch(model, operations, accesses);
-  if (judged.type === 'none') return judged;
-  return { type: 'order', order: judged.order.map((i) => operations[i]!) };
+  const checked = accesses.isWhole ? checkDistinct(operations, accesses) : undefined;
+  if (checked === undefined) return new PartSearch(model, operations, accesses);
+  if (checked.type === 'none') return checked;
+  return { type: 'order', order: checked.order.map((i) => operations[i]!) };
 }
 
 /** A search that can go on after its time was over. */

@@ -21,14 +21,14 @@ export class PendingList {
   /** `operations` are sorted by the time of their calls. Those that never returned are left out. */
   constructor(operations: readonly Operation[]) {
     const count = operations.length;
-    const answered: number[] = [];
+    const completed: number[] = [];
     const ends: number[] = [];
     for (const [i, { return: end }] of operations.entries()) {
-      if (end !== null) answered.push(i);
+      if (end !== null) completed.push(i);
       ends.push(end ?? Infinity);
     }
-    const byReturn = answered.toSorted((a, b) => ends[a]! - ends[b]!);
-    const size = 2 * answered.length + 1;
+    const byReturn = completed.toSorted((a, b) => ends[a]! - ends[b]!);
+    const size = 2 * completed.length + 1;
     this.#operationOf = Array<number>(size).fill(0);
     this.#isReturn = Array<number>(size).fill(0);
     this.#next = Array<number>(size).fill(0);
@@ -41,8 +41,8 @@ export class PendingList {
       const end = ends[returned]!;
       // At equal times calls come first: intervals are closed, so operations that touch are
       // concurrent.
-      while (called < answered.length && operations[answered[called]!]!.call <= end) {
-        const i = answered[called++]!;
+      while (called < completed.length && operations[completed[called]!]!.call <= end) {
+        const i = completed[called++]!;
         this.#operationOf[++node] = i;
         this.#callOf[i] = node;
       }

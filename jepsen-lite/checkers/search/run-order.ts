@@ -15,7 +15,7 @@ import type { Run } from './value-links.ts';
  * has to come before every run that has to come before any other.
  */
 export function sortRuns(runs: Run[]): readonly [Run, Run] | undefined {
-  runs.sort(byPlace);
+  runs.sort(byPosition);
   let latest: Run | undefined;
   for (const run of runs) {
     if (latest !== undefined && run.end < latest.start) return [latest, run];
@@ -25,7 +25,7 @@ export function sortRuns(runs: Run[]): readonly [Run, Run] | undefined {
 }
 
 /** Orders runs by their place. A run that has to come before itself is the last at its place. */
-function byPlace(a: Run, b: Run): number {
+function byPosition(a: Run, b: Run): number {
   const difference = Math.min(a.end, a.start) - Math.min(b.end, b.start);
   return difference || Number(a.end < a.start) - Number(b.end < b.start);
 }

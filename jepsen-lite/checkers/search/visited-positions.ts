@@ -14,7 +14,7 @@ const FIRST_NUMBERS = 1 << 9;
 /** Numbers of an entry before its key: the next entry of the slot, its hash, its used calls. */
 const [NEXT, HASH, USED, LENGTH, KEY] = [0, 1, 2, 3, 4];
 
-export class MetPositions {
+export class VisitedPositions {
   /** A hash table: slots refer to entries in `#data`; 0 is none. */
   #slots = new Int32Array(FIRST_SLOTS);
   #data = new Int32Array(FIRST_NUMBERS);
@@ -38,16 +38,16 @@ export class MetPositions {
     const key = this.#key;
     key.length = 0;
     key.push(state);
-    let [place, bits] = [-1, 0];
+    let [position, bits] = [-1, 0];
     for (let node = pending.first; !pending.isReturn(node); node = pending.after(node)) {
       const operation = pending.operationAt(node);
-      if (operation >>> 5 !== place) {
-        if (bits !== 0) key.push(place, bits);
-        [place, bits] = [operation >>> 5, 0];
+      if (operation >>> 5 !== position) {
+        if (bits !== 0) key.push(position, bits);
+        [position, bits] = [operation >>> 5, 0];
       }
       bits |= 1 << (operation & 31);
     }
-    key.push(place, bits);
+    key.push(position, bits);
     let hash = 0;
     for (let i = 0; i < key.length; i++) {
       hash = Math.imul(hash ^ key[i]!, 0x9e3779b1);

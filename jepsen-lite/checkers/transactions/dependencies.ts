@@ -127,29 +127,29 @@ export function linkInTime(
   const later = lastWrites(history, committed).toSorted(
     (a, b) => a.by.operation.call - b.by.operation.call,
   );
-  const placeOf = new Map(later.map((write, place) => [write.by, place]));
+  const positionOf = new Map(later.map((write, position) => [write.by, position]));
   // Each junction leads to the write of its place, and to the next junction.
   const junctions = later.map(() => graph.junction());
-  for (const [place, write] of later.entries()) {
-    graph.link(junctions[place]!, write.by.at, RW_ON, write);
-    if (place > 0) graph.link(junctions[place - 1]!, junctions[place]!, RW_ON, write);
+  for (const [position, write] of later.entries()) {
+    graph.link(junctions[position]!, write.by.at, RW_ON, write);
+    if (position > 0) graph.link(junctions[position - 1]!, junctions[position]!, RW_ON, write);
   }
   const calls = later.map(({ by }) => by.operation.call);
   for (const { by, values } of reads) {
     const source = writeOf(history, values[0], committed);
     if (source === undefined) continue;
-    let place = countWhile(calls, (call) => call <= endOf(source.by.operation) + skewNs);
-    const own = placeOf.get(by);
-    if (own !== undefined && own >= place) {
+    let position = countWhile(calls, (call) => call <= endOf(source.by.operation) + skewNs);
+    const own = positionOf.get(by);
+    if (own !== undefined && own >= position) {
       // Writes before its own are linked one by one, up to one that ended before it began.
-      for (; place < own; place++) {
-        const write = later[place]!;
+      for (; position < own; position++) {
+        const write = later[position]!;
         graph.link(by.at, write.by.at, RW, write);
         if (endOf(write.by.operation) + skewNs < by.operation.call) break;
       }
-      place = own + 1;
+      position = own + 1;
     }
-    if (place < later.length) graph.link(by.at, junctions[place]!, RW, later[place]);
+    if (position < later.length) graph.link(by.at, junctions[position]!, RW, later[position]);
   }
 }
 

@@ -7,7 +7,7 @@ import { idOf, type Transaction } from './transaction.ts';
 import type { Conflict } from './write-order.ts';
 
 /** A longer way has some steps in the middle left out, and counted. */
-const MOST_TOLD = 12;
+const MOST_SHOWN = 12;
 
 interface Step {
   readonly from: Transaction;
@@ -39,24 +39,24 @@ export function cycleAnomaly(known: Known, cycle: readonly number[]): Anomaly {
     if (calledLater < 0) begin = i;
   }
   const inOrder = [...steps.slice(begin), ...steps.slice(0, begin)];
-  return { text: told(inOrder), transactions: inOrder.flatMap(namedIn) };
+  return { text: explanation(inOrder), transactions: inOrder.flatMap(namedIn) };
 }
 
 /** A way to a transaction that had ended before the first one on it began. */
 export function lateAnomaly(known: Known, { from, way }: LateWay): Anomaly {
   const steps = stepsOf(known, from, way);
   const [first, last] = [steps[0]!.from, steps.at(-1)!.to];
-  const text = `${told(steps)}, but ${last.name} had ended before ${first.name} began`;
+  const text = `${explanation(steps)}, but ${last.name} had ended before ${first.name} began`;
   return { text, transactions: steps.flatMap(namedIn) };
 }
 
 /** Writes that fit into no order, though the reads leave it open. */
 export function writeOrderAnomaly({ pairs, transactions }: Conflict): Anomaly {
-  const choices = pairs.slice(0, MOST_TOLD).map((pair) => {
+  const choices = pairs.slice(0, MOST_SHOWN).map((pair) => {
     const [a, b] = pair.map(({ first }) => first).toSorted((x, y) => x.at - y.at);
     return `whether ${a!.name} or ${b!.name} wrote ${pair[0].key} first`;
   });
-  if (pairs.length > MOST_TOLD) choices.push(`so on for ${pairs.length - MOST_TOLD} more`);
+  if (pairs.length > MOST_SHOWN) choices.push(`so on for ${pairs.length - MOST_SHOWN} more`);
   const names = [...transactions].toSorted((a, b) => a.at - b.at).map(({ name }) => name);
   const text = `${choices.join(', and ')}, the dependencies among ${names.join(', ')} are circular`;
   return { text, transactions: [...transactions, ...pairs.flat().map(({ first }) => first)] };
@@ -96,13 +96,13 @@ function readOf({ accesses }: Transaction, key: string): unknown {
   return accesses.find((access) => access.key === key && access.f === 'read')?.value ?? null;
 }
 
-function told(steps: readonly Step[]): string {
+function explanation(steps: readonly Step[]): string {
   const parts = steps.map((step) => {
     return `${step.from.name} comes before ${step.to.name} (${reasonOf(step)})`;
   });
   if (parts.length < 2) return parts.join('');
-  const left = parts.length - MOST_TOLD;
-  if (left > 0) parts.splice(MOST_TOLD - 1, left, `so on for ${left} more`);
+  const left = parts.length - MOST_SHOWN;
+  if (left > 0) parts.splice(MOST_SHOWN - 1, left, `so on for ${left} more`);
   return `${parts.slice(0, -1).join(', ')}, and ${parts.at(-1)!}`;
 }
 

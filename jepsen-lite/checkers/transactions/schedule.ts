@@ -31,11 +31,11 @@ export class Schedule {
         else this.order.link(node, to[edge]! + this.#startOffset);
       }
     }
-    const answered = all.filter(({ operation }) => operation.type === 'ok');
+    const completed = all.filter(({ operation }) => operation.type === 'ok');
     if (hasSnapshots) for (const one of all) this.order.link(this.startOf(one), one.at);
-    if (level === 'strict-serializable') this.#linkTimes(answered, nodes, skewNs);
+    if (level === 'strict-serializable') this.#linkTimes(completed, nodes, skewNs);
     const times = Float64Array.from(all, likelyTime);
-    this.order.sort(answered.map(({ at }) => at).toSorted((a, b) => times[a]! - times[b]!));
+    this.order.sort(completed.map(({ at }) => at).toSorted((a, b) => times[a]! - times[b]!));
   }
 
   startOf({ at }: Transaction): number {
@@ -48,8 +48,8 @@ export class Schedule {
   }
 
   /** Each return gets a node, which comes before the next return and before all later calls. */
-  #linkTimes(answered: readonly Transaction[], firstNode: number, skewNs: number): void {
-    const byReturn = answered.toSorted((a, b) => endOf(a.operation) - endOf(b.operation));
+  #linkTimes(completed: readonly Transaction[], firstNode: number, skewNs: number): void {
+    const byReturn = completed.toSorted((a, b) => endOf(a.operation) - endOf(b.operation));
     for (const [i, { at }] of byReturn.entries()) {
       this.order.link(at, firstNode + i);
       if (i > 0) this.order.link(firstNode + i - 1, firstNode + i);

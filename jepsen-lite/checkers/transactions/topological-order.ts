@@ -86,8 +86,8 @@ export class TopologicalOrder {
       const earlier = this.#reach(from, to, this.#in, this.#out);
       const byPosition = (a: number, b: number): number => position[a]! - position[b]!;
       const moved = [earlier, later].flatMap((nodes) => [...nodes.keys()].toSorted(byPosition));
-      const places = Int32Array.from(moved, (node) => position[node]!).toSorted();
-      for (const [i, node] of moved.entries()) position[node] = places[i]!;
+      const positions = Int32Array.from(moved, (node) => position[node]!).toSorted();
+      for (const [i, node] of moved.entries()) position[node] = positions[i]!;
     }
     this.link(from, to);
     return undefined;

@@ -42,11 +42,11 @@ export const transactions: Checker = {
   promise: 'transactions take effect one by one, in an order that their reads and times allow',
   check(history, options = {}) {
     knownCheckOptions(options);
-    return judge(history, options);
+    return check(history, options);
   },
 };
 
-function judge(history: readonly Operation[], options: CheckOptions): Verdict {
+function check(history: readonly Operation[], options: CheckOptions): Verdict {
   const { now, deadlineMs } = timesOf(options);
   const all = transactionsOf(history);
   if (all.length === 0) {

@@ -196,7 +196,7 @@ function checkHistory(
     const operations = history.length;
     printJson({ model: checker.name, operations, leftOut, wallMs, verdict, replay });
   } else {
-    const lines = told(checker, history, verdict);
+    const lines = verdictLines(checker, history, verdict);
     const prefix = isOneOfMany ? `${file}: ` : '';
     for (const line of isOneOfMany ? lines.slice(0, 1) : lines) printText(prefix + line);
     const warning = leftOutWarning(checker.name, leftOut);
@@ -227,7 +227,7 @@ const WAYS: Readonly<Record<string, string>> = {
   search: 'an order that explains it was found',
 };
 
-function told(
+function verdictLines(
   checker: Checker,
   history: readonly Operation[],
   verdict: Verdict,
@@ -260,7 +260,7 @@ function listed(
   return operations.map((operation, i) => {
     const name = names === undefined ? '' : `${names[i]}, `;
     const line = lines[history.indexOf(operation)];
-    const place = line === undefined ? '' : `line ${line}: `;
-    return `  ${name}${place}${describeOperation(operation)}`;
+    const location = line === undefined ? '' : `line ${line}: `;
+    return `  ${name}${location}${describeOperation(operation)}`;
   });
 }

@@ -28,7 +28,7 @@ import { workloadOf, type MachineTest } from '../../user/machine-test.ts';
 import { workloads } from '../../workloads/index.ts';
 import { endWith } from '../exit.ts';
 import { Interruption } from '../interruption.ts';
-import { machineTestOf, refuseWithMachine } from '../machine-flag.ts';
+import { machineTestOf, checkNotWithMachine } from '../machine-flag.ts';
 import { formatOf, groupsOf, numberUpTo, oneOf, type Format } from '../options.ts';
 import { prepareFile, reportIfWanted, writeHistory } from '../output-files.ts';
 
@@ -100,7 +100,7 @@ nothing, or was interrupted.
 ${EXAMPLES}`,
     )
     .action(async (flags: RealFlags, self: Command) => {
-      refuseWithMachine(self, flags, ['workload', 'keepGoing']);
+      checkNotWithMachine(self, flags, ['workload', 'keepGoing']);
       await real(flags, formatOf(self));
     });
 }
@@ -125,8 +125,8 @@ async function real(flags: RealFlags, format: Format): Promise<void> {
     last = record;
     if (outcomeOf(record) !== 'passed') shown ??= record;
     await writeHistory(record, historyFile(record, flags));
-    tell(record, format, signal.aborted);
-    if (test !== undefined && format !== 'json') tellOfMachine(record, test);
+    printResult(record, format, signal.aborted);
+    if (test !== undefined && format !== 'json') printMachineNote(record, test);
     if (signal.aborted || (record.violation !== undefined && flags.keepGoing !== true)) break;
   }
   progress.end(`${tally.runs} of ${counted(legs.length, 'run')} done`);
@@ -136,7 +136,7 @@ async function real(flags: RealFlags, format: Format): Promise<void> {
   endWith(interruption.hasCome && tally.outcome === 'passed' ? 'unknown' : tally.outcome);
 }
 
-function tell(record: RunRecord, format: Format, isInterrupted: boolean): void {
+function printResult(record: RunRecord, format: Format, isInterrupted: boolean): void {
   if (format === 'json') {
     printJson({ type: 'run', ...runJson(record), interrupted: isInterrupted });
     return;
@@ -150,7 +150,7 @@ function tell(record: RunRecord, format: Format, isInterrupted: boolean): void {
   if (outcomeOf(record) !== 'passed') printText(`  a similar run: ${record.replay}`);
 }
 
-function tellOfMachine(record: RunRecord, test: MachineTest | ClusterTest): void {
+function printMachineNote(record: RunRecord, test: MachineTest | ClusterTest): void {
   const isUpgraded = test.earlier !== undefined && outcomeOf(record) === 'passed';
   if (isUpgraded)
     printText('  all nodes were upgraded under faults, and the newer version came into force');

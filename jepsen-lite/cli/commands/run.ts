@@ -122,7 +122,7 @@ async function run(file: string, flags: RunFlags, format: Format): Promise<void>
   progress.clear();
   await writeHistory(record, flags.history);
   await reportIfWanted(record, flags.report);
-  tell(result, format, signal.aborted);
+  printResult(result, format, signal.aborted);
   const outcome = outcomeOf(record);
   endWith(interruption.hasCome && outcome === 'passed' ? 'unknown' : outcome);
 }
@@ -143,7 +143,7 @@ function replayOf(file: string, flags: RunFlags): string {
   return ['npx jepsen-lite run', shellWord(file), `--seed ${flags.seed}`, ...given].join(' ');
 }
 
-function tell({ record, kept }: PlanResult, format: Format, isInterrupted: boolean): void {
+function printResult({ record, kept }: PlanResult, format: Format, isInterrupted: boolean): void {
   if (format === 'json') {
     printJson({ type: 'run', ...runJson(record), kept: kept ?? null, interrupted: isInterrupted });
     return;

@@ -13,7 +13,7 @@ import { endWith } from '../exit.ts';
 import { printSavedRun, saveFailingRun, type FailingRunOptions } from '../failing-run.ts';
 import { seedRuns } from '../seed-runs.ts';
 import { Interruption } from '../interruption.ts';
-import { refuseWithMachine } from '../machine-flag.ts';
+import { checkNotWithMachine } from '../machine-flag.ts';
 import { formatOf, type Format } from '../options.ts';
 import { prepareDirectory, prepareFile, reportIfWanted } from '../output-files.ts';
 import { withProgress } from '../progress.ts';
@@ -81,7 +81,7 @@ no write succeeded in any run, or the command was interrupted.
 ${EXAMPLES}`,
     )
     .action(async (flags: SimulateFlags, self: Command) => {
-      refuseWithMachine(self, flags, ['workload', 'extras', 'twice', 'keepGoing', 'jobs']);
+      checkNotWithMachine(self, flags, ['workload', 'extras', 'twice', 'keepGoing', 'jobs']);
       if (flags.machine === undefined) await simulate(flags, formatOf(self));
       else await simulateMachine(flags.machine, choiceOf(flags), formatOf(self));
     });
@@ -104,9 +104,9 @@ async function simulate(flags: SimulateFlags, format: Format): Promise<void> {
   let shown: RunRecord | undefined;
   let last: RunRecord | undefined;
   for (;;) {
-    const place = (): string =>
+    const location = (): string =>
       `seed ${from + tally.runs} of ${from}..${to}, ${counted(tally.violations, 'violation')}`;
-    const asked = withProgress(progress, place, reports.next());
+    const asked = withProgress(progress, location, reports.next());
     const next = await interruption.unlessInterrupted(asked);
     if (next === undefined || next.done === true) break;
     const { seed, result, counts, isTwice, json, line } = next.value;

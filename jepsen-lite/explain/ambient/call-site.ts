@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 
 export interface CallSite {
   /** For example `jobs.js:12:9`. */
-  readonly place: string;
+  readonly location: string;
   /** The package that made the call for the user's code. */
   readonly library: string | undefined;
   /** Whether the call was made in a package or a function for logging. */
@@ -44,7 +44,7 @@ export function callSite(depth: number): CallSite | undefined {
   const user = inner.find((frame) => !isOfNode(frame) && libraryOf(frame) === undefined);
   const { file, position } = user ?? first;
   return {
-    place: `${pathFromHere(file)}${position}`,
+    location: `${pathFromHere(file)}${position}`,
     library: user === undefined ? undefined : libraryOf(first),
     isInLogger: inner.some((frame) => {
       return LOGGER_PACKAGE.test(libraryOf(frame) ?? '') || LOGGER_FUNCTION.test(frame.name);

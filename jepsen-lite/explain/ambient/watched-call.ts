@@ -61,7 +61,7 @@ const MOST_STACKS = 4;
 const LOG_SWITCH = /^process\.env\.(\w*_)?(DEBUG|LOG|LOGGING|VERBOSE|TRACE|COLOR)(_\w*)?$/;
 /** The caller of a use that has left no line on the stack. */
 const NO_SITE: CallSite = {
-  place: '',
+  location: '',
   library: undefined,
   isInLogger: false,
   isInFirstState: false,
@@ -177,10 +177,10 @@ export class WatchedCall implements Fakes {
   }
 }
 
-function useText(phase: Phase, name: string, { place, library }: CallSite): string {
+function useText(phase: Phase, name: string, { location, library }: CallSite): string {
   const how = `${name.endsWith(')') ? 'calls' : 'reads'} ${name}`;
   const through = library === undefined ? '' : ` through ${library}`;
-  return `${phase} ${how}${through}${place === '' ? '' : ` at ${place}`}`;
+  return `${phase} ${how}${through}${location === '' ? '' : ` at ${location}`}`;
 }
 
 /** What another node could have in place of this value. */

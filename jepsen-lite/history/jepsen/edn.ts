@@ -6,7 +6,7 @@ import { HistoryError } from '../format.ts';
 import { exactNumber } from '../large-numbers.ts';
 
 /** A value, and the line on which it begins, counted from 1. */
-export interface Placed {
+export interface Located {
   readonly value: unknown;
   readonly line: number;
 }
@@ -48,7 +48,7 @@ export class EdnReader {
   }
 
   /** The elements of the vector or list that the text consists of; its values if it has none. */
-  *elements(): Generator<Placed> {
+  *elements(): Generator<Located> {
     this.#skipSpace();
     const close = /[[(]/.test(this.#text[this.#at] ?? '') ? CLOSING[this.#text[this.#at++]!]! : '';
     for (let one = this.#next(close); one !== undefined; one = this.#next(close)) yield one;
@@ -61,12 +61,12 @@ export class EdnReader {
   }
 
   /** The values of the text, one after another. */
-  *values(): Generator<Placed> {
+  *values(): Generator<Located> {
     for (let one = this.#next(''); one !== undefined; one = this.#next('')) yield one;
   }
 
   /** The next value; undefined if `close` or the end of the text comes first. */
-  #next(close: string): Placed | undefined {
+  #next(close: string): Located | undefined {
     for (;;) {
       this.#skipSpace();
       if (this.#at >= this.#text.length || this.#text[this.#at] === close) return undefined;
@@ -170,8 +170,8 @@ export class EdnReader {
     return this.#line;
   }
 
-  #breakFrom(place: number): number {
-    const found = this.#text.indexOf('\n', place);
+  #breakFrom(position: number): number {
+    const found = this.#text.indexOf('\n', position);
     return found === -1 ? Infinity : found;
   }
 

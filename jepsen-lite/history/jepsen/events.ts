@@ -1,6 +1,6 @@
 /** The events of Jepsen's histories: as EDN in `history.edn`, as JSON, or as lines of a log. */
 import { HistoryError } from '../format.ts';
-import { EdnReader, nameOf, type Placed } from './edn.ts';
+import { EdnReader, nameOf, type Located } from './edn.ts';
 
 const TYPES = ['invoke', 'ok', 'fail', 'info'] as const;
 /** A line of a log: process, type, operation, and what else there is, with spaces between them. */
@@ -37,7 +37,7 @@ function* writtenEvents(text: string): Generator<Event> {
 }
 
 /** @throws HistoryError if the value is no event */
-export function eventOf({ value: element, line }: Placed): Event {
+export function eventOf({ value: element, line }: Located): Event {
   if (typeof element !== 'object' || element === null || Array.isArray(element)) {
     const example = '{:type :invoke, :process 0, :f :read, :value nil}';
     throw new HistoryError(line, `an event is a map, such as ${example}`);

@@ -12,7 +12,7 @@ const STEP_NS = 1e6;
 /** Calls whose result may equal what they were called with. For others that means no result. */
 const READS: ReadonlySet<string> = new Set(['read', 'get', 'txn']);
 
-export interface PlacedOperation {
+export interface LocatedOperation {
   readonly operation: Operation;
   /** The line of its `invoke`. */
   readonly line: number;
@@ -22,21 +22,21 @@ interface Call {
   readonly event: Event;
   readonly at: number;
   /** Its place among the calls. */
-  readonly place: number;
+  readonly position: number;
 }
 
 /**
  * Returns the operations of clients, in the order of their calls.
  * @throws HistoryError for the first event that breaks a rule
  */
-export function pairEvents(all: Iterable<Event>): PlacedOperation[] {
+export function pairEvents(all: Iterable<Event>): LocatedOperation[] {
   const events = [...all].filter(({ process }) => Number.isInteger(process));
   return operationsOf(haveTuples(events) ? events.map(withoutTuple) : events);
 }
 
-function operationsOf(events: readonly Event[]): PlacedOperation[] {
+function operationsOf(events: readonly Event[]): LocatedOperation[] {
   const open = new Map<unknown, Call>();
-  const operations: PlacedOperation[] = [];
+  const operations: LocatedOperation[] = [];
   let now = 0;
   for (const event of events) {
     // The order of the events counts: their times may be equal, or were taken a little earlier.
@@ -48,12 +48,12 @@ function operationsOf(events: readonly Event[]): PlacedOperation[] {
         const rule = `${who} calls before its operation in line ${call.event.line} has ended`;
         throw new HistoryError(event.line, rule);
       }
-      const begun = { event, at: now, place: operations.length };
+      const begun = { event, at: now, position: operations.length };
       open.set(event.process, begun);
       operations.push({ operation: ended(begun), line: event.line });
     } else if (call !== undefined) {
       open.delete(event.process);
-      operations[call.place] = { operation: ended(call, event, now), line: call.event.line };
+      operations[call.position] = { operation: ended(call, event, now), line: call.event.line };
     } else if (event.type !== 'info') {
       throw new HistoryError(event.line, `${who} has no open call that could be :${event.type}`);
     }

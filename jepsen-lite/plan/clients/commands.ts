@@ -1,24 +1,24 @@
 /** A client that runs a command line for each call. */
 import { spawn } from 'node:child_process';
 import { HoldfastError } from '../../../src/base/index.ts';
-import { KeptProcess, NOT_FOUND } from '../../real/managed-process.ts';
+import { ManagedProcess, NOT_FOUND } from '../../real/managed-process.ts';
 import {
   argumentsOf,
   missingCall,
   variablesOf,
   type Call,
-  type ClientPlace,
+  type ClientLocation,
   type Connection,
 } from './connection.ts';
 
 export class CommandClient implements Connection {
   readonly #commands: Readonly<Record<string, string>>;
-  readonly #place: ClientPlace;
-  #running: KeptProcess | undefined = undefined;
+  readonly #location: ClientLocation;
+  #running: ManagedProcess | undefined = undefined;
 
-  constructor(commands: Readonly<Record<string, string>>, place: ClientPlace) {
+  constructor(commands: Readonly<Record<string, string>>, location: ClientLocation) {
     this.#commands = commands;
-    this.#place = place;
+    this.#location = location;
   }
 
   /**
@@ -29,13 +29,13 @@ export class CommandClient implements Connection {
     const { f } = call;
     const line = Object.hasOwn(this.#commands, f) ? this.#commands[f] : undefined;
     if (line === undefined) throw missingCall(f, Object.keys(this.#commands));
-    const { cwd, target, guard } = this.#place;
+    const { cwd, target, guard } = this.#location;
     const env = { ...process.env, ...variablesOf(target), ...wordsOf(call) };
     const child = spawn(line, { shell: true, detached: true, cwd, env });
     child.stdin.end();
     const printed = { stdout: [] as string[], stderr: [] as string[] };
     return new Promise((resolve, reject) => {
-      this.#running = new KeptProcess(child, {
+      this.#running = new ManagedProcess(child, {
         guard,
         leadsGroup: true,
         onLine: (text, from) => printed[from].push(text),

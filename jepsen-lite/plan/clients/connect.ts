@@ -1,14 +1,14 @@
 /** Connects a client in the way that its plan describes. */
 import type { Plan, PlanCall } from '../plan.ts';
 import { CommandClient } from './commands.ts';
-import { argumentsOf, missingCall, type ClientPlace, type Connection } from './connection.ts';
+import { argumentsOf, missingCall, type ClientLocation, type Connection } from './connection.ts';
 import { JsonLinesClient } from './json-lines.ts';
 
-export async function connectClient(plan: Plan, place: ClientPlace): Promise<Connection> {
+export async function connectClient(plan: Plan, location: ClientLocation): Promise<Connection> {
   const { client } = plan;
-  if (typeof client === 'string') return new JsonLinesClient(client, place);
-  if (typeof client === 'object') return new CommandClient(client, place);
-  const calls = await client(place.target);
+  if (typeof client === 'string') return new JsonLinesClient(client, location);
+  if (typeof client === 'object') return new CommandClient(client, location);
+  const calls = await client(location.target);
   return {
     call: async (call) => {
       const { f } = call;

@@ -16,7 +16,7 @@ export interface Connection {
 }
 
 /** How the programs of clients are started. */
-export interface ClientPlace {
+export interface ClientLocation {
   /** The folder of the plan. */
   readonly cwd: string;
   readonly target: PlanTarget;

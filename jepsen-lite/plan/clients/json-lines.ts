@@ -2,12 +2,12 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { HoldfastError, messageOf } from '../../../src/base/index.ts';
 import { parseExactly } from '../../history/large-numbers.ts';
-import { KeptProcess, NOT_FOUND } from '../../real/managed-process.ts';
+import { ManagedProcess, NOT_FOUND } from '../../real/managed-process.ts';
 import {
   argumentsOf,
   variablesOf,
   type Call,
-  type ClientPlace,
+  type ClientLocation,
   type Connection,
 } from './connection.ts';
 
@@ -16,7 +16,7 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-interface Answer {
+interface Reply {
   readonly output?: unknown;
   readonly error?: unknown;
   readonly outcome?: unknown;
@@ -24,21 +24,21 @@ interface Answer {
 
 export class JsonLinesClient implements Connection {
   readonly #child: ChildProcess;
-  readonly #process: KeptProcess;
+  readonly #process: ManagedProcess;
   #waiting: Waiting | undefined = undefined;
   /** The last line on its stderr, which says why it ended. */
   #said = 'it said nothing';
   #end: Error | undefined = undefined;
 
-  constructor(line: string, { cwd, target, guard }: ClientPlace) {
+  constructor(line: string, { cwd, target, guard }: ClientLocation) {
     const env = { ...process.env, ...variablesOf(target) };
     this.#child = spawn(line, { shell: true, detached: true, cwd, env, stdio: 'pipe' });
     this.#child.stdin?.on('error', () => undefined);
-    this.#process = new KeptProcess(this.#child, {
+    this.#process = new ManagedProcess(this.#child, {
       guard,
       leadsGroup: true,
       onLine: (text, from) => {
-        if (from === 'stdout') this.#answered(text);
+        if (from === 'stdout') this.#onResponse(text);
         else this.#said = text;
       },
       onExit: (code) => this.#ended(code),
@@ -67,21 +67,21 @@ export class JsonLinesClient implements Connection {
     this.#waiting?.reject(this.#end);
   }
 
-  #answered(text: string): void {
+  #onResponse(text: string): void {
     const waiting = this.#waiting;
     this.#waiting = undefined;
-    let answer: Answer | null;
+    let response: Reply | null;
     try {
-      answer = parseExactly(text) as Answer | null;
+      response = parseExactly(text) as Reply | null;
     } catch (error) {
       waiting?.reject(notJson(text, error));
       return;
     }
-    if (answer?.error === undefined) {
-      waiting?.resolve(answer?.output);
+    if (response?.error === undefined) {
+      waiting?.resolve(response?.output);
       return;
     }
-    const { error, outcome } = answer;
+    const { error, outcome } = response;
     const said = typeof error === 'string' ? error : JSON.stringify(error);
     waiting?.reject(Object.assign(new Error(said), { outcome }));
   }

@@ -162,9 +162,9 @@ function crashPoint({ steps }: Recording, dice: Dice): number {
 function lay(image: CrashImage, from: string, to: string): void {
   mkdirSync(to, { recursive: true });
   for (const [path, contents] of image.files) {
-    const place = join(to, relative(from, path));
-    mkdirSync(dirname(place), { recursive: true });
-    writeFileSync(place, contents);
+    const location = join(to, relative(from, path));
+    mkdirSync(dirname(location), { recursive: true });
+    writeFileSync(location, contents);
   }
 }
 

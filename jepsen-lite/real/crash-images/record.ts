@@ -47,8 +47,8 @@ export async function record(options: RecordOptions): Promise<Recording> {
     closeAtEnd: false,
     progressFile,
   };
-  const places = { directory, progressFile, traceFile };
-  const { command, prefix, environment } = recorder.commandFor(process.execPath, places);
+  const paths = { directory, progressFile, traceFile };
+  const { command, prefix, environment } = recorder.commandFor(process.execPath, paths);
   const child = spawn(command, [...prefix, fileURLToPath(PROGRAM), JSON.stringify(task)], {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: { ...process.env, ...environment },

@@ -11,7 +11,7 @@ const KINDS: readonly RecorderKind[] = ['strace', 'library'];
 const LONGEST_STRING = 16 * 1024 * 1024;
 
 /** What is recorded, and where to. */
-export interface RecordingPlaces {
+export interface RecordingPaths {
   /** Changes of all files below it are recorded. */
   readonly directory: string;
   /** Changes of this file are recorded too. */
@@ -30,7 +30,7 @@ export interface RecordedCommand {
 export interface Recorder {
   readonly kind: RecorderKind;
   /** @param program the program to run */
-  commandFor(program: string, places: RecordingPlaces): RecordedCommand;
+  commandFor(program: string, paths: RecordingPaths): RecordedCommand;
 }
 
 /**
@@ -56,7 +56,7 @@ function tryRecorder(kind: RecorderKind, home: string): Recorder | string {
     case 'library': {
       const shim = DiskShim.build(home);
       if (typeof shim === 'string') return `${shim}: install one`;
-      return { kind, commandFor: (program, places) => preloaded(shim, program, places) };
+      return { kind, commandFor: (program, paths) => preloaded(shim, program, paths) };
     }
     default:
       return unreachable(kind);
@@ -75,14 +75,14 @@ function whyNoStrace(): string | undefined {
   return `strace may not trace here (${said}): a container needs the capability SYS_PTRACE`;
 }
 
-function traced(program: string, { traceFile }: RecordingPlaces): RecordedCommand {
+function traced(program: string, { traceFile }: RecordingPaths): RecordedCommand {
   const calls = `trace=${[...TRACED, ...NOT_UNDERSTOOD].join(',')}`;
   const options = ['-f', '-y', '-xx', '-s', String(LONGEST_STRING), '-e', calls, '-o', traceFile];
   return { command: 'strace', prefix: [...options, program], environment: {} };
 }
 
-function preloaded(shim: DiskShim, program: string, places: RecordingPlaces): RecordedCommand {
-  const { directory, progressFile, traceFile } = places;
+function preloaded(shim: DiskShim, program: string, paths: RecordingPaths): RecordedCommand {
+  const { directory, progressFile, traceFile } = paths;
   const settings = { directory, progressFile, journalFile: traceFile };
   return { command: program, prefix: [], environment: shim.environment(settings) };
 }

@@ -41,8 +41,10 @@ export class NotedMachine {
       for (const one of commands) this.#applied(one);
     });
     this.#before('restore', () => this.#send({ type: 'restored' }));
-    const told = (event: unknown): void => send({ type: 'effect', ...(event as EffectEvent) });
-    for (const name of ['holdfast:effect:start', 'holdfast:effect:end']) subscribe(name, told);
+    const sendEffect = (event: unknown): void =>
+      send({ type: 'effect', ...(event as EffectEvent) });
+    for (const name of ['holdfast:effect:start', 'holdfast:effect:end'])
+      subscribe(name, sendEffect);
   }
 
   async stateAt(position: number): Promise<NodeState> {

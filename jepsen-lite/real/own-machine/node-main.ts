@@ -23,7 +23,7 @@ import type { ClusterTest } from '../../user/cluster-test.ts';
 import { importTest } from '../../user/import-test.ts';
 import type { MachineTest } from '../../user/machine-test.ts';
 import { NotedMachine, type MachineNote } from './machine-notes.ts';
-import type { DoorAnswer, DoorCall, DoorOpened, NodeDoor } from './node-rpc.ts';
+import type { RpcResponse, RpcCall, RpcOpened, NodeRpc } from './node-rpc.ts';
 
 const text = { type: 'string', default: '' } as const;
 const { values } = parseArgs({
@@ -44,7 +44,7 @@ const { values } = parseArgs({
   },
 });
 
-function doorOf(node: StateMachineNode, noted: NotedMachine): NodeDoor {
+function methodsOf(node: StateMachineNode, noted: NotedMachine): NodeRpc {
   return {
     propose: (command, timeout) => node.propose(command, { timeout }),
     query: (request, consistency, timeout) => node.query(request, { consistency, timeout }),
@@ -66,9 +66,12 @@ function doorOf(node: StateMachineNode, noted: NotedMachine): NodeDoor {
   };
 }
 
-async function answerTo(door: NodeDoor, { number, name, given }: DoorCall): Promise<DoorAnswer> {
+async function responseTo(
+  methods: NodeRpc,
+  { number, name, given }: RpcCall,
+): Promise<RpcResponse> {
   try {
-    return { type: 'answer', number, result: await Reflect.apply(door[name], door, given) };
+    return { type: 'answer', number, result: await Reflect.apply(methods[name], methods, given) };
   } catch (error) {
     const known = error instanceof HoldfastError ? error : undefined;
     const { code = 'internal', outcome = 'unknown' } = known ?? {};
@@ -76,14 +79,14 @@ async function answerTo(door: NodeDoor, { number, name, given }: DoorCall): Prom
   }
 }
 
-function send(message: DoorOpened | DoorAnswer | MachineNote): void {
+function send(message: RpcOpened | RpcResponse | MachineNote): void {
   process.send?.(message);
 }
 
-function openDoor(door: NodeDoor): void {
-  process.on('message', (message: DoorCall) => {
+function serveRpc(methods: NodeRpc): void {
+  process.on('message', (message: RpcCall) => {
     // The preloaded code carries out all other commands.
-    if (message.type === 'call') void answerTo(door, message).then(send);
+    if (message.type === 'call') void responseTo(methods, message).then(send);
   });
   send({ type: 'opened' });
 }
@@ -130,7 +133,7 @@ async function startOwnMachine(options: RegistryNodeOptions): Promise<StateMachi
   const own = stateMachine();
   const noted = new NotedMachine(own, send);
   const node = await Holdfast.start({ ...options, stateMachine: own });
-  openDoor(doorOf(node, noted));
+  serveRpc(methodsOf(node, noted));
   // It may return the promise of `effects`, which is pending as long as the node runs.
   Promise.resolve(onStart?.(node)).catch(fail);
   return node;

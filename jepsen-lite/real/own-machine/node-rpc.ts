@@ -12,7 +12,7 @@ export interface MachineStatus extends SeenStatus {
   readonly machine?: MachineVersionStatus | undefined;
 }
 
-export interface NodeDoor {
+export interface NodeRpc {
   propose(command: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
   query(request: Uint8Array, consistency: Consistency, timeoutMs: number): Promise<Uint8Array>;
   status(): Promise<MachineStatus>;
@@ -26,20 +26,20 @@ export interface NodeDoor {
 }
 
 /** A call on its way to the process. */
-export interface DoorCall {
+export interface RpcCall {
   readonly type: 'call';
   readonly number: number;
-  readonly name: keyof NodeDoor;
+  readonly name: keyof NodeRpc;
   readonly given: readonly unknown[];
 }
 
 /** Sent once, when the node takes part in its cluster and can be called. */
-export interface DoorOpened {
+export interface RpcOpened {
   readonly type: 'opened';
 }
 
 /** The answer to the call with the same number. */
-export interface DoorAnswer {
+export interface RpcResponse {
   readonly type: 'answer';
   readonly number: number;
   readonly result?: unknown;

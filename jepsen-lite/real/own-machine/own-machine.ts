@@ -9,10 +9,10 @@ import type { RunRecord } from '../../simulation/run-record.ts';
 import type { RealOptions } from '../options.ts';
 import type { ProcessCluster, ProcessClusterOptions } from '../process-cluster.ts';
 import { RecordingContext, type ContextParts } from '../recorder.ts';
-import { DoorAccess } from './rpc-access.ts';
-import type { DoorAnswer, DoorOpened } from './node-rpc.ts';
+import { RpcAccess } from './rpc-access.ts';
+import type { RpcResponse, RpcOpened } from './node-rpc.ts';
 import type { MachineNote } from './machine-notes.ts';
-import { NodeDoors } from './rpc-client.ts';
+import { RpcClient } from './rpc-client.ts';
 import { RunNotes } from './run-notes.ts';
 
 const NODE_MAIN = fileURLToPath(new URL('./node-main.js', import.meta.url));
@@ -47,7 +47,7 @@ export function programOf(
 
 export interface OwnMachineParts {
   readonly cluster: ProcessCluster;
-  readonly founders: readonly string[];
+  readonly initialMembers: readonly string[];
   readonly now: () => number;
   /** Whether all nodes run the newest version of the user's code. */
   readonly isUpgraded: () => boolean;
@@ -66,10 +66,10 @@ const NO_REGISTRY = 'nodes with a state machine of their own have no registry';
 const NEVER = new Promise<never>(() => {});
 
 export class OwnMachine {
-  readonly access: DoorAccess;
+  readonly access: RpcAccess;
   readonly #module: MachineModule;
   readonly #parts: OwnMachineParts;
-  readonly #doors: NodeDoors;
+  readonly #rpc: RpcClient;
   readonly #notes = new RunNotes();
   #isOver = false;
 
@@ -77,22 +77,21 @@ export class OwnMachine {
     const { cluster, isUpgraded } = parts;
     this.#module = module;
     this.#parts = parts;
-    this.#doors = new NodeDoors(cluster);
-    this.access = new DoorAccess({ doors: this.#doors, ids: cluster.ids, isUpgraded });
+    this.#rpc = new RpcClient(cluster);
+    this.access = new RpcAccess({ rpc: this.#rpc, ids: cluster.ids, isUpgraded });
   }
 
   /** Must be called with each message of a node's process. */
   received(id: string, message: unknown): void {
-    const received = message as DoorOpened | DoorAnswer | MachineNote;
-    if (received.type === 'opened' || received.type === 'answer')
-      this.#doors.received(id, received);
+    const received = message as RpcOpened | RpcResponse | MachineNote;
+    if (received.type === 'opened' || received.type === 'answer') this.#rpc.received(id, received);
     else this.#notes.received(id, received, this.#parts.now());
   }
 
   /** To be called after a violation, while the nodes still run. */
   async lookAtStates(): Promise<void> {
-    await this.#notes.lookAtStates(this.#parts.founders, (id) => {
-      return this.#doors.ask(id, { timeoutMs: STATE_MS, outcome: 'not-applied' }, 'state');
+    await this.#notes.lookAtStates(this.#parts.initialMembers, (id) => {
+      return this.#rpc.ask(id, { timeoutMs: STATE_MS, outcome: 'not-applied' }, 'state');
     });
   }
 
@@ -109,7 +108,7 @@ export class OwnMachine {
 
   /** Must be called when a process has ended. */
   exited(id: string): void {
-    this.#doors.ended(id);
+    this.#rpc.ended(id);
     this.#notes.ended(id);
   }
 
@@ -118,8 +117,8 @@ export class OwnMachine {
     parts: Omit<ContextParts, 'client'>,
     timeoutMs: number,
   ): MachineContext & RecordingContext {
-    const { founders } = this.#parts;
-    const doors = this.#doors;
+    const { initialMembers } = this.#parts;
+    const rpc = this.#rpc;
     const client: ContextParts['client'] = {
       get registry(): Registry {
         throw new Error(NO_REGISTRY);
@@ -129,16 +128,16 @@ export class OwnMachine {
       },
       pause: (ms) => (this.#isOver ? NEVER : sleep(ms)),
     };
-    return new DoorContext(
+    return new RpcContext(
       { ...parts, client },
       {
-        nodes: () => founders,
+        nodes: () => initialMembers,
         propose: (id, command) => {
-          return doors.ask(id, { timeoutMs, outcome: 'unknown' }, 'propose', command, timeoutMs);
+          return rpc.ask(id, { timeoutMs, outcome: 'unknown' }, 'propose', command, timeoutMs);
         },
         query: (id, request, consistency) => {
           const patience = { timeoutMs, outcome: 'not-applied' } as const;
-          return doors.ask(id, patience, 'query', request, consistency, timeoutMs);
+          return rpc.ask(id, patience, 'query', request, consistency, timeoutMs);
         },
       },
     );
@@ -147,11 +146,11 @@ export class OwnMachine {
   /** No call or pause of a client ends from now on, so that an endless loop cannot go on. */
   end(): void {
     this.#isOver = true;
-    this.#doors.end();
+    this.#rpc.end();
   }
 }
 
-class DoorContext extends RecordingContext implements MachineContext {
+class RpcContext extends RecordingContext implements MachineContext {
   readonly calls: MachineCalls;
 
   constructor(parts: ContextParts, calls: MachineCalls) {

@@ -14,9 +14,9 @@ export class RollingUpgrade {
   /** From this time of the run on, the node starts with the newer version. */
   readonly #dueMs = new Map<string, number>();
 
-  constructor(founders: readonly string[], now: () => number) {
+  constructor(initialMembers: readonly string[], now: () => number) {
     this.#now = now;
-    this.#shares = new Map(founders.map((id, i) => [id, (i + 1) / founders.length]));
+    this.#shares = new Map(initialMembers.map((id, i) => [id, (i + 1) / initialMembers.length]));
   }
 
   /** The restarts in a round that begins now, after `fromMs` of the `faultsMs` with faults. */

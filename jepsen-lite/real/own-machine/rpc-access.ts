@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '../../../src/base/index.ts';
 import type { Comparison, MemberChanges, NodeAccess } from '../node-access.ts';
 import type { MachineStatus } from './node-rpc.ts';
-import type { NodeDoors, Patience } from './rpc-client.ts';
+import type { RpcClient, Patience } from './rpc-client.ts';
 
 const STATUS: Patience = { timeoutMs: 1_000, outcome: 'not-applied' };
 const CHANGE: Patience = { timeoutMs: 10_000, outcome: 'unknown' };
@@ -11,38 +11,38 @@ const SERVE_MS = 3_000;
 const POLL_MS = 50;
 const VERIFY_MS = 20_000;
 
-export interface DoorAccessParts {
-  readonly doors: NodeDoors;
+export interface RpcAccessParts {
+  readonly rpc: RpcClient;
   /** All nodes, also those that join later. */
   readonly ids: readonly string[];
   /** Whether all nodes run the newest version of the user's code. */
   readonly isUpgraded: () => boolean;
 }
 
-export class DoorAccess implements NodeAccess {
-  readonly #parts: DoorAccessParts;
+export class RpcAccess implements NodeAccess {
+  readonly #parts: RpcAccessParts;
 
-  constructor(parts: DoorAccessParts) {
+  constructor(parts: RpcAccessParts) {
     this.#parts = parts;
   }
 
   status(id: string): Promise<MachineStatus | undefined> {
-    return withoutError(this.#parts.doors.ask(id, STATUS, 'status'));
+    return withoutError(this.#parts.rpc.ask(id, STATUS, 'status'));
   }
 
   async members(): Promise<MemberChanges> {
-    const { doors, ids } = this.#parts;
+    const { rpc, ids } = this.#parts;
     const all = await Promise.all(ids.map((id) => this.status(id)));
     const leaders = all.filter((status) => status?.role === 'leader');
     const leader = leaders.toSorted((a, b) => b!.term - a!.term)[0];
     if (leader === undefined) throw new HoldfastError('no-leader', 'no node leads');
     const { id: at } = leader;
     return {
-      transfer: (to) => doors.ask(at, CHANGE, 'transfer', to),
-      addMember: ({ id, address }) => doors.ask(at, CHANGE, 'addMember', id, address),
-      promote: (id) => doors.ask(at, CHANGE, 'promote', id),
-      demote: (id) => doors.ask(at, CHANGE, 'demote', id),
-      removeMember: (id) => doors.ask(at, CHANGE, 'removeMember', id),
+      transfer: (to) => rpc.ask(at, CHANGE, 'transfer', to),
+      addMember: ({ id, address }) => rpc.ask(at, CHANGE, 'addMember', id, address),
+      promote: (id) => rpc.ask(at, CHANGE, 'promote', id),
+      demote: (id) => rpc.ask(at, CHANGE, 'demote', id),
+      removeMember: (id) => rpc.ask(at, CHANGE, 'removeMember', id),
     };
   }
 
@@ -51,9 +51,9 @@ export class DoorAccess implements NodeAccess {
 
   /** A comparison of the replicas appends an entry. Its result is not needed here. */
   async serves(ids: readonly string[]): Promise<boolean> {
-    const { doors } = this.#parts;
+    const { rpc } = this.#parts;
     const before = await this.#committed(ids);
-    const comparing = doors.ask(
+    const comparing = rpc.ask(
       ids[0]!,
       { timeoutMs: SERVE_MS, outcome: 'unknown' },
       'verify',
@@ -74,9 +74,9 @@ export class DoorAccess implements NodeAccess {
   }
 
   async compare(ids: readonly string[]): Promise<Comparison> {
-    const { doors, isUpgraded } = this.#parts;
+    const { rpc, isUpgraded } = this.#parts;
     const patience = { timeoutMs: VERIFY_MS + POLL_MS, outcome: 'unknown' } as const;
-    const found = await withoutError(doors.ask(ids[0]!, patience, 'verify', VERIFY_MS));
+    const found = await withoutError(rpc.ask(ids[0]!, patience, 'verify', VERIFY_MS));
     if (found === undefined) return { type: 'open', why: 'the replicas could not be compared' };
     const { index, diverged, members } = found;
     if (diverged) {

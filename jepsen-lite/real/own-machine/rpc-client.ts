@@ -1,16 +1,16 @@
 /** The run's side of the calls into the nodes' processes. */
 import { HoldfastError, type Outcome } from '../../../src/base/index.ts';
 import type { ProcessCluster } from '../process-cluster.ts';
-import type { DoorAnswer, DoorOpened, NodeDoor } from './node-rpc.ts';
+import type { RpcResponse, RpcOpened, NodeRpc } from './node-rpc.ts';
 
 /** A call to a node that is down fails after this time, so that a client's loop lets time pass. */
 const AWAY_MS = 5;
 
-type Result<K extends keyof NodeDoor> = Awaited<ReturnType<NodeDoor[K]>>;
+type Result<K extends keyof NodeRpc> = Awaited<ReturnType<NodeRpc[K]>>;
 
 interface OpenCall {
   readonly id: string;
-  readonly settle: (answer: Pick<DoorAnswer, 'result' | 'error'>) => void;
+  readonly settle: (response: Pick<RpcResponse, 'result' | 'error'>) => void;
   /** Ends the call without an answer. */
   readonly lose: () => void;
 }
@@ -21,24 +21,24 @@ export interface Patience {
   readonly outcome: Outcome;
 }
 
-export class NodeDoors {
-  readonly #cluster: Pick<ProcessCluster, 'tell'>;
+export class RpcClient {
+  readonly #cluster: Pick<ProcessCluster, 'send'>;
   /** The nodes whose present processes can be called. */
   readonly #opened = new Set<string>();
   readonly #calls = new Map<number, OpenCall>();
   #lastNumber = 0;
   #isOver = false;
 
-  constructor(cluster: Pick<ProcessCluster, 'tell'>) {
+  constructor(cluster: Pick<ProcessCluster, 'send'>) {
     this.#cluster = cluster;
   }
 
   /** Rejects with a `HoldfastError`, also if the process ends or does not answer in time. */
-  ask<K extends keyof NodeDoor>(
+  ask<K extends keyof NodeRpc>(
     id: string,
     { timeoutMs, outcome }: Patience,
     name: K,
-    ...given: Parameters<NodeDoor[K]>
+    ...given: Parameters<NodeRpc[K]>
   ): Promise<Result<K>> {
     if (this.#isOver) return new Promise(() => {});
     const number = ++this.#lastNumber;
@@ -56,12 +56,12 @@ export class NodeDoors {
       };
       const timer = setTimeout(lose, isThere ? timeoutMs : AWAY_MS);
       this.#calls.set(number, { id, settle, lose });
-      if (isThere) this.#cluster.tell(id, { type: 'call', number, name, given });
+      if (isThere) this.#cluster.send(id, { type: 'call', number, name, given });
     });
   }
 
   /** Must be called with each message of the node's process. */
-  received(id: string, message: DoorOpened | DoorAnswer): void {
+  received(id: string, message: RpcOpened | RpcResponse): void {
     if (message.type === 'opened') this.#opened.add(id);
     else this.#calls.get(message.number)?.settle(message);
   }

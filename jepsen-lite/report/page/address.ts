@@ -3,7 +3,7 @@
  */
 import type { Filter } from './scene.ts';
 
-export interface Place {
+export interface Route {
   readonly fromMs: number | undefined;
   readonly toMs: number | undefined;
   readonly atMs: number | undefined;
@@ -11,7 +11,7 @@ export interface Place {
   readonly filter: Filter;
 }
 
-export function readAddress(hash: string): Place {
+export function readAddress(hash: string): Route {
   const fields = new URLSearchParams(hash.replace(/^#/, ''));
   const numberOf = (name: string): number | undefined => {
     const text = fields.get(name);
@@ -31,17 +31,17 @@ export function readAddress(hash: string): Place {
   };
 }
 
-export function addressOf(place: Place): string {
-  const { filter } = place;
+export function addressOf(route: Route): string {
+  const { filter } = route;
   const fields = new URLSearchParams();
   const put = (name: string, value: string | number | undefined): void => {
     if (value === undefined) return;
     fields.set(name, typeof value === 'number' ? String(Number(value.toFixed(4))) : value);
   };
-  put('from', place.fromMs);
-  put('to', place.toMs);
-  put('at', place.atMs);
-  put('op', place.operation);
+  put('from', route.fromMs);
+  put('to', route.toMs);
+  put('at', route.atMs);
+  put('op', route.operation);
   put('key', filter.key);
   put('process', filter.process);
   put('node', filter.node);

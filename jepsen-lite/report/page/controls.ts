@@ -55,24 +55,24 @@ function followLinks(stage: Stage): void {
     const link = event.target.closest<HTMLElement>('[data-go]');
     if (link === null) return;
     event.preventDefault();
-    const { go, text, place } = link.dataset;
+    const { go, text, place: position } = link.dataset;
     if (go === 'copy') {
       void copy(text ?? '', link);
       return;
     }
-    goTo(stage, go, Number(place));
+    goTo(stage, go, Number(position));
     find('timeline').scrollIntoView({ block: 'start', behavior: 'smooth' });
   });
 }
 
-function goTo(stage: Stage, where: string | undefined, place: number): void {
+function goTo(stage: Stage, where: string | undefined, position: number): void {
   if (where === 'fault') {
-    const fault = stage.run.record.faults[place];
+    const fault = stage.run.record.faults[position];
     if (fault !== undefined) stage.goToFaultAt(fault.fromMs, fault.toMs);
     return;
   }
   stage.goToViolation();
-  if (where === 'operation') stage.select(place, true);
+  if (where === 'operation') stage.select(position, true);
 }
 
 async function copy(text: string, button: HTMLElement): Promise<void> {

@@ -18,9 +18,9 @@ export function drawFaultBars(scene: Scene): void {
     context.textBaseline = 'middle';
     context.textAlign = 'left';
     run.record.faults.forEach((injected, i) => {
-      const place = placeOf(scene, injected);
-      if (place === undefined) return;
-      const { left, width } = place;
+      const position = positionOf(scene, injected);
+      if (position === undefined) return;
+      const { left, width } = position;
       const top = layout.faults.top + layout.faultRows[i]! * layout.faultRow;
       context.globalAlpha = isDimmed(scene, injected) ? 0.25 : 1;
       context.fillStyle = theme.families[FAULT_FAMILIES[injected.fault.type]];
@@ -45,12 +45,12 @@ function drawLabel(
   y: number,
 ): void {
   const from = Math.max(left, GUTTER) + 5;
-  const room = Math.min(left + width, layout.width) - from - 3;
-  if (room < LABEL_PX) return;
+  const space = Math.min(left + width, layout.width) - from - 3;
+  if (space < LABEL_PX) return;
   const whole = `${faultName(fault)} · ${targets.join(' ')}`;
-  const text = context.measureText(whole).width <= room ? whole : faultName(fault);
+  const text = context.measureText(whole).width <= space ? whole : faultName(fault);
   context.fillStyle = theme.onAccent;
-  context.fillText(fitted(context, text, room), from, y);
+  context.fillText(fitted(context, text, space), from, y);
 }
 
 function drawMark(context: CanvasRenderingContext2D, x: number, y: number): void {
@@ -68,15 +68,15 @@ export function drawFaultTints(scene: Scene): void {
   const rows = new Map(run.record.nodes.map(({ node }, i) => [node, i]));
   clipped(scene, () => {
     for (const injected of run.record.faults) {
-      const place = placeOf(scene, injected);
-      if (place === undefined) continue;
+      const position = positionOf(scene, injected);
+      if (position === undefined) continue;
       context.fillStyle = theme.families[FAULT_FAMILIES[injected.fault.type]];
       context.globalAlpha = 0.1;
       for (const target of injected.targets) {
         const row = rows.get(target);
         if (row === undefined) continue;
         const top = layout.nodes.top + row * NODE_HEIGHT;
-        context.fillRect(place.left, top + 1, place.width, NODE_HEIGHT - 3);
+        context.fillRect(position.left, top + 1, position.width, NODE_HEIGHT - 3);
       }
       context.globalAlpha = 1;
     }
@@ -89,10 +89,10 @@ export function drawFaultBands(scene: Scene, band: Band): void {
   clipped(scene, () => {
     context.globalAlpha = 0.09;
     for (const injected of run.record.faults) {
-      const place = placeOf(scene, injected);
-      if (place === undefined) continue;
+      const position = positionOf(scene, injected);
+      if (position === undefined) continue;
       context.fillStyle = theme.families[FAULT_FAMILIES[injected.fault.type]];
-      context.fillRect(place.left, band.top, place.width, band.height);
+      context.fillRect(position.left, band.top, position.width, band.height);
     }
     context.globalAlpha = 1;
   });
@@ -104,12 +104,14 @@ export function faultAt(scene: Scene, x: number, y: number): number {
   const row = Math.floor((y - layout.faults.top) / layout.faultRow);
   return run.record.faults.findLastIndex((injected, i) => {
     if (layout.faultRows[i] !== row) return false;
-    const place = placeOf(scene, injected);
-    return place !== undefined && x >= place.left - 4 && x <= place.left + place.width + 4;
+    const position = positionOf(scene, injected);
+    return (
+      position !== undefined && x >= position.left - 4 && x <= position.left + position.width + 4
+    );
   });
 }
 
-function placeOf(
+function positionOf(
   scene: Scene,
   { fromMs, toMs }: InjectedFault,
 ): { readonly left: number; readonly width: number } | undefined {

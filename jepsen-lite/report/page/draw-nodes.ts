@@ -2,7 +2,7 @@
 import type { Changes, NodeTimeline } from '../../simulation/run-record.ts';
 import { GUTTER, NODE_HEIGHT } from './layout.ts';
 import { clipped, fitted, heading, plotWidth, xOf, type Scene } from './scene.ts';
-import { placeAt, valueAt } from './search.ts';
+import { indexAt, valueAt } from './search.ts';
 
 const ROLE_TOP = 5;
 const ROLE_HEIGHT = 15;
@@ -40,9 +40,9 @@ export function drawNodes(scene: Scene): void {
 function eachStretch<T>(
   scene: Scene,
   changes: Changes<T>,
-  draw: (value: T, left: number, right: number, place: number) => void,
+  draw: (value: T, left: number, right: number, position: number) => void,
 ): void {
-  const first = Math.max(0, placeAt(changes, scene.fromMs));
+  const first = Math.max(0, indexAt(changes, scene.fromMs));
   for (let i = first; i < changes.length && changes[i]![0] <= scene.toMs; i++) {
     const next = changes[i + 1];
     const left = xOf(scene, changes[i]![0]);
@@ -55,7 +55,7 @@ function drawRoles(scene: Scene, timeline: NodeTimeline, top: number): void {
   const y = top + ROLE_TOP;
   context.font = `600 10.5px ${theme.text}`;
   context.textBaseline = 'middle';
-  eachStretch(scene, timeline.role, (role, left, right, place) => {
+  eachStretch(scene, timeline.role, (role, left, right, position) => {
     if (role === 'outside') return;
     context.fillStyle = theme.roles[role];
     const width = Math.max(1.5, right - left);
@@ -70,20 +70,20 @@ function drawRoles(scene: Scene, timeline: NodeTimeline, top: number): void {
     context.roundRect(left, y + inset, width, ROLE_HEIGHT - 2 * inset, corner);
     context.fill();
     if (isCandidate) return;
-    const term = valueAt(timeline.term, timeline.role[place]![0] + 1e-6) ?? 0;
+    const term = valueAt(timeline.term, timeline.role[position]![0] + 1e-6) ?? 0;
     const from = Math.max(left, GUTTER) + 6;
-    const end = xOf(scene, upUntil(timeline, Math.max(timeline.role[place]![0], scene.fromMs)));
-    const room = Math.min(right, layout.width, end) - from - 4;
+    const end = xOf(scene, upUntil(timeline, Math.max(timeline.role[position]![0], scene.fromMs)));
+    const space = Math.min(right, layout.width, end) - from - 4;
     context.fillStyle = theme.onAccent;
     const whole = `leader, term ${term}`;
-    const text = context.measureText(whole).width <= room ? whole : String(term);
-    if (context.measureText(text).width <= room) context.fillText(text, from, y + 8);
+    const text = context.measureText(whole).width <= space ? whole : String(term);
+    if (context.measureText(text).width <= space) context.fillText(text, from, y + 8);
   });
 }
 
 /** The time when the node next goes down or pauses; its lane is faded from there on. */
 function upUntil({ life }: NodeTimeline, fromMs: number): number {
-  const next = life.slice(Math.max(0, placeAt(life, fromMs))).find(([, value]) => value !== 'up');
+  const next = life.slice(Math.max(0, indexAt(life, fromMs))).find(([, value]) => value !== 'up');
   return next?.[0] ?? Infinity;
 }
 
@@ -124,7 +124,7 @@ function traceSteps(
   let y = yOf(valueAt(changes, scene.fromMs) ?? 0);
   let drawnX = GUTTER;
   context.lineTo(GUTTER, y);
-  for (let i = placeAt(changes, scene.fromMs) + 1; i < changes.length; i++) {
+  for (let i = indexAt(changes, scene.fromMs) + 1; i < changes.length; i++) {
     const [atMs, value] = changes[i]!;
     if (atMs > scene.toMs) break;
     const x = xOf(scene, atMs);

@@ -126,13 +126,13 @@ function drawLabel(scene: Scene, i: number, left: number, right: number, y: numb
   const { context, theme, run, layout } = scene;
   const operation = run.record.history[i]!;
   const from = Math.max(left, GUTTER) + 5;
-  const room = Math.min(right, layout.width) - from - 4;
+  const space = Math.min(right, layout.width) - from - 4;
   context.font = `10.5px ${theme.mono}`;
   context.textBaseline = 'middle';
   context.fillStyle = operation.type === 'ok' ? theme.onAccent : theme.ink;
   // Prefers a shorter text to one that is cut off.
   const texts = [operationText(operation, true), operationText(operation, false), operation.f];
-  const text = texts.find((one) => context.measureText(one).width <= room);
+  const text = texts.find((one) => context.measureText(one).width <= space);
   if (text !== undefined) context.fillText(text, from, y + 0.5);
 }
 
@@ -143,8 +143,8 @@ export function operationText(operation: Operation, isLong: boolean): string {
   const given = value === undefined || value === null ? '' : ` ${givenText(f, value)}`;
   if (type !== 'ok') return `${f}${on}${given} ${error ?? type}`;
   const isRead = value === undefined || value === null;
-  const answered = output === undefined || (output === null && !isRead);
-  return `${f}${on}${given}${answered ? '' : ` → ${valueText(output, 40)}`}`;
+  const responded = output === undefined || (output === null && !isRead);
+  return `${f}${on}${given}${responded ? '' : ` → ${valueText(output, 40)}`}`;
 }
 
 function givenText(f: string, value: unknown): string {

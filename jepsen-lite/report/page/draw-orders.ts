@@ -17,14 +17,14 @@ export function drawOrders(scene: Scene): void {
   const chosen = chosenPath(scene);
   const total = run.paths.reduce((sum, path) => sum + pointsShown(scene, path).count, 0);
   clipped(scene, () => {
-    run.paths.forEach((path, place) => {
-      const isChosen = place === chosen;
+    run.paths.forEach((path, position) => {
+      const isChosen = position === chosen;
       const { count } = pointsShown(scene, path);
       const most = isChosen ? MOST_POINTS_CHOSEN : MOST_POINTS;
       if ((isChosen ? count : total) > most || (chosen >= 0 && !isChosen)) return;
       // The path fades in, so that nothing jumps while zooming.
       const fade = Math.min(1, (2 * (most - (isChosen ? count : total))) / most);
-      drawPath(scene, path, place, isChosen, fade);
+      drawPath(scene, path, position, isChosen, fade);
     });
   });
 }
@@ -48,7 +48,7 @@ function pointsShown(
 function drawPath(
   scene: Scene,
   path: OrderPath,
-  place: number,
+  position: number,
   isChosen: boolean,
   fade: number,
 ): void {
@@ -57,7 +57,7 @@ function drawPath(
   // Includes one more point on each side, since the path continues outside the view.
   const from = Math.max(0, first - 1);
   const to = Math.min(path.pointsMs.length, first + count + 1);
-  const color = isChosen ? theme.ink : theme.kinds[(place + 3) % theme.kinds.length]!;
+  const color = isChosen ? theme.ink : theme.kinds[(position + 3) % theme.kinds.length]!;
   context.globalAlpha = fade * (isChosen ? 0.9 : 0.55);
   context.strokeStyle = color;
   context.lineWidth = isChosen ? 1.5 : 1;

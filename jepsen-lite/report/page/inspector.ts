@@ -113,10 +113,10 @@ export function operationRows(run: Run, i: number): [name: string, value: string
   rows.push(['process', String(process)]);
   if (node !== undefined) rows.push(['node', node]);
   if (revision !== undefined) rows.push(['revision', countText(revision)]);
-  const place = run.placeInPath[i]!;
-  if (place >= 0) {
+  const position = run.positionInPath[i]!;
+  if (position >= 0) {
     const { part, operations } = run.paths[run.pathOf[i]!]!.order;
-    const of = `${countText(place + 1)} of ${countText(operations.length)}`;
+    const of = `${countText(position + 1)} of ${countText(operations.length)}`;
     rows.push(['order', part === '' ? of : `${of} of ${part}`]);
   } else if (run.accused.has(i)) {
     rows.push(['order', 'no place: see the violation']);

@@ -49,7 +49,7 @@ export interface Run {
    * none).
    */
   readonly pathOf: Int32Array;
-  readonly placeInPath: Int32Array;
+  readonly positionInPath: Int32Array;
   /** Operations that the violation names. */
   readonly accused: ReadonlySet<number>;
   /** When the contradiction occurred, which may be long before it was found. */
@@ -76,11 +76,11 @@ export function prepareRun({ record, orders }: PageData): Run {
     pointsMs: drawnPoints(order.operations, callMs, returnMs),
   }));
   const pathOf = new Int32Array(history.length).fill(-1);
-  const placeInPath = new Int32Array(history.length).fill(-1);
+  const positionInPath = new Int32Array(history.length).fill(-1);
   paths.forEach(({ order }, path) => {
-    order.operations.forEach((operation, place) => {
+    order.operations.forEach((operation, position) => {
       pathOf[operation] = path;
-      placeInPath[operation] = place;
+      positionInPath[operation] = position;
     });
     if (order.stuck >= 0) pathOf[order.stuck] = path;
   });
@@ -100,7 +100,7 @@ export function prepareRun({ record, orders }: PageData): Run {
     flightMs: flightOf(record.messages.kept),
     paths,
     pathOf,
-    placeInPath,
+    positionInPath,
     accused,
     violationMs: violationMsOf(record, [...accused], callMs, returnMs),
     keys: [...new Set(history.flatMap(({ key }) => (key === undefined ? [] : [key])))].toSorted(),
@@ -175,12 +175,14 @@ function packRows(
   const lives = [...ofProcess].toSorted((a, b) => callMs[a[1][0]!]! - callMs[b[1][0]!]!);
   for (const [process, operations] of lives) {
     const bornMs = callMs[operations[0]!]!;
-    let place = rows.findIndex((one) => isOver(history, one.operations, returnMs, callMs, bornMs));
-    if (place === -1) place = rows.push({ operations: [], processes: [] }) - 1;
-    rows[place]!.processes.push(process);
+    let position = rows.findIndex((one) =>
+      isOver(history, one.operations, returnMs, callMs, bornMs),
+    );
+    if (position === -1) position = rows.push({ operations: [], processes: [] }) - 1;
+    rows[position]!.processes.push(process);
     for (const i of operations) {
-      rows[place]!.operations.push(i);
-      row[i] = place;
+      rows[position]!.operations.push(i);
+      row[i] = position;
     }
   }
   const endMs = Float64Array.from(returnMs);

@@ -6,7 +6,7 @@
 export function countBelow(
   length: number,
   limit: number,
-  numberAt: (place: number) => number,
+  numberAt: (position: number) => number,
 ): number {
   let low = 0;
   let high = length;
@@ -23,12 +23,12 @@ export function valueAt<T>(
   changes: readonly (readonly [atMs: number, value: T])[],
   atMs: number,
 ): T | undefined {
-  const place = placeAt(changes, atMs);
-  return place < 0 ? undefined : changes[place]![1];
+  const position = indexAt(changes, atMs);
+  return position < 0 ? undefined : changes[position]![1];
 }
 
 /** The index of the change that applies at a moment; -1 before the first. */
-export function placeAt(
+export function indexAt(
   changes: readonly (readonly [atMs: number, value: unknown])[],
   atMs: number,
 ): number {

@@ -42,12 +42,13 @@ export class Stage {
     this.view = new View(run.durationMs, () => this.redraw());
     this.#layout = layOut(run, this.#width());
     this.#inspector = new Inspector(run, (operation) => this.select(operation, true));
-    const place = readAddress(location.hash);
-    this.filter = place.filter;
-    this.cursorMs = place.atMs ?? run.violationMs ?? run.durationMs;
-    this.isPinned = place.atMs !== undefined;
-    this.selected = run.record.history[place.operation ?? -1] === undefined ? -1 : place.operation!;
-    this.view.show(place.fromMs ?? 0, place.toMs ?? run.durationMs);
+    const position = readAddress(location.hash);
+    this.filter = position.filter;
+    this.cursorMs = position.atMs ?? run.violationMs ?? run.durationMs;
+    this.isPinned = position.atMs !== undefined;
+    this.selected =
+      run.record.history[position.operation ?? -1] === undefined ? -1 : position.operation!;
+    this.view.show(position.fromMs ?? 0, position.toMs ?? run.durationMs);
     new ResizeObserver(() => this.#resized()).observe(this.#picture.parentElement!);
     matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => {
       this.#theme = readTheme();
@@ -152,10 +153,10 @@ export class Stage {
     const order = this.run.paths[path]?.order;
     if (order === undefined) return;
     const { operations } = order;
-    const at = this.run.placeInPath[this.selected]!;
+    const at = this.run.positionInPath[this.selected]!;
     // An operation without a position comes after all others.
-    const place = at < 0 ? operations.length : at;
-    const next = operations[place + direction];
+    const position = at < 0 ? operations.length : at;
+    const next = operations[position + direction];
     if (next !== undefined) this.select(next, true);
   }
 

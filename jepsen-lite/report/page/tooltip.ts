@@ -13,7 +13,7 @@ const OFFSET_PX = 14;
  * The tooltip is above the pointer only if this much space remains, so that the strip stays
  * visible.
  */
-const ROOM_ABOVE_PX = 120;
+const SPACE_ABOVE_PX = 120;
 
 type Rows = readonly (readonly [name: string, value: string])[];
 
@@ -75,11 +75,11 @@ export class Tooltip {
       ...rows.flatMap(([name, value]) => [make('dt', '', name), make('dd', '', value)]),
     );
     element.hidden = false;
-    const { width: room } = this.#stage.layout;
+    const { width: space } = this.#stage.layout;
     const { offsetWidth, offsetHeight } = element;
-    const left = x + OFFSET_PX + offsetWidth > room ? x - OFFSET_PX - offsetWidth : x + OFFSET_PX;
+    const left = x + OFFSET_PX + offsetWidth > space ? x - OFFSET_PX - offsetWidth : x + OFFSET_PX;
     element.style.left = `${Math.max(0, left)}px`;
-    const isAbove = y > offsetHeight + ROOM_ABOVE_PX;
+    const isAbove = y > offsetHeight + SPACE_ABOVE_PX;
     element.style.top = `${isAbove ? y - OFFSET_PX - offsetHeight : y + OFFSET_PX}px`;
   }
 }

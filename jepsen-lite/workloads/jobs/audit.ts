@@ -1,6 +1,6 @@
 /** Finds out at the end of a run what became of each job. */
 import type { DeadLetter, ListedEffect, MachineTimer } from '../../../src/machine/index.ts';
-import { decodeAnswer, encodeMessage, QueryKind } from '../../../src/machine/messages.ts';
+import { decodeQueryResponse, encodeMessage, QueryKind } from '../../../src/machine/messages.ts';
 import { runName, type Audit, type Job, type Waiting } from '../../checkers/jobs/records.ts';
 import type { WorkloadContext } from '../workload.ts';
 import { jobs, type Command } from './machine.ts';
@@ -41,16 +41,16 @@ export async function audit(
     }
     const dead: string[] = [];
     for await (const letter of machine.deadLetters()) dead.push(nameOf(letter));
-    const { answer, revision } = await machine.read();
+    const { answer: result, revision } = await machine.read();
     const isQuiet = revision === before.revision && !waiting.some(({ isOverdue }) => isOverdue);
-    if (isQuiet || round === ROUNDS) return { ...answer, waiting, dead, handled: outside.handled };
+    if (isQuiet || round === ROUNDS) return { ...result, waiting, dead, handled: outside.handled };
   }
 }
 
 async function pendingEffects(context: WorkloadContext): Promise<ListedEffect<Job>[]> {
   const raw = context.machine({ name: jobs.name, callsOver: (calls) => calls });
   const { payload } = await raw.query(encodeMessage(QueryKind.pending, ALL_EFFECTS));
-  return decodeAnswer(payload) as ListedEffect<Job>[];
+  return decodeQueryResponse(payload) as ListedEffect<Job>[];
 }
 
 function jobIn(command: Command): Job {

@@ -4,7 +4,7 @@ import type { ClientContext } from '../context.ts';
 import type { Identity, Registry, SessionDetails } from '../../client/index.ts';
 import { nodeStatuses } from '../cluster-status.ts';
 import { withClient } from '../context.ts';
-import { refused } from '../exit.ts';
+import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printResult, printText, table } from '../output.ts';
 import { agrees } from '../passwords.ts';
@@ -29,15 +29,15 @@ function warn(text: string): void {
  * While access is open everybody may do everything, so the cluster would let anybody close it, also
  * somebody who is locked out afterwards.
  */
-function refuseStranger({ user, login, roles }: Identity): void {
+function checkAuthenticated({ user, login, roles }: Identity): void {
   const isAdmin = roles.some(({ powers }) => powers.includes('admin'));
   if (isAdmin) return;
   const make = '`holdfast user add ops --role root` makes one';
   if (login === 'guest') {
-    throw refused('denied', `log in as an admin to close access: add --user NAME; ${make}`);
+    throw rejected('denied', `log in as an admin to close access: add --user NAME; ${make}`);
   }
   const remedy = `\`holdfast user grant ${user} root\`, or log in as another user`;
-  throw refused('denied', `user ${user} is no admin, and would be locked out: ${remedy}`);
+  throw rejected('denied', `user ${user} is no admin, and would be locked out: ${remedy}`);
 }
 
 /** The open sessions of clients that have not logged in. */
@@ -64,7 +64,7 @@ interface CloseFlags {
 async function close(context: ClientContext, { yes, guestRole }: CloseFlags): Promise<void> {
   const { client, options } = context;
   const { access } = client.registry;
-  refuseStranger(await access.whoami());
+  checkAuthenticated(await access.whoami());
   const warning = await nodeWarning(context);
   if (warning !== undefined) warn(warning);
   const { isOpen } = await access.status();
@@ -72,7 +72,7 @@ async function close(context: ClientContext, { yes, guestRole }: CloseFlags): Pr
   if (sessions.length > 0) {
     showSessions(sessions);
     if (yes !== true && !(await agrees('Close access? [y/N] '))) {
-      throw refused('aborted', 'access stays open; with --yes it is closed without a question');
+      throw rejected('aborted', 'access stays open; with --yes it is closed without a question');
     }
   }
   const guestRoles = guestRole ?? [];

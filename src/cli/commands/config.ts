@@ -1,11 +1,11 @@
 /** The command config: shows what `serve` would go by with the same flags, and checks it. */
 import type { Command } from 'commander';
 import { withServeFlags } from '../config/flags.ts';
-import type { SettingInForce } from '../config/effective-settings.ts';
+import type { EffectiveSetting } from '../config/effective-settings.ts';
 import { globalFormat } from '../context.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printText, table } from '../output.ts';
-import { refuseWithoutData } from '../store-choice.ts';
+import { checkHasData } from '../store-choice.ts';
 
 export function addConfigCommand(program: Command): void {
   const command = program
@@ -25,20 +25,20 @@ ${examples('holdfast config --config node.yaml', 'holdfast config --config node.
       const format = globalFormat(command);
       // Loaded here, since they load the node.
       const { loadConfig } = await import('../config/load.ts');
-      const { settingsInForce } = await import('../config/effective-settings.ts');
+      const { effectiveSettings } = await import('../config/effective-settings.ts');
       const config = await loadConfig(command);
       for (const notice of config.notices) process.stderr.write(`${program.name()}: ${notice}\n`);
-      refuseWithoutData(config.values);
+      checkHasData(config.values);
       if (!check) {
-        print(settingsInForce(config), format);
+        print(effectiveSettings(config), format);
         return;
       }
       const { tlsOptions } = await import('../config/start-options.ts');
-      settingsInForce(config, await tlsOptions(config.values));
+      effectiveSettings(config, await tlsOptions(config.values));
     });
 }
 
-function print(settings: readonly SettingInForce[], format: 'simple' | 'json' | 'table'): void {
+function print(settings: readonly EffectiveSetting[], format: 'simple' | 'json' | 'table'): void {
   if (format === 'json') {
     printJson(settings);
     return;
@@ -49,7 +49,7 @@ function print(settings: readonly SettingInForce[], format: 'simple' | 'json' | 
 }
 
 /** A value as a flag takes it. */
-function shown(value: SettingInForce['value']): string {
+function shown(value: EffectiveSetting['value']): string {
   if (value === null) return '-';
   if (typeof value !== 'object') return String(value);
   const pairs = Object.entries(value).map(([id, address]) => `${id}=${address}`);

@@ -4,9 +4,9 @@ import { access, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { messageOf } from '../../base/index.ts';
-import { reachedStatuses, refuseMissing } from '../cluster-status.ts';
+import { reachedStatuses, checkNoneMissing } from '../cluster-status.ts';
 import { loginTarget, durationOption } from '../context.ts';
-import { type ExitError, refused, usageError } from '../exit.ts';
+import { type ExitError, rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, writeOut } from '../output.ts';
 import { expectBytesOnStdout, isStandard } from '../standard-streams.ts';
@@ -48,12 +48,12 @@ ${examples(
       const file = output ?? `${folder}.tar.gz`;
       const toStdout = isStandard('stdout', file);
       if (toStdout) expectBytesOnStdout('an archive');
-      else await expectRoomFor(file);
+      else await expectWritable(file);
       const durationMs = durationOption('--duration', duration);
-      const { MAX_EXAMINATION_MS } = await import('../../protocol/limits.ts');
-      if (durationMs > MAX_EXAMINATION_MS) {
+      const { MAX_DIAGNOSTIC_MS } = await import('../../protocol/limits.ts');
+      if (durationMs > MAX_DIAGNOSTIC_MS) {
         throw usageError(
-          `--duration takes at most ${MAX_EXAMINATION_MS / 1000} s, not '${duration}'`,
+          `--duration takes at most ${MAX_DIAGNOSTIC_MS / 1000} s, not '${duration}'`,
         );
       }
       const statuses = await reachedStatuses(target);
@@ -69,7 +69,9 @@ ${examples(
         printLine(`${file}: ${countText(nodes)} nodes, ${archive.length} bytes`);
       }
       const incomplete = nodes.filter(({ problem }) => problem !== '');
-      refuseMissing(incomplete.map(({ id, endpoint, problem }) => `${id || endpoint}: ${problem}`));
+      checkNoneMissing(
+        incomplete.map(({ id, endpoint, problem }) => `${id || endpoint}: ${problem}`),
+      );
     });
 }
 
@@ -79,7 +81,7 @@ function countText(nodes: readonly { readonly problem: string }[]): string {
 }
 
 /** Nobody should wait for an archive that cannot be written. */
-async function expectRoomFor(file: string): Promise<void> {
+async function expectWritable(file: string): Promise<void> {
   if (existsSync(file)) throw cannotWrite(file, 'it is there already: name another one');
   try {
     await access(dirname(file), constants.W_OK);
@@ -98,5 +100,5 @@ async function save(file: string, archive: Uint8Array): Promise<void> {
 }
 
 function cannotWrite(file: string, reason: string): ExitError {
-  return refused('failed', `cannot write '${file}': ${reason}`);
+  return rejected('failed', `cannot write '${file}': ${reason}`);
 }

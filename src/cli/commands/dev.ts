@@ -7,7 +7,7 @@ import type { Command } from 'commander';
 import { isAboutClosedPeer } from '../../base/index.ts';
 import type { EndpointStatus, HoldfastClient } from '../../client/index.ts';
 import { numberOption } from '../context.ts';
-import { refuseTakenPorts } from '../dev/free-ports.ts';
+import { checkPortsFree } from '../dev/free-ports.ts';
 import { NodeProcess } from '../dev/node-process.ts';
 import { createScreen, type Screen } from '../dev/screen.ts';
 import { EXIT, ExitError, usageError } from '../exit.ts';
@@ -67,11 +67,11 @@ export function addDevCommand(program: Command): void {
         flags.store === undefined
           ? usualStoreKind(join(flags.data, planned[0]!.id))
           : parseStoreKind(flags.store);
-      await refuseTakenPorts(planned.map(({ endpoint }) => endpoint));
+      await checkPortsFree(planned.map(({ endpoint }) => endpoint));
       const screen = createScreen(process.stdout);
       const failure = await runCluster(planned, { ...flags, store }, screen);
       screen.close();
-      if (failure !== undefined) throw new ExitError(EXIT.refused, failure);
+      if (failure !== undefined) throw new ExitError(EXIT.rejected, failure);
     });
 }
 
@@ -87,11 +87,11 @@ async function runCluster(
   const end = (failure: string | undefined): void => void ending.emit('end', failure);
   let isReady = false;
   const processes = planned.map(({ id, endpoint }, number) => {
-    const place = flags.store === 'memory' ? [] : ['--data', join(flags.data, id)];
+    const nodeFlags = flags.store === 'memory' ? [] : ['--data', join(flags.data, id)];
     const args = ['--id', id, '--listen', endpoint, '--peers', peers, '--store', flags.store];
     return new NodeProcess({
       id,
-      args: [...args, ...place],
+      args: [...args, ...nodeFlags],
       print: (line) => {
         // Until all nodes listen, failed connections between them are expected.
         if (isReady || !isAboutClosedPeer(line)) screen.log({ id, number }, line);

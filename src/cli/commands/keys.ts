@@ -9,7 +9,7 @@ import {
   sessionFlag,
   withClient,
 } from '../context.ts';
-import { refused, usageError, type ExitError } from '../exit.ts';
+import { rejected, usageError, type ExitError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { AT, findMoment } from '../moment.ts';
 import { printRecord, printResult, writeRaw, writeValue } from '../output.ts';
@@ -18,7 +18,7 @@ import { readStdin } from '../stdin.ts';
 
 /** Prints nothing on stdout, so that `$(holdfast get key)` is empty; the reason goes to stderr. */
 function notFound(key: string): ExitError {
-  return refused('not-found', `there is no key '${key}'`);
+  return rejected('not-found', `there is no key '${key}'`);
 }
 
 const CONSISTENCIES = ['linearizable', 'lease', 'local'] as const;

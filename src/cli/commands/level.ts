@@ -72,8 +72,8 @@ function addLimits(program: Command): void {
     .action(async (pairs: readonly string[], _flags: object, command: Command) => {
       const changes = parseSettings(pairs, 'limits set');
       await withClient(command, async ({ client, options: { format } }) => {
-        const inForce = Object.entries(await client.registry.limits.set(changes));
-        printLimits(format, Object.fromEntries(inForce.filter(([name]) => name in changes)));
+        const active = Object.entries(await client.registry.limits.set(changes));
+        printLimits(format, Object.fromEntries(active.filter(([name]) => name in changes)));
       });
     });
 }

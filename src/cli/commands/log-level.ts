@@ -2,10 +2,10 @@
 import { Argument, type Command } from 'commander';
 import { LOG_LEVELS, messageOf, type LogLevel } from '../../base/index.ts';
 import type { EndpointStatus } from '../../client/index.ts';
-import { isSpare, nodesIn, reachedStatuses, refuseMissing } from '../cluster-status.ts';
+import { isSpare, nodesIn, reachedStatuses, checkNoneMissing } from '../cluster-status.ts';
 import type { KnownNode } from '../cluster-status.ts';
 import { loginTarget } from '../context.ts';
-import { refused, usageError } from '../exit.ts';
+import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printText, table } from '../output.ts';
 
@@ -32,13 +32,13 @@ ${examples('holdfast log-level', 'holdfast log-level debug --node b', 'holdfast 
     .action(async (level: LogLevel | undefined, { node }: { node?: string }, command: Command) => {
       const { options, target } = await loginTarget(command);
       const known = chosen(await reachedStatuses(target), node);
-      const { examineNode } = await import('../../client/connect.ts');
+      const { diagnoseNode } = await import('../../client/connect.ts');
       const levels = await Promise.all(
         known.map(async (one): Promise<NodeLevel> => {
           const here = { ...target, endpoints: [one.endpoint] };
           try {
-            const answer = await examineNode(here, { type: 'logLevel', level });
-            return { ...one, level: Buffer.from(answer).toString(), problem: null };
+            const response = await diagnoseNode(here, { type: 'logLevel', level });
+            return { ...one, level: Buffer.from(response).toString(), problem: null };
           } catch (error) {
             return { ...one, level: null, problem: messageOf(error) };
           }
@@ -49,7 +49,7 @@ ${examples('holdfast log-level', 'holdfast log-level debug --node b', 'holdfast 
       else if (options.format === 'table') {
         printText(table(['id', 'endpoint', 'level', 'note'], rows));
       } else for (const one of levels) printLine(`${one.id}\t${one.level ?? '-'}`);
-      refuseSilent(levels);
+      checkAllResponded(levels);
     });
 }
 
@@ -58,7 +58,7 @@ function chosen(statuses: readonly EndpointStatus[], id: string | undefined): re
   const nodes = nodesIn(statuses).filter((one) => !spares.includes(one.id));
   if (spares.includes(id) || nodes.length === 0) {
     const remedy = 'it cannot check logins, so its log level is that of its configuration';
-    throw refused('failed', `${id ?? spares[0]} is a replica that holds no data: ${remedy}`);
+    throw rejected('failed', `${id ?? spares[0]} is a replica that holds no data: ${remedy}`);
   }
   const found = nodes.filter((one) => id === undefined || one.id === id);
   if (found.length > 0) return found;
@@ -67,8 +67,8 @@ function chosen(statuses: readonly EndpointStatus[], id: string | undefined): re
   );
 }
 
-function refuseSilent(levels: readonly NodeLevel[]): void {
+function checkAllResponded(levels: readonly NodeLevel[]): void {
   const silent = levels.flatMap(({ id, problem }) => (problem === null ? [] : `${id}: ${problem}`));
-  if (silent.length === levels.length) throw refused('failed', silent.join('; '));
-  refuseMissing(silent);
+  if (silent.length === levels.length) throw rejected('failed', silent.join('; '));
+  checkNoneMissing(silent);
 }

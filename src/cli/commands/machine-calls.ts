@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { messageOf, printable } from '../../base/index.ts';
 import type { MachineInspector } from '../../client/machines/inspector.ts';
 import { numberOption } from '../context.ts';
-import { refused, usageError } from '../exit.ts';
+import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { itemsOf, jsonText, withConsistency, withMachine } from '../machine-context.ts';
 import {
@@ -158,7 +158,7 @@ ${examples(`holdfast machine ${action} jobs 1207/1`, `holdfast machine ${action}
         printResult(format, { machine: name, [done]: count }, `${count} ${done}`);
         if (count >= ids.length) return;
         const missing = `no dead letter for ${ids.length - count} of ${ids.length} ids`;
-        throw refused('not-found', `${missing}: see ${list}`);
+        throw rejected('not-found', `${missing}: see ${list}`);
       };
       await withMachine(command, name, settle, { exactlyOnce: true });
     });

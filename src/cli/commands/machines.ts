@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { ConnectOptions, StatusReport } from '../../client/index.ts';
-import { membersIn, nodeStatuses, refuseMissing, refuseSilence } from '../cluster-status.ts';
+import { membersIn, nodeStatuses, checkNoneMissing, checkAnyResponded } from '../cluster-status.ts';
 import { clientTarget, withClient } from '../context.ts';
-import { refused } from '../exit.ts';
+import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { isOld, waitText } from '../machine-notes.ts';
 import { printResult } from '../output.ts';
@@ -29,7 +29,7 @@ const ASK_AGAIN_MS = 100;
 /** The statuses of the nodes that respond. The first is that of the node that has applied most. */
 async function statusesOf(target: ConnectOptions): Promise<readonly StatusReport[]> {
   const statuses = await nodeStatuses(target);
-  refuseSilence(statuses);
+  checkAnyResponded(statuses);
   const reached = statuses.flatMap(({ status }) => status ?? []);
   return reached.toSorted((a, b) => b.appliedIndex - a.appliedIndex);
 }
@@ -145,7 +145,7 @@ async function waitForMembers(target: ConnectOptions, name: string, waitMs: numb
     await sleep(ASK_AGAIN_MS);
     left = await needing(target, name);
   }
-  refuseMissing(left);
+  checkNoneMissing(left);
 }
 
 function addDrop(machine: Command): void {
@@ -164,7 +164,7 @@ ${examples('holdfast machine drop orders', 'holdfast machine drop orders --yes')
     .action(async (name: string, { yes }: { yes?: true }, command: Command) => {
       const { target } = await clientTarget(command);
       if (yes !== true && !(await agreesToLose(target, name))) {
-        throw refused('aborted', `${name} stays; with --yes it is dropped without a question`);
+        throw rejected('aborted', `${name} stays; with --yes it is dropped without a question`);
       }
       await withClient(command, async ({ client, options: { format, timeoutMs } }) => {
         await client.registry.dropMachine(name);

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { messageOf } from '../../base/index.ts';
 import type { MapDetails } from '../../client/index.ts';
 import { type SessionFlag, sessionFlag, withClient } from '../context.ts';
-import { refused, usageError } from '../exit.ts';
+import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printRecord, printResult, writeValue } from '../output.ts';
 import { printList, RECORDS, type ListLook } from '../print-list.ts';
@@ -75,7 +75,7 @@ function addGetAndEntries(map: Command): void {
       await withClient(command, async ({ client, options: { format } }) => {
         const record = await client.registry.rawMap(name).get(key);
         if (record === undefined) {
-          throw refused('not-found', `map '${name}' has no key '${key}'`);
+          throw rejected('not-found', `map '${name}' has no key '${key}'`);
         }
         if (format === 'simple') await writeValue(record.value);
         else printRecord(format, record, '');

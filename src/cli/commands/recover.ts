@@ -165,10 +165,10 @@ async function replaceData(
   }
   const peers = flags.peers ?? `${node}=${address}`;
   const store = durableKind(flags.store, data);
-  const makeRoom = async (): Promise<void> => {
+  const clearTarget = async (): Promise<void> => {
     stillLocked();
     await rename(data, kept);
   };
-  await restoreBeside(file, { id: node, peers, data: shown, store }, makeRoom, kept);
+  await restoreBeside(file, { id: node, peers, data: shown, store }, clearTarget, kept);
   return kept;
 }

@@ -14,7 +14,7 @@ import { examples } from '../help.ts';
 import { loadMachines, startMachines } from '../machines-file.ts';
 import { NodeLog } from '../node-log.ts';
 import { listenForStop, type StopRequest } from '../stop-request.ts';
-import { createStore, refuseWithoutData } from '../store-choice.ts';
+import { createStore, checkHasData } from '../store-choice.ts';
 import { tuneCollector } from '../v8-options.ts';
 
 const SERVE_HELP = `
@@ -115,7 +115,7 @@ async function startNode(
 ): Promise<HoldfastNode> {
   const { data, store: kind } = values;
   for (const notice of notices) log.note('warn', notice);
-  refuseWithoutData(values);
+  checkHasData(values);
   const { checkOptions, startOptions, tlsFiles, tlsOptions } =
     await import('../config/start-options.ts');
   const file = values.machines === undefined ? undefined : await loadMachines(values.machines);

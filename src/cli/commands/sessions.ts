@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { HoldfastError } from '../../base/index.ts';
 import type { Registry, SessionDetails, SessionWithKeys, Timeline } from '../../client/index.ts';
 import { numberOption, ttlOption, withClient } from '../context.ts';
-import { refused, usageError } from '../exit.ts';
+import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { AT, dateText, findMoment, noteUnknown, type FoundMoment } from '../moment.ts';
 import { metadataJson, printJson, printResult, type Row } from '../output.ts';
@@ -66,7 +66,7 @@ async function closeAll({ client: name, host }: ClientFilter, command: Command):
         (name ?? client?.name) === client?.name && (host ?? client?.host) === client?.host;
       if (client !== undefined && fits) found.push(id);
     }
-    if (found.length === 0) throw refused('not-found', 'no session of such a client is open');
+    if (found.length === 0) throw rejected('not-found', 'no session of such a client is open');
     await Promise.all(found.map((id) => registry.closeSession(id).catch(passOverEnded)));
     printResult(format, { closed: found }, `closed ${found.length}: ${found.join(' ')}`);
   });
@@ -135,7 +135,7 @@ function addShow(session: Command): void {
       const wanted = numberOption('session id', id);
       await withClient(command, async ({ client, options: { format } }) => {
         const found = await client.registry.session(wanted);
-        if (found === undefined) throw refused('session-expired', `session ${id} is not open`);
+        if (found === undefined) throw rejected('session-expired', `session ${id} is not open`);
         if (format === 'json') return printJson(sessionJson(found));
         await printList(format, rowsOf(found), {
           json: (row) => row,

@@ -216,24 +216,25 @@ function importedLine({ revision, users, accessClosed, lostPasswords }: EtcdImpo
 
 async function restoreInto(file: string, flags: RestoreFlags): Promise<RestoredBackup> {
   const data = resolve(flags.data);
-  refuseUsed(data, flags.data);
+  checkUnused(data, flags.data);
   return await restoreBeside(file, flags, async () => {
-    refuseUsed(data, flags.data);
+    checkUnused(data, flags.data);
     if (existsSync(data)) await rmdir(data);
   });
 }
 
 /**
  * Restores into a temporary directory beside the data directory, and renames it at the end, after
- * `makeRoom`. A restore that is killed therefore leaves no directory that a node could start from.
+ * `clearTarget`. A restore that is killed therefore leaves no directory that a node could start
+ * from.
  *
- * @param kept where `makeRoom` moves the old directory, which comes back if the restore fails
+ * @param kept where `clearTarget` moves the old directory, which comes back if the restore fails
  * @throws HoldfastError `data-directory` if a node began another store there meanwhile
  */
 export async function restoreBeside(
   file: string,
   flags: RestoreFlags,
-  makeRoom: () => Promise<unknown>,
+  clearTarget: () => Promise<unknown>,
   kept?: string,
 ): Promise<RestoredBackup> {
   const kind = durableKind(flags.store, flags.data);
@@ -242,7 +243,7 @@ export async function restoreBeside(
   const aside = `${data}.restoring-${randomUUID().slice(0, 8)}`;
   try {
     const restored = await restoreAside(file, flags, peers, kind, aside);
-    await makeRoom();
+    await clearTarget();
     await rename(aside, data);
     syncDirectory(dirname(data));
     return restored;
@@ -290,7 +291,7 @@ async function restoreAside(
   });
 }
 
-function refuseUsed(data: string, shown: string): void {
+function checkUnused(data: string, shown: string): void {
   if (!existsSync(data)) return;
   let entries: readonly string[];
   try {

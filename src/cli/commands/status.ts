@@ -2,9 +2,9 @@
 import type { Command } from 'commander';
 import { messageOf, oneLine } from '../../base/index.ts';
 import type { EndpointStatus, StatusReport } from '../../client/index.ts';
-import { isSpare, refuseMissing, refuseSilence } from '../cluster-status.ts';
+import { isSpare, checkNoneMissing, checkAnyResponded } from '../cluster-status.ts';
 import { clientTarget, durationOption, loginTarget } from '../context.ts';
-import { refused } from '../exit.ts';
+import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { machineNote } from '../machine-notes.ts';
 import { printJson, printText, table } from '../output.ts';
@@ -100,7 +100,7 @@ function noteOf({ status, error, loginError }: EndpointStatus): string | null {
           status.slowDisk,
           status.blockedLoop,
           status.certificate,
-          roomNote(status.state),
+          capacityNote(status.state),
           ...(status.nearLimits ?? []),
           upgradeNote(status.level?.waitsFor),
           ...(status.machines ?? []).map(machineNote),
@@ -114,10 +114,10 @@ function noteOf({ status, error, loginError }: EndpointStatus): string | null {
 type StateReport = NonNullable<NonNullable<EndpointStatus['status']>['state']>;
 
 /** From this share of the limit on, `status` warns. */
-const LITTLE_ROOM = 0.8;
+const NEARLY_FULL = 0.8;
 
-function roomNote(state: StateReport | undefined): string {
-  if (state === undefined || state.usedBytes < LITTLE_ROOM * state.limitBytes) return '';
+function capacityNote(state: StateReport | undefined): string {
+  if (state === undefined || state.usedBytes < NEARLY_FULL * state.limitBytes) return '';
   const percent = shareText(state);
   if (state.usedBytes >= state.limitBytes) return `state full (${percent}): delete keys`;
   return `state ${percent} full: delete keys, or give ${state.smallest} more memory`;
@@ -247,14 +247,14 @@ ${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
           : await readyRows(target, all, durationOption('--wait', wait), noteOf);
       if (options.format === 'json') printJson(statuses.map(statusJson));
       else printTable(statuses);
-      refuseSilence(statuses);
+      checkAnyResponded(statuses);
       if (!hasLeader(statuses)) {
-        throw refused(
+        throw rejected(
           'no-leader',
           'no node of --endpoints knows a leader now: a majority has to run',
         );
       }
       // Health checks of one node ask without --all: a node is not ill because another one is down.
-      if (all) refuseMissing(missingIn(statuses));
+      if (all) checkNoneMissing(missingIn(statuses));
     });
 }

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { Connection, EdgeType, Registry, Table, TableDetails } from '../../client/index.ts';
 import { numberOption, type SessionFlag, sessionFlag, withClient } from '../context.ts';
-import { refused, usageError } from '../exit.ts';
+import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import {
   type Format,
@@ -124,7 +124,7 @@ ${examples('holdfast table store workers 7 10.0.0.7:80 --connect link --peer 12'
           const outcome = await handle.store(key, bytes, { ...sessionFlag(flags), ...edge });
           if (!outcome.stored) {
             printRecord(format, outcome.current, valueForPeople(outcome.current.value));
-            throw refused('exists', `table '${name}' has an entry '${key}' already`);
+            throw rejected('exists', `table '${name}' has an entry '${key}' already`);
           }
           const { record, connection } = outcome;
           if (format !== 'json') {
@@ -146,7 +146,7 @@ function addReads(table: Command): void {
         const handle = await opened(client.registry, name);
         const record = await handle.find(key);
         if (record === undefined) {
-          throw refused('not-found', `table '${name}' has no entry '${key}'`);
+          throw rejected('not-found', `table '${name}' has no entry '${key}'`);
         }
         if (format !== 'simple') return printRecord(format, record, '');
         await writeValue(record.value);

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { printable } from '../../base/index.ts';
 import type { Operation, Registry, RegistryRecord, Transaction } from '../../client/index.ts';
 import { numberOption, sessionFlag, withClient } from '../context.ts';
-import { EXIT, ExitError, refused, usageError } from '../exit.ts';
+import { EXIT, ExitError, rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import {
   type Format,
@@ -57,7 +57,7 @@ function addTxn(program: Command): void {
         const outcome = await transactionOf(client.registry, script).commit(sessionFlag(options));
         const ran = outcome.succeeded ? script.success : script.failure;
         printOutcome(format, outcome, ran);
-        if (!outcome.succeeded) throw new ExitError(EXIT.refused);
+        if (!outcome.succeeded) throw new ExitError(EXIT.rejected);
       });
     });
 }
@@ -135,7 +135,7 @@ function addCas(program: Command): void {
         const { swapped, record } = await client.registry.compareAndSwap(key, old, value);
         if (!swapped || record === undefined) {
           const found = record === undefined ? 'is absent' : `is '${valueForPeople(record.value)}'`;
-          throw refused('not-swapped', `'${key}' ${found}, not '${old}'`);
+          throw rejected('not-swapped', `'${key}' ${found}, not '${old}'`);
         }
         printResult(format, recordJson(record), `OK ${record.modRevision}`);
       });

@@ -15,7 +15,7 @@ import type {
   VerifyProgress,
 } from '../../client/index.ts';
 import { durationOption, numberOption, withClient } from '../context.ts';
-import { EXIT, ExitError, refused } from '../exit.ts';
+import { EXIT, ExitError, rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printText, table, type Format } from '../output.ts';
 import { startProgress } from '../progress.ts';
@@ -107,7 +107,7 @@ async function mend(
   if (!found.diverged || !wanted) return found;
   if (!found.majority) {
     const why = 'no majority agrees, so it is unknown which replica is right';
-    throw refused('no-majority', `${why}: nothing was changed`);
+    throw rejected('no-majority', `${why}: nothing was changed`);
   }
   const say = (line: string): void => {
     if (format !== 'json') printLine(line);
@@ -171,7 +171,7 @@ function end({ diverged, majority, members, machines }: Verification): void {
     const names = members.filter(({ state }) => state === 'diverged').map(({ id }) => id);
     const against = majority ? 'the majority' : 'each other, and no majority agrees';
     const cause = machines?.differences.length ? `: ${UNEQUAL_RULES}` : '';
-    throw refused('diverged', `${names.join(', ')} differ from ${against}${cause}`);
+    throw rejected('diverged', `${names.join(', ')} differ from ${against}${cause}`);
   }
   const missing = members.filter(({ state }) => state !== 'equal');
   if (missing.length === 0) return;

@@ -10,7 +10,7 @@ type Value = string | number | boolean | Readonly<Record<string, string>>;
 
 const REPLICA_DEFAULTS = { voters: 3, 'hand-over': '20s' } as const;
 
-export interface SettingInForce {
+export interface EffectiveSetting {
   readonly name: string;
   /** Null for a setting that is not in use. */
   readonly value: Value | null;
@@ -23,13 +23,13 @@ export interface SettingInForce {
  * @param tls the contents of the PEM files, if they are to be checked as well
  * @throws HoldfastError `invalid-argument` for values that do not go together
  */
-export function settingsInForce(
+export function effectiveSettings(
   { values, given }: Pick<Config, 'values' | 'given'>,
   tls: { readonly tls?: ServerTls } = {},
-): SettingInForce[] {
+): EffectiveSetting[] {
   const options = startOptions(values);
   const checked = checkOptions({ ...options, ...tls }, given);
-  const inForce: Readonly<Record<string, Value>> = {
+  const active: Readonly<Record<string, Value>> = {
     ...checked.serviceLimits,
     ...defaultLimits,
     ...checked.settings,
@@ -41,7 +41,7 @@ export function settingsInForce(
   // `verbose` is shown as the log level that it stands for.
   return SETTING_NAMES.filter((name) => name !== 'verbose').map((name) => {
     const origin = given.get(name);
-    const value = isSecret(name) && origin !== undefined ? '(secret)' : (inForce[name] ?? null);
+    const value = isSecret(name) && origin !== undefined ? '(secret)' : (active[name] ?? null);
     // JSON has no such number.
     const printable = value === Infinity ? 'Infinity' : value;
     return {

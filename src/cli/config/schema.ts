@@ -39,7 +39,7 @@ const yesOrNo = text.transform((typed, context) => {
 });
 
 /** The place of HTTP in one form: `on`, `off`, `host:port` or `http://host:port`. */
-function httpPlace(typed: string): string {
+function httpBinding(typed: string): string {
   const lower = typed.toLowerCase();
   if (ON.has(lower)) return 'on';
   return OFF.has(lower) ? 'off' : typed.replaceAll(/^https:\/\/|\/$/g, '');
@@ -115,11 +115,14 @@ const ofFlags = {
   token: text.optional(),
   'token-file': text.optional(),
   http: text
-    .transform(httpPlace)
-    .refine((place) => /^o(?:n|ff)$/.test(place) || isAddress(place.replace(/^http:\/\//, '')), {
-      error: ({ input }) =>
-        `it must be host:port, http://host:port, on or off, not '${String(input)}'`,
-    })
+    .transform(httpBinding)
+    .refine(
+      (binding) => /^o(?:n|ff)$/.test(binding) || isAddress(binding.replace(/^http:\/\//, '')),
+      {
+        error: ({ input }) =>
+          `it must be host:port, http://host:port, on or off, not '${String(input)}'`,
+      },
+    )
     .default('on'),
   'http-page': yesOrNo.default(true),
   etcd: yesOrNo.default(true),

@@ -1,7 +1,7 @@
 /** Asks every node for what helps to find out what is wrong, and makes files of the answers. */
 import { messageOf, RELEASE } from '../../base/index.ts';
 import type { ConnectOptions, EndpointStatus } from '../../client/index.ts';
-import type { Examination } from '../../protocol/index.ts';
+import type { Diagnostic } from '../../protocol/index.ts';
 import { isSpare, nodesIn, type KnownNode } from '../cluster-status.ts';
 import type { PackedFile } from './archive.ts';
 
@@ -32,7 +32,7 @@ export async function collectBundle(
       }
       const status = { name: 'status.json', content: pretty(now.status) };
       if (isSpare(now)) return { node: { ...node, problem: '' }, files: [status] };
-      const { files, problems } = await examined(here, durationMs);
+      const { files, problems } = await diagnosed(here, durationMs);
       return { node: { ...node, problem: problems.join('; ') }, files: [status, ...files] };
     }),
   );
@@ -44,16 +44,16 @@ export async function collectBundle(
 }
 
 /** A profile distorts how busy the node seems, so it comes after the figures. */
-async function examined(
+async function diagnosed(
   here: ConnectOptions,
   durationMs: number,
 ): Promise<{ readonly files: readonly PackedFile[]; readonly problems: readonly string[] }> {
-  const { examineNode } = await import('../../client/connect.ts');
+  const { diagnoseNode } = await import('../../client/connect.ts');
   const files: PackedFile[] = [];
   const problems = new Set<string>();
-  const ask = async (name: string, examination: Examination): Promise<void> => {
+  const ask = async (name: string, diagnostic: Diagnostic): Promise<void> => {
     try {
-      files.push({ name, content: await examineNode(here, examination) });
+      files.push({ name, content: await diagnoseNode(here, diagnostic) });
     } catch (error) {
       problems.add(messageOf(error));
     }

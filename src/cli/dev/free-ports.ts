@@ -1,27 +1,27 @@
 /** Checks that the ports of the development cluster are free before any node starts. */
 import { createServer } from 'node:net';
-import { refused } from '../exit.ts';
+import { rejected } from '../exit.ts';
 
 /**
  * A node that cannot listen ends at once. By then the process that has its port may have answered
  * in its place, most likely a node of another development cluster.
  */
-export async function refuseTakenPorts(endpoints: readonly string[]): Promise<void> {
+export async function checkPortsFree(endpoints: readonly string[]): Promise<void> {
   for (const endpoint of endpoints) {
     const reason = await whyNot(endpoint);
     if (reason === undefined) continue;
     const text = `cannot listen on ${endpoint} (${reason}): is another 'holdfast dev' running?`;
-    throw refused('address-in-use', `${text} Stop it, or choose other ports with --port`);
+    throw rejected('address-in-use', `${text} Stop it, or choose other ports with --port`);
   }
 }
 
 /** The reason why the endpoint cannot be listened on; undefined when it can. */
 function whyNot(endpoint: string): Promise<string | undefined> {
   const at = endpoint.lastIndexOf(':');
-  const place = { host: endpoint.slice(0, at), port: Number(endpoint.slice(at + 1)) };
+  const address = { host: endpoint.slice(0, at), port: Number(endpoint.slice(at + 1)) };
   return new Promise((resolve) => {
     const server = createServer();
     server.once('error', (error) => resolve(error.message));
-    server.listen({ ...place, exclusive: true }, () => server.close(() => resolve(undefined)));
+    server.listen({ ...address, exclusive: true }, () => server.close(() => resolve(undefined)));
   });
 }

@@ -48,9 +48,10 @@ export function formatOf(head: string, isAll: boolean, quotes: Quotes): InputFor
   const marked = /^"?sep=([^"])"?$/i.exec(first)?.[1];
   if (marked !== undefined) return plainTable(marked, lines, lines.indexOf(first) + 1);
   if (quotes === 'keep') return { ...LINES, trailingTabs: 'keep' };
-  const telling = lines.find((line) => line.trim() !== '' && !isComment(line)) ?? '';
-  if (isSetting(telling)) throw usageError(`line ${lines.indexOf(telling) + 1}: ${NO_SETTINGS}`);
-  if (telling.includes(TAB)) {
+  const firstLine = lines.find((line) => line.trim() !== '' && !isComment(line)) ?? '';
+  if (isSetting(firstLine))
+    throw usageError(`line ${lines.indexOf(firstLine) + 1}: ${NO_SETTINGS}`);
+  if (firstLine.includes(TAB)) {
     const isQuoted = quotes === 'remove' || hasQuotedCells(text);
     return isQuoted ? plainTable(TAB, lines, 0) : tabbedLines(lines);
   }

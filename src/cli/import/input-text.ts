@@ -28,8 +28,8 @@ export async function* utf8Chunks(
   let start: Buffer | undefined = Buffer.alloc(0);
   let decode: Decode | undefined = undefined;
   const begin = (bytes: Buffer): Buffer => {
-    const refusal = notText(bytes);
-    if (refusal !== undefined) throw refusal;
+    const rejection = notText(bytes);
+    if (rejection !== undefined) throw rejection;
     const { markBytes, name } = signatureOf(bytes) ?? { markBytes: 0, name: encoding ?? 'utf-8' };
     if (!/^utf-?8$/i.test(name)) decode = createDecoder(name);
     return bytes.subarray(markBytes);

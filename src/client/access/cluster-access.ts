@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { HoldfastError, optionNames, refuseUnknownOptions } from '../../base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions } from '../../base/index.ts';
 import {
   GUEST,
   MAX_ASKED,
@@ -32,7 +32,7 @@ import type {
 } from '../api/access.ts';
 import type { CallOptions, Key } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
-import { answerOf, type QueryAnswer } from '../calls/results.ts';
+import { resultOf, type QueryResult } from '../calls/results.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { explainUnknown } from '../history/past-reads.ts';
@@ -140,8 +140,8 @@ export class ClientAccess implements ClusterAccess {
     const found: SessionOwner[] = [];
     for (let from = 0; from < ids.length; from += MAX_ASKED) {
       const query = { type: 'owners', ...about(ids.slice(from, from + MAX_ASKED)) } as const;
-      const answer = await this.#ask(query, options, deadline);
-      for (const { id, name } of answerOf(answer, 'owners').owners) {
+      const result = await this.#ask(query, options, deadline);
+      for (const { id, name } of resultOf(result, 'owners').owners) {
         found.push({ isGuest: id === GUEST, ...(name === '' ? {} : { user: textOf(name) }) });
       }
     }
@@ -149,7 +149,7 @@ export class ClientAccess implements ClusterAccess {
   }
 
   async limitUser(name: string, limits: UserLimits, options?: CallOptions): Promise<void> {
-    refuseUnknownOptions('limits', limits, userLimits);
+    checkKnownOptions('limits', limits, userLimits);
     const changed = limitsOf(limits);
     await this.#changeFor(options, (rights) => {
       return { type: 'putUser', user: { ...rights.user(name), ...changed } };
@@ -170,7 +170,7 @@ export class ClientAccess implements ClusterAccess {
   }
 
   async setQuota(prefix: Key, limits: QuotaLimits, options?: CallOptions): Promise<void> {
-    refuseUnknownOptions('limits', limits, quotaLimits);
+    checkKnownOptions('limits', limits, quotaLimits);
     const maxKeys = wholeNumber(limits.keys ?? 0, 'keys');
     const maxBytes = wholeNumber(limits.bytes ?? 0, 'bytes');
     if (maxKeys + maxBytes === 0) {
@@ -334,7 +334,7 @@ export class ClientAccess implements ClusterAccess {
   async #send(command: RightsCommand, deadline: CallDeadline): Promise<number> {
     // Sent as a numbered write, so that a change which is sent again does not meet itself.
     const { result } = await this.#calls.propose(command, undefined, deadline, false);
-    return answerOf(result, 'rights').id;
+    return resultOf(result, 'rights').id;
   }
 
   /** Whether the client has logged in as this user, and so needs no right to read the others. */
@@ -354,15 +354,15 @@ export class ClientAccess implements ClusterAccess {
     query: Extract<RegistryQuery, { type: 'rights' | 'owners' }>,
     options: ReadOptions,
     deadline: CallDeadline,
-  ): Promise<QueryAnswer> {
+  ): Promise<QueryResult> {
     const asked = this.#calls.query(query, consistencyOf(options), deadline);
     return asked.catch(explainUnknown(FIRST_RELEASE));
   }
 
   async #read(all: boolean, options: ReadOptions, deadline: CallDeadline): Promise<KnownRights> {
     const query = { type: 'rights', all } as const;
-    const answer = await this.#ask(query, options, deadline);
-    return new KnownRights(answerOf(answer, 'rights'));
+    const result = await this.#ask(query, options, deadline);
+    return new KnownRights(resultOf(result, 'rights'));
   }
 }
 

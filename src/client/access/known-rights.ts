@@ -7,7 +7,7 @@ import {
   ROOT,
   type ByteString,
   type Login,
-  type RightsAnswer,
+  type RightsResponse,
   type Revision,
   type Role,
   type User,
@@ -23,23 +23,23 @@ import type {
 import { textOf } from '../values/records.ts';
 import { roleDetails } from './right-values.ts';
 
-type Answer = Extract<RightsAnswer, { type: 'rights' }>;
+type Result = Extract<RightsResponse, { type: 'rights' }>;
 
 /** The rights in one answer of the cluster: all of them, or those of the client's own user. */
 export class KnownRights {
-  readonly #answer: Answer;
+  readonly #result: Result;
 
-  constructor(answer: Answer) {
-    this.#answer = answer;
+  constructor(result: Result) {
+    this.#result = result;
   }
 
   /** The revision of the last change. */
   get at(): Revision {
-    return this.#answer.rights.at;
+    return this.#result.rights.at;
   }
 
   get identity(): Identity {
-    const { login: id, user: userId, rights } = this.#answer;
+    const { login: id, user: userId, rights } = this.#result;
     const guestRoles = this.#detailsOf(rights.guest);
     if (userId === NODE) return { login: 'node', roles: [roleDetails(ROOT)], guestRoles };
     if (userId === GUEST) return { login: 'guest', roles: [], guestRoles };
@@ -55,13 +55,13 @@ export class KnownRights {
   }
 
   get status(): AccessStatus {
-    const { guest } = this.#answer.rights;
+    const { guest } = this.#result.rights;
     const guestRoles = this.#detailsOf(guest).map(({ name }) => name);
     return { isOpen: guest.includes(ROOT.id), guestRoles };
   }
 
   get users(): readonly UserDetails[] {
-    const { rights, sessions } = this.#answer;
+    const { rights, sessions } = this.#result;
     const { users, logins } = rights;
     return Array.from(users.values(), ({ id, name, roles, maxSessions, writesPerSecond }, i) => ({
       name: textOf(name),
@@ -76,11 +76,11 @@ export class KnownRights {
   }
 
   get roles(): readonly RoleDetails[] {
-    return [ROOT, ...this.#answer.rights.roles.values()].map(roleDetails);
+    return [ROOT, ...this.#result.rights.roles.values()].map(roleDetails);
   }
 
   get quotas(): readonly QuotaDetails[] {
-    const { rights, taken } = this.#answer;
+    const { rights, taken } = this.#result;
     return Array.from(rights.quotas.values(), ({ prefix, maxKeys, maxBytes }, i) => ({
       prefix: textOf(prefix),
       ...taken[i]!,
@@ -91,14 +91,14 @@ export class KnownRights {
 
   /** @throws HoldfastError `not-found` */
   user(name: string): User {
-    const user = findNamed(this.#answer.rights.users.values(), name);
+    const user = findNamed(this.#result.rights.users.values(), name);
     if (user !== undefined) return user;
     throw new HoldfastError('not-found', `there is no user ${JSON.stringify(name)}`);
   }
 
   /** Whether this name means the client's own user. */
   isOwn(name: string): boolean {
-    return isOwnName(this.#answer.rights, this.#answer.user, name);
+    return isOwnName(this.#result.rights, this.#result.user, name);
   }
 
   /**
@@ -107,7 +107,7 @@ export class KnownRights {
    * @throws HoldfastError `invalid-argument` if the name exists in another form
    */
   checkNewName(what: 'user' | 'role', name: ByteString): void {
-    const { users, roles } = this.#answer.rights;
+    const { users, roles } = this.#result.rights;
     const records: Iterable<Role | User> = (what === 'user' ? users : roles).values();
     const same = findNamed(records, textOf(name));
     if (same === undefined || same.name === name) return;
@@ -117,14 +117,14 @@ export class KnownRights {
 
   /** @throws HoldfastError `not-found` */
   role(name: string): Role {
-    const role = findNamed([ROOT, ...this.#answer.rights.roles.values()], name);
+    const role = findNamed([ROOT, ...this.#result.rights.roles.values()], name);
     if (role !== undefined) return role;
     throw new HoldfastError('not-found', `there is no role ${JSON.stringify(name)}`);
   }
 
   /** The id of the user's password; 0 without one. */
   passwordOf({ id }: User): number {
-    for (const login of this.#answer.rights.logins.values()) {
+    for (const login of this.#result.rights.logins.values()) {
       if (login.user === id && login.way.type === 'password') return login.id;
     }
     return 0;
@@ -132,11 +132,11 @@ export class KnownRights {
 
   /** The date of the cluster's clock after so many ms. */
   timeIn(ms: number): number {
-    return this.#answer.time + ms;
+    return this.#result.time + ms;
   }
 
   #detailsOf(ids: readonly number[]): RoleDetails[] {
-    const { roles } = this.#answer.rights;
+    const { roles } = this.#result.rights;
     return ids.flatMap((id) => {
       const role = id === ROOT.id ? ROOT : roles.get(id);
       return role === undefined ? [] : [roleDetails(role)];
@@ -145,7 +145,7 @@ export class KnownRights {
 
   #loginDetails({ id, way, endsAt }: Login): LoginDetails {
     const named = way.type === 'certificate' ? { certificate: textOf(way.name) } : {};
-    const ends = endsAt === 0 ? {} : { endsInMs: Math.max(0, endsAt - this.#answer.time) };
+    const ends = endsAt === 0 ? {} : { endsInMs: Math.max(0, endsAt - this.#result.time) };
     return { id, type: way.type, ...named, ...ends };
   }
 }

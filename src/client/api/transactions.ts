@@ -56,7 +56,7 @@ export type OperationListOptions = Omit<
 export type Operations = readonly Operation<unknown>[];
 /** The types of the results of a list of operations. */
 export type ResultsOf<Ops extends Operations> = {
-  readonly [Place in keyof Ops]: Ops[Place] extends Operation<infer Result> ? Result : never;
+  readonly [Position in keyof Ops]: Ops[Position] extends Operation<infer Result> ? Result : never;
 };
 /** Tells which branch ran, with the results of its operations in their order. */
 export type BranchOutcome<Then extends Operations, Else extends Operations> =

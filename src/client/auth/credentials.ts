@@ -27,7 +27,7 @@ export interface Credentials {
   keysFor(hash: PasswordHash | undefined): Promise<LoginKeys>;
   accepted(): void;
   /** The proof was wrong. Returns whether another attempt may use another password. */
-  refused(): boolean;
+  rejected(): boolean;
 }
 
 /** A node asks another one for somebody with this login, and gets what that user may see. */
@@ -55,7 +55,7 @@ export function nodeCredentials(keys: LoginKeys): Credentials {
     name: String(NODE),
     keysFor: () => Promise.resolve(keys),
     accepted: () => undefined,
-    refused: () => false,
+    rejected: () => false,
   };
 }
 
@@ -105,7 +105,7 @@ class PasswordCredentials implements Credentials {
     this.#wasAccepted = true;
   }
 
-  refused(): boolean {
+  rejected(): boolean {
     if (typeof this.#password === 'string') return false;
     const mayHaveChanged = this.#wasAccepted;
     this.#wasAccepted = false;
@@ -132,7 +132,7 @@ class TokenCredentials implements Credentials {
 
   accepted(): void {}
 
-  refused(): boolean {
+  rejected(): boolean {
     return false;
   }
 }

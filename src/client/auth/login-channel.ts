@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import { IdTable, MalformedBytesError, messageOf } from '../../base/index.ts';
 import {
-  decodeLoginAnswer,
+  decodeLoginResponse,
   finishes,
   hasResponse,
   type Channel,
-  type LoginAnswer,
+  type LoginResponse,
   type LoginStep,
   type Request,
   type Response,
@@ -14,11 +14,11 @@ import { RIGHTS_LEVEL } from '../../registry/schema/index.ts';
 import {
   isNodesProof,
   prove,
-  refuseHash,
+  checkHash,
   type LoginKeys,
   type ProofTerms,
 } from '../../wire/index.ts';
-import type { EndpointEvents, OpenEndpoint, RefusalCode } from '../link/link.ts';
+import type { EndpointEvents, OpenEndpoint, RejectionCode } from '../link/link.ts';
 import type { ActsFor, Credentials } from './credentials.ts';
 
 const NONCE_BYTES = 16;
@@ -63,7 +63,7 @@ class LoginChannel implements Channel, EndpointEvents {
   /** What has to wait for the login, in both directions. */
   #held: (() => void)[] = [];
   /** Requests that the node refused because the login had ended. */
-  #refused: Request[] = [];
+  #rejected: Request[] = [];
 
   constructor(
     address: string,
@@ -109,7 +109,7 @@ class LoginChannel implements Channel, EndpointEvents {
     else this.#held.push(() => this.#pass(response));
   }
 
-  closed(reason: string, code?: RefusalCode): void {
+  closed(reason: string, code?: RejectionCode): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#events.closed(reason, code);
@@ -125,7 +125,7 @@ class LoginChannel implements Channel, EndpointEvents {
     if (finishes(response)) this.#sent.delete(response.id);
     const hasEnded = response.type === 'error' && response.code === 'not-logged-in';
     if (hasEnded && sent?.isAgain === false && this.#state !== 'guest') {
-      this.#refused.push(sent.request);
+      this.#rejected.push(sent.request);
       if (this.#state === 'ready') this.#begin();
       return;
     }
@@ -164,14 +164,14 @@ class LoginChannel implements Channel, EndpointEvents {
       if (leader !== '') this.#events.response({ type: 'leader', id: 0, address: leader });
       if (code === 'wrong-version') this.#ready('guest');
       else if (code !== 'not-logged-in') this.#fail(message);
-      else if (this.#credentials.way !== 'actFor' && this.#credentials.refused()) this.#ask();
+      else if (this.#credentials.way !== 'actFor' && this.#credentials.rejected()) this.#ask();
       else this.#fail(message, code);
       return;
     }
-    const answer = answerIn(response);
-    if (answer === undefined) this.#fail('its answer to the login cannot be read');
-    else if (answer.type === 'accepted') this.#accepted(answer.proof);
-    else if (this.#credentials.way !== 'actFor') void this.#prove(answer, this.#credentials);
+    const result = responseIn(response);
+    if (result === undefined) this.#fail('its answer to the login cannot be read');
+    else if (result.type === 'accepted') this.#accepted(result.proof);
+    else if (this.#credentials.way !== 'actFor') void this.#prove(result, this.#credentials);
   }
 
   #accepted(proof: Uint8Array): void {
@@ -186,12 +186,12 @@ class LoginChannel implements Channel, EndpointEvents {
   }
 
   async #prove(
-    { nonce, hash }: Extract<LoginAnswer, { type: 'challenge' }>,
+    { nonce, hash }: Extract<LoginResponse, { type: 'challenge' }>,
     credentials: Credentials,
   ): Promise<void> {
-    const refusal = hash === undefined ? undefined : refuseHash(hash);
+    const rejection = hash === undefined ? undefined : checkHash(hash);
     this.#rounds += 1;
-    if (refusal !== undefined) return this.#fail(refusal);
+    if (rejection !== undefined) return this.#fail(rejection);
     if (this.#rounds > MAX_ROUNDS) return this.#fail('rights change all the time');
     const terms = {
       clusterId: this.#clusterId,
@@ -214,17 +214,17 @@ class LoginChannel implements Channel, EndpointEvents {
     const announce = this.#announce;
     this.#announce = undefined;
     announce?.();
-    const [refused, held] = [this.#refused, this.#held];
-    [this.#refused, this.#held] = [[], []];
-    for (const request of refused) this.#send(request, true);
+    const [rejected, held] = [this.#rejected, this.#held];
+    [this.#rejected, this.#held] = [[], []];
+    for (const request of rejected) this.#send(request, true);
     for (const go of held) go();
   }
 
-  #fail(reason: string, code?: RefusalCode): void {
+  #fail(reason: string, code?: RejectionCode): void {
     if (this.#state === 'closed') return;
     this.#channel?.close();
     const outcome = 'not-applied';
-    for (const { id } of this.#refused.splice(0)) {
+    for (const { id } of this.#rejected.splice(0)) {
       const error = { type: 'error', id, code: code ?? 'not-logged-in', message: reason } as const;
       this.#events.response({ ...error, outcome, leader: '' });
     }
@@ -232,10 +232,10 @@ class LoginChannel implements Channel, EndpointEvents {
   }
 }
 
-function answerIn(response: Response): LoginAnswer | undefined {
+function responseIn(response: Response): LoginResponse | undefined {
   if (response.type !== 'ok') return undefined;
   try {
-    return decodeLoginAnswer(response.payload);
+    return decodeLoginResponse(response.payload);
   } catch (error) {
     if (error instanceof MalformedBytesError) return undefined;
     throw error;

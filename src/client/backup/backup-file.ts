@@ -14,7 +14,7 @@ import type { ReadSnapshot, SnapshotSummary } from '../../registry/schema/index.
 import { knownOptions } from '../values/option-names.ts';
 import { BackupDecoder, type BackupMetadata } from '../../protocol/index.ts';
 import { checkPath } from '../../system/typed-path.ts';
-import { backupPlace } from './backup-target.ts';
+import { backupTarget } from './backup-target.ts';
 import type { SaveOptions } from '../api/backup.ts';
 
 /** A backup that was read completely and is valid. */
@@ -42,13 +42,13 @@ export async function saveBackup(
   knownOptions('saveBackup', options);
   const { force = false, onProgress } = options;
   checkPath('the backup', file);
-  const { path, kind, exists } = await backupPlace(file);
+  const { path, kind, exists } = await backupTarget(file);
   if (kind === 'stream') return await writeTo(await openNew(path, 'w'), backup, onProgress);
   if (!force && exists) throw existing(file);
   // Saves that may replace the file do not exclude each other, so each has a part of its own.
   const part = force ? `${path}.${randomUUID()}.part` : `${path}.part`;
   const bytes = await writePart(backup, part, onProgress);
-  if (!force && (await backupPlace(file)).exists) throw existing(file);
+  if (!force && (await backupTarget(file)).exists) throw existing(file);
   await rename(part, path);
   await syncDirectoryOf(path);
   return bytes;

@@ -180,7 +180,7 @@ class BackupCall implements Exchange {
 
   consumed(bytes: number): void {
     if (this.#end !== undefined) return;
-    this.#connection.tell({ type: 'watchCredit', id: this.#id, bytes });
+    this.#connection.post({ type: 'watchCredit', id: this.#id, bytes });
   }
 
   close(): void {

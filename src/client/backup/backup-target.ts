@@ -4,7 +4,7 @@ import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { HoldfastError } from '../../base/index.ts';
 
-export interface BackupPlace {
+export interface BackupTarget {
   /** The path to write to, behind all links. */
   readonly path: string;
   /**
@@ -19,7 +19,7 @@ export interface BackupPlace {
 const MOST_LINKS = 40;
 
 /** @throws HoldfastError `invalid-argument` for a place that cannot hold a backup */
-export async function backupPlace(file: string): Promise<BackupPlace> {
+export async function backupTarget(file: string): Promise<BackupTarget> {
   const found = await stat(file).catch(() => undefined);
   if (found === undefined) return { path: await behindLinks(file), kind: 'file', exists: false };
   if (isStream(found)) return { path: file, kind: 'stream', exists: true };

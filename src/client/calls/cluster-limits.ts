@@ -4,7 +4,7 @@ import { consistencyOf } from '../values/arguments.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { ClusterLimits } from '../api/limits.ts';
-import { answerOf } from './results.ts';
+import { resultOf } from './results.ts';
 import type { RegistryCalls } from './registry-calls.ts';
 
 /** Reads and changes the limits of the cluster. */
@@ -19,8 +19,8 @@ export class ClientLimits implements ClusterLimits {
     const calls = this.#calls;
     const query = { type: 'limits' } as const;
     const deadline = calls.deadline(options);
-    const answer = await calls.query(query, consistencyOf(options), deadline);
-    return answerOf(answer, 'limits').limits;
+    const result = await calls.query(query, consistencyOf(options), deadline);
+    return resultOf(result, 'limits').limits;
   }
 
   async set(changes: Partial<RegistryLimits>, options: CallOptions = {}): Promise<RegistryLimits> {

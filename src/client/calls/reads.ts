@@ -14,7 +14,7 @@ import type {
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 import { pageRange } from '../values/records.ts';
 import type { CountOptions, ListOptions, ReadOptions } from '../api/keys.ts';
-import { answerOf, type QueryAnswer } from './results.ts';
+import { resultOf, type QueryResult } from './results.ts';
 import type { RegistryCalls } from './registry-calls.ts';
 
 const SORTS: ReadonlySet<string> = new Set([
@@ -78,7 +78,7 @@ function selects(select: RangeSelection): boolean {
   return bounds > 0 || select.sortBy !== 'key' || select.descending;
 }
 
-type Ask = (query: RangeQuery) => Promise<QueryAnswer>;
+type Ask = (query: RangeQuery) => Promise<QueryResult>;
 
 interface Page {
   readonly views: readonly KeyView[];
@@ -93,26 +93,26 @@ interface Page {
  * All entries are from one revision.
  */
 export async function readPage(query: RangeQuery, ask: Ask): Promise<Page> {
-  let answer = answerOf(await ask(query), 'range');
-  const { revision, time } = answer;
-  const views = [...answer.views];
-  while (answer.next !== undefined && views.length < Math.max(query.limit, 1)) {
+  let result = resultOf(await ask(query), 'range');
+  const { revision, time } = result;
+  const views = [...result.views];
+  while (result.next !== undefined && views.length < Math.max(query.limit, 1)) {
     const limit = query.limit === 0 ? 0 : query.limit - views.length;
-    const rest = { ...restOf(query, answer.next, revision), limit };
-    answer = answerOf(await ask(rest), 'range');
-    for (const view of answer.views) views.push(view);
+    const rest = { ...restOf(query, result.next, revision), limit };
+    result = resultOf(await ask(rest), 'range');
+    for (const view of result.views) views.push(view);
   }
-  return { views, revision, time, more: answer.more };
+  return { views, revision, time, more: result.more };
 }
 
 /** Counts all keys of a range as of one revision, in several answers if necessary. */
 export async function countAll(query: RangeQuery, ask: Ask): Promise<number> {
-  let answer = answerOf(await ask(query), 'count');
-  const { revision } = answer;
-  let { count } = answer;
-  while (answer.next !== undefined) {
-    answer = answerOf(await ask(restOf(query, answer.next, revision)), 'count');
-    count += answer.count;
+  let result = resultOf(await ask(query), 'count');
+  const { revision } = result;
+  let { count } = result;
+  while (result.next !== undefined) {
+    result = resultOf(await ask(restOf(query, result.next, revision)), 'count');
+    count += result.count;
   }
   return count;
 }

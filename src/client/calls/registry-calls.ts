@@ -7,18 +7,18 @@ import {
   type ErrorFields,
 } from '../../base/index.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeCommand,
   decodeResult,
   encodeCommand,
   encodeQuery,
-  isJoinable,
+  isBatchable,
   type RegistryCommand,
   type RegistryQuery,
   type SentCommand,
 } from '../../registry/schema/index.ts';
-import { readAnswer } from '../link/errors.ts';
-import type { CallOutcome, Link, LinkAnswer, LinkCall } from '../link/link.ts';
+import { readResponse } from '../link/errors.ts';
+import type { CallOutcome, Link, LinkResult, LinkCall } from '../link/link.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { abortError, pause } from '../time/waiting.ts';
 import { consistencyOf, parseDuration } from '../values/arguments.ts';
@@ -30,7 +30,7 @@ import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { SessionRef } from '../api/sessions.ts';
 import type { ActingSession, ClientSessions } from './acting-session.ts';
-import { answerOf, type CommandResult, type QueryAnswer, unexpectedAnswer } from './results.ts';
+import { resultOf, type CommandResult, type QueryResult, unexpectedResult } from './results.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { withCaller } from './caller-trace.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
@@ -221,7 +221,7 @@ export class RegistryCalls {
     return {
       request: { type: 'propose', command: prepared.bytes },
       repeatable: repeatable || prepared.sequence > 0,
-      joins: prepared.sequence > 0 && isJoinable(prepared.command),
+      joins: prepared.sequence > 0 && isBatchable(prepared.command),
       timeoutMs: this.#leftMs(deadline),
       signal: deadline.signal,
     };
@@ -230,9 +230,9 @@ export class RegistryCalls {
   /**
    * Returns the result in the answer to a command. Throws the error when the command was refused.
    */
-  appliedBy(prepared: Prepared, { response, sentAtMs, doubted }: LinkAnswer): Applied {
-    if (response.type !== 'ok') throw unexpectedAnswer(response.type, 'unknown');
-    const result = readAnswer(decodeResult, response.payload, 'unknown', prepared);
+  appliedBy(prepared: Prepared, { response, sentAtMs, doubted }: LinkResult): Applied {
+    if (response.type !== 'ok') throw unexpectedResult(response.type, 'unknown');
+    const result = readResponse(decodeResult, response.payload, 'unknown', prepared);
     if (result.type !== 'error') {
       this.#noteRevision(result.revision);
       return { result, sentAtMs };
@@ -269,7 +269,7 @@ export class RegistryCalls {
     query: RegistryQuery,
     consistency: Consistency,
     deadline: CallDeadline,
-  ): Promise<QueryAnswer> {
+  ): Promise<QueryResult> {
     return this.queryFor(query, consistency, deadline, identity);
   }
 
@@ -278,9 +278,9 @@ export class RegistryCalls {
     query: RegistryQuery,
     consistency: Consistency,
     deadline: CallDeadline,
-    read: (answer: QueryAnswer) => T,
+    read: (result: QueryResult) => T,
   ): Promise<T> {
-    const answered = new Promise<T>((resolve, reject) => {
+    const responded = new Promise<T>((resolve, reject) => {
       const call: LinkCall = {
         request: { type: 'query', consistency, query: encodeQuery(query) },
         repeatable: true,
@@ -288,9 +288,9 @@ export class RegistryCalls {
         signal: deadline.signal,
       };
       this.link.begin(call, {
-        answered: ({ response }) => {
+        onResponse: ({ response }) => {
           try {
-            if (response.type !== 'ok') throw unexpectedAnswer(response.type);
+            if (response.type !== 'ok') throw unexpectedResult(response.type);
             resolve(read(this.read(response.payload)));
           } catch (error) {
             reject(error);
@@ -299,25 +299,25 @@ export class RegistryCalls {
         failed: reject,
       });
     });
-    return withCaller(answered);
+    return withCaller(responded);
   }
 
   /** Decodes a node's answer to a query. Throws the error when the query was refused. */
-  read(payload: Uint8Array): QueryAnswer {
-    const answer = readAnswer(decodeAnswer, payload);
-    if (answer.type === 'error') {
-      const fields = fieldsOf(answer);
-      throw new HoldfastError(answer.code, withRemedy(textOf(answer.message), fields), { fields });
+  read(payload: Uint8Array): QueryResult {
+    const result = readResponse(decodeQueryResponse, payload);
+    if (result.type === 'error') {
+      const fields = fieldsOf(result);
+      throw new HoldfastError(result.code, withRemedy(textOf(result.message), fields), { fields });
     }
-    this.#noteRevision(answer.type === 'stats' ? answer.stats.revision : answer.revision);
-    return answer;
+    this.#noteRevision(result.type === 'stats' ? result.stats.revision : result.revision);
+    return result;
   }
 
   /** Reads the latest revision. */
   async revision(options: ReadOptions): Promise<number> {
     const deadline = this.deadline(options, 'read');
-    const answer = await this.query({ type: 'stats' }, consistencyOf(options), deadline);
-    return answerOf(answer, 'stats').stats.revision;
+    const result = await this.query({ type: 'stats' }, consistencyOf(options), deadline);
+    return resultOf(result, 'stats').stats.revision;
   }
 
   #leftMs({ deadlineMs }: CallDeadline): number {
@@ -373,13 +373,13 @@ class ProposalCall<T> implements CallOutcome {
       this.#send(prepared);
       return;
     }
-    this.#beginWithRoom().catch(this.#reject);
+    this.#beginWithCapacity().catch(this.#reject);
   }
 
   /** Begins once the session has fewer unanswered writes than the registry keeps answers for. */
-  async #beginWithRoom(): Promise<void> {
+  async #beginWithCapacity(): Promise<void> {
     const { deadlineMs, signal } = this.#proposal.deadline;
-    await this.#session.sequencer?.room();
+    await this.#session.sequencer?.untilCapacity();
     if (signal?.aborted === true) throw abortError(signal, 'the write');
     if (this.#calls.environment.now() >= deadlineMs) {
       throw new HoldfastError('timeout', 'too many unanswered writes: this one was not sent');
@@ -410,11 +410,11 @@ class ProposalCall<T> implements CallOutcome {
     }
   }
 
-  answered(answer: LinkAnswer): void {
+  onResponse(result: LinkResult): void {
     const prepared = this.#prepared!;
     let value: T;
     try {
-      value = this.#proposal.read(this.#calls.appliedBy(prepared, answer));
+      value = this.#proposal.read(this.#calls.appliedBy(prepared, result));
     } catch (error) {
       this.failed(error);
       return;

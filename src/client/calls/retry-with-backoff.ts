@@ -9,7 +9,7 @@ const RETRY_BACKOFF: Backoff = { firstMs: 20, maxMs: 1_000 };
  * Repeats `work` after growing pauses while `mayPass` accepts its error, until `signal` aborts.
  * Rejects with the last error. For work in the background, which goes on after calls have failed.
  */
-export async function persistently<T>(
+export async function retryWithBackoff<T>(
   work: () => Promise<T>,
   environment: ClientEnvironment,
   signal: StopSignal,

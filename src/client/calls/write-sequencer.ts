@@ -27,7 +27,7 @@ export class Sequencer {
   }
 
   /** Resolves when `next` may succeed again. */
-  room(): Promise<void> {
+  untilCapacity(): Promise<void> {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 

@@ -23,7 +23,7 @@ import type {
   RevisionChanges,
 } from '../api/history.ts';
 import type { ReadOptions } from '../api/keys.ts';
-import { answerOf } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { wholeNumber } from '../values/arguments.ts';
 import { prefixRange, textOf, toReadRecord } from '../values/records.ts';
@@ -42,10 +42,10 @@ export async function changes(calls: RegistryCalls, options: ChangesOptions): Pr
   do {
     const left = limit === 0 ? 0 : limit - revisions.length;
     const query = { type: 'changes', ...range, before, after, limit: left } as const;
-    const answer = answerOf(await read(query), 'changes');
-    const page = new ChangeReader(answer.clock, answer.sessions);
-    for (const one of answer.revisions) revisions.push(page.revision(one));
-    ({ next: before, revision, knownAfter } = answer);
+    const result = resultOf(await read(query), 'changes');
+    const page = new ChangeReader(result.clock, result.sessions);
+    for (const one of result.revisions) revisions.push(page.revision(one));
+    ({ next: before, revision, knownAfter } = result);
     // A node may have looked at many revisions without finding a change that is wanted.
   } while (before !== 0 && revisions.length < Math.max(limit, 1));
   return { revisions, revision, next: before === 0 ? undefined : before, knownAfter };
@@ -62,9 +62,9 @@ export async function authors(
   const found: (KnownSession | undefined)[] = [];
   while (found.length < asked.length) {
     const some = asked.slice(found.length, found.length + MAX_ASKED);
-    const answer = answerOf(await read({ type: 'authors', revisions: some }), 'authors');
-    const sessions = byId(answer.sessions);
-    for (const id of answer.authors) found.push(knownSession(id, sessions));
+    const result = resultOf(await read({ type: 'authors', revisions: some }), 'authors');
+    const sessions = byId(result.sessions);
+    for (const id of result.authors) found.push(knownSession(id, sessions));
   }
   return found;
 }
@@ -123,13 +123,13 @@ class ChangeReader {
   }
 
   #change({ type, cause, key, session, token, reason, record }: PastChange): RegistryChange {
-    const { name, ...place } = placeOf(key);
+    const { name, ...owners } = ownersOf(key);
     return {
       type,
       cause,
       key: textOf(name),
       keyBytes: byteStringToBytes(name),
-      ...place,
+      ...owners,
       record: record === undefined ? undefined : toReadRecord({ ...record, key: name }, undefined),
       session: this.#session(session),
       token,
@@ -151,7 +151,7 @@ const OWNERS: ReadonlyMap<ReservedKind | undefined, keyof Owners> = new Map([
 ]);
 
 /** The key as clients know it, and what it belongs to. */
-function placeOf(key: string): Owners & { readonly name: string } {
+function ownersOf(key: string): Owners & { readonly name: string } {
   const kind = reservedKind(key);
   if (kind === 'dropped') {
     const machine = key.slice(KIND_LENGTH);

@@ -2,7 +2,7 @@
 import { HoldfastError } from '../../base/index.ts';
 import type { PastQuery, Revision } from '../../registry/schema/index.ts';
 import type { ReadOptions } from '../api/keys.ts';
-import type { QueryAnswer } from '../calls/results.ts';
+import type { QueryResult } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
@@ -10,7 +10,7 @@ import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 /** The first release whose nodes answer these queries. */
 const FIRST_RELEASE = '0.2.0';
 
-export type Read = (query: PastQuery) => Promise<QueryAnswer>;
+export type Read = (query: PastQuery) => Promise<QueryResult>;
 
 /** Returns a function that asks with the options of one call. */
 export function reader(calls: RegistryCalls, options: ReadOptions, deadline: CallDeadline): Read {

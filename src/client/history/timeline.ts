@@ -3,20 +3,20 @@ import {
   dateOf,
   timeAt,
   type ClockStep,
-  type PastAnswer,
+  type PastResponse,
   type RevisionTime,
 } from '../../registry/schema/index.ts';
 import type { RevisionDate, Timeline } from '../api/history.ts';
 import type { ReadOptions } from '../api/keys.ts';
-import { answerOf } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { reader } from './past-reads.ts';
 
 export async function timeline(calls: RegistryCalls, options: ReadOptions): Promise<Timeline> {
   const deadline = calls.deadline(options, 'read');
   const query = { type: 'timeline', time: undefined } as const;
-  const answer = answerOf(await reader(calls, options, deadline)(query), 'timeline');
-  return new ClientTimeline(calls, options, answer);
+  const result = resultOf(await reader(calls, options, deadline)(query), 'timeline');
+  return new ClientTimeline(calls, options, result);
 }
 
 class ClientTimeline implements Timeline {
@@ -31,15 +31,15 @@ class ClientTimeline implements Timeline {
   constructor(
     calls: RegistryCalls,
     options: ReadOptions,
-    answer: Extract<PastAnswer, { type: 'timeline' }>,
+    result: Extract<PastResponse, { type: 'timeline' }>,
   ) {
     this.#calls = calls;
     this.#options = options;
-    this.#clock = answer.clock;
-    this.now = this.dateOf(answer.now);
-    this.oldest = this.#dated(answer.oldest);
-    this.newest = this.#dated(answer.newest);
-    this.knownAfter = answer.knownAfter;
+    this.#clock = result.clock;
+    this.now = this.dateOf(result.now);
+    this.oldest = this.#dated(result.oldest);
+    this.newest = this.#dated(result.newest);
+    this.knownAfter = result.knownAfter;
   }
 
   #dated({ revision, time }: RevisionTime): RevisionDate {
@@ -59,7 +59,7 @@ class ClientTimeline implements Timeline {
     const time = Math.max(0, Math.floor(timeAt(this.#clock, ms)));
     const deadline = this.#calls.deadline(this.#options, 'read');
     const read = reader(this.#calls, this.#options, deadline);
-    return answerOf(await read({ type: 'timeline', time }), 'timeline').found;
+    return resultOf(await read({ type: 'timeline', time }), 'timeline').found;
   }
 }
 

@@ -14,7 +14,7 @@ import type {
   ListPage,
   RegistryRecord,
 } from '../api/keys.ts';
-import { answerOf, type QueryAnswer } from '../calls/results.ts';
+import { resultOf, type QueryResult } from '../calls/results.ts';
 import { countAll, countQuery, listQuery, readPage } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
@@ -42,12 +42,12 @@ function getQuery(key: ByteString, revision: number): RegistryQuery {
 }
 
 /** Returns the record in an answer to `getQuery`, or undefined when there is none. */
-function foundRecord(answer: QueryAnswer): RegistryRecord | undefined {
-  if (answer.type === 'range') {
-    const [first] = answer.views;
-    return first === undefined ? undefined : viewToReadRecord(first, answer.time);
+function foundRecord(result: QueryResult): RegistryRecord | undefined {
+  if (result.type === 'range') {
+    const [first] = result.views;
+    return first === undefined ? undefined : viewToReadRecord(first, result.time);
   }
-  const { view, time } = answerOf(answer, 'get');
+  const { view, time } = resultOf(result, 'get');
   return viewToReadRecord(view, time);
 }
 
@@ -56,7 +56,7 @@ export async function listKeys(calls: RegistryCalls, options: ListOptions): Prom
   // In the protocol, 0 stands for no limit.
   const query = listQuery(isEmpty ? { ...options, limit: 1 } : options);
   const deadline = calls.deadline(options, 'list');
-  const ask = (part: RangeQuery): Promise<QueryAnswer> =>
+  const ask = (part: RangeQuery): Promise<QueryResult> =>
     calls.query(part, consistencyOf(options), deadline);
   const { views, revision, time, more } = await readPage(query, ask);
   const records = views

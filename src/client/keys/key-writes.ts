@@ -2,7 +2,7 @@
 import { HoldfastError } from '../../base/index.ts';
 import type { Key, Value } from '../api/common.ts';
 import type { PutOptions, RegistryRecord, WriteOptions } from '../api/keys.ts';
-import { answerOf } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import {
   encodeKey,
@@ -38,7 +38,7 @@ export function putKey(
 
 /** Returns the record that a put wrote. */
 function putRecord({ result }: Applied): RegistryRecord {
-  return putViewToReadRecord(answerOf(result, 'key').view);
+  return putViewToReadRecord(resultOf(result, 'key').view);
 }
 
 /** Deletes a key, or removes its TTL. Resolves to undefined if the key does not exist. */
@@ -52,7 +52,7 @@ export async function changeKey(
   const deadline = calls.deadline(options, 'write');
   try {
     const { result } = await calls.propose(command, options.session, deadline, false);
-    return viewToReadRecord(answerOf(result, 'key').view);
+    return viewToReadRecord(resultOf(result, 'key').view);
   } catch (error) {
     if (error instanceof HoldfastError && error.code === 'not-found') return undefined;
     throw error;

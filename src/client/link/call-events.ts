@@ -3,7 +3,7 @@ import { channel } from 'node:diagnostics_channel';
 import type { HoldfastError } from '../../base/index.ts';
 import { publishGuarded } from '../../system/index.ts';
 import { decodeCommand, decodeQuery } from '../../registry/schema/index.ts';
-import type { CallOutcome, LinkAnswer, LinkRequest } from './link.ts';
+import type { CallOutcome, LinkResult, LinkRequest } from './link.ts';
 
 /**
  * What the channels `holdfast:call:start` and `holdfast:call:end` publish: the same object for both
@@ -37,9 +37,9 @@ class ObservedCall implements CallOutcome {
     publishGuarded(start, this.#event);
   }
 
-  answered(answer: LinkAnswer): void {
+  onResponse(result: LinkResult): void {
     publishGuarded(end, this.#event);
-    this.#outcome.answered(answer);
+    this.#outcome.onResponse(result);
   }
 
   failed(error: HoldfastError): void {

@@ -1,12 +1,12 @@
 import { descendsFrom, lineageOf } from '../../base/index.ts';
 import type { ClientWelcome } from '../../wire/index.ts';
-import type { RefusalCode } from './link.ts';
+import type { RejectionCode } from './link.ts';
 
 /** Why the client rejects a node that accepted it. */
-export interface PinRefusal {
+export interface PinRejection {
   readonly reason: string;
   /** Undefined when another attempt may succeed. */
-  readonly code: RefusalCode | undefined;
+  readonly code: RejectionCode | undefined;
 }
 
 /**
@@ -37,7 +37,7 @@ export class ClusterPin {
   }
 
   /** Returns undefined when the client may use the node. */
-  refusal({ clusterName, clusterId }: ClientWelcome): PinRefusal | undefined {
+  check({ clusterName, clusterId }: ClientWelcome): PinRejection | undefined {
     if (this.#clusterId === '') [this.#clusterId, this.#clusterName] = [clusterId, clusterName];
     if (clusterId === this.#clusterId) return undefined;
     // The node may join any cluster later, and requests sent now would reach that one.
@@ -69,7 +69,8 @@ export class ClusterPin {
 
   #isSuccessor(clusterId: string): boolean {
     if (this.#isConfigured) return false;
-    if (lineageOf(clusterId).foundedAt <= lineageOf(this.#clusterId).foundedAt) return false;
+    if (lineageOf(clusterId).bootstrappedAt <= lineageOf(this.#clusterId).bootstrappedAt)
+      return false;
     return [this.#clusterId, ...this.#formerIds].some((used) => descendsFrom(clusterId, used));
   }
 }

@@ -1,8 +1,8 @@
 import { IdTable } from '../../base/index.ts';
 import { finishes, type Channel, type Request, type Response } from '../../protocol/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import type { OpenEndpoint, RefusalCode } from './link.ts';
-import { SilenceTimer } from './idle-timer.ts';
+import type { OpenEndpoint, RejectionCode } from './link.ts';
+import { IdleTimer } from './idle-timer.ts';
 
 /** A request that waits for responses under its id. */
 export interface Exchange {
@@ -17,7 +17,7 @@ export interface Exchange {
 export interface ConnectionEvents {
   opened(connection: Connection): void;
   /** Called once, before `lost` of the exchanges. */
-  closed(connection: Connection, reason: string, code: RefusalCode | undefined): void;
+  closed(connection: Connection, reason: string, code: RejectionCode | undefined): void;
   leader(address: string, connection: Connection): void;
   /** The node has reported the addresses of the members. */
   members?(addresses: readonly string[], connection: Connection): void;
@@ -45,8 +45,8 @@ export interface ConnectionOptions {
   /** Maximum time to reach the node's machine, and by default for all of opening. */
   readonly connectTimeoutMs: number;
   /** Maximum time to open the connection once the machine was reached. */
-  readonly answerTimeoutMs?: number;
-  /** See `SilenceTimer`; 0 for no checks. */
+  readonly responseTimeoutMs?: number;
+  /** See `IdleTimer`; 0 for no checks. */
   readonly silenceMs: number;
 }
 
@@ -71,17 +71,17 @@ export class Connection {
   #lastId = 0;
   #retired = false;
   #isReached = false;
-  #refusals = 0;
+  #rejections = 0;
   #cancelConnectTimer: () => void = () => {};
-  readonly #silence: SilenceTimer;
+  readonly #silence: IdleTimer;
 
   constructor(options: ConnectionOptions) {
     const { address, silenceMs, environment, events } = options;
     this.address = address;
     this.#options = options;
-    this.#silence = new SilenceTimer(silenceMs, environment, {
+    this.#silence = new IdleTimer(silenceMs, environment, {
       isWaiting: () => !this.isIdle && this.isOpen,
-      ping: () => this.tell({ type: 'status', id: ++this.#lastId }),
+      ping: () => this.post({ type: 'status', id: ++this.#lastId }),
       silent: () => events.silent?.(this),
       slow: () => events.slow?.(this),
       dead: () => this.#end(`silent for ${2 * silenceMs} ms`, undefined),
@@ -109,11 +109,11 @@ export class Connection {
 
   /** Gives up after `leftMs`, when the connection took `totalMs` in all. */
   #awaitOpening(leftMs: number, totalMs: number): void {
-    const { environment, connectTimeoutMs, answerTimeoutMs = connectTimeoutMs } = this.#options;
+    const { environment, connectTimeoutMs, responseTimeoutMs = connectTimeoutMs } = this.#options;
     const begunAt = environment.now();
     this.#cancelConnectTimer = environment.setTimer(leftMs, () => {
-      if (this.#isReached && totalMs < answerTimeoutMs) {
-        this.#awaitOpening(answerTimeoutMs - totalMs, answerTimeoutMs);
+      if (this.#isReached && totalMs < responseTimeoutMs) {
+        this.#awaitOpening(responseTimeoutMs - totalMs, responseTimeoutMs);
       } else if (environment.now() - begunAt > leftMs * STALLED) {
         this.#awaitOpening(leftMs, totalMs);
       } else this.#end(`no answer within ${totalMs} ms`, undefined);
@@ -147,14 +147,14 @@ export class Connection {
   }
 
   /** Sends a message that has no response. */
-  tell(request: Request): void {
+  post(request: Request): void {
     if (this.#state === 'open') this.#channel?.send(request);
   }
 
   /** Gives an exchange up, and tells the node to stop working on it. */
   forget(id: number): void {
     if (!this.#exchanges.delete(id)) return;
-    this.tell({ type: 'cancel', id });
+    this.post({ type: 'cancel', id });
     this.#closeIfDone();
   }
 
@@ -165,8 +165,8 @@ export class Connection {
   }
 
   /** Counts a refusal. Returns the number of refusals in a row. */
-  countRefusal(): number {
-    return ++this.#refusals;
+  countRejection(): number {
+    return ++this.#rejections;
   }
 
   /** Takes a retired connection back into use. */
@@ -212,7 +212,7 @@ export class Connection {
       return;
     }
     this.#exchanges.delete(response.id);
-    if (response.type === 'ok') this.#refusals = 0;
+    if (response.type === 'ok') this.#rejections = 0;
     exchange.response(response);
     this.#closeIfDone();
   }
@@ -221,7 +221,7 @@ export class Connection {
     if (this.#retired && this.isIdle) this.#end('no longer needed', undefined);
   }
 
-  #end(reason: string, code: RefusalCode | undefined): void {
+  #end(reason: string, code: RejectionCode | undefined): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#cancelConnectTimer();

@@ -10,7 +10,7 @@ import type { ClusterPin } from './cluster-pin.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
 import type { Endpoints } from './endpoints.ts';
 import { LeaderLookup } from './leader-lookup.ts';
-import type { OpenEndpoint, RefusalCode } from './link.ts';
+import type { OpenEndpoint, RejectionCode } from './link.ts';
 
 export interface ConnectorOptions {
   readonly endpoints: Endpoints;
@@ -39,9 +39,9 @@ export interface ConnectorEvents {
 }
 
 /** Why an endpoint refused the client or could not be reached. */
-interface Refusal {
+interface Rejection {
   readonly reason: string;
-  readonly code: RefusalCode | undefined;
+  readonly code: RejectionCode | undefined;
 }
 
 /**
@@ -70,7 +70,7 @@ export class Connector {
   readonly #options: ConnectorOptions;
   readonly #lookup: LeaderLookup;
   readonly #all = new Set<Connection>();
-  readonly #refusals = new Map<string, Refusal>();
+  readonly #rejections = new Map<string, Rejection>();
   readonly #avoidUntil = new Map<string, number>();
   #main: Connection | undefined = undefined;
   #mainSince = 0;
@@ -196,9 +196,9 @@ export class Connector {
   /** Describes for each endpoint why it could not be used. */
   describe(): string {
     const { all, discoveryFault } = this.#options.endpoints;
-    const reasons = [...new Set([...all, ...this.#refusals.keys()])].map((address) => {
-      const refusal = this.#refusals.get(address);
-      return `${address}: ${refusal?.reason ?? 'no answer yet'}`;
+    const reasons = [...new Set([...all, ...this.#rejections.keys()])].map((address) => {
+      const rejection = this.#rejections.get(address);
+      return `${address}: ${rejection?.reason ?? 'no answer yet'}`;
     });
     if (discoveryFault !== undefined) reasons.push(`discover: ${discoveryFault}`);
     return reasons.join('; ');
@@ -206,17 +206,17 @@ export class Connector {
 
   /** The fields of each endpoint's rejection. A hello has only a text for them. */
   rejections(): ErrorFields[] {
-    return [...this.#refusals.values()].map(({ code, reason }) =>
+    return [...this.#rejections.values()].map(({ code, reason }) =>
       fieldsOf({ code: code ?? 'overloaded', message: reason }),
     );
   }
 
   /** Returns the code with which all endpoints refused the client; undefined when they differ. */
-  commonRefusal(): RefusalCode | undefined {
+  commonRejection(): RejectionCode | undefined {
     // Spares cannot check a login, so the leader's rejection stands for all.
-    if (this.#refusals.get(this.#leader)?.code === 'not-logged-in') return 'not-logged-in';
+    if (this.#rejections.get(this.#leader)?.code === 'not-logged-in') return 'not-logged-in';
     const { named } = this.#options.endpoints;
-    const codes = named.map((address) => this.#refusals.get(address)?.code);
+    const codes = named.map((address) => this.#rejections.get(address)?.code);
     const first = codes[0];
     return codes.every((code) => code === first) ? first : undefined;
   }
@@ -245,8 +245,8 @@ export class Connector {
     const others = endpoints.fallbacks(this.#failedRounds);
     const start = Math.floor(environment.random() * preferred.length);
     const round = [...preferred.slice(start), ...preferred.slice(0, start), ...others];
-    for (const address of this.#refusals.keys()) {
-      if (!all.includes(address)) this.#refusals.delete(address);
+    for (const address of this.#rejections.keys()) {
+      if (!all.includes(address)) this.#rejections.delete(address);
     }
     const leader = this.#options.followLeader ? this.#leader : '';
     const first = leader === '' ? [] : [leader];
@@ -290,7 +290,7 @@ export class Connector {
       open,
       environment,
       connectTimeoutMs,
-      answerTimeoutMs: backoffMs(timeouts, rounds),
+      responseTimeoutMs: backoffMs(timeouts, rounds),
       silenceMs,
       events: this.#connectionEvents,
     });
@@ -305,7 +305,7 @@ export class Connector {
       // A listener of a lost session may have closed the client.
       if (!connection.isOpen) return;
       if (this.#candidate === connection) this.#candidate = undefined;
-      this.#refusals.delete(connection.address);
+      this.#rejections.delete(connection.address);
       this.#adopt(connection);
     },
     closed: (connection, reason, code) => this.#lost(connection, { reason, code }),
@@ -348,7 +348,7 @@ export class Connector {
     if (before?.isSilent === true) this.#silent(before);
   }
 
-  #lost(connection: Connection, refusal: Refusal): void {
+  #lost(connection: Connection, rejection: Rejection): void {
     this.#all.delete(connection);
     const wasMain = this.#main === connection;
     if (!wasMain && this.#candidate !== connection) return;
@@ -361,8 +361,8 @@ export class Connector {
     }
     const isLeader = connection.address === this.#leader;
     const isKnown = endpoints.all.includes(connection.address);
-    if (isKnown || (isLeader && refusal.code === 'not-logged-in')) {
-      this.#refusals.set(connection.address, refusal);
+    if (isKnown || (isLeader && rejection.code === 'not-logged-in')) {
+      this.#rejections.set(connection.address, rejection);
     }
     if (isLeader) {
       for (const address of this.#avoidUntil.keys()) {

@@ -55,7 +55,7 @@ export function throwAsUnknown(error: unknown): never {
  * Decodes an answer of a node. An unreadable answer throws `wrong-version`.
  * @param outcome the outcome of the call if its answer is unreadable
  */
-export function readAnswer<T, Sent>(
+export function readResponse<T, Sent>(
   decode: (bytes: Uint8Array, sent?: Sent) => T,
   payload: Uint8Array,
   outcome: Outcome = 'not-applied',

@@ -21,7 +21,7 @@ export interface SilenceEvents {
  * With the usual `silenceMs` of 1 s, a node is pinged after 250 ms of silence, counts as silent
  * after 500 ms, and as dead after 2 s.
  */
-export class SilenceTimer {
+export class IdleTimer {
   readonly #silenceMs: number;
   readonly #environment: ClientEnvironment;
   readonly #events: SilenceEvents;

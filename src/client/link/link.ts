@@ -4,7 +4,7 @@ import type { StopSignal } from '../time/waiting.ts';
 import type {
   Channel,
   ChannelEvents,
-  Examination,
+  Diagnostic,
   MaintainAction,
   MemberChange,
   Request,
@@ -21,7 +21,7 @@ export type LinkRequest =
   | { readonly type: 'member'; readonly change: MemberChange }
   | { readonly type: 'transfer'; readonly to: string }
   | { readonly type: 'maintain'; readonly action: MaintainAction }
-  | { readonly type: 'examine'; readonly examination: Examination };
+  | { readonly type: 'examine'; readonly diagnostic: Diagnostic };
 
 export interface LinkCall {
   readonly request: LinkRequest;
@@ -38,7 +38,7 @@ export interface LinkCall {
   readonly signal?: StopSignal | undefined;
 }
 
-export interface LinkAnswer {
+export interface LinkResult {
   readonly response: Extract<Response, { type: 'ok' | 'status' }>;
   /** Monotonic time at which the answered attempt was sent. */
   readonly sentAtMs: number;
@@ -47,7 +47,7 @@ export interface LinkAnswer {
 }
 
 /** Returns the status in the answer to the request `status`. */
-export function statusIn({ response }: LinkAnswer): StatusReport {
+export function statusIn({ response }: LinkResult): StatusReport {
   if (response.type === 'status') return response.status;
   throw new HoldfastError('internal', `a status was answered with ${response.type}`);
 }
@@ -57,7 +57,7 @@ export function statusIn({ response }: LinkAnswer): StatusReport {
  * returns.
  */
 export interface CallOutcome {
-  answered(answer: LinkAnswer): void;
+  onResponse(result: LinkResult): void;
   failed(error: HoldfastError): void;
 }
 
@@ -101,7 +101,7 @@ export interface WatchAttachment {
  * their time is over, and reports their outcome.
  */
 export interface Link {
-  call(call: LinkCall): Promise<LinkAnswer>;
+  call(call: LinkCall): Promise<LinkResult>;
   /** Like `call`, but without a promise, for calls that are made often. */
   begin(call: LinkCall, outcome: CallOutcome): void;
   watch(subscriber: WatchSubscriber): WatchAttachment;
@@ -120,7 +120,7 @@ export interface Link {
   close(): void;
 }
 
-const REFUSAL_CODES = [
+const REJECTION_CODES = [
   'not-logged-in',
   'wrong-cluster',
   'wrong-version',
@@ -128,11 +128,11 @@ const REFUSAL_CODES = [
   'invalid-argument',
 ] as const;
 /** Why an endpoint refuses the client, when another attempt cannot succeed. */
-export type RefusalCode = (typeof REFUSAL_CODES)[number];
+export type RejectionCode = (typeof REJECTION_CODES)[number];
 
 /** Returns the code of a refusal if it is permanent. */
-export function refusalCode(code: string): RefusalCode | undefined {
-  return REFUSAL_CODES.find((known) => known === code);
+export function rejectionCode(code: string): RejectionCode | undefined {
+  return REJECTION_CODES.find((known) => known === code);
 }
 
 /** Events of a channel that must first connect. Requests are sent only once it is open. */
@@ -146,7 +146,7 @@ export interface EndpointEvents extends ChannelEvents {
    * it has one.
    */
   opened(nodeId: string, localAddress?: string, clusterId?: string): void;
-  closed(reason: string, code?: RefusalCode): void;
+  closed(reason: string, code?: RejectionCode): void;
 }
 /** Starts to connect. `opened` or `closed` is called later, or before this returns. */
 export type OpenEndpoint = (address: string, events: EndpointEvents) => Channel;
@@ -175,7 +175,7 @@ export function attemptOf(request: LinkRequest, id: number, timeoutMs: number): 
     case 'maintain':
       return { type: 'maintain', id, timeoutMs, action: request.action };
     case 'examine':
-      return { type: 'examine', id, examination: request.examination };
+      return { type: 'examine', id, diagnostic: request.diagnostic };
     default:
       return unreachable(request);
   }

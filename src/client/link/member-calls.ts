@@ -7,7 +7,7 @@ import { abortError } from '../time/waiting.ts';
 import {
   type EndpointEvents,
   type Link,
-  type LinkAnswer,
+  type LinkResult,
   type LinkRequest,
   statusIn,
 } from './link.ts';
@@ -52,7 +52,7 @@ export class MemberCalls {
    * Sends a request to a member, without repeating it. Rejects with `connection-lost` when the
    * member cannot be reached, and with `invalid-argument` when no member has this id.
    */
-  async call(id: string, request: LinkRequest, deadline: CallDeadline): Promise<LinkAnswer> {
+  async call(id: string, request: LinkRequest, deadline: CallDeadline): Promise<LinkResult> {
     const known = this.#links.get(id);
     if (known !== undefined) {
       try {
@@ -93,7 +93,7 @@ export class MemberCalls {
     link: NodeLink,
     request: LinkRequest,
     deadline: CallDeadline,
-  ): Promise<LinkAnswer> {
+  ): Promise<LinkResult> {
     const { signal } = deadline;
     if (this.#closed) throw new HoldfastError('closed', 'this registry is closed');
     if (signal?.aborted === true) throw abortError(signal, 'the call');

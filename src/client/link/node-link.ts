@@ -2,7 +2,7 @@ import { HoldfastError } from '../../base/index.ts';
 import { Deadlines } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { Connection, type Exchange } from './connection.ts';
-import type { LinkAnswer, LinkCall, LinkRequest, OpenEndpoint } from './link.ts';
+import type { LinkResult, LinkCall, LinkRequest, OpenEndpoint } from './link.ts';
 import { type CallHost, PendingCall } from './pending-call.ts';
 
 export interface NodeLinkOptions {
@@ -25,7 +25,7 @@ export async function callOnce(
   node: Pick<NodeLinkOptions, 'address' | 'open' | 'environment'>,
   request: LinkRequest,
   timeoutMs: number,
-): Promise<LinkAnswer> {
+): Promise<LinkResult> {
   const link = new NodeLink({ ...node, connectTimeoutMs: timeoutMs, silenceMs: 0 });
   try {
     return await link.call({ request, repeatable: false, timeoutMs });
@@ -66,10 +66,10 @@ export class NodeLink {
     return this.#connection.address;
   }
 
-  call(call: LinkCall): Promise<LinkAnswer> {
+  call(call: LinkCall): Promise<LinkResult> {
     return new Promise((resolve, reject) => {
       const deadlineMs = this.#environment.now() + call.timeoutMs;
-      const outcome = { answered: resolve, failed: reject };
+      const outcome = { onResponse: resolve, failed: reject };
       const pending = new PendingCall(call, deadlineMs, this.#host, outcome);
       this.#deadlines.add(pending);
       this.send(pending);
@@ -119,9 +119,9 @@ export class NodeLink {
   readonly #host: CallHost = {
     now: () => this.#environment.now(),
     attemptTimeoutMs: (call) => Math.max(1, call.deadlineMs - this.#environment.now()),
-    again: (call) => call.fail(call.lastRefusal!),
-    refused: () => undefined,
-    unanswered: () => undefined,
+    again: (call) => call.fail(call.lastRejection!),
+    rejected: () => undefined,
+    onNoResponse: () => undefined,
     expired: (call) => {
       const within = `${Math.ceil(call.call.timeoutMs)} ms`;
       call.fail(new HoldfastError('timeout', `no answer within ${within}`));

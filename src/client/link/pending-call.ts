@@ -18,9 +18,9 @@ export interface CallHost {
    */
   again(call: PendingCall, pause: boolean, pauseMs?: number): void;
   /** The node of the connection refused a call. The error may name the leader. */
-  refused(connection: Connection, error: HoldfastError): void;
+  rejected(connection: Connection, error: HoldfastError): void;
   /** The node of the connection has not answered the call for this long. */
-  unanswered(connection: Connection, forMs: number): void;
+  onNoResponse(connection: Connection, forMs: number): void;
   expired(call: PendingCall): void;
   settled(call: PendingCall): void;
 }
@@ -55,7 +55,7 @@ export class PendingCall implements Exchange, Expiring {
    */
   #possibleAttempts = 0;
   /** The last refusal, which becomes the cause of the call's error. */
-  lastRefusal: HoldfastError | undefined = undefined;
+  lastRejection: HoldfastError | undefined = undefined;
   #cancelPause: (() => void) | undefined = undefined;
   #done = false;
 
@@ -103,7 +103,7 @@ export class PendingCall implements Exchange, Expiring {
     if (response.type === 'ok' || response.type === 'status') {
       this.#end();
       const doubted = HAS_EFFECT[this.call.request.type] && this.#possibleAttempts > 1;
-      this.#outcome.answered({ response, sentAtMs: this.#sentAtMs, doubted });
+      this.#outcome.onResponse({ response, sentAtMs: this.#sentAtMs, doubted });
       return;
     }
     if (response.type !== 'error') {
@@ -112,8 +112,8 @@ export class PendingCall implements Exchange, Expiring {
     }
     const error = errorFromWire(response);
     if (error.outcome === 'not-applied') this.#possibleAttempts--;
-    if (connection !== undefined) this.#host.refused(connection, error);
-    this.#refused(error);
+    if (connection !== undefined) this.#host.rejected(connection, error);
+    this.#rejected(error);
   }
 
   lost(reason: string): void {
@@ -121,13 +121,13 @@ export class PendingCall implements Exchange, Expiring {
     this.#connection = undefined;
     const message = wasSent ? `the connection was lost: ${reason}` : reason;
     const outcome = wasSent ? 'unknown' : 'not-applied';
-    this.#refused(new HoldfastError('connection-lost', message, { outcome }));
+    this.#rejected(new HoldfastError('connection-lost', message, { outcome }));
   }
 
   expire(): void {
     const connection = this.#connection;
     if (connection !== undefined) {
-      this.#host.unanswered(connection, this.#host.now() - this.#sentAtMs);
+      this.#host.onNoResponse(connection, this.#host.now() - this.#sentAtMs);
     }
     this.#host.expired(this);
   }
@@ -143,10 +143,10 @@ export class PendingCall implements Exchange, Expiring {
     this.#outcome.failed(copyOf(error, outcome));
   }
 
-  #refused(error: HoldfastError): void {
+  #rejected(error: HoldfastError): void {
     if (this.#done) return;
     this.failures++;
-    this.lastRefusal = error;
+    this.lastRejection = error;
     const waitMs = error.fields?.retryAfterMs;
     if (waitMs !== undefined && this.#host.now() + waitMs < this.deadlineMs) {
       this.#host.again(this, true, waitMs);

@@ -23,8 +23,8 @@ export async function probe(
 ): Promise<EndpointStatus> {
   const node = { address: endpoint, open, environment };
   try {
-    const answer = await callOnce(node, { type: 'status' }, timeoutMs);
-    return { endpoint, status: statusIn(answer), error: undefined };
+    const result = await callOnce(node, { type: 'status' }, timeoutMs);
+    return { endpoint, status: statusIn(result), error: undefined };
   } catch (error) {
     return { endpoint, status: undefined, error: messageOf(error) };
   }

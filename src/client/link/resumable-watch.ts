@@ -6,12 +6,12 @@ import { errorFromWire, PASSING } from './errors.ts';
 import type { WatchAttachment, WatchSubscriber } from './link.ts';
 
 /** The part of the link that a watch uses. */
-export interface PlacedWatchHost {
+export interface ResumableWatchHost {
   /** Places the watch on the main connection, unless it is on one or is not wanted. */
-  place(watch: PlacedWatch): void;
+  attach(watch: ResumableWatch): void;
   /** The node refused the watch. The link may then choose another node. */
-  refused(connection: Connection, error: HoldfastError): void;
-  closed(watch: PlacedWatch): void;
+  rejected(connection: Connection, error: HoldfastError): void;
+  closed(watch: ResumableWatch): void;
 }
 
 const RETRY_BACKOFF: Backoff = { firstMs: 20, maxMs: 1_000 };
@@ -20,23 +20,27 @@ const RETRY_BACKOFF: Backoff = { firstMs: 20, maxMs: 1_000 };
  * A watch and its current connection. After a lost connection the watch is placed on the next one,
  * and after a refusal for a passing reason once more after a pause.
  */
-export class PlacedWatch implements Exchange, WatchAttachment {
+export class ResumableWatch implements Exchange, WatchAttachment {
   readonly #subscriber: WatchSubscriber;
   readonly #environment: ClientEnvironment;
-  readonly #host: PlacedWatchHost;
+  readonly #host: ResumableWatchHost;
   #connection: Connection | undefined = undefined;
   #id = 0;
   /** Number of refusals and lost connections since the last message. */
   #failures = 0;
   #cancelPause: (() => void) | undefined = undefined;
 
-  constructor(subscriber: WatchSubscriber, environment: ClientEnvironment, host: PlacedWatchHost) {
+  constructor(
+    subscriber: WatchSubscriber,
+    environment: ClientEnvironment,
+    host: ResumableWatchHost,
+  ) {
     this.#subscriber = subscriber;
     this.#environment = environment;
     this.#host = host;
   }
 
-  get isPlaced(): boolean {
+  get isAttached(): boolean {
     return this.#connection !== undefined;
   }
 
@@ -54,10 +58,10 @@ export class PlacedWatch implements Exchange, WatchAttachment {
     const connection = this.#connection;
     if (finishes(response)) this.#connection = undefined;
     if (response.type === 'error') {
-      this.#refused(errorFromWire(response), connection);
+      this.#rejected(errorFromWire(response), connection);
     } else if (response.type === 'watchEnded' && response.code === 'stopped') {
       this.#subscriber.detached?.();
-      this.#placeLater();
+      this.#attachLater();
     } else {
       this.#failures = 0;
       this.#subscriber.response(response);
@@ -68,24 +72,24 @@ export class PlacedWatch implements Exchange, WatchAttachment {
     this.#connection = undefined;
     this.#failures++;
     this.#subscriber.detached?.();
-    this.#host.place(this);
+    this.#host.attach(this);
   }
 
   credit(bytes: number): void {
-    this.#connection?.tell({ type: 'watchCredit', id: this.#id, bytes });
+    this.#connection?.post({ type: 'watchCredit', id: this.#id, bytes });
   }
 
   progress(revision: number): void {
-    this.#connection?.tell({ type: 'watchProgress', id: this.#id, revision });
+    this.#connection?.post({ type: 'watchProgress', id: this.#id, revision });
   }
 
   resume(): void {
-    this.#host.place(this);
+    this.#host.attach(this);
   }
 
   renew(): void {
     this.#remove();
-    this.#host.place(this);
+    this.#host.attach(this);
   }
 
   close(): void {
@@ -104,20 +108,20 @@ export class PlacedWatch implements Exchange, WatchAttachment {
     this.#subscriber.ended(error);
   }
 
-  #refused(error: HoldfastError, connection: Connection | undefined): void {
+  #rejected(error: HoldfastError, connection: Connection | undefined): void {
     const isPassing = PASSING.has(error.code);
     if (isPassing) this.#subscriber.detached?.();
-    if (connection !== undefined) this.#host.refused(connection, error);
+    if (connection !== undefined) this.#host.rejected(connection, error);
     if (!isPassing) this.end(error);
-    else if (!this.isPlaced) this.#placeLater();
+    else if (!this.isAttached) this.#attachLater();
   }
 
-  #placeLater(): void {
+  #attachLater(): void {
     const environment = this.#environment;
     const delayMs = jitteredBackoffMs(RETRY_BACKOFF, this.#failures++, environment.random());
     this.#cancelPause = environment.setTimer(delayMs, () => {
       this.#cancelPause = undefined;
-      this.#host.place(this);
+      this.#host.attach(this);
     });
   }
 

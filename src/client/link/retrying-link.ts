@@ -1,4 +1,4 @@
-import { PlacedWatch, type PlacedWatchHost } from './resumable-watch.ts';
+import { ResumableWatch, type ResumableWatchHost } from './resumable-watch.ts';
 import {
   HoldfastError,
   jitteredBackoffMs,
@@ -11,7 +11,7 @@ import type { ClusterPin } from './cluster-pin.ts';
 import type { Connection } from './connection.ts';
 import { Connector } from './connector.ts';
 import { Endpoints } from './endpoints.ts';
-import { JoinedCalls, mayBeJoined } from './write-batcher.ts';
+import { WriteBatcher, mayBeBatched } from './write-batcher.ts';
 import { NodeLink } from './node-link.ts';
 import { type CallHost, PendingCall } from './pending-call.ts';
 import { Deadlines } from '../time/deadlines.ts';
@@ -21,7 +21,7 @@ import { withRemedy } from './limit-remedy.ts';
 import {
   type CallOutcome,
   type Link,
-  type LinkAnswer,
+  type LinkResult,
   type LinkCall,
   type OpenEndpoint,
   type WatchAttachment,
@@ -42,7 +42,7 @@ export interface ClusterLinkOptions {
   /** Maximum number of calls in progress. Further calls are refused with `overloaded`. */
   readonly maxInFlight: number;
   readonly connectTimeoutMs: number;
-  /** See `SilenceTimer`; 0 for no checks. */
+  /** See `IdleTimer`; 0 for no checks. */
   readonly silenceMs: number;
 }
 
@@ -55,15 +55,15 @@ const ATTEMPT_SHARE = 0.9;
 /** Minimum time for one attempt when there are other endpoints to try. */
 const MIN_ATTEMPT_MS = 1_000;
 const LONG_COMMAND_BYTES = 64 * 1024;
-const REFUSALS_BEFORE_MOVING = 2;
+const REJECTIONS_BEFORE_MOVING = 2;
 /** A call that ended sooner without an answer does not count against the node. */
-const MIN_UNANSWERED_MS = 500;
+const MIN_NO_RESPONSE_MS = 500;
 
 /**
  * Sends calls and watches to a cluster over one main connection, which moves to another node when
  * necessary.
  */
-export class ClusterLink implements Link {
+export class RetryingLink implements Link {
   readonly #options: ClusterLinkOptions;
   readonly #endpoints: Endpoints;
   readonly #connector: Connector;
@@ -75,8 +75,8 @@ export class ClusterLink implements Link {
   readonly #deadlines: Deadlines<PendingCall>;
   /** Calls that wait for a connection, in the order in which they will be sent. */
   #waiting = new Set<PendingCall>();
-  readonly #joined: JoinedCalls;
-  readonly #watches = new Set<PlacedWatch>();
+  readonly #batcher: WriteBatcher;
+  readonly #watches = new Set<ResumableWatch>();
   #check: () => void = () => {};
   readonly #restoreListeners: (() => void)[] = [];
   #closed = false;
@@ -86,7 +86,7 @@ export class ClusterLink implements Link {
     this.#options = options;
     this.#deadlines = new Deadlines(options.environment);
     const now = (): number => options.environment.now();
-    this.#joined = new JoinedCalls(now, (call, outcome) => this.#send(call, outcome));
+    this.#batcher = new WriteBatcher(now, (call, outcome) => this.#send(call, outcome));
     const { endpoints, environment } = options;
     this.#endpoints =
       endpoints instanceof Endpoints ? endpoints : new Endpoints(endpoints, environment);
@@ -120,24 +120,24 @@ export class ClusterLink implements Link {
     this.#restoreListeners.push(listener);
   }
 
-  call(call: LinkCall): Promise<LinkAnswer> {
+  call(call: LinkCall): Promise<LinkResult> {
     return new Promise((resolve, reject) => {
-      this.begin(call, { answered: resolve, failed: reject });
+      this.begin(call, { onResponse: resolve, failed: reject });
     });
   }
 
   begin(call: LinkCall, reportTo: CallOutcome): void {
     const outcome = observed(call.request, reportTo);
-    const refusal = this.#refuse(call);
-    if (refusal !== undefined) {
-      outcome.failed(refusal);
+    const rejection = this.#admissionError(call);
+    if (rejection !== undefined) {
+      outcome.failed(rejection);
       return;
     }
-    if (mayBeJoined(call, this.#connector.current?.level ?? 0)) {
-      this.#joined.add(call, outcome);
+    if (mayBeBatched(call, this.#connector.current?.level ?? 0)) {
+      this.#batcher.add(call, outcome);
       return;
     }
-    if (call.request.type === 'propose') this.#joined.flush();
+    if (call.request.type === 'propose') this.#batcher.flush();
     this.#send(call, outcome);
   }
 
@@ -150,17 +150,17 @@ export class ClusterLink implements Link {
     const deadlineMs = this.#options.environment.now() + call.timeoutMs;
     const pending = new PendingCall(call, deadlineMs, this.#host, outcome);
     this.#deadlines.add(pending);
-    this.#place(pending);
+    this.#dispatch(pending);
     return pending;
   }
 
   watch(subscriber: WatchSubscriber): WatchAttachment {
-    const watch = new PlacedWatch(subscriber, this.#options.environment, this.#watchHost);
+    const watch = new ResumableWatch(subscriber, this.#options.environment, this.#watchHost);
     if (this.#closed) {
       subscriber.ended(this.#closedError());
     } else {
       this.#watches.add(watch);
-      this.#placeWatch(watch);
+      this.#attachWatch(watch);
     }
     return watch;
   }
@@ -193,10 +193,10 @@ export class ClusterLink implements Link {
     return new HoldfastError('aborted', 'the signal was aborted before the call', { cause });
   }
 
-  #refuse(call: LinkCall): HoldfastError | undefined {
+  #admissionError(call: LinkCall): HoldfastError | undefined {
     const ended = this.#endedError(call);
     if (ended !== undefined) return ended;
-    const inFlight = this.#deadlines.size + this.#joined.size;
+    const inFlight = this.#deadlines.size + this.#batcher.size;
     if (inFlight < this.#options.maxInFlight) return undefined;
     // Renewals of sessions are always sent, so that a busy client does not lose its sessions.
     if (call.request.type === 'leaderQuery') return undefined;
@@ -207,7 +207,7 @@ export class ClusterLink implements Link {
     });
   }
 
-  #place(call: PendingCall): void {
+  #dispatch(call: PendingCall): void {
     const main = this.#connector.main();
     if (main === undefined) this.#waiting.add(call);
     else main.send(call);
@@ -217,7 +217,7 @@ export class ClusterLink implements Link {
   #moveCallsFrom(connection: Connection): void {
     for (const exchange of connection.exchanges()) {
       const mayMove = exchange instanceof PendingCall && exchange.call.repeatable;
-      if (mayMove && exchange.leave(connection)) this.#place(exchange);
+      if (mayMove && exchange.leave(connection)) this.#dispatch(exchange);
     }
   }
 
@@ -245,8 +245,8 @@ export class ClusterLink implements Link {
     });
   }
 
-  #placeWatch(watch: PlacedWatch): void {
-    if (this.#closed || watch.isPlaced || !watch.isWanted) return;
+  #attachWatch(watch: ResumableWatch): void {
+    if (this.#closed || watch.isAttached || !watch.isWanted) return;
     this.#connector.main()?.send(watch);
   }
 
@@ -260,7 +260,7 @@ export class ClusterLink implements Link {
     for (const watch of this.#watches) {
       // Watches on other connections move too: their node may be cut off, and would never say so.
       if (watch.isWanted && connection.isOpen) watch.leave(connection);
-      this.#placeWatch(watch);
+      this.#attachWatch(watch);
     }
   }
 
@@ -283,7 +283,7 @@ export class ClusterLink implements Link {
   }
 
   #unreachable(): void {
-    const code = this.#connector.commonRefusal();
+    const code = this.#connector.commonRejection();
     if (code === undefined) return;
     const reasons = this.#connector.describe();
     const fields = this.#connector.rejections().find(({ reason }) => reason !== undefined);
@@ -298,12 +298,12 @@ export class ClusterLink implements Link {
     now: () => this.#options.environment.now(),
     attemptTimeoutMs: (call) => this.#attemptTimeoutMs(call),
     again: (call, pause, pauseMs) => this.#again(call, pause, pauseMs),
-    refused: (connection, error) => {
+    rejected: (connection, error) => {
       if (error.leader !== undefined) this.#connector.leaderAt(error.leader);
       if (PASSING.has(error.code)) this.#countFailure(connection);
     },
-    unanswered: (connection, forMs) => {
-      if (forMs >= MIN_UNANSWERED_MS) this.#countFailure(connection);
+    onNoResponse: (connection, forMs) => {
+      if (forMs >= MIN_NO_RESPONSE_MS) this.#countFailure(connection);
     },
     expired: (call) => call.fail(this.#timeoutError(call)),
     settled: (call) => {
@@ -313,9 +313,9 @@ export class ClusterLink implements Link {
     },
   };
 
-  readonly #watchHost: PlacedWatchHost = {
-    place: (watch) => this.#placeWatch(watch),
-    refused: (connection, error) => this.#host.refused(connection, error),
+  readonly #watchHost: ResumableWatchHost = {
+    attach: (watch) => this.#attachWatch(watch),
+    rejected: (connection, error) => this.#host.rejected(connection, error),
     closed: (watch) => void this.#watches.delete(watch),
   };
 
@@ -324,7 +324,7 @@ export class ClusterLink implements Link {
    * may be cut off, or its clock so slow that its answers come late.
    */
   #countFailure(connection: Connection): void {
-    if (connection.countRefusal() < REFUSALS_BEFORE_MOVING) return;
+    if (connection.countRejection() < REJECTIONS_BEFORE_MOVING) return;
     this.#connector.passOver(connection);
   }
 
@@ -343,7 +343,7 @@ export class ClusterLink implements Link {
       return;
     }
     if (!pause) {
-      this.#place(call);
+      this.#dispatch(call);
       return;
     }
     const { environment } = this.#options;
@@ -352,7 +352,7 @@ export class ClusterLink implements Link {
     call.pausing(
       environment.setTimer(delayMs, () => {
         call.pauseEnded();
-        this.#place(call);
+        this.#dispatch(call);
       }),
     );
   }
@@ -369,13 +369,13 @@ export class ClusterLink implements Link {
       const text = `no endpoint reached ${within}: ${tried}; ${remedy}`;
       return new HoldfastError('connection-lost', text);
     }
-    const refusal = call.lastRefusal;
-    if (refusal === undefined) {
+    const rejection = call.lastRejection;
+    if (rejection === undefined) {
       return new HoldfastError('timeout', `no answer ${within}`);
     }
-    const code = finalCode(refusal);
-    const options = { cause: refusal, fields: refusal.fields };
-    return new HoldfastError(code, `not served ${within}: ${refusal.message}`, options);
+    const code = finalCode(rejection);
+    const options = { cause: rejection, fields: rejection.fields };
+    return new HoldfastError(code, `not served ${within}: ${rejection.message}`, options);
   }
 }
 

@@ -37,7 +37,12 @@ import {
 } from '../../wire/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import type { ClusterPin } from './cluster-pin.ts';
-import { type EndpointEvents, type OpenEndpoint, refusalCode, type RefusalCode } from './link.ts';
+import {
+  type EndpointEvents,
+  type OpenEndpoint,
+  rejectionCode,
+  type RejectionCode,
+} from './link.ts';
 import type { ClientTls } from '../api/connect.ts';
 
 export interface TcpEndpointOptions {
@@ -109,17 +114,17 @@ class TcpEndpoint implements Channel {
     const frames = this.#frames;
     if (this.#closed || frames === undefined) return;
     if (!isKnownIn(this.#version, request)) {
-      this.#refuse(request, 'wrong-version', 'the node runs an older release that cannot do this');
+      this.#reject(request, 'wrong-version', 'the node runs an older release that cannot do this');
     } else if (frameRequest(frames, request, this.#version) === 0) {
       const limit = maxFrameBytesIn(this.#version);
       const message =
         `the request, with key and value, is over ${limit} bytes, which no message may exceed: ` +
         'store large data elsewhere (`holdfast limits list` shows maxValueBytes)';
-      this.#refuse(request, 'too-large', message);
+      this.#reject(request, 'too-large', message);
     }
   }
 
-  #refuse({ id }: Request, code: ErrorCode, message: string): void {
+  #reject({ id }: Request, code: ErrorCode, message: string): void {
     const outcome = 'not-applied';
     this.#events.response({ type: 'error', id, code, message, outcome, leader: '' });
   }
@@ -150,7 +155,7 @@ class TcpEndpoint implements Channel {
       if (this.#closed) socket.destroy();
       else if (other !== undefined) this.#socket = this.#dial(other);
       else if (result.type === 'accepted') this.#accepted(socket, result);
-      else if (result.type === 'refused') this.#end(result.reason, refusalCode(result.code));
+      else if (result.type === 'refused') this.#end(result.reason, rejectionCode(result.code));
       else this.#failed(result.error);
     });
   }
@@ -192,9 +197,9 @@ class TcpEndpoint implements Channel {
       this.#end(`unreadable welcome: ${error.message}`);
       return;
     }
-    const refusal = this.#options.pin?.refusal(welcome);
-    if (refusal !== undefined) {
-      this.#end(refusal.reason, refusal.code);
+    const rejection = this.#options.pin?.check(welcome);
+    if (rejection !== undefined) {
+      this.#end(rejection.reason, rejection.code);
       return;
     }
     this.#version = welcome.clientProtocolVersion;
@@ -221,7 +226,7 @@ class TcpEndpoint implements Channel {
     this.#events.response(decodeResponse(frame.head));
   }
 
-  #end(reason: string, code?: RefusalCode): void {
+  #end(reason: string, code?: RejectionCode): void {
     if (this.#closed) return;
     this.#closed = true;
     this.#socket?.destroy();

@@ -1,14 +1,14 @@
 /** Sends the writes that a program makes in one tick as one request. */
 import type { HoldfastError } from '../../base/index.ts';
 import {
-  encodeJoined,
-  JOINING_LEVEL,
+  encodeBatch,
+  BATCHING_LEVEL,
   MAX_PART_BYTES,
   splitResults,
 } from '../../registry/schema/index.ts';
 import { addAbortListener, queueMicrotask, removeAbortListener } from '../../system/index.ts';
-import { abortedBy, copyOf, PASSING, readAnswer } from './errors.ts';
-import type { CallOutcome, LinkAnswer, LinkCall, LinkRequest } from './link.ts';
+import { abortedBy, copyOf, PASSING, readResponse } from './errors.ts';
+import type { CallOutcome, LinkResult, LinkCall, LinkRequest } from './link.ts';
 
 /** A request up to this size is sent like any other; see `LONG_COMMAND_BYTES` of the link. */
 const MAX_REQUEST_BYTES = 60 * 1024;
@@ -16,7 +16,7 @@ const MAX_REQUEST_BYTES = 60 * 1024;
 const SAME_TIMEOUT_MS = 10;
 
 /** A write that may share a request with others. */
-export interface JoiningCall extends LinkCall {
+export interface BatchableCall extends LinkCall {
   readonly request: Extract<LinkCall['request'], { type: 'propose' }>;
 }
 
@@ -29,14 +29,14 @@ type Send = (call: LinkCall, outcome: CallOutcome) => SentCall | undefined;
 
 /** One write among others. Its signal ends its own waiting only. */
 class Part {
-  readonly call: JoiningCall;
+  readonly call: BatchableCall;
   readonly #outcome: CallOutcome;
   readonly #abort: (() => void) | undefined;
   /** The call that it shares with others, once that was sent. */
   sentWith: SentCall | undefined;
   isOver = false;
 
-  constructor(call: JoiningCall, outcome: CallOutcome) {
+  constructor(call: BatchableCall, outcome: CallOutcome) {
     this.call = call;
     this.#outcome = outcome;
     const { signal } = call;
@@ -61,16 +61,16 @@ class Part {
  * Lets all parts leave before the first gets its result. That result may abort the signal of a
  * later part, whose own result is known already.
  */
-function leaveAll(joined: readonly Part[]): (CallOutcome | undefined)[] {
-  return joined.map((one) => one.leave());
+function leaveAll(batch: readonly Part[]): (CallOutcome | undefined)[] {
+  return batch.map((one) => one.leave());
 }
 
 /** Whether a call may be sent with others, to a cluster of this level. */
-export function mayBeJoined(call: LinkCall, level: number): call is JoiningCall {
+export function mayBeBatched(call: LinkCall, level: number): call is BatchableCall {
   const { request, joins } = call;
   return (
     joins === true &&
-    level >= JOINING_LEVEL &&
+    level >= BATCHING_LEVEL &&
     request.type === 'propose' &&
     request.command.length <= MAX_PART_BYTES
   );
@@ -80,7 +80,7 @@ export function mayBeJoined(call: LinkCall, level: number): call is JoiningCall 
  * Holds writes back until the present tick ends, and then sends them together. The cluster then has
  * one request, one log entry and one answer to work on, and each write still has its own result.
  */
-export class JoinedCalls {
+export class WriteBatcher {
   readonly #now: () => number;
   readonly #send: Send;
   #waiting: Part[] = [];
@@ -100,7 +100,7 @@ export class JoinedCalls {
     return this.#beyond;
   }
 
-  add(call: JoiningCall, outcome: CallOutcome): void {
+  add(call: BatchableCall, outcome: CallOutcome): void {
     const first = this.#waiting[0]?.call;
     const bytes = this.#waitingBytes + call.request.command.length;
     const fits =
@@ -122,85 +122,85 @@ export class JoinedCalls {
 
   /** Sends what waits. To be called before another write is sent, so that the order stays. */
   flush(): void {
-    const joined = this.#waiting.filter(({ isOver }) => !isOver);
+    const batch = this.#waiting.filter(({ isOver }) => !isOver);
     this.#beyond -= this.#waiting.length;
     this.#waiting = [];
     this.#waitingBytes = 0;
-    if (joined.length > 1) this.#sendTogether(joined);
-    else for (const one of joined) this.#send(one.call, one.leave()!);
+    if (batch.length > 1) this.#sendTogether(batch);
+    else for (const one of batch) this.#send(one.call, one.leave()!);
   }
 
-  #sendTogether(joined: readonly Part[]): void {
-    let sent = joined;
-    const request = requestFor(joined);
+  #sendTogether(batch: readonly Part[]): void {
+    let sent = batch;
+    const request = requestFor(batch);
     // A write that was given up must not come after later ones, which may have replaced it.
     const renewed = (): LinkRequest => {
       const left = sent.filter(({ isOver }) => !isOver);
-      if (left.length === joined.length) return request;
+      if (left.length === batch.length) return request;
       sent = left;
       return requestFor(left);
     };
-    const timeoutMs = Math.max(...joined.map(({ call }) => call.timeoutMs));
+    const timeoutMs = Math.max(...batch.map(({ call }) => call.timeoutMs));
     const sentAtMs = this.#now();
-    const beyond = joined.length - 1;
+    const beyond = batch.length - 1;
     this.#beyond += beyond;
     const done = (): void => void (this.#beyond -= beyond);
     const call = this.#send(
       { request, renewed, repeatable: true, timeoutMs },
       {
-        answered: (answer) => {
+        onResponse: (result) => {
           done();
-          this.#answerEach(sent, answer, this.#now() - sentAtMs);
+          this.#settleEach(sent, result, this.#now() - sentAtMs);
         },
         failed: (error) => {
           done();
-          this.#failEach(joined, error, this.#now() - sentAtMs);
+          this.#failEach(batch, error, this.#now() - sentAtMs);
         },
       },
     );
-    for (const one of joined) one.sentWith = call;
+    for (const one of batch) one.sentWith = call;
   }
 
   /** A refusal may be meant for one of them: each of them asks by itself then. */
-  #failEach(joined: readonly Part[], error: HoldfastError, tookMs: number): void {
+  #failEach(batch: readonly Part[], error: HoldfastError, tookMs: number): void {
     const mayDiffer = error.outcome === 'not-applied' && !PASSING.has(error.code);
-    leaveAll(joined).forEach((outcome, i) => {
+    leaveAll(batch).forEach((outcome, i) => {
       if (outcome === undefined) return;
-      if (mayDiffer) this.#send(shortened(joined[i]!.call, tookMs), outcome);
+      if (mayDiffer) this.#send(shortened(batch[i]!.call, tookMs), outcome);
       // Each caller adds its own lines to the stack of its error.
       else outcome.failed(copyOf(error));
     });
   }
 
-  #answerEach(joined: readonly Part[], answer: LinkAnswer, tookMs: number): void {
-    const { response } = answer;
+  #settleEach(batch: readonly Part[], result: LinkResult, tookMs: number): void {
+    const { response } = result;
     let results: readonly Uint8Array[];
     try {
       const split = (payload: Uint8Array): readonly Uint8Array[] =>
-        splitResults(payload, joined.length);
+        splitResults(payload, batch.length);
       // Any other response counts as one without results.
       const payload = response.type === 'ok' ? response.payload : new Uint8Array(0);
-      results = readAnswer(split, payload, 'unknown');
+      results = readResponse(split, payload, 'unknown');
     } catch (error) {
-      this.#failEach(joined, error as HoldfastError, tookMs);
+      this.#failEach(batch, error as HoldfastError, tookMs);
       return;
     }
-    leaveAll(joined).forEach((outcome, i) => {
+    leaveAll(batch).forEach((outcome, i) => {
       if (outcome === undefined) return;
       const payload = results[i]!;
       if (payload.length > 0) {
-        outcome.answered({ ...answer, response: { type: 'ok', id: response.id, payload } });
+        outcome.onResponse({ ...result, response: { type: 'ok', id: response.id, payload } });
         return;
       }
       // The result was left out. The registry has kept it for a repetition.
-      this.#send(shortened(joined[i]!.call, tookMs), afterAttempt(outcome));
+      this.#send(shortened(batch[i]!.call, tookMs), afterAttempt(outcome));
     });
   }
 }
 
-function requestFor(joined: readonly Part[]): LinkRequest {
-  const commands = joined.map(({ call }) => call.request.command);
-  return { type: 'propose', command: encodeJoined(commands) };
+function requestFor(batch: readonly Part[]): LinkRequest {
+  const commands = batch.map(({ call }) => call.request.command);
+  return { type: 'propose', command: encodeBatch(commands) };
 }
 
 function shortened(call: LinkCall, byMs: number): LinkCall {
@@ -210,7 +210,7 @@ function shortened(call: LinkCall, byMs: number): LinkCall {
 /** The outcome of a write that was sent before, and may have been applied then. */
 function afterAttempt(outcome: CallOutcome): CallOutcome {
   return {
-    answered: (answer) => outcome.answered({ ...answer, doubted: true }),
+    onResponse: (result) => outcome.onResponse({ ...result, doubted: true }),
     failed: (error) => outcome.failed(copyOf(error, 'unknown')),
   };
 }

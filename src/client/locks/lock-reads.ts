@@ -10,7 +10,7 @@ import type {
 import type { Key } from '../api/common.ts';
 import type { GetOptions, ReadOptions } from '../api/keys.ts';
 import type { LockPlace, LocksOptions, LocksPage } from '../api/locks.ts';
-import { answerOf, type QueryAnswer } from '../calls/results.ts';
+import { resultOf, type QueryResult } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { reader, revisionIn } from '../history/past-reads.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
@@ -26,7 +26,7 @@ export async function listLocks(calls: RegistryCalls, options: LocksOptions): Pr
   const asked = revisionIn(options);
   const { locks, revision, more, time } =
     asked === 0
-      ? answerOf(
+      ? resultOf(
           await calls.query({ type: 'locks', ...range }, consistencyOf(options), deadline),
           'locks',
         )
@@ -72,12 +72,12 @@ export async function wholeQueue(
 }
 
 /** Reads pages of a lock's queue until it ends. `read` asks for the places after a token. */
-async function allPlaces(read: (after: number) => Promise<QueryAnswer>): Promise<WholeQueue> {
-  let page = answerOf(await read(0), 'lockQueue');
+async function allPlaces(read: (after: number) => Promise<QueryResult>): Promise<WholeQueue> {
+  let page = resultOf(await read(0), 'lockQueue');
   const { time, revision } = page;
   const queue = [...page.queue];
   while (page.more) {
-    page = answerOf(await read(queue.at(-1)?.token ?? 0), 'lockQueue');
+    page = resultOf(await read(queue.at(-1)?.token ?? 0), 'lockQueue');
     for (const place of page.queue) queue.push(place);
   }
   return { queue, time, revision };
@@ -93,8 +93,8 @@ async function locksAt(
   const read = reader(calls, options, deadline);
   let { start } = range;
   for (;;) {
-    const answer = answerOf(await read({ ...range, type: 'pastLocks', start }), 'pastLocks');
-    const { locks, revision, time, next } = answer;
+    const result = resultOf(await read({ ...range, type: 'pastLocks', start }), 'pastLocks');
+    const { locks, revision, time, next } = result;
     // A node may have looked at many names without finding a lock that was held.
     if (locks.length > 0 || next === undefined) {
       return { locks, revision, time, more: next !== undefined };

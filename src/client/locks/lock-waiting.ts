@@ -4,8 +4,8 @@ import type { WaitEnd } from '../time/waiting.ts';
 import { watchPlace } from '../watches/open-watch.ts';
 import { watchUntil, type OpenWatch } from '../watches/watch-until.ts';
 import type { WatchEvent } from '../api/watches.ts';
-import { answerOf, type QueryAnswer, unexpectedAnswer } from '../calls/results.ts';
-import { persistently } from '../calls/retry-with-backoff.ts';
+import { resultOf, type QueryResult, unexpectedResult } from '../calls/results.ts';
+import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 /** A place in a lock's queue. */
@@ -59,7 +59,7 @@ async function awaitNode(
   end.throwIfEnded();
   let cancelTimer: (() => void) | undefined;
   let waiting: WatchAttachment | undefined;
-  const answer = new Promise<WatchResponse | undefined>((resolve, reject) => {
+  const result = new Promise<WatchResponse | undefined>((resolve, reject) => {
     cancelTimer = calls.environment.setTimer(TRUST_NODE_MS, () => resolve(undefined));
     waiting = calls.link.watch({
       wanted: true,
@@ -69,9 +69,9 @@ async function awaitNode(
     });
   });
   try {
-    const response = await end.race(answer);
+    const response = await end.race(result);
     if (response === undefined) return undefined;
-    if (response.type !== 'ok') throw unexpectedAnswer(response.type);
+    if (response.type !== 'ok') throw unexpectedResult(response.type);
     return placeStateIn(calls.read(response.payload));
   } finally {
     cancelTimer?.();
@@ -79,8 +79,8 @@ async function awaitNode(
   }
 }
 
-function placeStateIn(answer: QueryAnswer): PlaceState {
-  return answerOf(answer, 'lockPlace');
+function placeStateIn(result: QueryResult): PlaceState {
+  return resultOf(result, 'lockPlace');
 }
 
 /**
@@ -117,9 +117,9 @@ async function queryPlace(calls: RegistryCalls, place: Place, end: WaitEnd): Pro
   const { environment } = calls;
   const { name, session, token } = place;
   const query = { type: 'lockPlace', name, session, token } as const;
-  const ask = (): Promise<QueryAnswer> => {
+  const ask = (): Promise<QueryResult> => {
     const deadline = { deadlineMs: environment.now() + QUERY_TIMEOUT_MS, signal: end.signal };
     return calls.query(query, 'linearizable', deadline);
   };
-  return placeStateIn(await persistently(ask, environment, end.signal));
+  return placeStateIn(await retryWithBackoff(ask, environment, end.signal));
 }

@@ -13,9 +13,9 @@ import { sharedController, WaitEnd } from '../time/waiting.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { HeldLock, Lock } from '../api/locks.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
-import { answerOf } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
 import { withCaller } from '../calls/caller-trace.ts';
-import { persistently } from '../calls/retry-with-backoff.ts';
+import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import type { Prepared, RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { Deadlines, type Expiring } from '../time/deadlines.ts';
@@ -242,7 +242,7 @@ export class Locks {
       const { result } = await calls.proposeAs(command, acting, deadline, false, (attempt) => {
         doubted = attempt;
       });
-      const { token, revision, held } = answerOf(result, 'lock');
+      const { token, revision, held } = resultOf(result, 'lock');
       claim.queued(token);
       return { name, session: acting.session, token, mode: terms.mode, revision, held };
     } catch (error) {
@@ -264,7 +264,7 @@ export class Locks {
    */
   async persistently(work: () => Promise<void>): Promise<void> {
     const { environment } = this.#calls;
-    await persistently(work, environment, this.#closing.signal).catch(() => undefined);
+    await retryWithBackoff(work, environment, this.#closing.signal).catch(() => undefined);
   }
 
   /** Leaves the queue. The command may be repeated, since a token is never given twice. */
@@ -283,7 +283,7 @@ export class Locks {
     const { session } = prepared.session;
     if (prepared.sequence > 0) {
       const { result } = await calls.send(prepared, this.#background());
-      await this.#leave({ name, session, token: answerOf(result, 'lock').token });
+      await this.#leave({ name, session, token: resultOf(result, 'lock').token });
       return;
     }
     const { queue } = await wholeQueue(calls, name, 'linearizable', this.#background());

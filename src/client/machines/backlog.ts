@@ -4,7 +4,7 @@ import { CommandKind, MAX_BATCH } from '../../registry/schema/index.ts';
 import type { ReadOptions, WriteOptions } from '../api/keys.ts';
 import type { RawMachine, RawWork } from '../api/machines.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeApplied,
   decodeMessage,
   encodeMessage,
@@ -123,7 +123,7 @@ export function timerOf<C>({ id, header, next }: RawWork, command: C): MachineTi
 }
 
 export function failedEffect<E>(work: RawWork): DeadLetter<never, E> {
-  return { type: 'effect', ...failureOf(work), effect: decodeAnswer(work.body) as E };
+  return { type: 'effect', ...failureOf(work), effect: decodeQueryResponse(work.body) as E };
 }
 
 export function failedTimer<C>(work: RawWork, command: C): DeadLetter<C, never> {

@@ -21,7 +21,7 @@ import type {
   StateProperty,
 } from './inspection.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeApplied,
   decodeMessage,
   encodeMessage,
@@ -75,7 +75,7 @@ export class MachineInspector {
   async query(request: unknown): Promise<{ readonly result: unknown; readonly revision: number }> {
     const body = encodeMessage(QueryKind.own, request);
     const { payload, revision } = await this.raw.query(body, this.#options);
-    return { result: decodeAnswer(payload), revision };
+    return { result: decodeQueryResponse(payload), revision };
   }
 
   /** The node applies the machine's schema, `needs` and codec, as a client with them would. */
@@ -144,7 +144,7 @@ export class MachineInspector {
 
   async #ask<T>(kind: number, request: unknown): Promise<T> {
     const { payload } = await this.raw.query(encodeMessage(kind, request), this.#options);
-    const { result, error } = decodeAnswer(payload) as Inspected<T>;
+    const { result, error } = decodeQueryResponse(payload) as Inspected<T>;
     if (error === undefined) return result as T;
     const { code, message, issues } = error;
     throw new HoldfastError(code, message, issues === undefined ? {} : { issues });

@@ -35,7 +35,7 @@ export function decodeApplied<R>(bytes: Uint8Array): Applied<R> {
   return { result, index: Number(text.slice(0, end)) };
 }
 
-export function decodeAnswer(bytes: Uint8Array): unknown {
+export function decodeQueryResponse(bytes: Uint8Array): unknown {
   return bytes.length === 0 ? undefined : JSON.parse(utf8(bytes, 0));
 }
 

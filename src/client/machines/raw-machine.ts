@@ -1,5 +1,5 @@
 import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
-import { answerOf } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import type { MachineCommand } from '../../registry/schema/index.ts';
 import { machineOperation } from '../transactions/operations.ts';
@@ -53,7 +53,7 @@ class NetworkMachine implements RawMachine {
     try {
       const command = this.#command(request);
       const deadline = this.#calls.deadline(options, 'write');
-      return this.#calls.proposeFor(command, options.session, deadline, false, answerIn);
+      return this.#calls.proposeFor(command, options.session, deadline, false, resultIn);
     } catch (error) {
       return Promise.reject(error);
     }
@@ -63,8 +63,8 @@ class NetworkMachine implements RawMachine {
     try {
       const query = { type: 'machine', machine: this.#name, body } as const;
       const deadline = this.#calls.deadline(options, 'read');
-      return this.#calls.queryFor(query, consistencyOf(options), deadline, (answer) =>
-        answerOf(answer, 'machine'),
+      return this.#calls.queryFor(query, consistencyOf(options), deadline, (result) =>
+        resultOf(result, 'machine'),
       );
     } catch (error) {
       return Promise.reject(error);
@@ -87,6 +87,6 @@ class NetworkMachine implements RawMachine {
   }
 }
 
-function answerIn({ result }: Applied): MachineAnswer {
-  return answerOf(result, 'machine');
+function resultIn({ result }: Applied): MachineAnswer {
+  return resultOf(result, 'machine');
 }

@@ -15,14 +15,14 @@ import {
 } from '../../registry/schema/index.ts';
 import { consistencyOf } from '../values/arguments.ts';
 import { textOf } from '../values/records.ts';
-import { readAnswer } from '../link/errors.ts';
+import { readResponse } from '../link/errors.ts';
 import { watchKeys } from '../watches/open-watch.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions, WriteOptions } from '../api/keys.ts';
 import type { MapDetails } from '../api/maps.ts';
 import type { Watch } from '../api/watches.ts';
 import type { ActingSession } from '../calls/acting-session.ts';
-import { answerOf, type CommandResult, type QueryAnswer } from '../calls/results.ts';
+import { resultOf, type CommandResult, type QueryResult } from '../calls/results.ts';
 import { recordPages, type RecordPage } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
@@ -49,7 +49,7 @@ export class MapAccess {
   ): Promise<number> {
     const command = { type: 'openMap', ...this.ref, ...options } as const;
     const { result } = await this.calls.proposeAs(command, acting, deadline);
-    return answerOf(result, 'map').created;
+    return resultOf(result, 'map').created;
   }
 
   async detach(acting: ActingSession, deadline: CallDeadline): Promise<void> {
@@ -67,7 +67,7 @@ export class MapAccess {
     needsSession: boolean,
   ): Promise<KeyRecord> {
     const command = { type: 'mapPut', ...this.ref, key, value } as const;
-    const { record } = answerOf(await this.#propose(command, options, needsSession), 'key').view;
+    const { record } = resultOf(await this.#propose(command, options, needsSession), 'key').view;
     if (record === undefined) throw new HoldfastError('internal', 'a put left no record');
     return record;
   }
@@ -78,7 +78,7 @@ export class MapAccess {
     options: WriteOptions,
   ): Promise<{ readonly removed: boolean; readonly revision: number }> {
     const command = { type: 'mapRemove', ...this.ref, key } as const;
-    const { view, revision } = answerOf(await this.#propose(command, options, false), 'key');
+    const { view, revision } = resultOf(await this.#propose(command, options, false), 'key');
     return { removed: view.record !== undefined, revision };
   }
 
@@ -158,17 +158,17 @@ export class MapAccess {
   async #get(
     key: ByteString,
     options: ReadOptions,
-  ): Promise<Extract<QueryAnswer, { type: 'get' }>> {
+  ): Promise<Extract<QueryResult, { type: 'get' }>> {
     const calls = this.calls;
     const deadline = this.calls.deadline(options);
     const query = { type: 'get', key } as const;
-    const answer = await calls.query(query, consistencyOf(options), deadline);
-    return answerOf(answer, 'get');
+    const result = await calls.query(query, consistencyOf(options), deadline);
+    return resultOf(result, 'get');
   }
 }
 
 /** Reads the details of a map from the record that defines it. */
 export function detailsIn({ key, value, createRevision }: KeyRecord): MapDetails {
-  const { persist, prune } = readAnswer(decodeMapOptions, value);
+  const { persist, prune } = readResponse(decodeMapOptions, value);
   return { name: textOf(key.slice(mapKey('').length)), persist, prune, createRevision };
 }

@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import { persistently } from '../calls/retry-with-backoff.ts';
+import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import type { MapAccess } from './map-access.ts';
 import { type Decode, recordChange, watchedChange } from './map-changes.ts';
 import type { MapReplica } from './map-replica.ts';
@@ -69,7 +69,7 @@ export class MapFollower<T> {
     const signal = this.#signal;
     const load = (): Promise<void> => this.load({ signal });
     try {
-      await persistently(load, this.#access.calls.environment, signal, isNotFinal);
+      await retryWithBackoff(load, this.#access.calls.environment, signal, isNotFinal);
       return undefined;
     } catch (error) {
       return isNotFinal(error) ? closedHere() : (error as HoldfastError);

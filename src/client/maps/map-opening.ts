@@ -6,7 +6,7 @@ import type { ByteString, MapOptions as StoredOptions } from '../../registry/sch
 import type { CallOptions } from '../api/common.ts';
 import type { SessionRef } from '../api/sessions.ts';
 import type { ActingSession } from '../calls/acting-session.ts';
-import { persistently } from '../calls/retry-with-backoff.ts';
+import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 const FINAL: ReadonlySet<string> = new Set(['no-such-map', 'map-conflict', 'closed']);
@@ -98,7 +98,7 @@ export class MapOpening {
       this.#guard(acting);
     };
     try {
-      await persistently(open, calls.environment, signal, (error) => !isFinal(error));
+      await retryWithBackoff(open, calls.environment, signal, (error) => !isFinal(error));
     } catch (error) {
       if (isFinal(error)) closed(error);
     }

@@ -58,7 +58,7 @@ export class MapValues<Out, In> {
       // The codec may return the caller's buffer, or one that it uses again.
       bytes = copyOf(unawaited('a codec', this.#codec.encode(value)));
     } catch (cause) {
-      throw refusal(what, invalid(cause));
+      throw rejection(what, invalid(cause));
     }
     return { bytes, value: this.accept(this.decode(bytes), `${what}, as it would be read`) };
   }
@@ -80,7 +80,7 @@ export class MapValues<Out, In> {
    * @throws HoldfastError `invalid-value` that begins with `what`
    */
   accept(decoded: Decoded<Out>, what: string): Out {
-    if (decoded.type === 'invalid') throw refusal(what, decoded);
+    if (decoded.type === 'invalid') throw rejection(what, decoded);
     return decoded.value;
   }
 
@@ -113,7 +113,7 @@ function issue(message: string, cause: unknown): Extract<Decoded<never>, { type:
   return { type: 'invalid', issues: [{ path: [], message }], cause };
 }
 
-function refusal(
+function rejection(
   what: string,
   { issues, cause }: Extract<Decoded<never>, { type: 'invalid' }>,
 ): HoldfastError {

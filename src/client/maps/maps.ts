@@ -73,7 +73,7 @@ export class Maps {
     for (;;) {
       if (this.#closed) throw new HoldfastError('closed', 'the registry is closed');
       const known = this.#opened.get(map);
-      if (known !== undefined) refuseOtherSettings(name, known.settings, settings);
+      if (known !== undefined) checkSameSettings(name, known.settings, settings);
       if (known === undefined) {
         return (await this.#open(map, settings, options).handle) as MapHandle<Out, In>;
       }
@@ -210,7 +210,7 @@ function invalid(rule: string): HoldfastError {
   return new HoldfastError('invalid-argument', `map options: ${rule}`);
 }
 
-function refuseOtherSettings(name: string, has: Settings, wanted: Settings): void {
+function checkSameSettings(name: string, has: Settings, wanted: Settings): void {
   for (const setting of SETTINGS) {
     if (has[setting] === wanted[setting]) continue;
     const [there, asked] = [has[setting], wanted[setting]];

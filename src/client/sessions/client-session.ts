@@ -119,7 +119,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
 
   async #renew(deadline: CallDeadline): Promise<void> {
     const { areOpen, sentAtMs } = await renewLeases(this.#calls, [this.id], deadline);
-    this.#answered(areOpen[0] === true, sentAtMs);
+    this.#onResponse(areOpen[0] === true, sentAtMs);
   }
 
   close(options?: CallOptions): Promise<void> {
@@ -243,7 +243,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
 
   renewed(isOpen: boolean, sentAtMs: number): void {
     this.#request = undefined;
-    this.#answered(isOpen, sentAtMs);
+    this.#onResponse(isOpen, sentAtMs);
   }
 
   notRenewed(): void {
@@ -252,7 +252,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.#renewAt(this.#calls.environment.now() + this.ttlMs / RETRIES_PER_TTL);
   }
 
-  #answered(isOpen: boolean, sentAtMs: number): void {
+  #onResponse(isOpen: boolean, sentAtMs: number): void {
     if (!this.isLive) return;
     if (isOpen) this.#confirmed(sentAtMs);
     else this.gone();

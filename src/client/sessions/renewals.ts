@@ -1,15 +1,15 @@
 /** Renews the sessions of a client, many with one request. */
 import { HoldfastError } from '../../base/index.ts';
 import {
-  decodeLeaseAnswer,
+  decodeLeaseResponse,
   encodeLeaseQuery,
   leaseWith,
-  type LeaseAnswer,
+  type LeaseResponse,
   type LeaseQuery,
   type SessionId,
 } from '../../registry/schema/index.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
-import { readAnswer } from '../link/errors.ts';
+import { readResponse } from '../link/errors.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
 /** Sessions in one request, which stays far below the nodes' limit `maxQueryBytes`. */
@@ -107,8 +107,8 @@ export async function renewLeases(
   deadline: CallDeadline,
 ): Promise<{ readonly areOpen: readonly boolean[]; readonly sentAtMs: number }> {
   const asked = await askLeader(calls, { type: 'keepAlive', sessions }, deadline);
-  const { answer, sentAtMs } = asked;
-  const ttlMs = answer.type === 'keepAlive' ? answer.ttlMs : [];
+  const { result, sentAtMs } = asked;
+  const ttlMs = result.type === 'keepAlive' ? result.ttlMs : [];
   if (ttlMs.length !== sessions.length) {
     const counts = `${ttlMs.length} of ${sessions.length} sessions`;
     throw new HoldfastError('internal', `a renewal was answered for ${counts}`);
@@ -127,8 +127,8 @@ export async function timeLeft(
 ): Promise<{ readonly remainingMs: number | undefined } | undefined> {
   const leases = [leaseWith(session)];
   const query = { type: 'leases', renew: false, areSessions: true, leases } as const;
-  const { answer } = await askLeader(calls, query, deadline);
-  const lease = answer.type === 'leases' ? answer.leases[0] : undefined;
+  const { result } = await askLeader(calls, query, deadline);
+  const lease = result.type === 'leases' ? result.leases[0] : undefined;
   if (lease === undefined) return { remainingMs: undefined };
   return lease.ttlMs === 0 ? undefined : { remainingMs: lease.remainingMs };
 }
@@ -137,7 +137,7 @@ async function askLeader(
   { link, environment }: RegistryCalls,
   query: LeaseQuery,
   deadline: CallDeadline,
-): Promise<{ readonly answer: LeaseAnswer; readonly sentAtMs: number }> {
+): Promise<{ readonly result: LeaseResponse; readonly sentAtMs: number }> {
   const { response, sentAtMs } = await link.call({
     request: { type: 'leaderQuery', query: encodeLeaseQuery(query) },
     repeatable: true,
@@ -147,5 +147,5 @@ async function askLeader(
   if (response.type !== 'ok') {
     throw new HoldfastError('internal', `a lease query was answered with ${response.type}`);
   }
-  return { answer: readAnswer(decodeLeaseAnswer, response.payload), sentAtMs };
+  return { result: readResponse(decodeLeaseResponse, response.payload), sentAtMs };
 }

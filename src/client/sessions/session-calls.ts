@@ -6,7 +6,7 @@ import type { ReadOptions } from '../api/keys.ts';
 import type { SessionsOptions } from '../api/session-list.ts';
 import type { SessionDetails } from '../api/sessions.ts';
 import { NO_SESSION } from '../calls/acting-session.ts';
-import { answerOf } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { reader, revisionIn } from '../history/past-reads.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
@@ -51,7 +51,7 @@ function openSessions(
 ): Promise<readonly SessionInfo[]> {
   return inPages(range, async (piece) => {
     const query = { type: 'sessions', ...piece } as const;
-    return answerOf(await calls.query(query, consistency, deadline), 'sessions');
+    return resultOf(await calls.query(query, consistency, deadline), 'sessions');
   });
 }
 
@@ -80,7 +80,7 @@ async function sessionsAt(
   const read = reader(calls, options, deadline);
   const sessions = await inPages(range, async (piece) => {
     const query = { type: 'pastSessions', revision, ...piece } as const;
-    return answerOf(await read(query), 'pastSessions');
+    return resultOf(await read(query), 'pastSessions');
   });
   return sessions.map(pastSessionDetails);
 }

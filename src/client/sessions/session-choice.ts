@@ -17,7 +17,7 @@ import { Renewals, renewLeases } from './renewals.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { SessionOptions, SessionRef } from '../api/sessions.ts';
 import { type ActingSession, type ClientSessions, NO_SESSION } from '../calls/acting-session.ts';
-import { answerOf } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
@@ -37,7 +37,7 @@ const OPENING_SHARE = 0.9;
  */
 export const MAX_LABEL_LENGTH = 256;
 /** How long writes do without a session after the cluster had no room for it. */
-const NO_ROOM_PAUSE_MS = 1_000;
+const FULL_PAUSE_MS = 1_000;
 const NO_METADATA = new Uint8Array(0);
 
 type WantedSession = Omit<Extract<RegistryCommand, { type: 'openSession' }>, 'type'>;
@@ -48,7 +48,7 @@ export class SessionChoice implements ClientSessions {
   readonly #clock: SessionClock<ClientSession>;
   readonly #renewals: Renewals;
   readonly #own: OwnSession;
-  #noRoomUntilMs = -Infinity;
+  #fullUntilMs = -Infinity;
 
   constructor(calls: RegistryCalls) {
     const { environment, link, settings } = calls;
@@ -104,12 +104,12 @@ export class SessionChoice implements ClientSessions {
    */
   async #ownOrNone(deadline: CallDeadline): Promise<ActingSession> {
     const { environment } = this.#calls;
-    if (environment.now() < this.#noRoomUntilMs) return NO_SESSION;
+    if (environment.now() < this.#fullUntilMs) return NO_SESSION;
     try {
       return await this.#own.acquire(deadline);
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'overloaded') throw error;
-      this.#noRoomUntilMs = environment.now() + NO_ROOM_PAUSE_MS;
+      this.#fullUntilMs = environment.now() + FULL_PAUSE_MS;
       return NO_SESSION;
     }
   }
@@ -167,7 +167,7 @@ export class SessionChoice implements ClientSessions {
   ): Promise<ClientSession> {
     const deadline = this.#calls.deadline(options);
     const applied = await this.#propose(wanted, deadline);
-    const { session: id, ttlMs } = answerOf(applied.result, 'session');
+    const { session: id, ttlMs } = resultOf(applied.result, 'session');
     let { sentAtMs } = applied;
     // The command may have waited for a leader. The session's time is counted from when it was
     // sent, so little of it would be left.

@@ -2,7 +2,7 @@
 import { HoldfastError } from '../../base/index.ts';
 import { NO_LEASE, type ByteString, type SessionId } from '../../registry/schema/index.ts';
 import type { SessionKeysOptions, SessionWithKeys } from '../api/session-list.ts';
-import { answerOf } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, textOf } from '../values/records.ts';
@@ -26,7 +26,7 @@ export async function sessionWithKeys(
     for (;;) {
       const left = limit === 0 ? 0 : limit - names.length;
       const query = { type: 'session', session, lease: NO_LEASE, after, limit: left } as const;
-      const page = answerOf(await calls.query(query, consistency, deadline), 'session');
+      const page = resultOf(await calls.query(query, consistency, deadline), 'session');
       for (const name of page.names) names.push(name);
       after = names.at(-1) ?? after;
       if (page.more && (limit === 0 || names.length < limit)) continue;

@@ -11,8 +11,8 @@ import {
   type SessionId,
   type TableNotice,
 } from '../../registry/schema/index.ts';
-import { readAnswer } from '../link/errors.ts';
-import { answerOf } from '../calls/results.ts';
+import { readResponse } from '../link/errors.ts';
+import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
@@ -61,17 +61,17 @@ export async function readNotices(
       : { start: `${noticeKey(session, after)}\0`, end, select: selectOf(revision, revision) };
   const fixed = { type: 'range', keysOnly: false, revision: LATEST, limit } as const;
   const query = await calls.query({ ...fixed, ...from }, 'linearizable', deadline);
-  const answer = answerOf(query, 'range');
-  const records = answer.views.map(({ record }) => record).filter((one) => one !== undefined);
+  const result = resultOf(query, 'range');
+  const records = result.views.map(({ record }) => record).filter((one) => one !== undefined);
   const pending = records.map(({ value, createRevision }) => {
-    return { notice: readAnswer(decodeNotice, value), revision: createRevision };
+    return { notice: readResponse(decodeNotice, value), revision: createRevision };
   });
   const last = pending.at(-1);
-  if (answer.more && last !== undefined) {
+  if (result.more && last !== undefined) {
     const next = { revision: last.revision, after: last.notice.connection };
     return { pending, next, more: true };
   }
-  const through = after === undefined ? answer.revision : revision;
+  const through = after === undefined ? result.revision : revision;
   return { pending, next: { revision: through, after: undefined }, more: after !== undefined };
 }
 
@@ -102,8 +102,8 @@ export async function checkSession(
   deadline: CallDeadline,
 ): Promise<void> {
   const query = { type: 'sessions', after: session - 1, limit: 1 } as const;
-  const answer = await calls.query(query, 'linearizable', deadline);
-  const { sessions } = answerOf(answer, 'sessions');
+  const result = await calls.query(query, 'linearizable', deadline);
+  const { sessions } = resultOf(result, 'sessions');
   if (!sessions.some(({ id }) => id === session)) throw sessionEnded(session, undefined);
 }
 

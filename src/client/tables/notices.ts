@@ -18,7 +18,7 @@ import { watchKeys } from '../watches/open-watch.ts';
 import { type OpenWatch, watchUntil } from '../watches/watch-until.ts';
 import type { Notice, NoticeOptions, Notices } from '../api/notices.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
-import { persistently } from '../calls/retry-with-backoff.ts';
+import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
@@ -55,9 +55,9 @@ export class NoticeStream implements Notices {
    */
   #unwanted: Set<ConnectionId> | undefined = undefined;
   #cursor: NoticeCursor = FIRST_NOTICE;
-  #roomMade: (() => void) | undefined = undefined;
+  #onCapacity: (() => void) | undefined = undefined;
   /** Settles when the last call of `next` does, so that calls are answered in order. */
-  #answered: Promise<void> = Promise.resolve();
+  #responded: Promise<void> = Promise.resolve();
   /**
    * Wakes the call of `next` that is waiting, when a notice has arrived or the stream has ended.
    */
@@ -118,10 +118,10 @@ export class NoticeStream implements Notices {
 
   async #next(): Promise<IteratorResult<Notice, undefined>> {
     this.#acknowledger.add(this.#delivered.splice(0));
-    const before = this.#answered;
-    let answered: (() => void) | undefined;
-    this.#answered = new Promise((resolve) => {
-      answered = resolve;
+    const before = this.#responded;
+    let responded: (() => void) | undefined;
+    this.#responded = new Promise((resolve) => {
+      responded = resolve;
     });
     try {
       await before;
@@ -133,7 +133,7 @@ export class NoticeStream implements Notices {
       await this.left;
       return this.#endResult();
     } finally {
-      answered?.();
+      responded?.();
     }
   }
 
@@ -145,19 +145,19 @@ export class NoticeStream implements Notices {
 
   #deliver(pending: PendingNotice): Notice {
     this.#delivered.push(pending.notice.connection);
-    this.#checkRoom();
+    this.#checkCapacity();
     return noticeOf(pending.notice, pending.revision);
   }
 
   #remove(matches: (notice: TableNotice) => boolean): ConnectionId[] {
     const removed = this.#queue.filter(({ notice }) => matches(notice));
     this.#queue = this.#queue.filter(({ notice }) => !matches(notice));
-    this.#checkRoom();
+    this.#checkCapacity();
     return removed.map(({ notice }) => notice.connection);
   }
 
-  #checkRoom(): void {
-    if (this.#queue.length <= REFILL_AT) this.#roomMade?.();
+  #checkCapacity(): void {
+    if (this.#queue.length <= REFILL_AT) this.#onCapacity?.();
   }
 
   /** Throws the error that ended the stream, the first time only. */
@@ -173,8 +173,8 @@ export class NoticeStream implements Notices {
     try {
       const acting = await this.#begin(options);
       for (;;) {
-        await this.#untilRoom();
-        const { next, more } = await persistently(
+        await this.#untilCapacity();
+        const { next, more } = await retryWithBackoff(
           () => this.#fetch(acting),
           this.#calls.environment,
           this.#end.signal,
@@ -222,13 +222,13 @@ export class NoticeStream implements Notices {
     return page;
   }
 
-  async #untilRoom(): Promise<void> {
+  async #untilCapacity(): Promise<void> {
     if (this.#queue.length <= REFILL_AT) return;
     const made = new Promise<void>((resolve) => {
-      this.#roomMade = resolve;
+      this.#onCapacity = resolve;
     });
     await this.#end.race(made);
-    this.#roomMade = undefined;
+    this.#onCapacity = undefined;
   }
 
   async #untilNewer(session: SessionId, revision: number): Promise<void> {
@@ -242,7 +242,7 @@ export class NoticeStream implements Notices {
     const session = this.#session;
     if (session === undefined) return;
     const { signal } = this.#giveUp;
-    await persistently(
+    await retryWithBackoff(
       () => this.#board.acknowledge(session, connections, this.#deadline(signal)),
       this.#calls.environment,
       signal,

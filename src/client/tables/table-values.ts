@@ -16,7 +16,7 @@ import type { Key } from '../api/common.ts';
 import type { ReadOptions, RegistryRecord } from '../api/keys.ts';
 import type { Notice } from '../api/notices.ts';
 import type { Connection, ConnectionRef } from '../api/tables.ts';
-import { answerOf } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 const NAME_RULE = `a table's name has 1 to ${MAX_NAME_BYTES} bytes, none of them zero`;
@@ -76,7 +76,7 @@ export async function findTable(
 ): Promise<void> {
   const query = { type: 'get', key: tableKey(name) } as const;
   const consistency = consistencyOf(options);
-  const answer = await calls.query(query, consistency, calls.deadline(options));
-  if (answerOf(answer, 'get').view.record !== undefined) return;
+  const result = await calls.query(query, consistency, calls.deadline(options));
+  if (resultOf(result, 'get').view.record !== undefined) return;
   throw new HoldfastError('no-such-table', `there is no table '${textOf(name)}'`);
 }

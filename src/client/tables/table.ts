@@ -32,7 +32,7 @@ import type {
   Table,
 } from '../api/tables.ts';
 import { NO_SESSION } from '../calls/acting-session.ts';
-import { answerOf, type CommandResult } from '../calls/results.ts';
+import { resultOf, type CommandResult } from '../calls/results.ts';
 import { recordPages } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
@@ -78,7 +78,7 @@ export class TableHandle implements Table {
       request = edge === undefined ? undefined : { edge, peer };
       return { ...fixed, connect: request };
     });
-    const { stored, record, connection } = answerOf(result, 'stored');
+    const { stored, record, connection } = resultOf(result, 'stored');
     const shown = entryRecord(this.#table, record);
     if (!stored) return { stored, current: shown };
     const made =
@@ -101,8 +101,8 @@ export class TableHandle implements Table {
   async find(key: Key, options: ReadOptions = {}): Promise<RegistryRecord | undefined> {
     const query = { type: 'get', key: tableEntryPrefix(this.#table) + encodeKey(key) } as const;
     const deadline = this.#calls.deadline(options);
-    const answer = await this.#calls.query(query, consistencyOf(options), deadline);
-    const { record } = answerOf(answer, 'get').view;
+    const result = await this.#calls.query(query, consistencyOf(options), deadline);
+    const { record } = resultOf(result, 'get').view;
     if (record !== undefined) return entryRecord(this.#table, record);
     await findTable(this.#calls, this.#table, options);
     return undefined;
@@ -146,7 +146,7 @@ export class TableHandle implements Table {
       session = id;
       return { type: 'tableConnect', ...fixed, peer: id };
     });
-    const [id] = answerOf(result, 'connections').connections;
+    const [id] = resultOf(result, 'connections').connections;
     if (id === undefined) throw new HoldfastError('internal', 'a new edge has no id');
     return this.#connection(id, fixed.key, { edge: fixed.edge, peer: session });
   }
@@ -171,7 +171,7 @@ export class TableHandle implements Table {
   async disconnectAll(peer: Peer, key: Key, options: WriteOptions = {}): Promise<number[]> {
     const fixed = { type: 'tableDisconnectAll', table: this.#table, key: encodeKey(key) } as const;
     const result = await this.#change(options, peer, (id) => ({ ...fixed, peer: id }));
-    return [...answerOf(result, 'connections').connections];
+    return [...resultOf(result, 'connections').connections];
   }
 
   flush(...which: [connection: ConnectionRef] | [peer: Peer, key: Key]): number {

@@ -9,7 +9,7 @@ import type { Key } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { NoticeOptions, Notices } from '../api/notices.ts';
 import type { Table, TableDetails, TableOptions } from '../api/tables.ts';
-import { answerOf } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 /** Opens and lists tables, and reads the notices of their edges. */
@@ -62,6 +62,6 @@ export class Tables {
     const acting = await this.#calls.sessions.sessionFor(options.session, deadline, linked);
     const command = { type: 'openTable', table, linked } as const;
     const { result } = await this.#calls.proposeAs(command, acting, deadline, true);
-    return answerOf(result, 'table').existed;
+    return resultOf(result, 'table').existed;
   }
 }

@@ -1,4 +1,4 @@
-import { answerOf } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { Commit } from './transaction.ts';
 
@@ -9,6 +9,6 @@ export function commitThrough(calls: RegistryCalls): Commit {
     const deadline = calls.deadline(options);
     const { session } = options;
     const { result } = await calls.propose(command, session, deadline, needsSession);
-    return answerOf(result, 'txn');
+    return resultOf(result, 'txn');
   };
 }

@@ -54,13 +54,13 @@ class BranchBuilder<Then extends Operations, Else extends Operations> implements
   }
 
   withThen<More extends Operations>(operations: More): BranchBuilder<[...Then, ...More], Else> {
-    refuseAwait(operations);
-    refusePromises(operations);
+    checkNoAwait(operations);
+    checkNoPromises(operations);
     return new BranchBuilder(this.#comparisons, [...this.#then, ...operations], this.#else);
   }
 
   withElse<More extends Operations>(operations: More): BranchBuilder<Then, [...Else, ...More]> {
-    refusePromises(operations);
+    checkNoPromises(operations);
     return new BranchBuilder(this.#comparisons, this.#then, [...this.#else, ...operations]);
   }
 
@@ -75,7 +75,7 @@ class BranchBuilder<Then extends Operations, Else extends Operations> implements
 
   read({ succeeded, results }: TxnBranchResult): BranchOutcome<Then, Else> {
     const operations: Operations = succeeded ? this.#then : this.#else;
-    const read = results.map((result, place) => operations[place]?.read(result));
+    const read = results.map((result, position) => operations[position]?.read(result));
     return succeeded
       ? { succeeded, results: read as ResultsOf<Then> }
       : { succeeded, results: read as ResultsOf<Else> };
@@ -83,7 +83,7 @@ class BranchBuilder<Then extends Operations, Else extends Operations> implements
 }
 
 /** An `await` calls `then` with two functions, and waits until one of them is called. */
-function refuseAwait(operations: readonly unknown[]): void {
+function checkNoAwait(operations: readonly unknown[]): void {
   const [resolve, reject] = operations;
   if (typeof resolve !== 'function') return;
   const error = new HoldfastError(
@@ -94,7 +94,7 @@ function refuseAwait(operations: readonly unknown[]): void {
   reject(error);
 }
 
-function refusePromises(operations: readonly unknown[]): void {
+function checkNoPromises(operations: readonly unknown[]): void {
   const promises = operations.filter((one) => one instanceof Promise);
   if (promises.length === 0) return;
   // Nobody awaits them, so their errors would end the process.

@@ -9,7 +9,7 @@
  */
 export function jsonText(value: unknown, undefinedIsAbsent = false): string {
   if (ArrayBuffer.isView(value)) throw new TypeError('it is bytes in another form');
-  const json = JSON.stringify(value, undefinedIsAbsent ? refuseExceptUndefined : refuse);
+  const json = JSON.stringify(value, undefinedIsAbsent ? rejectExceptUndefined : reject);
   if (json === undefined) throw new TypeError(`it is ${typeof value}`);
   return json;
 }
@@ -18,21 +18,21 @@ export function jsonText(value: unknown, undefinedIsAbsent = false): string {
  * A replacer for `JSON.stringify`. `this` contains the original of `value`, before its `toJSON` was
  * called.
  */
-function refuse(this: unknown, name: string, value: unknown): unknown {
+function reject(this: unknown, name: string, value: unknown): unknown {
   const original = (this as Readonly<Record<string, unknown>>)[name];
   // The caller checks the value as a whole, for a better message.
   if (name !== '' && original === undefined) throw new TypeError(`'${name}' is undefined`);
-  return refuseKind(name, original, value);
+  return checkKind(name, original, value);
 }
 
-/** Like `refuse`, but allows `undefined` in objects. In an array it would become null. */
-function refuseExceptUndefined(this: unknown, name: string, value: unknown): unknown {
+/** Like `reject`, but allows `undefined` in objects. In an array it would become null. */
+function rejectExceptUndefined(this: unknown, name: string, value: unknown): unknown {
   const original = (this as Readonly<Record<string, unknown>>)[name];
   if (original === undefined && Array.isArray(this)) throw new TypeError(`[${name}] is undefined`);
-  return refuseKind(name, original, value);
+  return checkKind(name, original, value);
 }
 
-function refuseKind(name: string, original: unknown, value: unknown): unknown {
+function checkKind(name: string, original: unknown, value: unknown): unknown {
   if (typeof original === 'number' && !Number.isFinite(original)) {
     throw new TypeError(`${original} is no JSON number`);
   }

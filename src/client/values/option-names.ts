@@ -5,7 +5,7 @@
 import {
   HoldfastError,
   optionNames,
-  refuseUnknownOptions,
+  checkKnownOptions,
   type OptionNames,
 } from '../../base/index.ts';
 import type {
@@ -63,9 +63,9 @@ const list: Names<ListOptions> = {
 };
 const keyPut = { ttl: true, persist: true, ephemeral: true } as const;
 const operationPut: Names<OperationPutOptions> = { ...keyPut, owner: true };
-const turn = { try: true, wait: true, metadata: true, lockDelay: true } as const;
-const hold = { ...turn, mode: true, limit: true, permits: true } as const;
-const campaign: Names<CampaignOptions> = { ...write, ttl: true, ...turn };
+const waiting = { try: true, wait: true, metadata: true, lockDelay: true } as const;
+const hold = { ...waiting, mode: true, limit: true, permits: true } as const;
+const campaign: Names<CampaignOptions> = { ...write, ttl: true, ...waiting };
 const lock: Names<LockOptions> = { ...write, ...hold };
 const observe: Names<ObserveOptions> = { signal: true };
 const saveBackup: Names<SaveOptions> = { force: true, onProgress: true };
@@ -236,7 +236,7 @@ const OF_ANY: OptionNames = new Set([
 export function knownOptions(kind: KindOfCall | undefined, options: object | undefined): void {
   if (options === undefined) return;
   const what = kind === undefined || SHARED.has(kind) ? 'options' : kind;
-  refuseUnknownOptions(what, options, kind === undefined ? OF_ANY : KNOWN[kind]);
+  checkKnownOptions(what, options, kind === undefined ? OF_ANY : KNOWN[kind]);
   if ('signal' in options) checkSignal(options.signal);
 }
 

@@ -5,7 +5,7 @@ import {
   KIND_LENGTH,
   NUMBER_DIGITS,
   placeInKey,
-  placeOfEdge,
+  entryOfEdge,
   reservedKind,
   TREE_SESSIONS,
 } from '../../registry/schema/index.ts';
@@ -60,7 +60,7 @@ function describeKey(key: ByteString): string {
     case 'tableEntry':
       return `table ${name}: ${textOf(rest)}`;
     case 'edge':
-      return `table ${name}: an edge of ${textOf(placeOfEdge(key).key)}`;
+      return `table ${name}: an edge of ${textOf(entryOfEdge(key).key)}`;
     case 'notice':
       return `a notice for ${sessionName(key.slice(KIND_LENGTH, KIND_LENGTH + NUMBER_DIGITS))}`;
     case 'map':

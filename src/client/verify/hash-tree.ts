@@ -1,19 +1,19 @@
 import { backoffMs, byteStringToBytes, HoldfastError, type Backoff } from '../../base/index.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   encodeQuery,
   type ByteString,
   type NamedHash,
   type RegistryQuery,
   type Revision,
-  type TreeAnswer,
+  type TreeResponse,
   type TreeCommand,
   type TreeQuery,
   type TreeState,
 } from '../../registry/schema/index.ts';
 import { wholeNumber } from '../values/arguments.ts';
 import { encodePrefix, textOf } from '../values/records.ts';
-import { readAnswer } from '../link/errors.ts';
+import { readResponse } from '../link/errors.ts';
 import type { MemberCalls } from '../link/member-calls.ts';
 import { toUserDifference, treeDifferences, type ComparedTree } from './tree-compare.ts';
 import { abortError, pause } from '../time/waiting.ts';
@@ -33,8 +33,8 @@ import type {
   TreeUnready,
   TreeUpdated,
 } from '../api/hash-trees.ts';
-import { answerOf } from '../calls/results.ts';
-import type { CommandResult, QueryAnswer } from '../calls/results.ts';
+import { resultOf } from '../calls/results.ts';
+import type { CommandResult, QueryResult } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
@@ -52,7 +52,7 @@ type Ready = Extract<TreeState, { readonly type: 'ready' }>;
 
 /** The answer of one tree, or the reason why it has none. */
 export type TreeReply =
-  { readonly type: 'ok'; readonly state: Ready; readonly answer: TreeAnswer } | TreeUnready;
+  { readonly type: 'ok'; readonly state: Ready; readonly result: TreeResponse } | TreeUnready;
 
 /** Locks, reads and compares the hash trees of the replicas. */
 export class ClientHashTree implements HashTree {
@@ -74,12 +74,12 @@ export class ClientHashTree implements HashTree {
   async update(options: TreeLockOptions = {}): Promise<TreeUpdated> {
     const result = await this.#propose('updateTree', options);
     if (result.type === 'treeLocked') return pointOf(result);
-    return refusalOf(result);
+    return rejectionOf(result);
   }
 
   async release(options: TreeLockOptions = {}): Promise<TreeReleased> {
     const result = await this.#propose('releaseTree', options);
-    return result.type === 'done' ? { type: 'ok' } : refusalOf(result);
+    return result.type === 'done' ? { type: 'ok' } : rejectionOf(result);
   }
 
   async prefixHash(path: TreePath, options: TreeNodeOptions): Promise<PrefixHash> {
@@ -87,7 +87,7 @@ export class ClientHashTree implements HashTree {
     const reply = await this.ask(options.node, query, this.#calls.deadline(options));
     if (reply.type !== 'ok') return reply;
     const { index, revision, keys, locked } = reply.state;
-    return { type: 'ok', hash: reply.answer.hashes[0]?.hash, index, revision, keys, locked };
+    return { type: 'ok', hash: reply.result.hashes[0]?.hash, index, revision, keys, locked };
   }
 
   async bucket(
@@ -164,9 +164,9 @@ export class ClientHashTree implements HashTree {
 
   /** Sends a query to one member's tree. */
   async ask(node: string, query: TreeQuery, deadline: CallDeadline): Promise<TreeReply> {
-    const answer = await this.#ask(node, query, deadline);
-    const { state } = answer;
-    return state.type === 'ready' ? { type: 'ok', state, answer } : state;
+    const result = await this.#ask(node, query, deadline);
+    const { state } = result;
+    return state.type === 'ready' ? { type: 'ok', state, result } : state;
   }
 
   /** Reads a key as one member has it. */
@@ -177,29 +177,29 @@ export class ClientHashTree implements HashTree {
   ): Promise<ReplicaRecord | undefined> {
     const range = { start: key, end: `${key}\0`, limit: 1, revision: revision as Revision };
     const query = { type: 'range', ...range, keysOnly: !values } as const;
-    const { views } = answerOf(await this.#query(node, query, deadline), 'range');
+    const { views } = resultOf(await this.#query(node, query, deadline), 'range');
     const record = views[0]?.record;
     if (record === undefined) return undefined;
     const { modRevision, value } = record;
     return values ? { modRevision, value } : { modRevision };
   }
 
-  async #ask(node: string, query: TreeQuery, deadline: CallDeadline): Promise<TreeAnswer> {
-    return answerOf(await this.#query(node, query, deadline), 'tree');
+  async #ask(node: string, query: TreeQuery, deadline: CallDeadline): Promise<TreeResponse> {
+    return resultOf(await this.#query(node, query, deadline), 'tree');
   }
 
-  async #query(node: string, query: RegistryQuery, deadline: CallDeadline): Promise<QueryAnswer> {
+  async #query(node: string, query: RegistryQuery, deadline: CallDeadline): Promise<QueryResult> {
     // Each member answers from its own state. `linearizable` makes it first apply all that the
     // caller has seen, such as the lock or update of the trees.
     const consistency = 'linearizable';
     const request = { type: 'query', consistency, query: encodeQuery(query) } as const;
     const { response } = await this.#members.call(node, request, deadline);
     if (response.type !== 'ok') throw unexpected(response.type);
-    const answer = readAnswer(decodeAnswer, response.payload);
-    if (answer.type === 'error') {
-      throw new HoldfastError(answer.code, `${node}: ${textOf(answer.message)}`);
+    const result = readResponse(decodeQueryResponse, response.payload);
+    if (result.type === 'error') {
+      throw new HoldfastError(result.code, `${node}: ${textOf(result.message)}`);
     }
-    return answer;
+    return result;
   }
 
   async #pages(
@@ -211,8 +211,8 @@ export class ClientHashTree implements HashTree {
     for (;;) {
       const reply = await this.ask(options.node, query(all.at(-1)?.name), deadline);
       if (reply.type !== 'ok') return reply;
-      for (const one of reply.answer.hashes) all.push(one);
-      if (reply.answer.more && reply.answer.hashes.length > 0) continue;
+      for (const one of reply.result.hashes) all.push(one);
+      if (reply.result.more && reply.result.hashes.length > 0) continue;
       const { index, revision } = reply.state;
       const hashes = all.map(({ name, hash }) => {
         return { name: textOf(name), nameBytes: byteStringToBytes(name), hash };
@@ -244,7 +244,7 @@ function pointOf({ index, revision }: Extract<CommandResult, { type: 'treeLocked
   return { type: 'ok', index, revision };
 }
 
-function refusalOf(result: CommandResult): Exclude<TreeReleased, { readonly type: 'ok' }> {
+function rejectionOf(result: CommandResult): Exclude<TreeReleased, { readonly type: 'ok' }> {
   if (result.type !== 'treeRefused') throw unexpected(result.type);
   if (result.why === 'not_locked') return { type: 'not_locked' };
   return { type: 'not_allowed', holder: result.holder };

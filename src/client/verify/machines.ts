@@ -16,9 +16,9 @@ export async function compareMachines(
   deadline: CallDeadline,
 ): Promise<StateVerification | undefined> {
   const timeoutMs = Math.max(1, deadline.deadlineMs - members.environment.now());
-  const examination = { type: 'machines', timeoutMs, values } as const;
+  const diagnostic = { type: 'machines', timeoutMs, values } as const;
   try {
-    const { response } = await members.call(id, { type: 'examine', examination }, deadline);
+    const { response } = await members.call(id, { type: 'examine', diagnostic }, deadline);
     if (response.type !== 'ok') return undefined;
     return JSON.parse(new TextDecoder().decode(response.payload)) as StateVerification;
   } catch (error) {
@@ -43,7 +43,7 @@ export async function withMachines(
     if (type !== 'read') continue;
     try {
       const compared = await compare(member.id);
-      return compared === undefined ? { readings } : joined(readings, compared);
+      return compared === undefined ? { readings } : merged(readings, compared);
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code === 'aborted') throw error;
       problem = error.message;
@@ -52,7 +52,7 @@ export async function withMachines(
   return { readings: readings.map((reading) => notCompared(reading, problem)) };
 }
 
-function joined(
+function merged(
   readings: readonly Reading[],
   { members, diverged, differences = [], hasMore = false, note = '' }: StateVerification,
 ): WithMachines {

@@ -32,7 +32,7 @@ type Read = Extract<Reading, { readonly type: 'read' }>;
 export type Verdict = Omit<Verification, 'index' | 'revision'>;
 
 /** Groups the members by their data, and finds the group that has a majority. */
-export function judge(readings: readonly Reading[]): Verdict {
+export function verdictOf(readings: readonly Reading[]): Verdict {
   const groups = new Map<string, Read[]>();
   for (const reading of readings) {
     if (reading.type !== 'read') continue;

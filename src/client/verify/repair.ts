@@ -25,7 +25,7 @@ interface VerifiedRegistry {
   openSession(options: SessionOptions): Promise<Session>;
 }
 
-export class Replicas implements ReplicaCare {
+export class ReplicaRepair implements ReplicaCare {
   readonly #registry: VerifiedRegistry;
   readonly #members: MemberCalls;
   readonly #settings: RegistrySettings;

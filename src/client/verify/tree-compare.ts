@@ -4,7 +4,7 @@ import {
   compareTrees,
   TreeNotComparable,
   type KeyDifference,
-  type TreeAnswer,
+  type TreeResponse,
   type TreeDifference,
   type TreeQuery,
 } from '../../registry/schema/index.ts';
@@ -15,7 +15,7 @@ import type * as api from '../api/hash-trees.ts';
 export interface ComparedTree {
   /** The member's id, for error messages. */
   readonly node: string;
-  readonly ask: (query: TreeQuery) => Promise<TreeAnswer>;
+  readonly ask: (query: TreeQuery) => Promise<TreeResponse>;
   /**
    * Waits before the next query to a tree that is being hashed. Rejects when there is no time left.
    */
@@ -36,8 +36,8 @@ export async function* treeDifferences(
   try {
     for (let step = comparing.next(); step.done !== true;) {
       const query = step.value;
-      const answers = await Promise.all([answerOf(local, query), answerOf(remote, query)]);
-      step = comparing.next({ local: answers[0], remote: answers[1] });
+      const results = await Promise.all([resultOf(local, query), resultOf(remote, query)]);
+      step = comparing.next({ local: results[0], remote: results[1] });
       yield* found;
       found = [];
     }
@@ -46,11 +46,11 @@ export async function* treeDifferences(
   }
 }
 
-async function answerOf(tree: ComparedTree, query: TreeQuery): Promise<TreeAnswer> {
+async function resultOf(tree: ComparedTree, query: TreeQuery): Promise<TreeResponse> {
   for (let round = 0; ; round++) {
-    const answer = await tree.ask(query);
+    const result = await tree.ask(query);
     // The root must be ready when the comparison begins. The keys of a part are hashed on demand.
-    if (answer.state.type !== 'ongoing_update' || query.type === 'treeHash') return answer;
+    if (result.state.type !== 'ongoing_update' || query.type === 'treeHash') return result;
     await tree.pause(round);
   }
 }

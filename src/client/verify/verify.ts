@@ -8,7 +8,7 @@ import type { ClientHashTree } from './hash-tree.ts';
 import type { MemberCalls } from '../link/member-calls.ts';
 import { withMachines, type CompareMachines, type WithMachines } from './machines.ts';
 import type { ComparedTree } from './tree-compare.ts';
-import { judge, type Compared, type Reading } from './majority-state.ts';
+import { verdictOf, type Compared, type Reading } from './majority-state.ts';
 import { replicaDifferences } from './differences.ts';
 import { withRecords, type ReadRecord } from './differing-records.ts';
 import { abortError, pause } from '../time/waiting.ts';
@@ -200,7 +200,7 @@ export class Verify {
       if (reply.type === 'ok') {
         const { index, revision, keys, locked } = reply.state;
         if (index === point.index && locked) {
-          return { type: 'read', root: reply.answer.hashes[0]?.hash ?? '', revision, keys };
+          return { type: 'read', root: reply.result.hashes[0]?.hash ?? '', revision, keys };
         }
       }
       attempts.note = `it has applied index ${applied}, its tree is to stand for ${point.index}`;
@@ -220,7 +220,7 @@ export class Verify {
   }
 
   async #compare(point: Point, { readings, machines }: WithMachines): Promise<Verification> {
-    const verdict = judge(readings);
+    const verdict = verdictOf(readings);
     if (verdict.diverged) this.#report('comparing');
     const members: VerifiedMember[] = [];
     for (const one of verdict.members)

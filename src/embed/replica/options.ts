@@ -4,7 +4,7 @@ import { HoldfastError } from '../../base/index.ts';
 import { parseDuration, type Discover, type Duration } from '../../client/index.ts';
 import { discoveryOf, type Discovery } from '../../client/link/discovery.ts';
 import { addressSchema, describeIssues, plainRules } from '../../protocol/index.ts';
-import { httpPlace } from '../http-options.ts';
+import { httpBinding } from '../http-options.ts';
 import { resolveOptions, type ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import type { RegistryNodeSetup } from '../registry-node.ts';
 
@@ -82,7 +82,7 @@ export function resolveDiscovery(options: ReplicaSetup): ResolvedDiscovery {
     throw new HoldfastError('invalid-argument', `tls: ${rule}`);
   }
   const { listen = ANY_ADDRESS } = options;
-  httpPlace(options.http, listen);
+  httpBinding(options.http, listen);
   return {
     node: resolveOptions({ ...options, id: 'a', peers: {}, listen, advertise: ANY_ADDRESS }),
     discovery: discoveryOf(options.discover),

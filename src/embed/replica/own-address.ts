@@ -5,7 +5,7 @@ import { systemClientEnvironment } from '../../client/index.ts';
 import type { Discovery } from '../../client/link/discovery.ts';
 import { pause, WaitEnd } from '../../client/time/waiting.ts';
 import type { Environment } from '../../node/index.ts';
-import { refuseAborted, startError } from '../../server/lifecycle/start-server.ts';
+import { checkNotAborted, startError } from '../../server/lifecycle/start-server.ts';
 import { isAnyInterface, parseAddress } from '../../wire/index.ts';
 import type { ReplicaSetup } from './options.ts';
 
@@ -42,7 +42,7 @@ export async function openAtOwnAddress<T>(
       why = `discovery fails: ${messageOf(error)}`;
       return [];
     });
-    refuseAborted(signal);
+    checkNotAborted(signal);
     for (const address of listed) {
       if (where !== undefined && parseAddress(address).port !== where.port) continue;
       const fault = await tryListening(address);
@@ -64,7 +64,7 @@ export async function openAtOwnAddress<T>(
       environment.log('warn', `this replica does not know its address: ${why}. ${remedy}`);
     }
     await pause(RETRY_MS, systemClientEnvironment, signal);
-    refuseAborted(signal);
+    checkNotAborted(signal);
   }
 }
 

@@ -8,10 +8,10 @@ import {
 } from '../../client/index.ts';
 import { registrySettings, type RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
-import { KeptLog, pollForLeader, systemEnvironment } from '../../node/index.ts';
+import { NodeLogger, pollForLeader, systemEnvironment } from '../../node/index.ts';
 import type { Environment, LogLevel, NodeStatus } from '../../node/index.ts';
 import { readStoredMember, StoreLock } from '../../replica/index.ts';
-import { refuseAborted, startError } from '../../server/lifecycle/start-server.ts';
+import { checkNotAborted, startError } from '../../server/lifecycle/start-server.ts';
 import { addAbortListener, removeAbortListener } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import { ClientNode } from '../client-node.ts';
@@ -22,7 +22,7 @@ import {
   type WaitOptions,
 } from '../embedded-node.ts';
 import { LocalMachines } from '../local-machines.ts';
-import { openFronts, type Fronts, type HoldfastNode } from '../registry-node.ts';
+import { openListeners, type Listeners, type HoldfastNode } from '../registry-node.ts';
 import { resolveDiscovery, type ReplicaSetup, type ResolvedDiscovery } from './options.ts';
 import { openAtOwnAddress } from './own-address.ts';
 import { ReplicaProcess } from './replica-process.ts';
@@ -35,35 +35,35 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
   const { signal } = given;
   const discovery = resolveDiscovery(given);
   const registry = registrySettings(given.registry ?? {});
-  const log = new KeptLog(given);
+  const log = new NodeLogger(given);
   const environment = systemEnvironment(log);
   const tls = renewableTls(given.tls && { ...given.tls, peerCertificates: 'id' });
   const lock = new StoreLock(given.store, environment);
   let node: ReplicaNode | undefined;
   const abort = (): void => void node?.stop();
   try {
-    refuseAborted(signal);
+    checkNotAborted(signal);
     const stored = await readStoredMember(given.store, environment);
     if (stored.clusterId === '') await lock.take();
     const id = stored.id ?? newId(environment);
     node = await openAtOwnAddress(given, discovery.discovery, environment, async (own) => {
-      refuseAborted(signal);
+      checkNotAborted(signal);
       const setup = { ...given, ...own, id, peers: {}, ...(tls && { tls }) };
-      const fronts = await openFronts(setup, log);
-      const around = { discovery, environment, fronts, lock, storedClusterId: stored.clusterId };
+      const listeners = await openListeners(setup, log);
+      const around = { discovery, environment, listeners, lock, storedClusterId: stored.clusterId };
       try {
         const process = new ReplicaProcess({ ...around, node: setup, registry });
         await process.open();
-        return new ReplicaNode(process, fronts, discovery, registry);
+        return new ReplicaNode(process, listeners, discovery, registry);
       } catch (error) {
-        fronts.front.close();
+        listeners.http.close();
         throw error;
       }
     });
-    refuseAborted(signal);
+    checkNotAborted(signal);
     addAbortListener(signal, abort);
     await node.becomeReady();
-    refuseAborted(signal);
+    checkNotAborted(signal);
     return node;
   } catch (error) {
     await node?.stop();
@@ -83,13 +83,13 @@ function newId(environment: Environment): string {
 class ReplicaNode extends ClientNode {
   readonly stopped: Promise<HoldfastError | undefined>;
   readonly #process: ReplicaProcess;
-  readonly #fronts: Fronts;
+  readonly #listeners: Listeners;
   readonly #discovery: ResolvedDiscovery;
   readonly #settings: RegistrySettings;
 
   constructor(
     process: ReplicaProcess,
-    fronts: Fronts,
+    listeners: Listeners,
     discovery: ResolvedDiscovery,
     settings: RegistrySettings,
   ) {
@@ -97,12 +97,12 @@ class ReplicaNode extends ClientNode {
     const machines = new LocalMachines(
       () => process.served?.server.registry ?? process.emptyRegistry,
       leaderships,
-      (text) => fronts.log.write('warn', text),
+      (text) => listeners.log.write('warn', text),
     );
     const { id, address } = resolved;
     super({ id, address, leaderships, machines, handOverMs: discovery.handOverMs });
     this.#process = process;
-    this.#fronts = fronts;
+    this.#listeners = listeners;
     this.#discovery = discovery;
     this.#settings = settings;
     this.stopped = process.replica.ended.then(async (why) => {
@@ -119,7 +119,7 @@ class ReplicaNode extends ClientNode {
     const client = this.connect(() => replica.members, {
       clusterName: resolved.clusterName,
       clusterId: replica.clusterId,
-      tls: this.#fronts.tls,
+      tls: this.#listeners.tls,
       registry: this.#settings,
     });
     await this.#checkAccess(client);
@@ -127,7 +127,7 @@ class ReplicaNode extends ClientNode {
 
   /** Closed access needs certificates, or anybody could join and `registry` would lack rights. */
   async #checkAccess(client: HoldfastClient): Promise<void> {
-    if (this.#fronts.tls?.ca !== undefined) return;
+    if (this.#listeners.tls?.ca !== undefined) return;
     const statuses = await client.status();
     if (!statuses.some(({ status }) => status?.open !== undefined)) return;
     const rule = 'access to this cluster is closed, so its replicas need a shared certificate';
@@ -143,15 +143,15 @@ class ReplicaNode extends ClientNode {
   }
 
   get logLevel(): LogLevel {
-    return this.#fronts.log.level;
+    return this.#listeners.log.level;
   }
 
   set logLevel(level: LogLevel) {
-    this.#fronts.log.level = level;
+    this.#listeners.log.level = level;
   }
 
   log(level: LogLevel, line: string): void {
-    this.#fronts.log.write(level, line);
+    this.#listeners.log.write(level, line);
   }
 
   override backup(options?: BackupOptions): AsyncIterable<Uint8Array> {
@@ -181,12 +181,12 @@ class ReplicaNode extends ClientNode {
   }
 
   get certificateExpiresAt(): number | undefined {
-    return this.#fronts.tls?.expiresAt;
+    return this.#listeners.tls?.expiresAt;
   }
 
   renewCertificates(tls: CertificateTexts): void {
     const { id, address } = this;
-    renewCertificates(this.#fronts.tls, tls, { id, address, isReplica: true });
+    renewCertificates(this.#listeners.tls, tls, { id, address, isReplica: true });
   }
 
   protected leave(handOverMs: number): void {

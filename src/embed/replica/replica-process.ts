@@ -17,7 +17,7 @@ import { resolveOptions, type ResolvedOptions } from '../../server/lifecycle/ser
 import { OfferClient, ReplicaPort } from '../../transport/index.ts';
 import { Leaderships } from '../leaderships.ts';
 import { processMetrics } from '../process-metrics.ts';
-import { serveRegistry, type Fronts, type RegistryNodeSetup } from '../registry-node.ts';
+import { serveRegistry, type Listeners, type RegistryNodeSetup } from '../registry-node.ts';
 import type { ServedRegistry } from '../registry-node.ts';
 import { restoreForReplica } from '../restore-backup.ts';
 import type { ResolvedDiscovery } from './options.ts';
@@ -31,7 +31,7 @@ export interface ReplicaProcessOptions {
   readonly discovery: ResolvedDiscovery;
   readonly storedClusterId: string;
   readonly environment: Environment;
-  readonly fronts: Fronts;
+  readonly listeners: Listeners;
   readonly lock: StoreLock;
 }
 
@@ -52,20 +52,20 @@ export class ReplicaProcess {
   readonly #hurry = new AbortController();
 
   constructor(options: ReplicaProcessOptions) {
-    const { node, environment, fronts } = options;
+    const { node, environment, listeners } = options;
     this.#options = options;
     this.resolved = resolveOptions(node);
     this.emptyRegistry = emptyRegistry(this.resolved);
     this.leaderships = new Leaderships(node.id);
     const { clusterName, listen, serviceLimits } = this.resolved;
     const { maxFrameBytes } = { ...DEFAULT_SERVICE_LIMITS, ...serviceLimits };
-    const streams = { clusterName, tls: fronts.tls, environment };
+    const streams = { clusterName, tls: listeners.tls, environment };
     this.#offers = new OfferClient(streams);
     this.#port = new ReplicaPort({
       ...streams,
       ...listen,
-      tracker: fronts.front.connections,
-      http: fronts.front.onHttp,
+      tracker: listeners.http.connections,
+      http: listeners.http.onHttp,
       notice: (line) => environment.log('warn', line, true),
       onOffer: (offer) => this.replica.respond(offer),
       onClient: (client) => serveAsSpare(client, maxFrameBytes, () => this.#spareReport()),
@@ -99,8 +99,8 @@ export class ReplicaProcess {
     this.#isClosed = true;
     this.leaderships.end();
     this.#offers.close();
-    this.#options.fronts.etcd?.close();
-    this.#options.fronts.front.close();
+    this.#options.listeners.etcd?.close();
+    this.#options.listeners.http.close();
     await this.#port.close();
     await this.#options.lock.release();
   }
@@ -141,8 +141,8 @@ export class ReplicaProcess {
 
   metrics(): readonly Metric[] {
     if (this.#served !== undefined) return this.#served.view.metrics();
-    const { front, tls } = this.#options.fronts;
-    return [...front.connections.metrics(), ...processMetrics(tls?.expiresAt), ...this.#own()];
+    const { http: listener, tls } = this.#options.listeners;
+    return [...listener.connections.metrics(), ...processMetrics(tls?.expiresAt), ...this.#own()];
   }
 
   #own(): Metric[] {
@@ -160,19 +160,19 @@ export class ReplicaProcess {
 
   #spareReport(): StatusReport {
     const { clusterName } = this.resolved;
-    const certificate = this.#options.fronts.tls?.warning;
+    const certificate = this.#options.listeners.tls?.warning;
     return reportOf(this.status(), { revision: 0, clusterName, certificate });
   }
 
   /** HTTP shows the node while there is one. */
   #show(served: ServedRegistry | undefined): void {
     this.#served = served;
-    const { front, tls } = this.#options.fronts;
+    const { http: listener, tls } = this.#options.listeners;
     const replica = (): ReplicaStatus => this.replica.status();
-    if (served !== undefined) return front.started(memberView(served.view, replica));
+    if (served !== undefined) return listener.started(memberView(served.view, replica));
     const spare = { metrics: () => this.metrics(), status: () => this.#spareReport() };
     // Access can be closed only if the replicas have a certificate authority.
-    front.started(spareView(spare, replica, tls?.ca !== undefined));
+    listener.started(spareView(spare, replica, tls?.ca !== undefined));
   }
 
   #startNode(start: NodeStart): HostedNode {
@@ -212,12 +212,12 @@ export class ReplicaProcess {
     signal: AbortSignal,
     onStarting: (node: RaftNode) => void,
   ): Promise<ServedRegistry> {
-    const { node, registry, fronts, discovery, environment, lock } = this.#options;
+    const { node, registry, listeners, discovery, environment, lock } = this.#options;
     const isNew = start.type === 'bootstrap';
     await lock.release();
     if (isNew) await this.#plantSeed();
     const peers = isNew ? { [node.id]: this.resolved.address } : {};
-    const served = await serveRegistry({ ...node, peers, signal }, registry, fronts, {
+    const served = await serveRegistry({ ...node, peers, signal }, registry, listeners, {
       onStarting,
       onLeadership: (term) => this.leaderships.changed(term),
       metrics: () => this.#own(),

@@ -5,9 +5,9 @@ import { embeddedRegistry, type EmbeddedParts } from '../../client/embedded.ts';
 import { systemClientEnvironment, type RegistryOptions } from '../../client/index.ts';
 import { registrySettings, type RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
-import { KeptLog, type LogLevel, type NodeStatus } from '../../node/index.ts';
-import { refuseAborted } from '../../server/lifecycle/start-server.ts';
-import { refuseFakeTimers } from '../../system/index.ts';
+import { NodeLogger, type LogLevel, type NodeStatus } from '../../node/index.ts';
+import { checkNotAborted } from '../../server/lifecycle/start-server.ts';
+import { checkRealTimers } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import { ClientNode, type NodeClient } from '../client-node.ts';
 import type { WaitOptions } from '../embedded-node.ts';
@@ -35,14 +35,14 @@ const NO_MACHINES = { machineOf: () => undefined, serves: () => false };
 
 export async function startThreadNode(options: ThreadOptions): Promise<HoldfastNode> {
   const { thread, log, signal } = options;
-  refuseFakeTimers();
+  checkRealTimers();
   const settings = registrySettings(options.registry ?? {});
   // The node's own log decides which lines are written.
-  const lines = new KeptLog({ ...(log && { log }), logLevel: 'debug' });
+  const lines = new NodeLogger({ ...(log && { log }), logLevel: 'debug' });
   const link = new WorkerLink(thread, lines, log !== undefined);
   const node = new ThreadNode(link, await link.start(signal), settings);
   if (signal?.aborted === true) await node.stop();
-  refuseAborted(signal);
+  checkNotAborted(signal);
   return node;
 }
 

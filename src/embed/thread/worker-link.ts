@@ -1,7 +1,7 @@
 /** The program's side of the Worker: its start, its end, and the calls in between. */
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { HoldfastError, messageOf } from '../../base/index.ts';
-import type { KeptLog } from '../../node/index.ts';
+import type { NodeLogger } from '../../node/index.ts';
 import { startError } from '../../server/lifecycle/start-server.ts';
 import { addAbortListener, removeAbortListener, systemTimers } from '../../system/index.ts';
 import type { Leaderships } from '../leaderships.ts';
@@ -25,7 +25,7 @@ const used = new WeakSet<Worker>();
 export class WorkerLink {
   readonly calls: PortCalls<NodeCalls>;
   readonly #worker: Worker;
-  readonly #log: KeptLog;
+  readonly #log: NodeLogger;
   readonly #reads: BlockingCalls<NodeReads>;
   readonly #leadership = sharedNumber();
   /** Resolves to the reason when the Worker has exited. */
@@ -36,7 +36,7 @@ export class WorkerLink {
   #isClosed = false;
 
   /** @throws HoldfastError `invalid-argument` */
-  constructor(worker: Worker, log: KeptLog, hasLog: boolean) {
+  constructor(worker: Worker, log: NodeLogger, hasLog: boolean) {
     if (!(worker instanceof Worker) || worker.threadId < 0 || used.has(worker)) {
       const rule = "a new Worker is expected, like new Worker(new URL('node.js', import.meta.url))";
       throw new HoldfastError('invalid-argument', `thread: ${rule}. ${SERVE}`);

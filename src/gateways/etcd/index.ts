@@ -1,3 +1,3 @@
 /** Speaks etcd's v3 API, so that its clients can use a node as they are. */
-export { EtcdDoor } from './server.ts';
+export { EtcdApiServer } from './server.ts';
 export type { EtcdNode, Visit } from './node/index.ts';

@@ -12,7 +12,7 @@ import { HEALTH } from './cluster/health.ts';
 import { MAINTENANCE } from './cluster/maintenance.ts';
 import { ELECTION } from './elections/election.ts';
 import {
-  Http2Door,
+  GrpcServer,
   StatusCode,
   type Availability,
   type Call,
@@ -29,7 +29,7 @@ import { aliasesOf, statusMetrics } from './metrics/node-metrics.ts';
 import {
   Authors,
   Callers,
-  Founding,
+  BootstrapWait,
   Headers,
   LeaderWatch,
   LeaseNames,
@@ -42,7 +42,7 @@ import {
 import {
   handlerFor,
   later,
-  refuse,
+  reject,
   type AnyCall,
   type Service,
   type StreamMethod,
@@ -74,7 +74,7 @@ const MESSAGE_MARGIN_BYTES = MIB / 2;
 /** Base64 adds a third, and the names of fields take the rest. */
 const JSON_BYTES_PER_BYTE = 1.5;
 /** How long a node that stops waits for the answers to calls under way. */
-const LAST_ANSWERS_MS = 1_000;
+const LAST_RESPONSES_MS = 1_000;
 /** After this code clients open the stream again, with a new token. */
 const TOKEN_ENDED: Status = {
   code: StatusCode.unavailable,
@@ -82,8 +82,8 @@ const TOKEN_ENDED: Status = {
 };
 
 /** Where etcd's clients come in. It outlives its node, which may be absent at any time. */
-export class EtcdDoor {
-  readonly #http2 = new Http2Door({
+export class EtcdApiServer {
+  readonly #http2 = new GrpcServer({
     welcome: (socket) => this.#welcome(socket, protobufFormat),
     maxMessageBytes: () => this.#maxMessageBytes,
     availability: () => this.#availability(),
@@ -113,7 +113,7 @@ export class EtcdDoor {
         own.leaderQuery({ type: 'keepAlive', sessions }, timeoutMs),
       ),
       leaders: new LeaderWatch(node),
-      founding: new Founding(node),
+      bootstrap: new BootstrapWait(node),
       readiness: new Readiness(node),
       streams: new Set(),
     };
@@ -140,8 +140,8 @@ export class EtcdDoor {
   }
 
   /** Serves a request in JSON. */
-  answer(path: string, exchange: HttpExchange): Promise<void> {
-    return this.#json.answer(path, exchange);
+  handle(path: string, exchange: HttpExchange): Promise<void> {
+    return this.#json.handle(path, exchange);
   }
 
   /**
@@ -152,7 +152,7 @@ export class EtcdDoor {
     this.#isStopping = true;
     let cancelTimer: (() => void) | undefined;
     const late = new Promise<void>((resolve) => {
-      cancelTimer = alarms.set(LAST_ANSWERS_MS, resolve);
+      cancelTimer = alarms.set(LAST_RESPONSES_MS, resolve);
     });
     await Promise.race([this.#http2.close(), late]);
     cancelTimer?.();
@@ -163,7 +163,7 @@ export class EtcdDoor {
     void this.#http2.close();
     this.#served?.own.close();
     this.#served?.leaders.close();
-    this.#served?.founding.close();
+    this.#served?.bootstrap.close();
     this.#served?.authors.close();
     this.#served = undefined;
   }
@@ -175,21 +175,21 @@ export class EtcdDoor {
 
   #welcome(socket: Socket, format: MessageFormat): Peer {
     const served = this.#served;
-    if (served === undefined || this.#isStopping) return refusing(etcdError('stopped'));
+    if (served === undefined || this.#isStopping) return rejecting(etcdError('stopped'));
     const visit = served.node.admit(socket);
     if (typeof visit === 'string') {
-      return refusing({ code: StatusCode.resourceExhausted, message: `etcdserver: ${visit}` });
+      return rejecting({ code: StatusCode.resourceExhausted, message: `etcdserver: ${visit}` });
     }
     const callers = new Callers(visit, socket, served);
     const isGone = (): boolean => this.#served !== served;
     const beginCall = (call: Call): CallHandler => {
-      if (isGone()) return refuse(call, etcdError('stopped'));
+      if (isGone()) return reject(call, etcdError('stopped'));
       const start = (): CallHandler => begin(served, callers, { call, format });
-      const founded = served.founding.wait();
-      return founded === undefined ? start() : later(call, founded, start);
+      const bootstrapped = served.bootstrap.wait();
+      return bootstrapped === undefined ? start() : later(call, bootstrapped, start);
     };
     return {
-      get isRefused() {
+      get isRejected() {
         return isGone();
       },
       begin: (call) => this.#calls.observe(call, beginCall),
@@ -200,24 +200,24 @@ export class EtcdDoor {
 
 interface Served extends SharedByClients {
   readonly leaders: LeaderWatch;
-  readonly founding: Founding;
+  readonly bootstrap: BootstrapWait;
   readonly readiness: Readiness;
   /** Calls that go on until somebody ends them. */
   readonly streams: Set<Call>;
 }
 
 /** Refuses all calls of a connection. */
-function refusing(status: Status): Peer {
-  return { isRefused: true, begin: (call) => refuse(call, status), closed: () => undefined };
+function rejecting(status: Status): Peer {
+  return { isRejected: true, begin: (call) => reject(call, status), closed: () => undefined };
 }
 
 function begin({ node, leaders, streams }: Served, callers: Callers, any: AnyCall): CallHandler {
   const { call } = any;
   const method = METHODS.get(call.path);
-  if (method === undefined) return refuse(call, unknown(call.path));
-  if (node.level() < NEEDED_LEVEL) return refuse(call, tooEarly(node));
+  if (method === undefined) return reject(call, unknown(call.path));
+  if (node.level() < NEEDED_LEVEL) return reject(call, tooEarly(node));
   const needsLeader = call.metadata['hasleader'] === 'true';
-  if (needsLeader && !leaders.hasLeader) return refuse(call, etcdError('noLeader'));
+  if (needsLeader && !leaders.hasLeader) return reject(call, etcdError('noLeader'));
   const handler = ofCaller(callers, method, any);
   if (method.type === 'unary') return handler;
   streams.add(call);
@@ -244,7 +244,7 @@ function ofCaller(callers: Callers, method: UnaryMethod | StreamMethod, any: Any
     if (!(found instanceof Promise)) return handlerFor(found, method, any);
     return later(call, found, (client) => handlerFor(client, method, any));
   } catch (error) {
-    return refuse(call, statusOf(error));
+    return reject(call, statusOf(error));
   }
 }
 

@@ -130,9 +130,9 @@ export class HttpConnection implements ProtocolHandler {
   onCut(cause: CutCause, reason: string): void {
     const status = this.#status ?? STATUS_OF_CUT[cause];
     const [current] = this.#open;
-    const isAnswered =
+    const hasResponded =
       current?.headersSent ?? (this.#arriving !== undefined || this.inputBytes === 0);
-    if (status === undefined || isAnswered || !this.#socket.writable) return;
+    if (status === undefined || hasResponded || !this.#socket.writable) return;
     const body = `${reason}\n`;
     const head = [
       `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import type { HttpExchange } from '../../connections/index.ts';
 import type { RequestsOf } from '../http2/index.ts';
 
-export interface GuestApi {
+export interface MountedApi {
   /** Whether this API serves requests for a path, whatever their method is. */
   owns(path: string): boolean;
   readonly maxBodyBytes: number;
@@ -11,7 +11,7 @@ export interface GuestApi {
    * May respond in pieces, and for as long as it likes. Its connections count as clients. Resolves
    * when the body was handled. If it rejects, it has not begun a response.
    */
-  answer(path: string, exchange: HttpExchange): Promise<void>;
+  handle(path: string, exchange: HttpExchange): Promise<void>;
   /** Takes over a connection of HTTP/2, and passes all that is no gRPC on to `others`. */
   serveHttp2(socket: Socket, others: RequestsOf): void;
 }

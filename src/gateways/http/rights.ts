@@ -34,17 +34,17 @@ export type Trust = 'trusted' | 'stranger';
 export function demandRight(request: HttpRequest, right: Right, names: readonly string[]): Trust {
   if (right === 'probe' || right === 'metrics') return 'trusted';
   if (right === 'guest' && !isOfPage(request)) return 'trusted';
-  refuseForeignPage(request);
+  checkOrigin(request);
   if (hasCertificate(request)) return 'trusted';
   if (isFromHere(request)) {
-    refuseForeignHost(request, names);
+    checkHost(request, names);
     return 'trusted';
   }
   if (request.socket instanceof TLSSocket && right !== 'guest') return 'stranger';
-  throw strangerError();
+  throw unauthenticatedError();
 }
 
-export function strangerError(): HttpError {
+export function unauthenticatedError(): HttpError {
   const rule = 'keys, locks and sessions are shown to this machine, and to clients with a';
   const remedy = 'open an SSH tunnel to this port, or send a certificate';
   return new HttpError(403, `${rule} certificate of the cluster's authority: ${remedy}`);
@@ -77,7 +77,7 @@ function isFromHere({ socket, headers, httpVersion }: HttpRequest): boolean {
  * pass on the name or address by which they were called. With a certificate this is not needed,
  * since browsers compare the node's own with the name.
  */
-function refuseForeignHost({ headers }: HttpRequest, names: readonly string[]): void {
+function checkHost({ headers }: HttpRequest, names: readonly string[]): void {
   const host = hostIn(`http://${headers.host ?? ''}`) ?? '';
   const isLocal = host === 'localhost' || host.endsWith('.localhost') || UNSPECIFIED.has(host);
   if (isLocal || (isIP(host) !== 0 && isLoopback(host))) return;
@@ -90,16 +90,16 @@ function refuseForeignHost({ headers }: HttpRequest, names: readonly string[]): 
 const UNSPECIFIED: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
 
 /** A page of another site could send requests with the certificate of the browser's user. */
-function refuseForeignPage({ headers }: HttpRequest): void {
+function checkOrigin({ headers }: HttpRequest): void {
   const { origin, host = '' } = headers;
   const site = headers['sec-fetch-site'];
-  const isOwnPage = origin === undefined || placeIn(origin) === host.toLowerCase();
+  const isOwnPage = origin === undefined || hostAndPortIn(origin) === host.toLowerCase();
   if (isOwnPage && (site === undefined || site === 'same-origin' || site === 'none')) return;
   throw new HttpError(403, 'this request was made by a page of another site');
 }
 
 /** The host and port in a URL; undefined when it has none. */
-function placeIn(url: string): string | undefined {
+function hostAndPortIn(url: string): string | undefined {
   return URL.canParse(url) ? new URL(url).host : undefined;
 }
 

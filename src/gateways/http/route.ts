@@ -3,7 +3,7 @@ import type { HttpNode } from './http-node.ts';
 import type { Reply } from './reply.ts';
 import type { RequestBody } from './request-body.ts';
 import type { Right } from './rights.ts';
-import type { Visitor } from './auth/principal.ts';
+import type { Principal } from './auth/principal.ts';
 import type { LiveData } from './ui/live-data.ts';
 
 /** One request, on its way to its route. */
@@ -15,7 +15,7 @@ export interface Call {
   readonly etcdVersion: string | undefined;
   readonly live: LiveData | undefined;
   /** Undefined for probes, for metrics, and while `live` is. */
-  readonly visitor: Visitor | undefined;
+  readonly principal: Principal | undefined;
   readonly query: URLSearchParams;
   readonly request: HttpRequest;
   readonly body: RequestBody;
@@ -23,5 +23,5 @@ export interface Call {
 
 export interface Route {
   readonly right: Right;
-  answer(call: Call): Reply | Promise<Reply>;
+  handle(call: Call): Reply | Promise<Reply>;
 }

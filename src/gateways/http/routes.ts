@@ -10,25 +10,28 @@ import { version } from './version.ts';
 type Routes = ReadonlyMap<string, Route>;
 
 const FOR_PROGRAMS: Routes = new Map<string, Route>([
-  ['GET /livez', { right: 'probe', answer: livez }],
-  ['GET /readyz', { right: 'probe', answer: readyz }],
-  ['GET /health', { right: 'probe', answer: health }],
-  ['GET /version', { right: 'probe', answer: version }],
-  ['GET /metrics', { right: 'metrics', answer: metrics }],
+  ['GET /livez', { right: 'probe', handle: livez }],
+  ['GET /readyz', { right: 'probe', handle: readyz }],
+  ['GET /health', { right: 'probe', handle: health }],
+  ['GET /version', { right: 'probe', handle: version }],
+  ['GET /metrics', { right: 'metrics', handle: metrics }],
 ]);
 
 /** Every route, under its method and path. */
 export const ROUTES: Routes = new Map<string, Route>([
   ...FOR_PROGRAMS,
-  ['GET /', { right: 'probe', answer: page }],
+  ['GET /', { right: 'probe', handle: page }],
   [
     'POST /login',
     {
       right: 'enter',
-      answer: async (call) => liveIn(call).visitors.enter(call.request, await call.body.json()),
+      handle: async (call) => liveIn(call).principals.enter(call.request, await call.body.json()),
     },
   ],
-  ['POST /logout', { right: 'enter', answer: (call) => liveIn(call).visitors.leave(call.request) }],
+  [
+    'POST /logout',
+    { right: 'enter', handle: (call) => liveIn(call).principals.leave(call.request) },
+  ],
   ...UI_ROUTES,
 ]);
 
@@ -64,7 +67,7 @@ export function routeOf(method: string, path: string, shown: Shown): Route {
   const allow = methodsOf(path, routes);
   if (allow === '') throw new HttpError(404, ABSENT[shown] ?? absent(path));
   if (method !== 'OPTIONS') throw new HttpError(405, `${path} takes ${allow}`, { allow });
-  return { right: 'probe', answer: () => ({ ...text(200, ''), headers: { allow } }) };
+  return { right: 'probe', handle: () => ({ ...text(200, ''), headers: { allow } }) };
 }
 
 const ABSENT: Readonly<Partial<Record<Shown, string>>> = {

@@ -7,25 +7,25 @@ import { Connections, type RequestsOf } from '../http2/index.ts';
 import { speaksHttp2 } from '../../wire/index.ts';
 import { http2Requests } from './http2-requests.ts';
 import type { HttpNode } from './http-node.ts';
-import type { GuestApi } from './mounted-api.ts';
+import type { MountedApi } from './mounted-api.ts';
 import { HttpError, send, text, type Reply } from './reply.ts';
 import { HttpConnection, KEEP_ALIVE_MS } from './http-connection.ts';
 import { readPaced } from './paced-reading.ts';
 import { MAX_BODY_BYTES } from './request-body.ts';
 import { MAX_OPEN_REQUESTS, type Exchange, type RequestHandler } from './request-handler.ts';
-import { loginError, type Visitor } from './auth/principal.ts';
-import { demandRight, strangerError, type Right } from './rights.ts';
+import { loginError, type Principal } from './auth/principal.ts';
+import { demandRight, unauthenticatedError, type Right } from './rights.ts';
 import { routeOf, type Shown } from './routes.ts';
 import { LiveData } from './ui/live-data.ts';
 
-export interface DoorOptions {
+export interface HttpApiOptions {
   /** Host names of this node, without ports. */
   readonly names: readonly string[];
   /** Everything by default. */
   readonly shown?: Shown;
   /** What `/version` reports. */
   readonly etcdVersion?: string;
-  readonly guest?: GuestApi | undefined;
+  readonly mounted?: MountedApi | undefined;
   readonly log: (level: 'info' | 'warn' | 'error', line: string) => void;
 }
 
@@ -35,8 +35,8 @@ const HTTP2_LIMITS = { maxStreams: MAX_OPEN_REQUESTS, maxHeaderBytes: 16 * 1024 
  * Answers HTTP requests about one node, from the moment the process listens. Connections come from
  * the node's own port (`serve`), or from another one (`listen`).
  */
-export class HttpDoor implements RequestHandler {
-  readonly #options: DoorOptions;
+export class HttpApiServer implements RequestHandler {
+  readonly #options: HttpApiOptions;
   readonly #server: Server;
   readonly #connections = new Map<Socket, HttpConnection>();
   /** A guest API keeps the connections of HTTP/2 itself. */
@@ -47,7 +47,7 @@ export class HttpDoor implements RequestHandler {
   #live: LiveData | undefined = undefined;
   #preparing: () => string | undefined = () => undefined;
 
-  constructor(options: DoorOptions) {
+  constructor(options: HttpApiOptions) {
     this.#options = options;
     // This server never listens itself, and keeps no deadline: the connection tracker does.
     // `keepAliveTimeout` only sets the header `Keep-Alive`.
@@ -101,8 +101,8 @@ export class HttpDoor implements RequestHandler {
   }
 
   maxBodyBytes({ url = '' }: HttpRequest): number {
-    const { guest } = this.#options;
-    return guest?.owns(url) === true ? guest.maxBodyBytes : MAX_BODY_BYTES;
+    const { mounted } = this.#options;
+    return mounted?.owns(url) === true ? mounted.maxBodyBytes : MAX_BODY_BYTES;
   }
 
   async handle(exchange: Exchange): Promise<void> {
@@ -112,8 +112,8 @@ export class HttpDoor implements RequestHandler {
 
   #serveHttp2(socket: Socket): void {
     const requestsOf: RequestsOf = (connection) => http2Requests(connection, this);
-    const { guest } = this.#options;
-    if (guest !== undefined) return guest.serveHttp2(socket, requestsOf);
+    const { mounted } = this.#options;
+    if (mounted !== undefined) return mounted.serveHttp2(socket, requestsOf);
     this.#http2.serve(socket, (connection) => {
       connection.protocol = 'http';
       connection.greet();
@@ -124,38 +124,38 @@ export class HttpDoor implements RequestHandler {
   /** Undefined if the guest API answers. */
   async #reply(exchange: Exchange): Promise<Reply | undefined> {
     const { request, body } = exchange;
-    let visitor: Visitor | undefined;
+    let principal: Principal | undefined;
     try {
       const { path, query } = targetOf(request);
-      const { guest, names, shown = 'page' } = this.#options;
-      if (guest?.owns(path) === true) {
+      const { mounted, names, shown = 'page' } = this.#options;
+      if (mounted?.owns(path) === true) {
         demandRight(request, 'guest', names);
         const connection = this.#connections.get(request.socket);
         if (connection !== undefined) connection.protocol = 'json';
         // The guest API sends the rejection, if there is one, in its own form.
         connectionOf(request.socket).admit();
-        await guest.answer(path, exchange);
+        await mounted.handle(path, exchange);
         return undefined;
       }
       const route = routeOf(request.method ?? '', path, shown);
       const trust = demandRight(request, route.right, names);
       const live = this.#live;
-      if (NEED_LOGIN.has(route.right)) visitor = await live?.visitors.of(request, trust);
-      if (live === undefined && trust === 'stranger') throw strangerError();
-      if (route.right === 'cluster' && visitor?.isKnown === false) throw loginError();
+      if (NEED_LOGIN.has(route.right)) principal = await live?.principals.of(request, trust);
+      if (live === undefined && trust === 'stranger') throw unauthenticatedError();
+      if (route.right === 'cluster' && principal?.isKnown === false) throw loginError();
       const preparing = this.#preparing();
-      return await route.answer({
+      return await route.handle({
         node: this.#node,
         preparing,
         etcdVersion: this.#options.etcdVersion,
         live,
-        visitor,
+        principal,
         query,
         request,
         body,
       });
     } catch (error) {
-      const status = statusOf(error, visitor);
+      const status = statusOf(error, principal);
       if (status === 500) this.#options.log('error', `HTTP request failed: ${messageOf(error)}`);
       const headers = error instanceof HttpError ? error.headers : undefined;
       // Browsers would ask for a password by themselves if this said `Basic`.
@@ -199,10 +199,10 @@ const STATUS: Readonly<Partial<Record<HoldfastError['code'], number>>> = {
   quarantined: 503,
 };
 
-function statusOf(error: unknown, visitor: Visitor | undefined): number {
+function statusOf(error: unknown, principal: Principal | undefined): number {
   if (error instanceof HttpError) return error.status;
   // A guest may be somebody who has the right.
-  if (error instanceof HoldfastError && error.code === 'denied' && visitor?.isKnown === false) {
+  if (error instanceof HoldfastError && error.code === 'denied' && principal?.isKnown === false) {
     return 401;
   }
   return error instanceof HoldfastError ? (STATUS[error.code] ?? 500) : 500;

@@ -8,10 +8,10 @@ import {
   type ProtocolHandler,
   type TrackedConnection,
 } from '../../connections/index.ts';
-import { Incoming, type FrameReceiver } from './frame-handler.ts';
+import { FrameHandler, type FrameReceiver } from './frame-handler.ts';
 import { uint32 } from './numbers.ts';
-import { Outflow } from './flow-control.ts';
-import { Outlet } from './frame-writer.ts';
+import { FlowControl } from './flow-control.ts';
+import { FrameWriter } from './frame-writer.ts';
 import {
   ConnectionError,
   ErrorCode,
@@ -21,7 +21,7 @@ import {
   MAX_WINDOW,
   Setting,
 } from './protocol.ts';
-import type { Refusal, Request } from './request.ts';
+import type { Rejection, Request } from './request.ts';
 import { encodeSettings } from './settings.ts';
 import { Stream, type StreamHandler, type StreamOwner } from './stream.ts';
 
@@ -54,7 +54,7 @@ const STREAM_HEAP_BYTES = 2048;
 const PIECE_HEAP_BYTES = 256;
 const NUMBER_HEAP_BYTES = 32;
 /** Why a stream is not served, and how the client is told. */
-const REFUSALS = {
+const REJECTIONS = {
   malformed: 'protocol',
   'too-large': 'enhanceYourCalm',
   crowded: 'refusedStream',
@@ -68,12 +68,12 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   protocol: 'grpc' | 'http' = 'grpc';
   readonly idleMs: number = IDLE_MS;
   readonly tracked: TrackedConnection;
-  readonly outlet: Outlet;
-  readonly outflow: Outflow;
+  readonly writer: FrameWriter;
+  readonly outflow: FlowControl;
   readonly #socket: Socket;
   readonly #limits: ConnectionLimits;
   readonly #handler: ConnectionHandler;
-  readonly #incoming: Incoming;
+  readonly #incoming: FrameHandler;
   readonly #streams = new Map<number, Stream>();
   /** Streams that ended before the client had sent everything. The rest is ignored. */
   readonly #cutShort = new Set<number>();
@@ -101,9 +101,9 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     this.#socket = socket;
     this.tracked = connectionOf(socket);
     this.#limits = limits;
-    this.#incoming = new Incoming(this, limits.maxHeaderBytes);
-    this.outlet = new Outlet(socket, () => this.#drained());
-    this.outflow = new Outflow(this.outlet);
+    this.#incoming = new FrameHandler(this, limits.maxHeaderBytes);
+    this.writer = new FrameWriter(socket, () => this.#drained());
+    this.outflow = new FlowControl(this.writer);
     socket.setNoDelay(true);
     socket.on('close', () => this.#closed());
     socket.on('data', (chunk: Uint8Array) => this.#receive(chunk));
@@ -113,7 +113,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
       [Setting.maxStreams, limits.maxStreams],
       [Setting.maxHeaderBytes, limits.maxHeaderBytes],
     ]);
-    this.outlet.write(FrameType.settings, 0, 0, settings);
+    this.writer.write(FrameType.settings, 0, 0, settings);
     this.#openWindow(MAX_WINDOW - INITIAL_WINDOW);
     socket.resume();
   }
@@ -123,7 +123,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   }
 
   get outputBytes(): number {
-    return this.outflow.waitingBytes + this.outlet.waitingBytes - this.#socket.writableLength;
+    return this.outflow.waitingBytes + this.writer.waitingBytes - this.#socket.writableLength;
   }
 
   get heapBytes(): number {
@@ -189,12 +189,12 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
 
   /** Asks for a sign of life. */
   probe(): void {
-    this.outlet.write(FrameType.ping, 0, 0, ALIVE_PING);
+    this.writer.write(FrameType.ping, 0, 0, ALIVE_PING);
   }
 
   /** Sends the server's settings. Until then, or until the first request, nothing is sent. */
   greet(): void {
-    this.outlet.open();
+    this.writer.open();
   }
 
   /** Reads nothing until `release`. */
@@ -212,13 +212,13 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   /** Ends the connection once all streams have ended, and tells the client to use another one. */
   close(): void {
     if (this.#state !== 'open') return;
-    if (!this.outlet.isOpen) return this.#end();
+    if (!this.writer.isOpen) return this.#end();
     this.#state = 'leaving';
     // New streams may be on their way, so the last one is named when the client knows.
     this.#goAway(MAX_WINDOW, ErrorCode.none);
-    this.outlet.write(FrameType.ping, 0, 0, LAST_PING);
+    this.writer.write(FrameType.ping, 0, 0, LAST_PING);
     // The server may close the socket in this turn.
-    this.outlet.flush();
+    this.writer.flush();
   }
 
   /** Ends the connection because of what the client has done. */
@@ -238,16 +238,16 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     this.#endIfLast();
   }
 
-  headers(id: number, request: Request | Refusal, isLast: boolean): void {
+  headers(id: number, request: Request | Rejection, isLast: boolean): void {
     if (id <= this.#lastStream) return this.#trailers(id, isLast);
     if (id % 2 === 0) throw new ConnectionError('protocol', `a client cannot open stream ${id}`);
     if (this.#state === 'last') return;
     this.#lastStream = id;
     this.greet();
-    const refusal = typeof request === 'string' ? request : this.#crowded();
-    if (typeof request === 'string' || refusal !== undefined) {
+    const rejection = typeof request === 'string' ? request : this.#crowded();
+    if (typeof request === 'string' || rejection !== undefined) {
       if (!isLast) this.#noteCut(id);
-      this.#reset(id, REFUSALS[refusal ?? 'malformed']);
+      this.#reset(id, REJECTIONS[rejection ?? 'malformed']);
       return;
     }
     const stream = new Stream(id, request, this);
@@ -283,11 +283,11 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
 
   settings(initialWindow: number | undefined): void {
     if (initialWindow !== undefined) this.outflow.setInitialWindow(initialWindow);
-    this.outlet.write(FrameType.settings, Flag.ack, 0, NOTHING);
+    this.writer.write(FrameType.settings, Flag.ack, 0, NOTHING);
   }
 
   ping(payload: Uint8Array): void {
-    this.outlet.write(FrameType.ping, Flag.ack, 0, payload);
+    this.writer.write(FrameType.ping, Flag.ack, 0, payload);
   }
 
   pong(payload: Uint8Array): void {
@@ -327,11 +327,11 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     }
     this.#uncounted = 0;
     this.tracked.account();
-    if (this.outlet.waitingBytes > PAUSE_BYTES) this.#socket.pause();
+    if (this.writer.waitingBytes > PAUSE_BYTES) this.#socket.pause();
   }
 
   #readOn(): void {
-    if (this.#isHeld || this.#waitsForTurn || this.outlet.waitingBytes > PAUSE_BYTES) return;
+    if (this.#isHeld || this.#waitsForTurn || this.writer.waitingBytes > PAUSE_BYTES) return;
     this.#socket.resume();
   }
 
@@ -376,17 +376,17 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   }
 
   #reset(id: number, code: keyof typeof ErrorCode): void {
-    this.outlet.write(FrameType.reset, 0, id, uint32(ErrorCode[code]));
+    this.writer.write(FrameType.reset, 0, id, uint32(ErrorCode[code]));
   }
 
   #openWindow(bytes: number): void {
     this.#received = 0;
-    this.outlet.write(FrameType.windowUpdate, 0, 0, uint32(bytes));
+    this.writer.write(FrameType.windowUpdate, 0, 0, uint32(bytes));
   }
 
   #goAway(lastStream: number, code: number, message = ''): void {
     const payload = Buffer.concat([uint32(lastStream), uint32(code), Buffer.from(message)]);
-    this.outlet.write(FrameType.goAway, 0, 0, payload);
+    this.writer.write(FrameType.goAway, 0, 0, payload);
   }
 
   #endIfLast(): void {
@@ -398,7 +398,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     this.#state = 'over';
     this.#incoming.end();
     this.#closeStreams();
-    this.outlet.end();
+    this.writer.end();
     this.#socket.resume();
   }
 

@@ -1,4 +1,4 @@
-import type { Outlet } from './frame-writer.ts';
+import type { FrameWriter } from './frame-writer.ts';
 import {
   ConnectionError,
   Flag,
@@ -16,7 +16,7 @@ interface Waiting {
   readonly sent: (() => void) | undefined;
 }
 
-/** What `Outflow` needs to know of a stream. */
+/** What `FlowControl` needs to know of a stream. */
 export interface Sender {
   readonly id: number;
   /** What the client has allowed beyond the initial window, less what was sent. */
@@ -30,8 +30,8 @@ export interface Sender {
 }
 
 /** Lets the data of all streams pass as the windows of the client and the socket allow. */
-export class Outflow {
-  readonly #outlet: Outlet;
+export class FlowControl {
+  readonly #writer: FrameWriter;
   /** The connection's window. */
   #window = INITIAL_WINDOW;
   #initialWindow = INITIAL_WINDOW;
@@ -48,24 +48,24 @@ export class Outflow {
   /** Bytes that have left after they had to wait. */
   releasedBytes = 0;
 
-  constructor(outlet: Outlet) {
-    this.#outlet = outlet;
+  constructor(writer: FrameWriter) {
+    this.#writer = writer;
   }
 
   /** `sent` is called once all bytes have left. */
   send(stream: Sender, bytes: Uint8Array, sent: (() => void) | undefined): void {
     const { length } = bytes;
-    const hasRoom =
+    const hasCapacity =
       length <= MAX_PAYLOAD_BYTES &&
       length <= this.#window &&
       length <= this.#initialWindow + stream.credit &&
       stream.waiting.length === 0 &&
-      !this.#outlet.isFull;
-    if (hasRoom) {
+      !this.#writer.isFull;
+    if (hasCapacity) {
       this.#window -= length;
       stream.credit -= length;
-      this.#outlet.write(FrameType.data, 0, stream.id, bytes);
-      if (sent !== undefined) this.#outlet.whenSent(sent);
+      this.#writer.write(FrameType.data, 0, stream.id, bytes);
+      if (sent !== undefined) this.#writer.whenSent(sent);
       return;
     }
     stream.waiting.push({ bytes, at: 0, sent });
@@ -117,14 +117,14 @@ export class Outflow {
   resume(): void {
     if (this.#hasNewWindow) this.#wakeAll();
     for (const stream of this.#ready) {
-      if (this.#outlet.isFull || this.#window <= 0) return;
+      if (this.#writer.isFull || this.#window <= 0) return;
       this.#ready.delete(stream);
-      const room = Math.min(this.#window, this.#initialWindow + stream.credit);
-      if (room <= 0) {
+      const bytesLeft = Math.min(this.#window, this.#initialWindow + stream.credit);
+      if (bytesLeft <= 0) {
         this.#stalled.add(stream);
         continue;
       }
-      this.#sendPart(stream, Math.min(room, MAX_PAYLOAD_BYTES));
+      this.#sendPart(stream, Math.min(bytesLeft, MAX_PAYLOAD_BYTES));
       if (stream.waiting.length > 0) this.#ready.add(stream);
       else if (stream.last !== undefined) this.#end(stream, stream.last);
     }
@@ -136,11 +136,11 @@ export class Outflow {
     this.#stalled.clear();
   }
 
-  #sendPart(stream: Sender, room: number): void {
+  #sendPart(stream: Sender, bytesLeft: number): void {
     const first = stream.waiting[0]!;
     const { bytes, at, sent } = first;
-    const end = Math.min(bytes.length, at + room);
-    this.#outlet.writePart(FrameType.data, 0, stream.id, bytes, at, end);
+    const end = Math.min(bytes.length, at + bytesLeft);
+    this.#writer.writePart(FrameType.data, 0, stream.id, bytes, at, end);
     this.#window -= end - at;
     stream.credit -= end - at;
     this.waitingBytes -= end - at;
@@ -149,12 +149,12 @@ export class Outflow {
     if (end < bytes.length) return;
     stream.waiting.shift();
     this.waitingPieces -= 1;
-    if (sent !== undefined) this.#outlet.whenSent(sent);
+    if (sent !== undefined) this.#writer.whenSent(sent);
   }
 
   #end(stream: Sender, headers: Uint8Array): void {
-    if (headers.length > 0) this.#outlet.writeHeaders(Flag.endStream, stream.id, headers);
-    else this.#outlet.write(FrameType.data, Flag.endStream, stream.id, headers);
+    if (headers.length > 0) this.#writer.writeHeaders(Flag.endStream, stream.id, headers);
+    else this.#writer.write(FrameType.data, Flag.endStream, stream.id, headers);
     stream.hasSentAll();
   }
 }

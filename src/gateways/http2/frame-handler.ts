@@ -3,13 +3,13 @@ import { FrameReader } from './frame-reader.ts';
 import { HeaderBlock } from './header-block.ts';
 import { readUint32 } from './numbers.ts';
 import { ConnectionError, Flag, FrameType, MAX_WINDOW, PREFACE } from './protocol.ts';
-import { RequestReader, type Refusal, type Request } from './request.ts';
+import { RequestReader, type Rejection, type Request } from './request.ts';
 import { readInitialWindow } from './settings.ts';
 
 /** What the client's frames mean. Everything may throw `ConnectionError`. */
 export interface FrameReceiver {
   /** `isLast`: the client sends nothing more on this stream. */
-  headers(stream: number, request: Request | Refusal, isLast: boolean): void;
+  headers(stream: number, request: Request | Rejection, isLast: boolean): void;
   /** `size`: what it takes of the windows, padding included. `bytes` is valid during the call. */
   data(stream: number, bytes: Uint8Array, size: number, isLast: boolean): void;
   reset(stream: number): void;
@@ -33,7 +33,7 @@ const PARSED_BYTES_PER_COST = 128;
 const COPIED_BYTES_PER_COST = 2048;
 
 /** Reads what a client sends, and checks the form and the order of the frames. */
-export class Incoming {
+export class FrameHandler {
   readonly #receiver: FrameReceiver;
   readonly #maxHeaderBytes: number;
   readonly #requests: RequestReader;

@@ -12,7 +12,7 @@ const FULL_BYTES = 128 * 1024;
 const NO_TABLE = Uint8Array.of(0x20);
 
 /** Gathers the frames of one turn, which leave together. None leaves before `open`. */
-export class Outlet {
+export class FrameWriter {
   readonly #socket: Socket;
   readonly #drained: () => void;
   /** Frames of the last turns and this one. */
@@ -174,12 +174,12 @@ export class Outlet {
     const last = pieces.length - 1;
     if (last > 0) socket.cork();
     for (let i = 0; i < last; i++) socket.write(pieces[i]!);
-    const told = (error?: Error | null): void => {
+    const onWritten = (error?: Error | null): void => {
       if (error == null) for (const one of sent) one();
     };
-    const hasRoom =
-      sent.length > 0 ? socket.write(pieces[last]!, told) : socket.write(pieces[last]!);
+    const hasCapacity =
+      sent.length > 0 ? socket.write(pieces[last]!, onWritten) : socket.write(pieces[last]!);
     if (last > 0) socket.uncork();
-    return hasRoom && !socket.writableNeedDrain;
+    return hasCapacity && !socket.writableNeedDrain;
   }
 }

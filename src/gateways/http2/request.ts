@@ -17,7 +17,7 @@ export interface Request {
 }
 
 /** Why a stream is not served. */
-export type Refusal = 'malformed' | 'too-large';
+export type Rejection = 'malformed' | 'too-large';
 
 const PSEUDO: ReadonlySet<string> = new Set([':method', ':scheme', ':path', ':authority']);
 const COLON = 0x3a;
@@ -38,7 +38,7 @@ export class RequestReader {
   }
 
   /** @throws ConnectionError */
-  read(bytes: Uint8Array, start: number, end: number): Request | Refusal {
+  read(bytes: Uint8Array, start: number, end: number): Request | Rejection {
     const key = end - start > MAX_KNOWN_BYTES ? '' : bytesToByteString(bytes, start, end);
     const known = this.#known.get(key);
     if (known !== undefined) return known;

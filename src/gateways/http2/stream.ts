@@ -1,5 +1,5 @@
-import type { Outflow, Sender } from './flow-control.ts';
-import type { Outlet } from './frame-writer.ts';
+import type { FlowControl, Sender } from './flow-control.ts';
+import type { FrameWriter } from './frame-writer.ts';
 import { ErrorCode, FrameType, INITIAL_WINDOW } from './protocol.ts';
 import type { Request } from './request.ts';
 import { uint32 } from './numbers.ts';
@@ -21,8 +21,8 @@ export const IGNORED: StreamHandler = { data: () => undefined, closed: () => und
 
 /** The connection, as its streams need it. */
 export interface StreamOwner {
-  readonly outlet: Outlet;
-  readonly outflow: Outflow;
+  readonly writer: FrameWriter;
+  readonly outflow: FlowControl;
   /** More or less waits. `keptBytes`: the change of what handlers keep. */
   count(keptBytes?: number): void;
   closed(stream: Stream): void;
@@ -74,7 +74,7 @@ export class Stream implements Sender {
   /** @param headers from `encodeHeaders` */
   respond(headers: Uint8Array): void {
     if (this.hasEnded) return;
-    this.#owner.outlet.writeHeaders(0, this.id, headers);
+    this.#owner.writer.writeHeaders(0, this.id, headers);
   }
 
   /**
@@ -95,7 +95,7 @@ export class Stream implements Sender {
   /** Ends the stream at once. What waits is not sent. */
   reset(code: keyof typeof ErrorCode): void {
     if (this.#isClosed) return;
-    this.#owner.outlet.write(FrameType.reset, 0, this.id, uint32(ErrorCode[code]));
+    this.#owner.writer.write(FrameType.reset, 0, this.id, uint32(ErrorCode[code]));
     this.close();
   }
 
@@ -103,7 +103,7 @@ export class Stream implements Sender {
   allow(bytes: number): void {
     if (this.#isClosed || this.isHalfClosed) return;
     this.window += bytes;
-    this.#owner.outlet.write(FrameType.windowUpdate, 0, this.id, uint32(bytes));
+    this.#owner.writer.write(FrameType.windowUpdate, 0, this.id, uint32(bytes));
   }
 
   /** The handler keeps so many bytes until the rest of a message has come. */

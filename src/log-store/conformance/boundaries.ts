@@ -168,9 +168,9 @@ async function takesWritesInOrder(rig: Rig): Promise<void> {
         : store.write({ entries: entries(at, at, { term: at }) });
     writes.push(write.then(() => order.push(at)));
   }
-  const refused = assertRejects('invalid-argument', store.write({ entries: entries(30, 30) }));
+  const rejected = assertRejects('invalid-argument', store.write({ entries: entries(30, 30) }));
   await Promise.all(writes);
-  await refused;
+  await rejected;
   assert.deepEqual(
     order,
     Array.from({ length: 20 }, (_, i) => i + 1),
@@ -203,9 +203,9 @@ async function keepsLargeEntries(rig: Rig): Promise<void> {
   const again = await rig.open(directory);
   const kept = await again.getEntry(index(2));
   assert.ok(Buffer.from(data).equals(kept!.data), 'an entry of 8 MiB');
-  const cut = await again.slice(index(1), index(4), 100);
+  const limited = await again.slice(index(1), index(4), 100);
   assert.deepEqual(
-    cut.map((one) => one.index),
+    limited.map((one) => one.index),
     [1],
   );
   await again.write({ truncateFrom: index(4), entries: [entry(4, { term: 2 })] });

@@ -28,7 +28,7 @@ async function loadCreate(task: ChildTask): Promise<CreateStore> {
  */
 async function work(task: ChildTask, create: CreateStore): Promise<void> {
   const progress = task.progressFile === '' ? undefined : openSync(task.progressFile, 'r+');
-  const tell = (begun: number, done: number): void => {
+  const report = (begun: number, done: number): void => {
     // Has a fixed length and is written in one call, so that a copy of the file never has half a
     // line.
     const line = `${String(begun).padStart(7)} ${String(done).padStart(7)}\n`;
@@ -38,10 +38,10 @@ async function work(task: ChildTask, create: CreateStore): Promise<void> {
   const store = create(task.directory);
   await store.open({ newStoreId: 'child' });
   for (let at = task.from; at < operations.length; at++) {
-    tell(at + 1, at);
+    report(at + 1, at);
     say(`begin ${at + 1}`);
     await perform(store, operations[at]!);
-    tell(at + 1, at + 1);
+    report(at + 1, at + 1);
     say(`done ${at + 1}`);
   }
   if (task.closeAtEnd) await store.close();

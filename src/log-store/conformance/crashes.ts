@@ -66,7 +66,7 @@ async function survivesKills(
   }
 }
 
-async function refusesTheSecond(rig: Rig, options: DurableStoreOptions): Promise<void> {
+async function rejectsTheSecond(rig: Rig, options: DurableStoreOptions): Promise<void> {
   const directory = rig.directory();
   const child = new Child(options, { type: 'hold', directory });
   try {
@@ -89,7 +89,7 @@ export function defineCrashes(define: Define, options: DurableStoreOptions, long
   const rounds = long ? 40 : 6;
   const seeds = long ? [1, 2, 3, 4, 5, 6, 7, 8] : [1];
   define('[LOG-11] a directory is open once, until its process is gone', (rig) =>
-    refusesTheSecond(rig, options),
+    rejectsTheSecond(rig, options),
   );
   define('[LOG-1] [LOG-2] a kill in any write leaves all of it or nothing', async (rig) => {
     for (const seed of seeds) await survivesKills(rig, options, seed, rounds);

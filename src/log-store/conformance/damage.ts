@@ -34,18 +34,18 @@ function filesIn(directory: string): string[] {
 
 /** Flips one bit in every occurrence of `needle` in the directory's files. */
 function flipEverywhere(directory: string, needle: Uint8Array): void {
-  let places = 0;
+  let found = 0;
   for (const file of filesIn(directory)) {
     const bytes = readFileSync(file);
     let at = bytes.indexOf(needle);
     if (at === -1) continue;
     for (; at !== -1; at = bytes.indexOf(needle, at + 1)) {
       bytes[at + (needle.length >> 1)]! ^= 1;
-      places++;
+      found++;
     }
     writeFileSync(file, bytes);
   }
-  assert.notEqual(places, 0, 'the record was not found in the files: give the `damage` option');
+  assert.notEqual(found, 0, 'the record was not found in the files: give the `damage` option');
 }
 
 /** This hits one of the three high bytes of every length of 32 bits. */

@@ -10,7 +10,7 @@
  * const module = new URL('./my-store.js', import.meta.url);
  * testLogStore({ test, create: createStore, module });
  */
-import { optionNames, refuseUnknownOptions } from '../../base/index.ts';
+import { optionNames, checkKnownOptions } from '../../base/index.ts';
 import { defineBoundaries } from './boundaries.ts';
 import { defineCrashes } from './crashes.ts';
 import { defineDamage } from './damage.ts';
@@ -20,7 +20,7 @@ import { defineRecorded } from './recorded/cases.ts';
 import { Rig } from './rig.ts';
 import type { Define } from './rig.ts';
 import { defineSnapshots } from './snapshots.ts';
-import { defineVerbs } from './methods.ts';
+import { defineMethods } from './methods.ts';
 
 const NAMES = optionNames<DurableStoreOptions>({
   test: true,
@@ -45,7 +45,7 @@ function report(context: unknown, text: string): void {
  * in the system's temporary directory and removed afterwards.
  */
 export function testLogStore(options: ConformanceOptions): void {
-  refuseUnknownOptions('testLogStore', options, NAMES);
+  checkKnownOptions('testLogStore', options, NAMES);
   const long = options.long ?? process.env['HOLDFAST_CONFORMANCE_LONG'] !== undefined;
   const define: Define = (name, run) => {
     // A rest parameter does not count, and Jest or Mocha would take a first one for a callback.
@@ -59,7 +59,7 @@ export function testLogStore(options: ConformanceOptions): void {
       }
     });
   };
-  defineVerbs(define, options.durable !== false);
+  defineMethods(define, options.durable !== false);
   defineBoundaries(define);
   defineSnapshots(define);
   defineModelCases(define, long);

@@ -183,14 +183,14 @@ async function slices(rig: Rig): Promise<void> {
   await store.storeEntries(entries(4, 9, { data }));
   await store.saveSnapshot(snapshotMeta(2), chunksOf());
   await store.write({ compactThrough: index(2) });
-  const cut = async (from: number, through: number, maxBytes: number): Promise<number[]> =>
+  const limited = async (from: number, through: number, maxBytes: number): Promise<number[]> =>
     (await store.slice(index(from), index(through), maxBytes)).map((one) => one.index);
-  assert.deepEqual(await cut(3, 9, 1_000_000), [3, 4, 5, 6, 7, 8, 9]);
-  assert.deepEqual(await cut(4, 6, 1_000_000), [4, 5, 6]);
-  assert.deepEqual(await cut(3, 9, 300), [3, 4, 5]);
-  assert.deepEqual(await cut(3, 9, 299), [3, 4]);
-  assert.deepEqual(await cut(3, 9, 0), [3], 'never less than one');
-  assert.deepEqual(await cut(9, 9, 0), [9]);
+  assert.deepEqual(await limited(3, 9, 1_000_000), [3, 4, 5, 6, 7, 8, 9]);
+  assert.deepEqual(await limited(4, 6, 1_000_000), [4, 5, 6]);
+  assert.deepEqual(await limited(3, 9, 300), [3, 4, 5]);
+  assert.deepEqual(await limited(3, 9, 299), [3, 4]);
+  assert.deepEqual(await limited(3, 9, 0), [3], 'never less than one');
+  assert.deepEqual(await limited(9, 9, 0), [9]);
   await assertRejects('compacted', store.slice(index(2), index(4), 100));
   await assertRejects('invalid-argument', store.slice(index(8), index(10), 100));
   await assertRejects('invalid-argument', store.slice(index(5), index(4), 100));
@@ -263,7 +263,7 @@ async function keepsStoresApart(rig: Rig): Promise<void> {
   assert.notEqual(one.kind, '');
 }
 
-export function defineVerbs(define: Define, durable: boolean): void {
+export function defineMethods(define: Define, durable: boolean): void {
   define('[L1] open creates, and reports what is there when opened again', reopens);
   define('[L1] open reports all membership entries of a long log', reopensLongLog);
   define('[L2] [LOG-12] close is idempotent, waits, and refuses what comes after it', closes);

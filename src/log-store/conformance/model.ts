@@ -96,9 +96,9 @@ function isSameEntry(one: Entry, other: Entry | undefined): boolean {
 
 /** Describes the first difference between the content of a store and a model, if there is one. */
 export function difference(found: Model, expected: Model): string | undefined {
-  const [has, needs] = [summaryOf(found), summaryOf(expected)];
-  const at = has.findIndex((text, i) => text !== needs[i]);
-  if (at !== -1) return `the store holds ${has[at]} instead of ${needs[at]}`;
+  const [has, wanted] = [summaryOf(found), summaryOf(expected)];
+  const at = has.findIndex((text, i) => text !== wanted[i]);
+  if (at !== -1) return `the store holds ${has[at]} instead of ${wanted[at]}`;
   const wrong = expected.entries.find((one, i) => !isSameEntry(one, found.entries[i]));
   if (wrong !== undefined) return `entry ${wrong.index} differs from the acknowledged one`;
   if (found.snapshot === undefined || expected.snapshot === undefined) return undefined;

@@ -134,7 +134,7 @@ async function keepsWhatIsRead(rig: Rig): Promise<void> {
   assert.equal(await currentText(await rig.open(directory)), 'newest');
 }
 
-async function refusesOlder(rig: Rig): Promise<void> {
+async function rejectsOlder(rig: Rig): Promise<void> {
   const store = await rig.open();
   await store.saveSnapshot(snapshotMeta(5), chunksOf(bytesOf('five')));
   await assertRejects('invalid-argument', store.saveSnapshot(snapshotMeta(4), chunksOf()));
@@ -201,6 +201,6 @@ export function defineSnapshots(define: Define): void {
     staysWithTheOldUntilSaved,
   );
   define('[LOG-14] a snapshot stays readable while it is read', keepsWhatIsRead);
-  define('[LOG-15] a snapshot older than the current one is refused', refusesOlder);
+  define('[LOG-15] a snapshot older than the current one is refused', rejectsOlder);
   define('[LOG-16] a log that contradicts the snapshot is discarded', discardsAConflictingLog);
 }

@@ -1,5 +1,5 @@
 /** `FileLogStore`: a durable log store in files of its own. It needs no driver. */
-import { optionNames, refuseUnknownOptions } from '../../base/index.ts';
+import { optionNames, checkKnownOptions } from '../../base/index.ts';
 import { BackedLogStore } from '../backed-log-store.ts';
 import { BlockBackend } from '../block-backend.ts';
 import { storePath } from '../data-directory.ts';
@@ -25,7 +25,7 @@ const NAMES = optionNames<FileLogStoreOptions>({ path: true });
  */
 export class FileLogStore extends BackedLogStore {
   constructor(options: FileLogStoreOptions) {
-    refuseUnknownOptions('FileLogStore', options, NAMES);
+    checkKnownOptions('FileLogStore', options, NAMES);
     super(new BlockBackend(new FileMedium({ path: storePath(options.path, 'file') })));
   }
 }

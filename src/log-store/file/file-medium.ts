@@ -9,9 +9,9 @@ import type { BlockChange, BlockMedium, RecordName } from '../block-medium.ts';
 import { verifyBlock } from '../block-verify.ts';
 import { makeDirectory, syncNames, unusablePlace } from '../directory.ts';
 import { corruptData, writeFailure } from '../errors.ts';
-import { lockPlace, type PlaceLock } from '../lock/path-lock.ts';
+import { lockPath, type PathLock } from '../lock/path-lock.ts';
 import { ReadBuffer } from '../read-buffer.ts';
-import { Rests } from '../scan-pauses.ts';
+import { ScanPauses } from '../scan-pauses.ts';
 import { SnapshotFiles } from '../snapshot-files.ts';
 import {
   ACKNOWLEDGED,
@@ -37,7 +37,7 @@ export interface FileMediumOptions {
   readonly sync?: boolean;
 }
 
-interface BlockPlace {
+interface BlockLocation {
   readonly segment: Segment;
   readonly at: number;
   readonly length: number;
@@ -60,10 +60,10 @@ export class FileMedium implements BlockMedium {
   #segments: Segment[] = [];
   /** The newest records. The first frame of each segment has all of them. */
   readonly #records = new Map<RecordName, Uint8Array>();
-  readonly #blocks = new Map<number, BlockPlace>();
+  readonly #blocks = new Map<number, BlockLocation>();
   /** The number of the last frame. */
   #lastFrame = 0;
-  #lock: PlaceLock | undefined;
+  #lock: PathLock | undefined;
   #hasFailed = false;
   /** Files of segments that are being removed. */
   #removal: Promise<void> | undefined;
@@ -81,7 +81,7 @@ export class FileMedium implements BlockMedium {
   }
 
   async #takeLock(): Promise<void> {
-    this.#lock = await lockPlace(this.#path, join(this.#path, OWNER));
+    this.#lock = await lockPath(this.#path, join(this.#path, OWNER));
   }
 
   async open(identity: Uint8Array): Promise<readonly string[]> {
@@ -213,16 +213,16 @@ export class FileMedium implements BlockMedium {
     return corruptData('entry', found, verifyBlock(first, this.readBlock(first)!) + 1);
   }
 
-  #place(first: number, place: BlockPlace): void {
+  #place(first: number, location: BlockLocation): void {
     this.#forget(first);
-    place.segment.blocks++;
-    this.#blocks.set(first, place);
+    location.segment.blocks++;
+    this.#blocks.set(first, location);
   }
 
   #forget(first: number): void {
-    const place = this.#blocks.get(first);
-    if (place === undefined) return;
-    place.segment.blocks--;
+    const location = this.#blocks.get(first);
+    if (location === undefined) return;
+    location.segment.blocks--;
     this.#blocks.delete(first);
   }
 
@@ -231,7 +231,7 @@ export class FileMedium implements BlockMedium {
   }
 
   async scanBlocks(visit: (first: number, bytes: Uint8Array) => void): Promise<void> {
-    const rests = new Rests();
+    const pauses = new ScanPauses();
     const buffer = new ReadBuffer();
     let loaded: Segment | undefined;
     let bytes: Uint8Array = new Uint8Array(0);
@@ -240,16 +240,16 @@ export class FileMedium implements BlockMedium {
       if (segment !== loaded) bytes = segment.readStart(buffer, segment.end);
       loaded = segment;
       visit(first, bytes.subarray(at, at + length));
-      const rest = rests.after(length);
+      const rest = pauses.after(length);
       if (rest !== undefined) await rest;
     }
   }
 
   readBlock(first: number): Uint8Array | undefined {
-    const place = this.#blocks.get(first);
-    if (place === undefined) return undefined;
+    const location = this.#blocks.get(first);
+    if (location === undefined) return undefined;
     try {
-      return place.segment.read(place.at, place.length);
+      return location.segment.read(location.at, location.length);
     } catch (error) {
       const message = `reading from the file store failed: ${messageOf(error)}`;
       throw new HoldfastError('disk-failed', message, { cause: error });
@@ -286,8 +286,8 @@ export class FileMedium implements BlockMedium {
     const at = segment.end;
     const number = this.#lastFrame + 1;
     const oldest = this.#segments.find(({ blocks }) => blocks > 0) ?? segment;
-    const place = { segment: segment.number, number, oldestSegment: oldest.number };
-    await segment.write(this.#writer.encode(place, whole, length), at, this.#segmentBytes);
+    const location = { segment: segment.number, number, oldestSegment: oldest.number };
+    await segment.write(this.#writer.encode(location, whole, length), at, this.#segmentBytes);
     segment.end = at + length;
     this.#lastFrame = number;
     for (const { name, bytes } of whole.records) this.#records.set(name, bytes);

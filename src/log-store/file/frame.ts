@@ -35,7 +35,7 @@ const KEPT_BYTES = 2 * 1024 * 1024;
 const RECORD_NAMES: readonly RecordName[] = ['identity', 'metadata', 'head', 'snapshot'];
 
 /** Where a frame stands in the log. */
-export interface FramePlace {
+export interface FrameLocation {
   readonly segment: number;
   readonly number: number;
   readonly oldestSegment: number;
@@ -48,7 +48,7 @@ interface Value {
 }
 
 /** A frame as its header describes it. */
-export interface Frame extends FramePlace {
+export interface Frame extends FrameLocation {
   readonly at: number;
   readonly end: number;
   readonly body: Value;
@@ -76,7 +76,7 @@ export class FrameWriter {
   #buffer = Buffer.alloc(64 * 1024);
 
   /** @param length what `frameBytes` returns for the change */
-  encode(place: FramePlace, change: BlockChange, length: number): Buffer {
+  encode(location: FrameLocation, change: BlockChange, length: number): Buffer {
     if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(2 * length);
     const bytes = this.#buffer;
     if (bytes.length > KEPT_BYTES) this.#buffer = Buffer.alloc(64 * 1024);
@@ -92,9 +92,9 @@ export class FrameWriter {
     }
     bytes.fill(0, at, length);
     bytes.writeUInt32LE(MAGIC, 4);
-    bytes.writeDoubleLE(place.segment, 8);
-    bytes.writeDoubleLE(place.number, 16);
-    bytes.writeDoubleLE(place.oldestSegment, 24);
+    bytes.writeDoubleLE(location.segment, 8);
+    bytes.writeDoubleLE(location.number, 16);
+    bytes.writeDoubleLE(location.oldestSegment, 24);
     bytes.writeUInt32LE(headerEnd, 32);
     bytes.writeUInt32LE(at - headerEnd, 36);
     bytes.writeUInt32LE(crc32(bytes.subarray(headerEnd, at)), 40);

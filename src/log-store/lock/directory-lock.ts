@@ -1,6 +1,6 @@
 /** A lock for log stores that users write. The stores of this package have their own. */
 import { join } from 'node:path';
-import { lockPlace } from './path-lock.ts';
+import { lockPath } from './path-lock.ts';
 
 export interface DirectoryLock {
   /** Allows other stores to use the directory. May be repeated. */
@@ -21,5 +21,5 @@ export interface DirectoryLock {
  * @throws HoldfastError `data-in-use` when another store has it, in this process or another.
  */
 export async function lockDirectory(path: string): Promise<DirectoryLock> {
-  return await lockPlace(path, join(path, 'lock'));
+  return await lockPath(path, join(path, 'lock'));
 }

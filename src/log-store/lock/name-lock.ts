@@ -15,13 +15,13 @@ export interface SystemName {
 }
 
 /**
- * Claims the name for `path`, whose device and inode are `placeId`. Systems other than Linux and
+ * Claims the name for `path`, whose device and inode are `pathId`. Systems other than Linux and
  * Windows need none, since every process can take the kernel's lock there.
  *
  * @throws the system's error, with the code `EADDRINUSE` when the name is taken
  */
-export async function claimName(path: string, placeId: string): Promise<SystemName> {
-  const name = `holdfast-${placeId}`;
+export async function claimName(path: string, pathId: string): Promise<SystemName> {
+  const name = `holdfast-${pathId}`;
   if (process.platform === 'linux') return claimWithInode(path, `\0${name}`);
   if (process.platform === 'win32') return claimSocket(`\\\\.\\pipe\\${name}`);
   return { release: async () => undefined };

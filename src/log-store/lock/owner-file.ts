@@ -67,7 +67,7 @@ function isLocal(path: string): boolean {
 /** What a process that wants a store knows about itself. */
 export interface Claimant {
   /** Identifies the locked place as this process sees it. */
-  readonly placeId: string;
+  readonly pathId: string;
   /** Whether it has the kernel's lock. */
   readonly hasLock: boolean;
 }
@@ -75,9 +75,9 @@ export interface Claimant {
 const WITH_LOCK = 'locked by the kernel';
 
 /** The content of an owner file, without the line that changes. */
-function textOf({ placeId, hasLock }: Claimant): string {
+function textOf({ pathId, hasLock }: Claimant): string {
   const says = `process ${process.pid} has the store beside this file open`;
-  const lock = `${hasLock ? WITH_LOCK : 'not locked'}, ${placeId}`;
+  const lock = `${hasLock ? WITH_LOCK : 'not locked'}, ${pathId}`;
   return `${says}\n${NETWORK}\n${randomUUID()}\n${lock}\n`;
 }
 
@@ -113,7 +113,7 @@ function hasEnded(text: string, claimant: Claimant, seesAllLocks: boolean): bool
   const [, network, , lock = ''] = text.split('\n');
   const hadLock = lock.startsWith(WITH_LOCK);
   if (seesAllLocks) return network === NETWORK || (hadLock && claimant.hasLock);
-  return network === NETWORK && lock.endsWith(`, ${claimant.placeId}`);
+  return network === NETWORK && lock.endsWith(`, ${claimant.pathId}`);
 }
 
 /**

@@ -18,7 +18,7 @@ import { claimName } from './name-lock.ts';
 
 const TAKEN: ReadonlySet<unknown> = new Set(['EADDRINUSE', 'EAGAIN', 'EWOULDBLOCK']);
 
-export interface PlaceLock {
+export interface PathLock {
   /**
    * A former owner may still run: nothing but its silence says that it has ended. It may finish one
    * step that it was at.
@@ -31,21 +31,21 @@ export interface PlaceLock {
 }
 
 /**
- * Locks the existing file or directory `place`. From then on `ownerFile` names this process, so
+ * Locks the existing file or directory `path`. From then on `ownerFile` names this process, so
  * read the store only afterwards.
  *
  * @throws HoldfastError `data-in-use` when another store has it, in this process or another.
  */
-export async function lockPlace(place: string, ownerFile: string): Promise<PlaceLock> {
-  const placeId = identify(place);
-  const name = await orInUse(place, claimName(place, placeId));
+export async function lockPath(path: string, ownerFile: string): Promise<PathLock> {
+  const pathId = identify(path);
+  const name = await orInUse(path, claimName(path, pathId));
   let lock: KernelLock | undefined;
   try {
-    lock = await orInUse(place, lockFile(`${ownerFile}.held`));
-    const claimant = { placeId, hasLock: lock !== undefined };
+    lock = await orInUse(path, lockFile(`${ownerFile}.held`));
+    const claimant = { pathId, hasLock: lock !== undefined };
     const isOnlySilent = await becomesSilent(ownerFile, claimant);
-    if (isOnlySilent === undefined) throw inUse(place);
-    const file = new OwnerFile(ownerFile, claimant, () => inUse(place));
+    if (isOnlySilent === undefined) throw inUse(path);
+    const file = new OwnerFile(ownerFile, claimant, () => inUse(path));
     return {
       mayHaveFormerOwner: isOnlySilent,
       lost: () => file.lost(),
@@ -62,25 +62,25 @@ export async function lockPlace(place: string, ownerFile: string): Promise<Place
   }
 }
 
-function identify(place: string): string {
+function identify(path: string): string {
   try {
-    const { dev, ino } = statSync(place, { bigint: true });
+    const { dev, ino } = statSync(path, { bigint: true });
     return `${dev}-${ino}`;
   } catch (error) {
-    throw unusablePlace(place, error);
+    throw unusablePlace(path, error);
   }
 }
 
-async function orInUse<T>(place: string, claim: Promise<T>): Promise<T> {
+async function orInUse<T>(path: string, claim: Promise<T>): Promise<T> {
   try {
     return await claim;
   } catch (error) {
     const isTaken = error instanceof Error && 'code' in error && TAKEN.has(error.code);
-    throw isTaken ? inUse(place, error) : unusablePlace(place, error);
+    throw isTaken ? inUse(path, error) : unusablePlace(path, error);
   }
 }
 
-function inUse(place: string, cause?: unknown): HoldfastError {
-  const message = `another process, or this one, has ${place} open; stop it first`;
+function inUse(path: string, cause?: unknown): HoldfastError {
+  const message = `another process, or this one, has ${path} open; stop it first`;
   return new HoldfastError('data-in-use', message, { cause });
 }

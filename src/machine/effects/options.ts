@@ -3,7 +3,7 @@ import {
   backoffMs,
   HoldfastError,
   optionNames,
-  refuseUnknownOptions,
+  checkKnownOptions,
   type Backoff,
 } from '../../base/index.ts';
 import type { Duration } from '../../client/index.ts';
@@ -74,13 +74,13 @@ export function effectSettings<E>(
   handler: EffectHandler<E>,
   options: EffectOptions<E>,
 ): EffectSettings {
-  refuseUnknownOptions('effects', options, NAMES);
+  checkKnownOptions('effects', options, NAMES);
   const { signal, concurrency = DEFAULT_CONCURRENCY, onError = handler } = options;
   const { timeout, attempts = Infinity, retryDelay } = options;
-  if (typeof handler !== 'function') refuse('the handler is a function');
-  if (typeof onError !== 'function') refuse('onError is a function');
+  if (typeof handler !== 'function') reject('the handler is a function');
+  if (typeof onError !== 'function') reject('onError is a function');
   if (signal !== undefined && typeof signal.aborted !== 'boolean') {
-    refuse('signal takes an AbortSignal');
+    reject('signal takes an AbortSignal');
   }
   checkCount('concurrency', concurrency);
   if (attempts !== Infinity) checkCount('attempts', attempts);
@@ -113,10 +113,10 @@ function defaultDelayMs(attempts: number): number {
 
 function checkCount(name: string, count: number): void {
   if (!Number.isSafeInteger(count) || count < 1) {
-    refuse(`${name} ${count}: it is a whole number from 1`);
+    reject(`${name} ${count}: it is a whole number from 1`);
   }
 }
 
-function refuse(rule: string): never {
+function reject(rule: string): never {
   throw new HoldfastError('invalid-argument', `effects: ${rule}`);
 }

@@ -2,7 +2,7 @@
 import { MIB } from '../../base/index.ts';
 import { checkJson, lastSize } from '../state/json.ts';
 import type { EffectTables } from '../state/state.ts';
-import type { CutPage, Table } from '../state/table.ts';
+import type { CapturedPage, Table } from '../state/table.ts';
 import { pendingEffect, type EffectNote, type ListedEffect, type PendingEffect } from './effect.ts';
 
 /** A list of pending effects ends at one of these sizes, whatever limit its query names. */
@@ -39,12 +39,12 @@ export function openEffects<E>(
   table: Table,
   others: ReadonlySet<string>,
 ): Iterator<PendingEffect<E>> {
-  return readEffects(table, table.cut(), others);
+  return readEffects(table, table.capture(), others);
 }
 
 function* readEffects<E>(
   table: Table,
-  pages: readonly CutPage[],
+  pages: readonly CapturedPage[],
   others: ReadonlySet<string>,
 ): Generator<PendingEffect<E>, undefined> {
   for (const { keys, values } of pages) {

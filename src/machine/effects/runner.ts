@@ -52,7 +52,7 @@ export class EffectRunner<E> {
   readonly #again = new Fifo<Job<E>>();
   /** Effects that have failed, by id. One that is done or was made again is no longer here. */
   readonly #failing = new Map<string, Job<E>>();
-  #isTurnOfRetries = false;
+  #retriesGoFirst = false;
   #running = 0;
   #callsInTurn = 0;
   #isFinishing = false;
@@ -97,8 +97,8 @@ export class EffectRunner<E> {
     const { concurrency } = this.#parts.settings;
     while (this.#running < concurrency && this.#callsInTurn < CALLS_PER_TURN && !this.#isOver) {
       // New effects and retries take turns, so that neither can starve the other.
-      this.#isTurnOfRetries = !this.#isTurnOfRetries;
-      const job = this.#isTurnOfRetries
+      this.#retriesGoFirst = !this.#retriesGoFirst;
+      const job = this.#retriesGoFirst
         ? (this.#again.shift() ?? this.#nextNew())
         : (this.#nextNew() ?? this.#again.shift());
       if (job === undefined) return;

@@ -1,7 +1,7 @@
 /** Adds, removes and retries the effects in a machine's state, and notifies their listener. */
 import { byteStringToUtf8, utf8ToByteString } from '../../base/index.ts';
-import type { GuestCall, TimerRecord } from '../../registry/index.ts';
-import { decodeAnswer } from '../messages.ts';
+import type { MachineCall, TimerRecord } from '../../registry/index.ts';
+import { decodeQueryResponse } from '../messages.ts';
 import { addChange, Change } from '../state/digest.ts';
 import { lastHash, lastSize, notKept, sealed } from '../state/json.ts';
 import type { EffectTables } from '../state/state.ts';
@@ -81,7 +81,7 @@ export class StoredEffects<E> implements EffectSource<E> {
   /**
    * Notes failed attempts. After its last one an effect becomes a dead letter, if there is space.
    */
-  fail(failures: readonly EffectFailure[], call: GuestCall): void {
+  fail(failures: readonly EffectFailure[], call: MachineCall): void {
     for (const { id, attempts, error, isLast } of failures) {
       if (!this.has(id)) continue;
       const due = this.noteOf(id)?.date ?? call.date;
@@ -98,7 +98,7 @@ export class StoredEffects<E> implements EffectSource<E> {
   /** Makes a dead letter an effect again, with the same id and no attempts. */
   restore(id: string, { body }: TimerRecord, date: number): void {
     const text = byteStringToUtf8(id);
-    this.#made.push(pendingEffect(text, this.#store(text, decodeAnswer(body), date)));
+    this.#made.push(pendingEffect(text, this.#store(text, decodeQueryResponse(body), date)));
   }
 
   /** Passes the new effects to the listener, since their commands can no longer be rolled back. */
@@ -109,7 +109,7 @@ export class StoredEffects<E> implements EffectSource<E> {
     this.#listener?.(made);
   }
 
-  takeBack(): void {
+  rollBack(): void {
     this.#made = [];
   }
 

@@ -1,13 +1,17 @@
 /** The state as single entries, for comparisons of replicas. */
 import type { StateEntry } from '../../base/index.ts';
 import { jsonOf } from './off-heap.ts';
-import type { StateCut } from './snapshot.ts';
+import type { CapturedState } from './snapshot.ts';
 
 /** Under this name the effects that are not acknowledged stand beside the properties. */
 const EFFECTS = 'pendingEffects';
 
 /** The same state has the same entries on all replicas, as it has the same snapshot. */
-export function* entriesIn({ values, maps, effects }: StateCut): Generator<StateEntry, undefined> {
+export function* entriesIn({
+  values,
+  maps,
+  effects,
+}: CapturedState): Generator<StateEntry, undefined> {
   for (const [property, json] of values) yield { property, value: json ?? 'undefined' };
   const all = [...maps, { kind: 'map', name: EFFECTS, pages: effects }];
   for (const { kind, name: property, pages } of all) {

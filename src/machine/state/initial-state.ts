@@ -19,30 +19,30 @@ export function firstState(create: () => object): Fields {
   if (isPromise(fields)) {
     // An error of it must not end the process as well.
     Promise.resolve(fields).catch(() => undefined);
-    throw refusal('it returned a promise: it must not be async');
+    throw rejection('it returned a promise: it must not be async');
   }
   if (typeof fields !== 'object' || fields === null) {
-    throw refusal('it returns an object with properties');
+    throw rejection('it returns an object with properties');
   }
-  refuseHidden(fields);
+  checkNoHiddenFields(fields);
   for (const [name, descriptor] of Object.entries(Object.getOwnPropertyDescriptors(fields))) {
     if ('value' in descriptor) continue;
     const remedy = 'compute it in `apply` or `query`, or make it a method of a class';
-    throw refusal(`'${name}' is a getter or setter, and not kept: ${remedy}`);
+    throw rejection(`'${name}' is a getter or setter, and not kept: ${remedy}`);
   }
   return fields as Fields;
 }
 
-function refuseHidden(fields: object): void {
+function checkNoHiddenFields(fields: object): void {
   const isCollection =
     ArrayBuffer.isView(fields) || COLLECTIONS.some((one) => fields instanceof one);
   const isOpen = Object.keys(fields).length > 0 || isPlain(Object.getPrototypeOf(fields));
   if (isOpen && !isCollection) return;
   const what = `an object of the class ${fields.constructor?.name}, whose contents are not kept`;
   const remedy = 'Return an object with properties, such as { items: new StateMap() }';
-  throw refusal(`it returned ${what}. ${remedy}`);
+  throw rejection(`it returned ${what}. ${remedy}`);
 }
 
-function refusal(why: string): HoldfastError {
+function rejection(why: string): HoldfastError {
   return new HoldfastError('invalid-argument', `state: ${why}`);
 }

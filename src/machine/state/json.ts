@@ -68,7 +68,7 @@ function sized(value: unknown, purpose: Purpose): unknown {
   size = 0;
   hash = 1;
   const kept = visit(value, '', 0, purpose);
-  if (size > MAX_MIB * MIB) throw refusal('', `longer than ${MAX_MIB} MiB`);
+  if (size > MAX_MIB * MIB) throw rejection('', `longer than ${MAX_MIB} MiB`);
   return kept;
 }
 
@@ -89,7 +89,7 @@ function visit(value: unknown, name: string | number, depth: number, purpose: Pu
   }
   size += SCALAR_BYTES;
   if (typeof value === 'number') {
-    if (!Number.isFinite(value)) throw refusal(name, `${value}, which is no JSON number`);
+    if (!Number.isFinite(value)) throw rejection(name, `${value}, which is no JSON number`);
     hash = mix(hash, hashOfNumber(value));
     if (value !== 0) return value;
     isUnaltered = Object.is(value, 0);
@@ -98,10 +98,10 @@ function visit(value: unknown, name: string | number, depth: number, purpose: Pu
   hash = mix(hash, value === true ? TRUE_HASH : value === false ? FALSE_HASH : OTHER_HASH);
   if (typeof value === 'boolean' || value === null) return value;
   if (typeof value !== 'object') {
-    throw refusal(name, value === undefined ? 'undefined' : `a ${typeof value}`);
+    throw rejection(name, value === undefined ? 'undefined' : `a ${typeof value}`);
   }
   if (depth === MAX_DEPTH) {
-    throw refusal(name, `nested deeper than ${MAX_DEPTH} levels, or contains itself`);
+    throw rejection(name, `nested deeper than ${MAX_DEPTH} levels, or contains itself`);
   }
   return Array.isArray(value)
     ? visitArray(value, depth + 1, purpose)
@@ -131,7 +131,7 @@ function visitObject(
   if (!isOrdinary && !isPlain(prototype)) {
     const kind = Object.prototype.toString.call(object).slice(8, -1);
     const called = kind === 'Object' ? (object.constructor?.name ?? kind) : kind;
-    throw refusal(name, `no plain object but ${called}`);
+    throw rejection(name, `no plain object but ${called}`);
   }
   const fields = object as Readonly<Record<string, unknown>>;
   const copy: Record<string, unknown> = {};
@@ -198,7 +198,7 @@ export function isPlain(prototype: unknown): boolean {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
-function refusal(name: string | number, what: string): TypeError {
+function rejection(name: string | number, what: string): TypeError {
   const part = typeof name === 'number' ? `[${name}]` : name === '' ? 'it' : `'${name}'`;
   return new TypeError(`${part} is ${what}`);
 }

@@ -18,7 +18,7 @@
 import { HoldfastError, NewerFormatError } from '../../base/index.ts';
 import { lastSize, sealedJson } from './json.ts';
 import { keySize, type SortedKey } from './sorted-key.ts';
-import { plainKeySize, type CutPage, type Table } from './table.ts';
+import { plainKeySize, type CapturedPage, type Table } from './table.ts';
 
 const MARK = 'holdfast state machine';
 const FIRST_FORMAT = 1;
@@ -34,28 +34,28 @@ const BEGINNING = Buffer.from(JSON.stringify([MARK]).slice(0, -1));
 
 export type MapKind = 'map' | 'sorted';
 
-export interface MapCut {
+export interface CapturedMap {
   readonly kind: MapKind;
   readonly name: string;
-  readonly pages: Iterable<CutPage<SortedKey>>;
+  readonly pages: Iterable<CapturedPage<SortedKey>>;
   /** Whether it is empty, and was so at first. */
   readonly isUnused: boolean;
 }
 
 /** A state at one moment. */
-export interface StateCut {
+export interface CapturedState {
   /** The JSON of each property that is no map; the text is undefined if its value is. */
   readonly values: readonly (readonly [name: string, json: string | undefined])[];
-  readonly maps: readonly MapCut[];
-  readonly effects: readonly CutPage[];
+  readonly maps: readonly CapturedMap[];
+  readonly effects: readonly CapturedPage[];
   /** Undefined if there are none. */
-  readonly effectNotes: readonly CutPage[] | undefined;
+  readonly effectNotes: readonly CapturedPage[] | undefined;
 }
 
-export function* writeSnapshot(cut: StateCut): Generator<Uint8Array, undefined> {
+export function* writeSnapshot(captured: CapturedState): Generator<Uint8Array, undefined> {
   let text = '';
   let count = 0;
-  for (const line of linesOf(cut)) {
+  for (const line of linesOf(captured)) {
     text += `${line}\n`;
     count += 1;
     // Short lines share a chunk, since a store writes each of them at once.
@@ -73,8 +73,8 @@ function* chunksOf(text: string): Generator<Uint8Array, undefined> {
   }
 }
 
-function* linesOf(cut: StateCut): Generator<string, undefined> {
-  const { values, maps, effects, effectNotes } = cut;
+function* linesOf(captured: CapturedState): Generator<string, undefined> {
+  const { values, maps, effects, effectNotes } = captured;
   // Without entries of a SortedMap there is no such line, and release 0.2.0 can read the rest.
   const isSorted = maps.some(({ kind, isUnused }) => kind === 'sorted' && !isUnused);
   const format = isSorted ? SORTED_FORMAT : FIRST_FORMAT;
@@ -101,7 +101,7 @@ function* linesOf(cut: StateCut): Generator<string, undefined> {
  * The JSON of about `STEP_BYTES` of entries at a time. Where a part ends depends on the entries
  * alone, and not on the pages, which differ between replicas.
  */
-function* entriesOf(pages: Iterable<CutPage<SortedKey>>): Generator<string, undefined> {
+function* entriesOf(pages: Iterable<CapturedPage<SortedKey>>): Generator<string, undefined> {
   let entries: [SortedKey, unknown][] = [];
   let bytes = 0;
   for (const { keys, values, sizes } of pages) {
@@ -165,7 +165,7 @@ export class SnapshotReader {
 
   /** The chunk may be overwritten after the call. */
   push(chunk: Uint8Array): void {
-    this.#refuseForeign(chunk);
+    this.#checkFormat(chunk);
     let from = 0;
     for (let to = chunk.indexOf(NEWLINE); to !== -1; to = chunk.indexOf(NEWLINE, from)) {
       this.#parts.push(chunk.subarray(from, to));
@@ -189,7 +189,7 @@ export class SnapshotReader {
     this.#count += 1;
   }
 
-  #refuseForeign(chunk: Uint8Array): void {
+  #checkFormat(chunk: Uint8Array): void {
     const expected = BEGINNING.subarray(this.#marked, this.#marked + chunk.length);
     if (expected.compare(chunk, 0, expected.length) !== 0) {
       const text =

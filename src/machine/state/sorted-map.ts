@@ -1,4 +1,4 @@
-import { optionNames, refuseUnknownOptions } from '../../base/index.ts';
+import { optionNames, checkKnownOptions } from '../../base/index.ts';
 import { addChange, Change, hashOfKey } from './digest.ts';
 import { lastHash, lastSize, notKept, sealed } from './json.ts';
 import {
@@ -130,7 +130,7 @@ export class SortedMap<K extends SortedKey, V> {
    * come.
    */
   range(options: SortedRange<K> = {}): IterableIterator<[K, Immutable<V>]> {
-    refuseUnknownOptions('range', options, RANGE_NAMES);
+    checkKnownOptions('range', options, RANGE_NAMES);
     const { prefix, reverse = false } = options;
     let from: Bound | undefined = options.from;
     let to: Bound | undefined = options.to;

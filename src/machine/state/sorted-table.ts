@@ -1,7 +1,7 @@
 import { ENTRY_BYTES, HeapMeter } from './heap-meter.ts';
 import type { Change, Journal } from './undo-journal.ts';
 import { LONG_ENTRY_BYTES, peekValue, readValue, storedValue } from './off-heap.ts';
-import type { CutPage } from './table.ts';
+import type { CapturedPage } from './table.ts';
 import { compareKeys, givenKey, type Bound, type SortedKey } from './sorted-key.ts';
 
 /** The most entries of a page. A change after a cut copies one page. */
@@ -25,7 +25,7 @@ interface Page {
   from: SortedKey;
   entries: SortedEntry[];
   /** The number of cuts before this array was made. Later cuts share it. */
-  cuts: number;
+  captures: number;
 }
 
 /** A key and its value, as the user's program gets them. */
@@ -49,7 +49,7 @@ export class SortedTable {
   #size = 0;
   #bytes = 0;
   #heap = new HeapMeter();
-  #cuts = 0;
+  #captures = 0;
   /** Grows whenever an entry may have another place than before. */
   #moves = 0;
   /** Absent for a map outside of a state machine, as in a unit test of `apply`. */
@@ -77,7 +77,7 @@ export class SortedTable {
   get(key: SortedKey): SortedEntry | undefined {
     const entries = this.#pages[this.#pageOf(key)]?.entries;
     if (entries === undefined) return undefined;
-    const entry = entries[placeOf(entries, key)];
+    const entry = entries[positionOf(entries, key)];
     return entry !== undefined && compareKeys(entry.key, key) === 0 ? entry : undefined;
   }
 
@@ -131,7 +131,7 @@ export class SortedTable {
       this.#size += 1;
       return undefined;
     }
-    const at = placeOf(page.entries, entry.key);
+    const at = positionOf(page.entries, entry.key);
     const present = page.entries[at];
     if (present !== undefined && compareKeys(present.key, entry.key) === 0) {
       this.#own(page)[at] = entry;
@@ -166,14 +166,14 @@ export class SortedTable {
     const half = PAGE / 2;
     this.#add(pageAt + 1, page.entries.slice(half));
     page.entries = page.entries.slice(0, half);
-    page.cuts = this.#cuts;
+    page.captures = this.#captures;
     if (at <= half) page.entries.splice(at, 0, entry);
     else this.#pages[pageAt + 1]!.entries.splice(at - half, 0, entry);
   }
 
   #add(pageAt: number, entries: SortedEntry[]): void {
     this.#moves += 1;
-    this.#pages.splice(pageAt, 0, { from: entries[0]!.key, entries, cuts: this.#cuts });
+    this.#pages.splice(pageAt, 0, { from: entries[0]!.key, entries, captures: this.#captures });
   }
 
   /** Without a record in the journal. Returns the entry that had this key. */
@@ -181,7 +181,7 @@ export class SortedTable {
     const pageAt = this.#pageOf(key);
     const page = this.#pages[pageAt];
     if (page === undefined) return undefined;
-    const at = placeOf(page.entries, key);
+    const at = positionOf(page.entries, key);
     const present = page.entries[at];
     if (present === undefined || compareKeys(present.key, key) !== 0) return undefined;
     const entries = this.#own(page);
@@ -203,16 +203,16 @@ export class SortedTable {
     if (page === undefined || next === undefined) return false;
     if (page.entries.length + next.entries.length > MERGED) return false;
     page.entries = [...page.entries, ...next.entries];
-    page.cuts = this.#cuts;
+    page.captures = this.#captures;
     this.#pages.splice(pageAt + 1, 1);
     return true;
   }
 
   /** The entries of a page, to be changed. */
   #own(page: Page): SortedEntry[] {
-    if (page.cuts !== this.#cuts) {
+    if (page.captures !== this.#captures) {
       page.entries = page.entries.slice();
-      page.cuts = this.#cuts;
+      page.captures = this.#captures;
     }
     return page.entries;
   }
@@ -236,7 +236,7 @@ export class SortedTable {
    */
   *ascending(from: Bound | undefined, to: Bound | undefined): Generator<Pair, undefined> {
     let pageAt = from === undefined ? 0 : this.#pageOf(from);
-    let at = from === undefined ? 0 : placeOf(this.#pages[pageAt]?.entries ?? [], from);
+    let at = from === undefined ? 0 : positionOf(this.#pages[pageAt]?.entries ?? [], from);
     for (;;) {
       const entries = this.#pages[pageAt]?.entries;
       if (entries === undefined) return;
@@ -253,7 +253,7 @@ export class SortedTable {
       if (moves === this.#moves) continue;
       pageAt = this.#pageOf(entry.key);
       const present = this.#pages[pageAt]?.entries ?? [];
-      at = placeOf(present, entry.key);
+      at = positionOf(present, entry.key);
       if (at < present.length && compareKeys(present[at]!.key, entry.key) === 0) at += 1;
     }
   }
@@ -282,13 +282,13 @@ export class SortedTable {
   /** The place of the last entry of a page before the bound; -1 if there is none. */
   #before(pageAt: number, bound: Bound | undefined): number {
     const entries = this.#pages[pageAt]?.entries ?? [];
-    return (bound === undefined ? entries.length : placeOf(entries, bound)) - 1;
+    return (bound === undefined ? entries.length : positionOf(entries, bound)) - 1;
   }
 
   /** The entries as they are now, in pages. Later changes do not show. */
-  cut(): Iterable<CutPage<SortedKey>> {
-    this.#cuts += 1;
-    return cutPages(this.#pages.map(({ entries }) => entries));
+  capture(): Iterable<CapturedPage<SortedKey>> {
+    this.#captures += 1;
+    return capturedPages(this.#pages.map(({ entries }) => entries));
   }
 }
 
@@ -300,9 +300,9 @@ export function valueOf(entry: SortedEntry | undefined): unknown {
   return entry === undefined ? undefined : readValue(entry.value, entry.size);
 }
 
-function* cutPages(
+function* capturedPages(
   pages: readonly (readonly SortedEntry[])[],
-): Generator<CutPage<SortedKey>, undefined> {
+): Generator<CapturedPage<SortedKey>, undefined> {
   for (const entries of pages) {
     yield {
       keys: entries.map(({ key }) => key),
@@ -313,7 +313,7 @@ function* cutPages(
 }
 
 /** The place of the first entry whose key is not below the bound. */
-function placeOf(entries: readonly SortedEntry[], bound: Bound): number {
+function positionOf(entries: readonly SortedEntry[], bound: Bound): number {
   let low = 0;
   let high = entries.length;
   while (low < high) {

@@ -6,7 +6,7 @@ import { heapBytesOf } from './heap-meter.ts';
 import { lastHash, lastSize, sealed } from './json.ts';
 import { Journal } from './undo-journal.ts';
 import { keepDecoded } from './off-heap.ts';
-import { SnapshotReader, writeSnapshot, type MapKind, type StateCut } from './snapshot.ts';
+import { SnapshotReader, writeSnapshot, type MapKind, type CapturedState } from './snapshot.ts';
 import { SortedMap, sortedTableOf } from './sorted-map.ts';
 import type { SortedTable } from './sorted-table.ts';
 import { StateMap, tableOf } from './state-map.ts';
@@ -135,7 +135,7 @@ export class State<S extends object> {
     this.#journal.assertOpen();
   }
 
-  /** It has ended. Until `commit` or `takeBack`, only further commands may change the state. */
+  /** It has ended. Until `commit` or `rollBack`, only further commands may change the state. */
   end(): void {
     this.#journal.end();
     keepDecoded(0);
@@ -143,7 +143,7 @@ export class State<S extends object> {
 
   /**
    * To be called after each command, before `commit`.
-   * @throws TypeError for a value that JSON cannot express; then call `takeBack`
+   * @throws TypeError for a value that JSON cannot express; then call `rollBack`
    */
   check(): void {
     for (const one of this.#contents.values) {
@@ -171,35 +171,35 @@ export class State<S extends object> {
   }
 
   /** Everything is as it was at `begin`. */
-  takeBack(): void {
+  rollBack(): void {
     for (const one of this.#contents.values) {
       one.next = one.value;
       one.nextSize = one.size;
       one.nextHeapBytes = one.heapBytes;
     }
-    this.#journal.takeBack();
+    this.#journal.rollBack();
   }
 
   /** The state as it is now, encoded as it is read. */
   snapshot(): Generator<Uint8Array, undefined> {
-    return writeSnapshot(this.#cut());
+    return writeSnapshot(this.#capture());
   }
 
   /** The entries of the state as it is now. */
   entries(): Generator<StateEntry, undefined> {
-    return entriesIn(this.#cut());
+    return entriesIn(this.#capture());
   }
 
-  #cut(): StateCut {
+  #capture(): CapturedState {
     const { values, maps, effects } = this.#contents;
     const texts = values.map(({ name, value }) => [name, JSON.stringify(value)] as const);
     return {
       values: texts.filter(([, json], i) => json !== values[i]!.first),
       maps: maps.map(({ kind, name, table, isEmptyAtFirst }) => {
-        return { kind, name, pages: table.cut(), isUnused: isEmptyAtFirst && table.size === 0 };
+        return { kind, name, pages: table.capture(), isUnused: isEmptyAtFirst && table.size === 0 };
       }),
-      effects: effects.cut(),
-      effectNotes: this.effectNotes.size === 0 ? undefined : this.effectNotes.cut(),
+      effects: effects.capture(),
+      effectNotes: this.effectNotes.size === 0 ? undefined : this.effectNotes.capture(),
     };
   }
 

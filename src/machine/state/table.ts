@@ -29,11 +29,11 @@ interface Page {
   sizes: number[];
   entries: number;
   /** The number of cuts before these arrays were made. Later cuts share them. */
-  cuts: number;
+  captures: number;
 }
 
 /** The arrays of a page at the moment of a cut. */
-export interface CutPage<K = StateKey> {
+export interface CapturedPage<K = StateKey> {
   /** Undefined where an entry was removed. */
   readonly keys: readonly (K | undefined)[];
   /** As they are stored: for `JSON.stringify` or `readValue`. */
@@ -52,7 +52,7 @@ export interface CutPage<K = StateKey> {
  */
 export class Table {
   /** The place of each key: the page's id and the place within the page. */
-  #places: Map<StateKey, number>[] = [new Map()];
+  #slots: Map<StateKey, number>[] = [new Map()];
   /** All pages by their ids. */
   #pages: (Page | undefined)[] = [];
   #freeIds: number[] = [];
@@ -61,7 +61,7 @@ export class Table {
   #size = 0;
   #bytes = 0;
   #heap = new HeapMeter();
-  #cuts = 0;
+  #captures = 0;
   #sparse: Page[] = [];
   /** Absent for a map outside of a state machine, as in a unit test of `apply`. */
   #journal: Journal | undefined = undefined;
@@ -86,39 +86,39 @@ export class Table {
   }
 
   has(key: StateKey): boolean {
-    return this.#placesOf(key).has(key);
+    return this.#slotsOf(key).has(key);
   }
 
   get(key: StateKey): unknown {
-    const place = this.#placesOf(key).get(key);
-    return place === undefined ? undefined : valueAt(this.#pageAt(place), place & (PAGE - 1));
+    const slot = this.#slotsOf(key).get(key);
+    return slot === undefined ? undefined : valueAt(this.#pageAt(slot), slot & (PAGE - 1));
   }
 
   /** `size` is that of key and value in a snapshot. Returns the value as it is stored. */
   set(key: StateKey, given: unknown, size: number): unknown {
     const value = storedValue(given, size, this);
-    const place = this.#placesOf(key).get(key);
-    if (place === undefined) {
+    const slot = this.#slotsOf(key).get(key);
+    if (slot === undefined) {
       const page = this.#lastPage();
       const added = page.id * PAGE + page.keys.length;
       this.#journal?.add(new EntryChange(this, added, undefined, undefined, 0));
       this.#put(added, typeof key === 'string' ? compactString(key) : key, value, size);
       return value;
     }
-    const { keys, values, sizes } = this.#pageAt(place);
-    const at = place & (PAGE - 1);
-    this.#journal?.add(new EntryChange(this, place, keys[at], values[at], sizes[at]!));
-    this.#put(place, keys[at], value, size);
+    const { keys, values, sizes } = this.#pageAt(slot);
+    const at = slot & (PAGE - 1);
+    this.#journal?.add(new EntryChange(this, slot, keys[at], values[at], sizes[at]!));
+    this.#put(slot, keys[at], value, size);
     return value;
   }
 
   delete(key: StateKey): boolean {
-    const place = this.#placesOf(key).get(key);
-    if (place === undefined) return false;
-    const { keys, values, sizes } = this.#pageAt(place);
-    const at = place & (PAGE - 1);
-    this.#journal?.add(new EntryChange(this, place, keys[at], values[at], sizes[at]!));
-    this.#put(place, undefined, undefined, 0);
+    const slot = this.#slotsOf(key).get(key);
+    if (slot === undefined) return false;
+    const { keys, values, sizes } = this.#pageAt(slot);
+    const at = slot & (PAGE - 1);
+    this.#journal?.add(new EntryChange(this, slot, keys[at], values[at], sizes[at]!));
+    this.#put(slot, undefined, undefined, 0);
     return true;
   }
 
@@ -140,18 +140,18 @@ export class Table {
 
   /** Like `entries`, for those behind a key. Returns undefined if the table lacks the key. */
   entriesAfter(key: StateKey): Generator<[StateKey, unknown], undefined> | undefined {
-    const place = this.#placesOf(key).get(key);
-    if (place === undefined) return undefined;
-    return this.#each(entryAt, this.#order.indexOf(this.#pageAt(place)), (place & (PAGE - 1)) + 1);
+    const slot = this.#slotsOf(key).get(key);
+    if (slot === undefined) return undefined;
+    return this.#each(entryAt, this.#order.indexOf(this.#pageAt(slot)), (slot & (PAGE - 1)) + 1);
   }
 
   *#each<T>(
     read: (page: Page, at: number) => T,
     firstPage = 0,
-    firstPlace = 0,
+    firstSlot = 0,
   ): Generator<T, undefined> {
     let order = this.#order;
-    for (let i = firstPage, from = firstPlace; i < order.length; i++, from = 0) {
+    for (let i = firstPage, from = firstSlot; i < order.length; i++, from = 0) {
       const page = order[i]!;
       for (let at = from; at < page.keys.length; at++) {
         if (page.keys[at] !== undefined) yield read(page, at);
@@ -165,32 +165,32 @@ export class Table {
   }
 
   /** The entries as they are now. Later changes do not show. */
-  cut(): readonly CutPage[] {
-    this.#cuts += 1;
+  capture(): readonly CapturedPage[] {
+    this.#captures += 1;
     return this.#order.map(({ keys, values, sizes }) => ({ keys, values, sizes }));
   }
 
   /** Puts an entry at a place, or a hole if `key` is undefined, and counts what changes. */
-  #put(place: number, key: StateKey | undefined, value: unknown, size: number): void {
-    const page = this.#pageAt(place);
-    if (page.cuts !== this.#cuts) this.#copy(page);
-    const at = place & (PAGE - 1);
+  #put(slot: number, key: StateKey | undefined, value: unknown, size: number): void {
+    const page = this.#pageAt(slot);
+    if (page.captures !== this.#captures) this.#copy(page);
+    const at = slot & (PAGE - 1);
     const before = page.keys[at];
     if (key !== undefined) this.#heap.count(peekValue(value), 1);
     if (before !== undefined) this.#heap.count(peekValue(page.values[at]), -1);
     if (before !== key) {
       if (before !== undefined) {
         this.#heap.count(before, -1);
-        this.#placesOf(before).delete(before);
+        this.#slotsOf(before).delete(before);
         this.#size -= 1;
         page.entries -= 1;
       }
       if (key !== undefined) {
         this.#heap.count(key, 1);
-        this.#placesOf(key).set(key, place);
+        this.#slotsOf(key).set(key, slot);
         this.#size += 1;
         page.entries += 1;
-        if (this.#size > SINGLE_MAP && this.#places.length === 1) this.#spread();
+        if (this.#size > SINGLE_MAP && this.#slots.length === 1) this.#spread();
       } else if (page.entries <= SPARSE && (page.entries & (page.entries - 1)) === 0) {
         this.#tidyLater(page);
       }
@@ -202,8 +202,8 @@ export class Table {
   }
 
   /** Puts back what a command changed. */
-  putBack(place: number, key: StateKey | undefined, value: unknown, size: number): void {
-    this.#put(place, key, value, size);
+  putBack(slot: number, key: StateKey | undefined, value: unknown, size: number): void {
+    this.#put(slot, key, value, size);
   }
 
   /** The arrays belong to a cut from now on, and the page goes on with copies. */
@@ -211,11 +211,11 @@ export class Table {
     page.keys = page.keys.slice();
     page.values = page.values.slice();
     page.sizes = page.sizes.slice();
-    page.cuts = this.#cuts;
+    page.captures = this.#captures;
   }
 
-  #pageAt(place: number): Page {
-    return this.#pages[place >>> PAGE_BITS]!;
+  #pageAt(slot: number): Page {
+    return this.#pages[slot >>> PAGE_BITS]!;
   }
 
   /** The page that takes the next entry. */
@@ -223,7 +223,7 @@ export class Table {
     const last = this.#order[this.#order.length - 1];
     if (last !== undefined && last.keys.length < PAGE) return last;
     const id = this.#freeIds.pop() ?? this.#pages.length;
-    const page = { id, keys: [], values: [], sizes: [], entries: 0, cuts: this.#cuts };
+    const page = { id, keys: [], values: [], sizes: [], entries: 0, captures: this.#captures };
     this.#pages[id] = page;
     this.#order.push(page);
     return page;
@@ -233,15 +233,15 @@ export class Table {
    * A map of a million keys takes hundreds of milliseconds to grow, in one step. Many small ones
    * grow one at a time.
    */
-  #placesOf(key: StateKey): Map<StateKey, number> {
-    const places = this.#places;
-    return places.length === 1 ? places[0]! : places[hashOf(key)]!;
+  #slotsOf(key: StateKey): Map<StateKey, number> {
+    const slots = this.#slots;
+    return slots.length === 1 ? slots[0]! : slots[hashOf(key)]!;
   }
 
   #spread(): void {
-    const [all] = this.#places;
-    this.#places = Array.from({ length: MAPS }, () => new Map<StateKey, number>());
-    for (const [key, place] of all!) this.#placesOf(key).set(key, place);
+    const [all] = this.#slots;
+    this.#slots = Array.from({ length: MAPS }, () => new Map<StateKey, number>());
+    for (const [key, slot] of all!) this.#slotsOf(key).set(key, slot);
   }
 
   #tidyLater(page: Page): void {
@@ -277,12 +277,12 @@ export class Table {
     page.keys = [];
     page.values = [];
     page.sizes = [];
-    page.cuts = this.#cuts;
+    page.captures = this.#captures;
     for (const { keys, values, sizes } of parts) {
       for (let i = 0; i < keys.length; i++) {
         const key = keys[i];
         if (key === undefined) continue;
-        this.#placesOf(key).set(key, page.id * PAGE + page.keys.length);
+        this.#slotsOf(key).set(key, page.id * PAGE + page.keys.length);
         page.keys.push(key);
         page.values.push(values[i]);
         page.sizes.push(sizes[i]!);
@@ -300,7 +300,7 @@ export class Table {
 
   #contents(): Contents {
     return {
-      places: this.#places,
+      slots: this.#slots,
       pages: this.#pages,
       freeIds: this.#freeIds,
       order: this.#order,
@@ -310,8 +310,8 @@ export class Table {
     };
   }
 
-  replace({ places, pages, freeIds, order, size, bytes, heap }: Contents): void {
-    this.#places = places;
+  replace({ slots, pages, freeIds, order, size, bytes, heap }: Contents): void {
+    this.#slots = slots;
     this.#pages = pages;
     this.#freeIds = freeIds;
     this.#order = order;
@@ -336,7 +336,7 @@ function entryAt(page: Page, at: number): [StateKey, unknown] {
 }
 
 interface Contents {
-  readonly places: Map<StateKey, number>[];
+  readonly slots: Map<StateKey, number>[];
   readonly pages: (Page | undefined)[];
   readonly freeIds: number[];
   readonly order: Page[];
@@ -354,15 +354,9 @@ class EntryChange implements Change {
   readonly #size: number;
 
   /** Takes what was at the place before. */
-  constructor(
-    table: Table,
-    place: number,
-    key: StateKey | undefined,
-    value: unknown,
-    size: number,
-  ) {
+  constructor(table: Table, slot: number, key: StateKey | undefined, value: unknown, size: number) {
     this.#table = table;
-    this.#place = place;
+    this.#place = slot;
     this.#key = key;
     this.#value = value;
     this.#size = size;

@@ -51,7 +51,7 @@ export class Journal {
     this.#tidy();
   }
 
-  takeBack(): void {
+  rollBack(): void {
     for (let change = this.#changes.pop(); change !== undefined; change = this.#changes.pop()) {
       change.undo();
     }

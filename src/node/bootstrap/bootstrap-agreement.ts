@@ -7,7 +7,7 @@ import type { PeerIdentity } from '../../transport/index.ts';
 
 const MARK = 'founding ';
 
-export interface FoundingAgreement {
+export interface BootstrapAgreement {
   /**
    * Rounds only grow: a node never agrees to an earlier round, nor to two agreements of one round.
    */
@@ -22,13 +22,13 @@ export interface FoundingAgreement {
 }
 
 /** The text of an agreement; the same for equal agreements. */
-export function agreementText({ round, storeIds, index }: FoundingAgreement): string {
+export function agreementText({ round, storeIds, index }: BootstrapAgreement): string {
   const stores = [...storeIds].toSorted(([a], [b]) => (a < b ? -1 : 1));
   return `${MARK}${JSON.stringify([round, index, ...stores])}`;
 }
 
 /** Returns undefined for a text that is no agreement. */
-export function parseAgreement(text: string): FoundingAgreement | undefined {
+export function parseAgreement(text: string): BootstrapAgreement | undefined {
   if (!text.startsWith(MARK)) return undefined;
   let parts: unknown;
   try {
@@ -51,11 +51,11 @@ function isStore(part: unknown): part is [NodeId, string] {
  * An agreement is stored in place of a vote: it is a vote for a future cluster, given before the
  * first term. Every store keeps votes, and no election reads a vote of term 0.
  */
-export function agreementAsVote(agreement: FoundingAgreement): Metadata {
+export function agreementAsVote(agreement: BootstrapAgreement): Metadata {
   return { term: 0 as Term, votedFor: agreementText(agreement) as NodeId };
 }
 
-export function storedAgreement({ term, votedFor }: Metadata): FoundingAgreement | undefined {
+export function storedAgreement({ term, votedFor }: Metadata): BootstrapAgreement | undefined {
   return term === 0 && votedFor !== undefined ? parseAgreement(votedFor) : undefined;
 }
 
@@ -64,11 +64,11 @@ export function withoutAgreement(metadata: Metadata): Metadata {
   return storedAgreement(metadata) === undefined ? metadata : { ...metadata, votedFor: undefined };
 }
 
-export interface Founder {
+export interface InitialMember {
   readonly id: NodeId;
   readonly storeId: string;
   readonly peers: ReadonlyMap<NodeId, string>;
-  readonly agreed: FoundingAgreement | undefined;
+  readonly agreed: BootstrapAgreement | undefined;
   /** The other founding nodes that have connected and have no cluster yet. */
   readonly met: ReadonlyMap<NodeId, PeerIdentity>;
   /** Where the log begins if this node proposes. */
@@ -76,36 +76,36 @@ export interface Founder {
 }
 
 /** Whether all founding nodes have stored the same agreement, as far as this node was told. */
-export function isUnanimous({ peers, agreed, met }: Founder): boolean {
+export function isUnanimous({ peers, agreed, met }: InitialMember): boolean {
   if (agreed === undefined || met.size < peers.size - 1) return false;
   const text = agreementText(agreed);
   return [...met.values()].every(({ start }) => start?.agreement === text);
 }
 
 /** The latest agreement of another node that this one can accept. */
-export function offeredAgreement(founder: Founder): FoundingAgreement | undefined {
-  const newest = agreementsOf(founder).toSorted((a, b) => b.round - a.round);
-  const own = founder.agreed?.round ?? 0;
-  return newest.find((one) => one.round > own && isAcceptable(one, founder));
+export function offeredAgreement(initialMember: InitialMember): BootstrapAgreement | undefined {
+  const newest = agreementsOf(initialMember).toSorted((a, b) => b.round - a.round);
+  const own = initialMember.agreed?.round ?? 0;
+  return newest.find((one) => one.round > own && isAcceptable(one, initialMember));
 }
 
 /**
  * The agreement that this node proposes once it has met all others. Undefined when the others only
  * need to accept its present one.
  */
-export function proposedAgreement(founder: Founder): FoundingAgreement | undefined {
-  const { peers, agreed, met, index } = founder;
+export function proposedAgreement(initialMember: InitialMember): BootstrapAgreement | undefined {
+  const { peers, agreed, met, index } = initialMember;
   if (met.size < peers.size - 1) return undefined;
-  const storeIds = storesSeen(founder);
-  const told = agreementsOf(founder);
+  const storeIds = storesSeen(initialMember);
+  const announced = agreementsOf(initialMember);
   const own = agreed?.round ?? 0;
   const isCurrent = agreed !== undefined && sameStores(agreed.storeIds, storeIds);
   const text = agreed === undefined ? '' : agreementText(agreed);
-  const isOpposed = told.some((one) => one.round >= own && agreementText(one) !== text);
+  const isOpposed = announced.some((one) => one.round >= own && agreementText(one) !== text);
   if (isCurrent && !isOpposed) return undefined;
-  const round = 1 + Math.max(own, ...told.map((one) => one.round));
+  const round = 1 + Math.max(own, ...announced.map((one) => one.round));
   // Repeated proposals for the same stores keep their index, so that they become equal.
-  const alike = [...told, ...(agreed === undefined ? [] : [agreed])].filter((one) => {
+  const alike = [...announced, ...(agreed === undefined ? [] : [agreed])].filter((one) => {
     return sameStores(one.storeIds, storeIds);
   });
   const latest = Math.max(index, ...[...met.values()].map(({ start }) => start!.firstIndex));
@@ -114,20 +114,20 @@ export function proposedAgreement(founder: Founder): FoundingAgreement | undefin
 }
 
 /** The store ids of this node and of all nodes it has met. */
-export function storesSeen({ id, storeId, met }: Founder): Map<NodeId, string> {
+export function storesSeen({ id, storeId, met }: InitialMember): Map<NodeId, string> {
   const storeIds = new Map([[id, storeId]]);
   for (const [peer, identity] of met) storeIds.set(peer, identity.storeId);
   return storeIds;
 }
 
-function agreementsOf({ met }: Founder): FoundingAgreement[] {
-  const told = [...met.values()].map(({ start }) => parseAgreement(start?.agreement ?? ''));
-  return told.filter((one) => one !== undefined);
+function agreementsOf({ met }: InitialMember): BootstrapAgreement[] {
+  const announced = [...met.values()].map(({ start }) => parseAgreement(start?.agreement ?? ''));
+  return announced.filter((one) => one !== undefined);
 }
 
 /** Whether an agreement is consistent with everything this node knows. */
-function isAcceptable({ storeIds }: FoundingAgreement, founder: Founder): boolean {
-  const { id, storeId, peers, met } = founder;
+function isAcceptable({ storeIds }: BootstrapAgreement, initialMember: InitialMember): boolean {
+  const { id, storeId, peers, met } = initialMember;
   if (storeIds.size !== peers.size || storeIds.get(id) !== storeId) return false;
   return [...peers.keys()].every((peer) => {
     const known = met.get(peer)?.storeId;

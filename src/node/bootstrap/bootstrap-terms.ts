@@ -18,7 +18,7 @@ const MAX_DIFFERENCES = 8;
 const MAX_SHOWN_CHARS = 200;
 
 /** The founding members as one text: equal for equal lists. */
-export function foundingText(peers: ReadonlyMap<NodeId, string>): string {
+export function bootstrapText(peers: ReadonlyMap<NodeId, string>): string {
   return [...peers]
     .map(([id, address]) => `${id}=${address}`)
     .toSorted()
@@ -26,11 +26,11 @@ export function foundingText(peers: ReadonlyMap<NodeId, string>): string {
 }
 
 /** The list of peers, and the digest of the seed if the cluster begins with one. */
-export function foundingTerms(
+export function bootstrapTerms(
   peers: ReadonlyMap<NodeId, string>,
   seedDigest: string | undefined,
 ): string {
-  const list = foundingText(peers);
+  const list = bootstrapText(peers);
   return seedDigest === undefined ? list : `${list}${SEEDED}${seedDigest}`;
 }
 
@@ -71,18 +71,18 @@ export function newClusterId(
   clusterName: string,
   storeIds: ReadonlyMap<NodeId, string>,
   seed: Pick<Seed, 'digest' | 'ancestors'> | undefined,
-  foundedAt: number,
+  bootstrappedAt: number,
 ): string {
   const ids = [...storeIds.keys()].toSorted();
   const identities = ids.map((id) => `${id}=${storeIds.get(id)!}`);
   const digests = seed === undefined ? [] : [seed.digest];
   const whole = hash([clusterName, ...identities, ...digests], CLUSTER_HASH_CHARS);
   const ancestors = seed?.ancestors ?? [];
-  const lineage = ancestors.length === 0 ? [] : [formatLineage({ foundedAt, ancestors })];
+  const lineage = ancestors.length === 0 ? [] : [formatLineage({ bootstrappedAt, ancestors })];
   return [whole, ...digests.map(shownDigest), ...lineage, idsHash(ids)].join('-');
 }
 
-export function wasFoundedBy(clusterId: string, ids: Iterable<NodeId>): boolean {
+export function wasBootstrappedBy(clusterId: string, ids: Iterable<NodeId>): boolean {
   return clusterId.endsWith(`-${idsHash(ids)}`);
 }
 

@@ -2,7 +2,7 @@
  * How a node without data gets a cluster: it founds one with its peers, or joins one that exists.
  */
 import { HoldfastError, messageOf } from '../../base/index.ts';
-import { foundingMembership, foundingSnapshot, memberOf } from '../../raft/index.ts';
+import { initialMembership, bootstrapSnapshot, memberOf } from '../../raft/index.ts';
 import type { LogIndex, Member, NodeId, SnapshotMeta } from '../../raft/index.ts';
 import type { PeerIdentity } from '../../transport/index.ts';
 import { ClusterChoice } from './cluster-choice.ts';
@@ -14,10 +14,10 @@ import {
   offeredAgreement,
   proposedAgreement,
   storesSeen,
-  type FoundingAgreement,
+  type BootstrapAgreement,
 } from './bootstrap-agreement.ts';
-import { foundingTerms, newClusterId, shownDigest } from './bootstrap-terms.ts';
-import { EMPTY_SEED_INDEX, foundingIndex, type Seed } from './seed.ts';
+import { bootstrapTerms, newClusterId, shownDigest } from './bootstrap-terms.ts';
+import { EMPTY_SEED_INDEX, bootstrapIndex, type Seed } from './seed.ts';
 
 const DISAGREEMENT_MS = 1_000;
 /**
@@ -31,10 +31,10 @@ const ASK_AGAIN_MS = 3_000;
  * The first snapshot of a new cluster. It follows from the peer list, the store ids and the seed,
  * so it is the same on every founding node.
  */
-export function foundingRecord(
+export function bootstrapRecord(
   clusterName: string,
   peers: ReadonlyMap<NodeId, string>,
-  { storeIds, index }: Pick<FoundingAgreement, 'storeIds' | 'index'>,
+  { storeIds, index }: Pick<BootstrapAgreement, 'storeIds' | 'index'>,
   seed: Seed | undefined,
 ): SnapshotMeta {
   const voters = [...peers.keys()].toSorted();
@@ -42,12 +42,12 @@ export function foundingRecord(
     return [id, { address: peers.get(id)!, storeId: storeIds.get(id)! }];
   });
   const clusterId = newClusterId(clusterName, storeIds, seed, index);
-  const membership = foundingMembership(clusterId, Object.fromEntries(members));
-  const empty = foundingSnapshot(membership);
+  const membership = initialMembership(clusterId, Object.fromEntries(members));
+  const empty = bootstrapSnapshot(membership);
   return seed === undefined ? empty : { ...empty, index, time: seed.time };
 }
 
-export type FoundingOutcome =
+export type BootstrapOutcome =
   /** Store this record, then take part. */
   | {
       readonly type: 'record';
@@ -62,13 +62,13 @@ export type FoundingOutcome =
   | { readonly type: 'join'; readonly from: PeerIdentity; readonly how: string }
   | { readonly type: 'refused'; readonly error: HoldfastError };
 
-export interface FoundingNode {
+export interface BootstrapNode {
   readonly storeId: string;
   readonly seed: Seed | undefined;
   /** False for a node that was joining a cluster when it was stopped: that cluster exists. */
   readonly mayFound: boolean;
   /** The agreement this node had stored when it was stopped. */
-  readonly agreed: FoundingAgreement | undefined;
+  readonly agreed: BootstrapAgreement | undefined;
   /** Connects to all peers again, so that each side tells its present state. */
   readonly connectAnew: () => void;
 }
@@ -79,16 +79,16 @@ export interface FoundingNode {
  * id. Otherwise it is new or has lost its disk, and neither votes nor campaigns until the leader
  * has made it a learner and promoted it.
  */
-export class Founding {
+export class Bootstrap {
   readonly #options: NodeOptions;
-  readonly #self: FoundingNode;
+  readonly #self: BootstrapNode;
   readonly #terms: string;
-  readonly #settle: (outcome: FoundingOutcome) => void;
+  readonly #settle: (outcome: BootstrapOutcome) => void;
   readonly #choice: ClusterChoice;
   readonly #met = new Map<NodeId, PeerIdentity>();
   /** Those met at any time: connections are renewed, and the log tells of each peer once. */
   readonly #known = new Set<NodeId>();
-  #agreed: FoundingAgreement | undefined;
+  #agreed: BootstrapAgreement | undefined;
   #isAgreeing = false;
   #isProposing = false;
   #settled = false;
@@ -97,13 +97,13 @@ export class Founding {
 
   constructor(
     options: NodeOptions,
-    self: FoundingNode,
-    settle: (outcome: FoundingOutcome) => void,
+    self: BootstrapNode,
+    settle: (outcome: BootstrapOutcome) => void,
   ) {
     this.#options = options;
     this.#self = self;
     this.#agreed = self.agreed;
-    this.#terms = foundingTerms(options.peers, self.seed?.digest);
+    this.#terms = bootstrapTerms(options.peers, self.seed?.digest);
     this.#settle = settle;
     this.#choice = new ClusterChoice(options, self.storeId, {
       choose: (peer) => this.#joinExisting(peer),
@@ -191,9 +191,9 @@ export class Founding {
     const { id, peers } = this.#options;
     const { storeId, mayFound, seed } = this.#self;
     if (this.#settled || this.#isAgreeing || !peers.has(id) || !mayFound) return;
-    const index = foundingIndex(seed, this.#options.environment);
-    const founder = { id, storeId, peers, agreed: this.#agreed, met: this.#met, index };
-    if (isUnanimous(founder)) {
+    const index = bootstrapIndex(seed, this.#options.environment);
+    const initialMember = { id, storeId, peers, agreed: this.#agreed, met: this.#met, index };
+    if (isUnanimous(initialMember)) {
       this.#found(this.#agreed!);
       return;
     }
@@ -202,11 +202,11 @@ export class Founding {
     if (peers.size === 1 || cannotAgree) {
       const agreed = cannotAgree ? (seed?.index ?? (0 as LogIndex)) : index;
       if (this.missing().length === 0)
-        this.#found({ storeIds: storesSeen(founder), index: agreed });
+        this.#found({ storeIds: storesSeen(initialMember), index: agreed });
       return;
     }
-    const proposed = proposedAgreement(founder);
-    const next = offeredAgreement(founder) ?? (mayPropose ? proposed : undefined);
+    const proposed = proposedAgreement(initialMember);
+    const next = offeredAgreement(initialMember) ?? (mayPropose ? proposed : undefined);
     if (next !== undefined) void this.#agree(next);
     else if (proposed !== undefined) this.#proposeLater();
   }
@@ -226,7 +226,7 @@ export class Founding {
     });
   }
 
-  async #agree(agreement: FoundingAgreement): Promise<void> {
+  async #agree(agreement: BootstrapAgreement): Promise<void> {
     this.#isAgreeing = true;
     try {
       await this.#options.store.storeMetadata(agreementAsVote(agreement));
@@ -245,10 +245,10 @@ export class Founding {
     this.#goOn();
   }
 
-  #found(agreed: Pick<FoundingAgreement, 'storeIds' | 'index'>): void {
+  #found(agreed: Pick<BootstrapAgreement, 'storeIds' | 'index'>): void {
     const { clusterName, peers } = this.#options;
     const { seed } = this.#self;
-    const record = foundingRecord(clusterName, peers, agreed, seed);
+    const record = bootstrapRecord(clusterName, peers, agreed, seed);
     const beginning =
       seed === undefined || seed.index === EMPTY_SEED_INDEX
         ? ''
@@ -276,7 +276,7 @@ export class Founding {
     this.#end({ type: 'record', record, how, from: peer });
   }
 
-  #end(outcome: FoundingOutcome): void {
+  #end(outcome: BootstrapOutcome): void {
     if (this.#settled) return;
     this.abandon();
     this.#settle(outcome);

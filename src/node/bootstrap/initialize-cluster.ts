@@ -29,7 +29,7 @@ export async function withFirstTerm(
 }
 
 /** Returns what the store holds afterwards. */
-export async function beginCluster(
+export async function initializeCluster(
   { store, stateMachine, environment }: Pick<NodeOptions, 'store' | 'stateMachine' | 'environment'>,
   recovered: RecoveredLog,
   seed: Seed | undefined,
@@ -39,10 +39,10 @@ export async function beginCluster(
     await store.saveSnapshot(record, noChunks());
     return { ...recovered, snapshot: record };
   }
-  const chunks = inTurns(contentOf((await store.openSnapshot())!), environment);
+  const chunks = pacedChunks(contentOf((await store.openSnapshot())!), environment);
   const { index } = record;
   const state = index > seed.index ? await stateMachine.beginAt?.(index, chunks) : undefined;
-  await store.saveSnapshot(record, state === undefined ? chunks : inTurns(state, environment));
+  await store.saveSnapshot(record, state === undefined ? chunks : pacedChunks(state, environment));
   // The log continues after the snapshot, wherever the seed was.
   if (index > seed.index) await store.write({ compactThrough: index });
   const firstIndex = (index + 1) as LogIndex;
@@ -54,7 +54,7 @@ async function* noChunks(): AsyncGenerator<Uint8Array> {
 }
 
 /** Lets the event loop go on while the chunks are made, and leaves out empty ones. */
-async function* inTurns(
+async function* pacedChunks(
   chunks: AsyncIterable<Uint8Array>,
   environment: Environment,
 ): AsyncGenerator<Uint8Array> {

@@ -2,7 +2,7 @@
 import { HoldfastError } from '../../base/index.ts';
 import type { Membership, NodeId } from '../../raft/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
-import { wasFoundedBy } from './bootstrap-terms.ts';
+import { wasBootstrappedBy } from './bootstrap-terms.ts';
 
 /**
  * Compares the peer list with the members in the store. After membership changes it accepts the
@@ -23,8 +23,8 @@ export function checkConfiguration(
   }
   if (peers.size === 0 || membership.clusterId === '') return [];
   const same = peers.size === ids.length && ids.every((other) => peers.has(other));
-  if (!same && !wasFoundedBy(membership.clusterId, peers.keys())) {
-    const changed = !wasFoundedBy(membership.clusterId, ids);
+  if (!same && !wasBootstrappedBy(membership.clusterId, peers.keys())) {
+    const changed = !wasBootstrappedBy(membership.clusterId, ids);
     const others = [...peers.keys()].filter((other) => other !== id);
     const overlaps = others.length === 0 || others.some((other) => ids.includes(other));
     const text =

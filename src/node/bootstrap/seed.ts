@@ -7,7 +7,7 @@
 import { HoldfastError } from '../../base/index.ts';
 import type { LogStore, OpenOptions, RecoveredLog } from '../../log-store/index.ts';
 import type { Environment } from '../runtime/contract.ts';
-import { foundingMembership, foundingSnapshot, NO_TERM } from '../../raft/index.ts';
+import { initialMembership, bootstrapSnapshot, NO_TERM } from '../../raft/index.ts';
 import type { LogIndex, Member, Membership, NodeId, SnapshotMeta } from '../../raft/index.ts';
 
 /** These marks take the place of a cluster id, which never looks like them. */
@@ -38,7 +38,7 @@ export interface Seed {
   readonly index: LogIndex;
   /** Cluster time continues from here, in ms. */
   readonly time: number;
-  /** How far the new cluster begins ahead of the index clock; see `foundingIndex`. */
+  /** How far the new cluster begins ahead of the index clock; see `bootstrapIndex`. */
   readonly lead?: number | undefined;
 }
 
@@ -46,7 +46,7 @@ function seedMembership(mark: string, { id, peers }: Seed, storeId: string): Mem
   const members = [...peers].map(([peer, address]): [NodeId, Member] => {
     return [peer, { address, storeId: peer === id ? storeId : '' }];
   });
-  return foundingMembership(mark, Object.fromEntries(members));
+  return initialMembership(mark, Object.fromEntries(members));
 }
 
 /**
@@ -55,7 +55,7 @@ function seedMembership(mark: string, { id, peers }: Seed, storeId: string): Mem
  *
  * @throws HoldfastError `configuration-mismatch` when the store holds something already.
  */
-export async function plantSeed(
+export async function writeSeed(
   store: LogStore,
   seed: Seed,
   chunks: AsyncIterable<Uint8Array>,
@@ -71,9 +71,9 @@ export async function plantSeed(
     const origin = [seed.digest, ...seed.ancestors].join('.') + lead;
     const mark = `${SEED_MARK}${origin} ${seed.clusterName}`;
     const unfinished = seedMembership(UNFINISHED_MARK, seed, storeId);
-    await store.saveSnapshot(foundingSnapshot(unfinished), noChunks());
+    await store.saveSnapshot(bootstrapSnapshot(unfinished), noChunks());
     const { index, time } = seed;
-    const whole = foundingSnapshot(seedMembership(mark, seed, storeId));
+    const whole = bootstrapSnapshot(seedMembership(mark, seed, storeId));
     await store.saveSnapshot({ ...whole, index, time }, chunks);
   } finally {
     await store.close();
@@ -176,7 +176,7 @@ export function withoutSeed(recovered: RecoveredLog): RecoveredLog {
  * A seed with a `lead` follows the index clock, which counts 100,000 a second and keeps revisions
  * short. Any other seed begins at the microseconds since 1970, as all did before release 0.4.0.
  */
-export function foundingIndex(seed: Seed | undefined, environment: Environment): LogIndex {
+export function bootstrapIndex(seed: Seed | undefined, environment: Environment): LogIndex {
   if (seed === undefined) return 0 as LogIndex;
   const date = environment.date?.() ?? 0;
   const byDate = seed.lead === undefined ? Math.floor(date * 1_000) : indexClock(date) + seed.lead;

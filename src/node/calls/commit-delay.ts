@@ -42,7 +42,7 @@ export class CommitDelay {
   }
 
   /** `count` callers were answered. */
-  answered(count: number): void {
+  onSettled(count: number): void {
     this.#awaited += count;
   }
 

@@ -11,7 +11,7 @@ import {
 } from '../../base/index.ts';
 import type { ErrorCode } from '../../base/index.ts';
 import type { NodeId, Term } from '../../raft/index.ts';
-import type { Answer, MembershipChange } from '../runtime/contract.ts';
+import type { CallResult, MembershipChange } from '../runtime/contract.ts';
 
 const EPOCHS = 2 ** 20;
 const REQUESTS_PER_EPOCH = 2 ** 32;
@@ -59,43 +59,43 @@ export function decodeWork(payload: Uint8Array): ForwardedWork {
   return { term, timeoutMs, commands };
 }
 
-export interface SlotAnswer {
+export interface SlotResult {
   readonly slot: number;
-  readonly answer: Answer;
+  readonly result: CallResult;
 }
 
-const AnswerTag = { error: 0, ok: 1, errorWithFields: 2 } as const;
+const ResultTag = { error: 0, ok: 1, errorWithFields: 2 } as const;
 
-export function encodeAnswers(answers: readonly SlotAnswer[], level: number): Uint8Array {
+export function encodeResults(results: readonly SlotResult[], level: number): Uint8Array {
   const writer = new ByteWriter();
   const hasFields = level >= ERROR_FIELDS_LEVEL;
-  writer.varint(answers.length);
-  for (const { slot, answer } of answers) {
+  writer.varint(results.length);
+  for (const { slot, result } of results) {
     writer.varint(slot);
-    if (answer.type === 'ok') writer.u8(AnswerTag.ok).bytes(answer.payload);
+    if (result.type === 'ok') writer.u8(ResultTag.ok).bytes(result.payload);
     else {
-      writeError(writer.u8(hasFields ? AnswerTag.errorWithFields : AnswerTag.error), answer.error);
-      if (hasFields) writeErrorFields(writer, answer.error.fields ?? {});
+      writeError(writer.u8(hasFields ? ResultTag.errorWithFields : ResultTag.error), result.error);
+      if (hasFields) writeErrorFields(writer, result.error.fields ?? {});
     }
   }
   return writer.finish();
 }
 
-export function decodeAnswers(payload: Uint8Array): SlotAnswer[] {
+export function decodeResults(payload: Uint8Array): SlotResult[] {
   const reader = new ByteReader(payload);
   const count = reader.varint();
-  const answers: SlotAnswer[] = [];
+  const results: SlotResult[] = [];
   for (let i = 0; i < count; i++) {
     const slot = reader.varint();
     const tag = reader.u8();
-    const answer: Answer =
-      tag === AnswerTag.ok
+    const result: CallResult =
+      tag === ResultTag.ok
         ? { type: 'ok', payload: reader.bytes() }
         : { type: 'error', error: readError(reader, tag) };
-    answers.push({ slot, answer });
+    results.push({ slot, result });
   }
   reader.end();
-  return answers;
+  return results;
 }
 
 function writeError(writer: ByteWriter, error: HoldfastError): void {
@@ -107,13 +107,13 @@ function writeError(writer: ByteWriter, error: HoldfastError): void {
 }
 
 function readError(reader: ByteReader, tag: number): HoldfastError {
-  if (tag > AnswerTag.errorWithFields)
+  if (tag > ResultTag.errorWithFields)
     throw new MalformedBytesError(`no answer has the tag ${tag}`);
   const code = reader.text() as ErrorCode;
   const message = reader.text();
   const outcome = reader.boolean() ? 'unknown' : 'not-applied';
   const leader = reader.text();
-  const fields = tag === AnswerTag.error ? fieldsOf({ code, message }) : readErrorFields(reader);
+  const fields = tag === ResultTag.error ? fieldsOf({ code, message }) : readErrorFields(reader);
   return new HoldfastError(code, message, {
     outcome,
     fields,

@@ -3,11 +3,11 @@ import { FIRST_LEVEL, messageOf } from '../../base/index.ts';
 import type { Outcome } from '../../base/index.ts';
 import type { Raft, Term } from '../../raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../transport/index.ts';
-import type { Answer } from '../runtime/contract.ts';
-import { decodeChange, decodeTarget, decodeWork, encodeAnswers, lifeOf } from './forward-codec.ts';
-import type { ForwardedWork, SlotAnswer } from './forward-codec.ts';
+import type { CallResult } from '../runtime/contract.ts';
+import { decodeChange, decodeTarget, decodeWork, encodeResults, lifeOf } from './forward-codec.ts';
+import type { ForwardedWork, SlotResult } from './forward-codec.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { AnswerBatch } from '../runtime/waiter.ts';
+import type { ResultBatch } from '../runtime/waiter.ts';
 
 /** Ids remembered for each sender. A request older than all of them is never accepted. */
 const REMEMBERED_IDS = 4096;
@@ -21,7 +21,7 @@ const REMEMBERED_LIVES = 1024;
 
 export interface ForwardReceiverOptions {
   readonly send: (response: ForwardResponse) => void;
-  readonly take: (request: ForwardRequest, work: ForwardedWork, batch: AnswerBatch) => void;
+  readonly take: (request: ForwardRequest, work: ForwardedWork, batch: ResultBatch) => void;
   /** The term on disk when this node started. */
   readonly startTerm: Term;
 }
@@ -39,20 +39,20 @@ interface TakenIds {
 type Sent = Pick<ForwardRequest, 'from' | 'to' | 'requestId'>;
 
 /** Collects the answers given in one turn, so that they are sent in one message. */
-class ForwardedBatch implements AnswerBatch {
+class ForwardedBatch implements ResultBatch {
   readonly request: Sent;
-  readonly #answered: (batch: ForwardedBatch) => void;
-  answers: SlotAnswer[] = [];
+  readonly #settled: (batch: ForwardedBatch) => void;
+  results: SlotResult[] = [];
 
-  constructor({ from, to, requestId }: Sent, answered: (batch: ForwardedBatch) => void) {
+  constructor({ from, to, requestId }: Sent, onSettled: (batch: ForwardedBatch) => void) {
     // Without the payload, which may be long.
     this.request = { from, to, requestId };
-    this.#answered = answered;
+    this.#settled = onSettled;
   }
 
-  answer(slot: number, answer: Answer): void {
-    this.answers.push({ slot, answer });
-    if (this.answers.length === 1) this.#answered(this);
+  settle(slot: number, result: CallResult): void {
+    this.results.push({ slot, result });
+    if (this.results.length === 1) this.#settled(this);
   }
 }
 
@@ -70,7 +70,7 @@ export class ForwardReceiver {
   readonly #options: ForwardReceiverOptions;
   readonly #taken = new Map<string, TakenIds>();
   #heard = 0;
-  #answered: ForwardedBatch[] = [];
+  #settled: ForwardedBatch[] = [];
 
   constructor(runtime: Runtime, raft: Raft, options: ForwardReceiverOptions) {
     this.#runtime = runtime;
@@ -82,26 +82,26 @@ export class ForwardReceiver {
     const work = this.#decode(request);
     if (work === undefined) return;
     if (work.term <= this.#options.startTerm) {
-      this.#refuse(request, 'unknown');
+      this.#reject(request, 'unknown');
       return;
     }
     if (!this.#takeOnce(request)) return;
     if (this.#raft.role !== 'leader' || this.#raft.term !== work.term) {
-      this.#refuse(request, 'not-applied');
+      this.#reject(request, 'not-applied');
       return;
     }
-    const batch = new ForwardedBatch(request, (one) => this.#answered.push(one));
+    const batch = new ForwardedBatch(request, (one) => this.#settled.push(one));
     this.#options.take(request, work, batch);
   }
 
   /** Sends the answers given since the last call; called at least once a turn. */
   flush(): void {
-    if (this.#answered.length === 0) return;
-    const batches = this.#answered;
-    this.#answered = [];
+    if (this.#settled.length === 0) return;
+    const batches = this.#settled;
+    this.#settled = [];
     for (const batch of batches) {
-      const payload = encodeAnswers(batch.answers, this.#raft.membership.level ?? FIRST_LEVEL);
-      batch.answers = [];
+      const payload = encodeResults(batch.results, this.#raft.membership.level ?? FIRST_LEVEL);
+      batch.results = [];
       this.#respond(batch.request, { type: 'ok', payload });
     }
   }
@@ -155,7 +155,7 @@ export class ForwardReceiver {
     taken.through = forgotten.at(-1)!;
   }
 
-  #refuse(request: ForwardRequest, outcome: Outcome): void {
+  #reject(request: ForwardRequest, outcome: Outcome): void {
     const { leader } = this.#raft;
     this.#respond(request, {
       type: 'error',

@@ -3,13 +3,13 @@ import { messageOf, SLOWEST_LINK_BYTES_PER_MS } from '../../base/index.ts';
 import type { Entry, NodeId, SnapshotMeta, Term } from '../../raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../transport/index.ts';
 import { CommittedCommands } from './committed-commands.ts';
-import { decodeAnswers, encodeWork, firstIdOfLife } from './forward-codec.ts';
-import type { SlotAnswer } from './forward-codec.ts';
-import type { Answer } from '../runtime/contract.ts';
+import { decodeResults, encodeWork, firstIdOfLife } from './forward-codec.ts';
+import type { SlotResult } from './forward-codec.ts';
+import type { CallResult } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import type { CallClock } from '../runtime/call-timing.ts';
-import { answerMeasured, failure } from '../runtime/waiter.ts';
-import type { UnavailableAnswer, Waiter } from '../runtime/waiter.ts';
+import type { CallTiming } from '../runtime/call-timing.ts';
+import { settleMeasured, failure } from '../runtime/waiter.ts';
+import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
 export type ForwardKind = ForwardRequest['kind'];
 
@@ -23,7 +23,7 @@ interface Outstanding {
   readonly waiters: (Waiter | undefined)[];
   remaining: number;
   sentAt: number;
-  /** When it was first sent, in ticks of `CallClock`. */
+  /** When it was first sent, in ticks of `CallTiming`. */
   readonly takenAt: number;
 }
 
@@ -43,7 +43,7 @@ export interface ForwardSenderOptions {
   readonly settledIndex: () => number;
   /** Whether this node has not heard from a peer for about an election timeout. */
   readonly isSilent: (peer: NodeId) => boolean;
-  readonly unavailable: UnavailableAnswer;
+  readonly unavailable: UnavailableResult;
   /** Receives an answer that matches no request under way. */
   readonly unasked: (response: ForwardResponse) => void;
   readonly retry: (kind: ForwardKind, waiters: readonly Waiter[]) => void;
@@ -57,7 +57,7 @@ export interface ForwardSenderOptions {
 export class ForwardSender {
   readonly #runtime: Runtime;
   readonly #options: ForwardSenderOptions;
-  readonly #clock: CallClock;
+  readonly #clock: CallTiming;
   readonly #outstanding = new Map<number, Outstanding>();
   readonly #committed = new CommittedCommands();
   #committedTerm = 0;
@@ -197,7 +197,7 @@ export class ForwardSender {
       if (outstanding.remaining > 0 && !this.#options.isSilent(to)) continue;
       this.#remove(requestId, outstanding);
       const text = `the leader ${to} fell silent, and was replaced before its response came`;
-      this.#answerAll(outstanding, failure('not-leader', text, { outcome: 'unknown' }));
+      this.#settleAll(outstanding, failure('not-leader', text, { outcome: 'unknown' }));
     }
   }
 
@@ -215,19 +215,19 @@ export class ForwardSender {
     if (outstanding === undefined || outstanding.to !== response.from) return;
     if (result.type === 'error') {
       this.#remove(requestId, outstanding);
-      this.#refused(outstanding, result);
+      this.#rejected(outstanding, result);
       return;
     }
     this.#clock.passed(outstanding.takenAt, undefined);
     const retried: Waiter[] = [];
-    for (const { slot, answer } of this.#decode(response.from, result.payload)) {
+    for (const { slot, result: reply } of this.#decode(response.from, result.payload)) {
       const waiter = outstanding.waiters[slot];
       if (waiter === undefined) continue;
       this.#release(outstanding, slot, waiter);
-      const { type } = answer;
-      const notTaken = type === 'error' && answer.error.outcome === 'not-applied';
-      if (notTaken && RETRIED.has(answer.error.code)) retried.push(waiter);
-      else answerMeasured(this.#runtime, waiter, answer);
+      const { type } = reply;
+      const notTaken = type === 'error' && reply.error.outcome === 'not-applied';
+      if (notTaken && RETRIED.has(reply.error.code)) retried.push(waiter);
+      else settleMeasured(this.#runtime, waiter, reply);
     }
     if (outstanding.remaining === 0) this.#outstanding.delete(requestId);
     this.#clock.reset();
@@ -235,7 +235,7 @@ export class ForwardSender {
   }
 
   /** If a leader refuses a whole request, either none of it was accepted, or nothing is known. */
-  #refused(
+  #rejected(
     outstanding: Outstanding,
     { outcome }: Extract<ForwardResponse['result'], { type: 'error' }>,
   ): void {
@@ -247,14 +247,14 @@ export class ForwardSender {
       );
     } else {
       const text = `the leader ${to} was restarted before its answer came`;
-      this.#answerAll(outstanding, failure('connection-lost', text, { outcome }));
+      this.#settleAll(outstanding, failure('connection-lost', text, { outcome }));
     }
   }
 
   /** A damaged message answers no caller: each of them gets `unknown` when its time is over. */
-  #decode(from: NodeId, payload: Uint8Array): readonly SlotAnswer[] {
+  #decode(from: NodeId, payload: Uint8Array): readonly SlotResult[] {
     try {
-      return decodeAnswers(payload);
+      return decodeResults(payload);
     } catch (error) {
       const text = `an answer to forwarded work from ${from} is damaged: ${messageOf(error)}`;
       this.#runtime.environment.log('warn', text);
@@ -265,11 +265,11 @@ export class ForwardSender {
   /** Requests to this peer and answers from it may be lost. */
   lost(peer: NodeId): void {
     const message = `the connection to the leader ${peer} broke before its answer came`;
-    const answer = failure('connection-lost', message, { outcome: 'unknown' });
+    const result = failure('connection-lost', message, { outcome: 'unknown' });
     for (const [requestId, outstanding] of this.#outstanding) {
       if (outstanding.to !== peer) continue;
       this.#remove(requestId, outstanding);
-      this.#answerAll(outstanding, answer);
+      this.#settleAll(outstanding, result);
     }
   }
 
@@ -286,7 +286,7 @@ export class ForwardSender {
           return;
         }
         this.#release(outstanding, slot, waiter);
-        answerMeasured(this.#runtime, waiter, unavailable);
+        settleMeasured(this.#runtime, waiter, unavailable);
       });
       if (outstanding.remaining === 0) this.#outstanding.delete(requestId);
     }
@@ -294,10 +294,10 @@ export class ForwardSender {
   }
 
   failAll(message: string): void {
-    const answer = failure('stopped', message, { outcome: 'unknown' });
+    const result = failure('stopped', message, { outcome: 'unknown' });
     for (const [requestId, outstanding] of this.#outstanding) {
       this.#remove(requestId, outstanding);
-      this.#answerAll(outstanding, answer);
+      this.#settleAll(outstanding, result);
     }
   }
 
@@ -308,10 +308,10 @@ export class ForwardSender {
     for (const waiter of outstanding.waiters) this.#bytes -= waiter?.command.length ?? 0;
   }
 
-  #answerAll({ waiters, takenAt }: Outstanding, answer: Answer): void {
+  #settleAll({ waiters, takenAt }: Outstanding, result: CallResult): void {
     this.#clock.passed(takenAt, undefined);
     for (const waiter of waiters)
-      if (waiter !== undefined) answerMeasured(this.#runtime, waiter, answer);
+      if (waiter !== undefined) settleMeasured(this.#runtime, waiter, result);
     this.#clock.reset();
   }
 

@@ -4,10 +4,10 @@
  */
 import type { NodeId, Raft, Term } from '../../raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../transport/index.ts';
-import type { Answer } from '../runtime/contract.ts';
+import type { CallResult } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { failure, tooManyPending } from '../runtime/waiter.ts';
-import type { AnswerBatch, UnavailableAnswer } from '../runtime/waiter.ts';
+import type { ResultBatch, UnavailableResult } from '../runtime/waiter.ts';
 import type { ForwardedWork } from './forward-codec.ts';
 import { ForwardReceiver } from './forward-receiver.ts';
 import { ForwardSender } from './forward-sender.ts';
@@ -34,7 +34,7 @@ export interface LeaderCallsOptions {
   readonly silentMs: (peer: NodeId) => number;
   /** Receives an answer that matches no forwarded call. */
   readonly unasked: (response: ForwardResponse) => void;
-  readonly unavailable: UnavailableAnswer;
+  readonly unavailable: UnavailableResult;
   /** The term on disk when this node started. */
   readonly startTerm: Term;
 }
@@ -128,7 +128,7 @@ export class LeaderCalls {
    * The `overloaded` answer when there is no room for `count` more leader queries; undefined when
    * there is.
    */
-  overloadedByQueries(count: number): Answer | undefined {
+  overloadedByQueries(count: number): CallResult | undefined {
     const { maxPendingReads } = this.#runtime.settings;
     const pending = this.queues.leaderQuery.length + this.#options.queries.length;
     if (pending + this.forwardSender.queries + count <= maxPendingReads) return undefined;
@@ -139,7 +139,7 @@ export class LeaderCalls {
    * The `overloaded` answer when there is no room for `count` more commands; undefined when there
    * is.
    */
-  overloadedBy(count: number, bytes: number): Answer | undefined {
+  overloadedBy(count: number, bytes: number): CallResult | undefined {
     const { maxPendingCommands, maxPendingBytes } = this.#runtime.settings;
     if (this.pendingCommands + count > maxPendingCommands) {
       return { type: 'error', error: tooManyPending('maxPendingCommands', maxPendingCommands) };
@@ -148,18 +148,21 @@ export class LeaderCalls {
     return { type: 'error', error: tooManyPending('maxPendingBytes', maxPendingBytes) };
   }
 
-  #takeForwarded(request: ForwardRequest, work: ForwardedWork, batch: AnswerBatch): void {
+  #takeForwarded(request: ForwardRequest, work: ForwardedWork, batch: ResultBatch): void {
     const { environment, settings } = this.#runtime;
     const overload = this.#overloadedByForwarded(request.kind, work.commands);
     if (overload !== undefined) {
-      work.commands.forEach((_, slot) => batch.answer(slot, overload));
+      work.commands.forEach((_, slot) => batch.settle(slot, overload));
       return;
     }
     const deadline = environment.now() + Math.min(work.timeoutMs, settings.requestTimeoutMs * 100);
     this.queues[request.kind].addForwarded(work.commands, batch, deadline);
   }
 
-  #overloadedByForwarded(kind: ForwardKind, commands: readonly Uint8Array[]): Answer | undefined {
+  #overloadedByForwarded(
+    kind: ForwardKind,
+    commands: readonly Uint8Array[],
+  ): CallResult | undefined {
     if (kind === 'leaderQuery') return this.overloadedByQueries(commands.length);
     if (kind !== 'propose') return undefined;
     let bytes = 0;

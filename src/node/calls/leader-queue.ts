@@ -2,19 +2,19 @@
 import type { ErrorCode } from '../../base/index.ts';
 import type { NodeId, Raft } from '../../raft/index.ts';
 import type { CommitDelay } from './commit-delay.ts';
-import type { Answer, CommandHolder } from '../runtime/contract.ts';
+import type { CallResult, CommandHolder } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { answerMeasured, answerWaiter, failure } from '../runtime/waiter.ts';
-import type { AnswerBatch, UnavailableAnswer, Waiter } from '../runtime/waiter.ts';
+import { settleMeasured, settleWaiter, failure } from '../runtime/waiter.ts';
+import type { ResultBatch, UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
 /** Serves one kind of call on the node that leads. */
 export interface LeaderService {
   /** Begins the calls that can begin now; returns the others, which need a later turn. */
   lead(waiters: Waiter[]): Waiter[];
   /** The answer to a call that could not begin in time. Absent: `unavailable`. */
-  notBegun?(): Answer;
+  notBegun?(): CallResult;
   /** Gives all calls that were begun this answer. */
-  failAll?(answer: Answer): void;
+  failAll?(result: CallResult): void;
   /** Decides whether to wait for more calls first. */
   readonly delay?: CommitDelay;
 }
@@ -23,7 +23,7 @@ export interface LeaderQueueOptions {
   readonly service: LeaderService;
   /** Sends the calls to the leader; returns false when the leader cannot be reached now. */
   readonly forward: (leader: NodeId, waiters: Waiter[]) => boolean;
-  readonly unavailable: UnavailableAnswer;
+  readonly unavailable: UnavailableResult;
 }
 
 /** Is emptied once a turn: into the service if this node leads, otherwise to the leader. */
@@ -39,7 +39,7 @@ export class LeaderQueue {
   /**
    * Refusals that are answered in the next turn, since a call must return before its answer comes.
    */
-  #refused: { readonly waiter: Waiter; readonly answer: Answer }[] = [];
+  #rejected: { readonly waiter: Waiter; readonly result: CallResult }[] = [];
 
   constructor(runtime: Runtime, raft: Raft, options: LeaderQueueOptions) {
     this.#runtime = runtime;
@@ -58,7 +58,7 @@ export class LeaderQueue {
   /** `arrivedAt` and `holder`: see `Waiter`. */
   add(
     command: Uint8Array,
-    done: (answer: Answer) => void,
+    done: (result: CallResult) => void,
     deadline: number,
     arrivedAt: number = 0,
     holder?: CommandHolder,
@@ -67,7 +67,7 @@ export class LeaderQueue {
     this.#runtime.schedule();
   }
 
-  addForwarded(commands: readonly Uint8Array[], batch: AnswerBatch, deadline: number): void {
+  addForwarded(commands: readonly Uint8Array[], batch: ResultBatch, deadline: number): void {
     for (let slot = 0; slot < commands.length; slot++) {
       const command = commands[slot]!;
       const done = undefined;
@@ -76,11 +76,11 @@ export class LeaderQueue {
   }
 
   /** Answers in the next turn, without queueing anything. */
-  refuse(done: (answer: Answer) => void, answer: Answer): void {
+  reject(done: (response: CallResult) => void, result: CallResult): void {
     const command = new Uint8Array(0);
     const none = { holder: undefined, batch: undefined, slot: 0, deadline: 0, arrivedAt: 0 };
     const waiter = { command, done, ...none };
-    this.#refused.push({ waiter, answer });
+    this.#rejected.push({ waiter, result });
     this.#runtime.schedule();
   }
 
@@ -95,7 +95,7 @@ export class LeaderQueue {
   }
 
   submit(now: number): void {
-    if (this.#refused.length > 0) this.#answerRefused();
+    if (this.#rejected.length > 0) this.#settleRejected();
     if (this.#queue.length === 0) return;
     // Even during a pause: senders rely on their calls being begun in the term of their request.
     if (this.#raft.role !== 'leader') this.#returnForwarded();
@@ -122,36 +122,36 @@ export class LeaderQueue {
     const late = service.notBegun?.() ?? unavailable('not-applied');
     for (const waiter of waiters) {
       if (waiter.deadline > now) this.#push(waiter);
-      else answerMeasured(this.#runtime, waiter, late);
+      else settleMeasured(this.#runtime, waiter, late);
     }
   }
 
   /** A queued call was never handed to a log, so it is certainly not applied. */
   failAll(code: ErrorCode, message: string): void {
-    this.#answerRefused();
-    const answer = failure(code, message);
-    for (const waiter of this.#takeAll()) answerMeasured(this.#runtime, waiter, answer);
+    this.#settleRejected();
+    const result = failure(code, message);
+    for (const waiter of this.#takeAll()) settleMeasured(this.#runtime, waiter, result);
   }
 
   /** Returns forwarded calls to their nodes, which know the leader or will learn of it. */
   #returnForwarded(): void {
     if (!this.#queue.some(({ batch }) => batch !== undefined)) return;
     const { leader } = this.#raft;
-    const answer = failure(
+    const result = failure(
       'not-leader',
       'this node no longer leads',
       leader === undefined ? {} : { leader },
     );
     for (const waiter of this.#takeAll()) {
       if (waiter.batch === undefined) this.#push(waiter);
-      else answerWaiter(waiter, answer);
+      else settleWaiter(waiter, result);
     }
   }
 
-  #answerRefused(): void {
-    const refused = this.#refused;
-    this.#refused = [];
-    for (const { waiter, answer } of refused) answerWaiter(waiter, answer);
+  #settleRejected(): void {
+    const rejected = this.#rejected;
+    this.#rejected = [];
+    for (const { waiter, result } of rejected) settleWaiter(waiter, result);
   }
 
   #push(waiter: Waiter): void {

@@ -6,7 +6,7 @@ import type { LeaderService } from './leader-queue.ts';
 import type { Proposals } from './proposals.ts';
 import type { Reads } from './reads.ts';
 import type { ClusterView, LeaderSide } from '../runtime/leader-side.ts';
-import { answerAll, answerWaiter, failure } from '../runtime/waiter.ts';
+import { settleAll, settleWaiter, failure } from '../runtime/waiter.ts';
 import type { Waiter } from '../runtime/waiter.ts';
 
 export interface LeaderSideRunnerOptions {
@@ -155,7 +155,7 @@ export class LeaderSideRunner implements LeaderService {
     if (side?.reject === undefined) return waiters;
     return waiters.filter((waiter) => {
       const error = side.reject!(waiter.command);
-      if (error !== undefined) answerWaiter(waiter, { type: 'error', error });
+      if (error !== undefined) settleWaiter(waiter, { type: 'error', error });
       return error === undefined;
     });
   }
@@ -165,7 +165,7 @@ export class LeaderSideRunner implements LeaderService {
     const { side, reads } = this.#options;
     if (side === undefined) {
       const text = 'this state machine has no leader-only side';
-      answerAll(waiters, failure('invalid-argument', text));
+      settleAll(waiters, failure('invalid-argument', text));
       return [];
     }
     let deadline = 0;
@@ -175,24 +175,24 @@ export class LeaderSideRunner implements LeaderService {
       'leadership',
       (error) => {
         this.#asking -= waiters.length;
-        if (error === undefined) this.#answer(side, waiters);
-        else answerAll(waiters, { type: 'error', error });
+        if (error === undefined) this.#serve(side, waiters);
+        else settleAll(waiters, { type: 'error', error });
       },
       deadline,
     );
     return [];
   }
 
-  #answer(side: LeaderSide, waiters: readonly Waiter[]): void {
+  #serve(side: LeaderSide, waiters: readonly Waiter[]): void {
     if (this.isActive) {
       const time = this.#options.stamp();
       for (const waiter of waiters) {
-        answerWaiter(waiter, { type: 'ok', payload: side.query(waiter.command, time) });
+        settleWaiter(waiter, { type: 'ok', payload: side.query(waiter.command, time) });
       }
       return;
     }
     this.#options.retry(waiters.filter(({ batch }) => batch === undefined));
-    answerAll(
+    settleAll(
       waiters.filter(({ batch }) => batch !== undefined),
       failure('not-leader', 'this node no longer leads'),
     );

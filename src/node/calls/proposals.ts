@@ -1,12 +1,12 @@
 /** Commands in this node's log whose callers wait until the entry at their index is applied. */
 import { HoldfastError, KIB } from '../../base/index.ts';
 import type { Entry, LogIndex, Raft, Term } from '../../raft/index.ts';
-import type { CallClock } from '../runtime/call-timing.ts';
-import type { Answer } from '../runtime/contract.ts';
+import type { CallTiming } from '../runtime/call-timing.ts';
+import type { CallResult } from '../runtime/contract.ts';
 import { commandsAppended } from '../runtime/command-events.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { answerMeasured, failure } from '../runtime/waiter.ts';
-import type { UnavailableAnswer, Waiter } from '../runtime/waiter.ts';
+import { settleMeasured, failure } from '../runtime/waiter.ts';
+import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
 /** The log's copy of a command takes the place of the caller's from this length on. */
 const LONG_COMMAND_BYTES = KIB;
@@ -16,10 +16,10 @@ interface Run {
   readonly firstIndex: number;
   readonly term: Term;
   readonly waiters: (Waiter | undefined)[];
-  /** When they were appended; see `CallClock`. */
+  /** When they were appended; see `CallTiming`. */
   readonly takenAt: number;
   /** How many commands they join beyond one for each entry. */
-  readonly joined: number;
+  readonly batched: number;
   /** How many were answered, counted from the front. */
   resolved: number;
 }
@@ -35,8 +35,8 @@ export class Proposals {
   readonly #runtime: Runtime;
   readonly #raft: Raft;
   readonly #stamp: () => number;
-  readonly #unavailable: UnavailableAnswer;
-  readonly #clock: CallClock;
+  readonly #unavailable: UnavailableResult;
+  readonly #clock: CallTiming;
   #runs: Run[] = [];
   /** The runs whose entries have not been written yet. */
   #unwritten: Run[] = [];
@@ -47,9 +47,9 @@ export class Proposals {
   #count = 0;
   #bytes = 0;
   #earliestDeadline = Infinity;
-  #answered = 0;
+  #settled = 0;
 
-  constructor(runtime: Runtime, raft: Raft, stamp: () => number, unavailable: UnavailableAnswer) {
+  constructor(runtime: Runtime, raft: Raft, stamp: () => number, unavailable: UnavailableResult) {
     this.#runtime = runtime;
     this.#raft = raft;
     this.#stamp = stamp;
@@ -75,15 +75,15 @@ export class Proposals {
   }
 
   /** About how many commands are in the log beyond one for each entry. */
-  get joined(): number {
-    return this.#runs.reduce((sum, { joined }) => sum + joined, 0);
+  get batched(): number {
+    return this.#runs.reduce((sum, { batched }) => sum + batched, 0);
   }
 
   /** How many commands were answered since the last call. */
-  takeAnswered(): number {
-    const answered = this.#answered;
-    this.#answered = 0;
-    return answered;
+  takeSettled(): number {
+    const settled = this.#settled;
+    this.#settled = 0;
+    return settled;
   }
 
   /**
@@ -106,13 +106,13 @@ export class Proposals {
     }
     const takenAt = this.#clock.ticks;
     this.#count += waiters.length;
-    let joined = 0;
+    let batched = 0;
     for (const { command, deadline } of waiters) {
-      joined += (this.#runtime.joinedIn?.(command)?.length ?? 1) - 1;
+      batched += (this.#runtime.joinedIn?.(command)?.length ?? 1) - 1;
       this.#bytes += command.length;
       if (deadline < this.#earliestDeadline) this.#earliestDeadline = deadline;
     }
-    const run = { firstIndex, term, waiters, takenAt, joined, resolved: 0 };
+    const run = { firstIndex, term, waiters, takenAt, batched, resolved: 0 };
     this.#runs.push(run);
     this.#unwritten.push(run);
   }
@@ -166,11 +166,11 @@ export class Proposals {
    * A snapshot replaced the log up to `index`: whether these commands were applied cannot be seen.
    */
   skippedThrough(index: LogIndex): void {
-    const answer = failure('not-leader', 'a snapshot overtook the command', { outcome: 'unknown' });
+    const result = failure('not-leader', 'a snapshot overtook the command', { outcome: 'unknown' });
     for (const run of this.#runs) {
       this.#clock.passed(run.takenAt, undefined);
       while (run.resolved < run.waiters.length && run.firstIndex + run.resolved <= index) {
-        this.#answer(run, run.resolved, answer);
+        this.#settle(run, run.resolved, result);
         run.resolved += 1;
       }
     }
@@ -186,7 +186,7 @@ export class Proposals {
       for (let i = run.resolved; i < run.waiters.length; i++) {
         const waiter = run.waiters[i];
         if (waiter === undefined) continue;
-        if (waiter.deadline <= now) this.#answer(run, i, unavailable);
+        if (waiter.deadline <= now) this.#settle(run, i, unavailable);
         else if (waiter.deadline < this.#earliestDeadline) {
           this.#earliestDeadline = waiter.deadline;
         }
@@ -196,10 +196,10 @@ export class Proposals {
   }
 
   /** The next leader may still commit these commands, but this node will not see it. */
-  failAll(answer: Answer): void {
+  failAll(result: CallResult): void {
     for (const run of this.#runs) {
       this.#clock.passed(run.takenAt, undefined);
-      for (let i = run.resolved; i < run.waiters.length; i++) this.#answer(run, i, answer);
+      for (let i = run.resolved; i < run.waiters.length; i++) this.#settle(run, i, result);
     }
     this.#clock.reset();
     this.#runs = [];
@@ -216,25 +216,25 @@ export class Proposals {
     if (slot + 1 === run.waiters.length && this.#inOrder && this.#runs[0] === run) {
       this.#runs.shift();
     }
-    if (run.term !== term) this.#answer(run, slot, this.#superseded());
+    if (run.term !== term) this.#settle(run, slot, this.#superseded());
     else if (result instanceof HoldfastError)
-      this.#answer(run, slot, { type: 'error', error: result });
-    else this.#answer(run, slot, { type: 'ok', payload: result });
+      this.#settle(run, slot, { type: 'error', error: result });
+    else this.#settle(run, slot, { type: 'ok', payload: result });
   }
 
-  #superseded(): Answer {
+  #superseded(): CallResult {
     const { leader } = this.#raft;
     const message = `${this.#runtime.id} lost leadership; another entry took the command's place`;
     return failure('not-leader', message, leader === undefined ? {} : { leader });
   }
 
-  #answer(run: Run, slot: number, answer: Answer): void {
+  #settle(run: Run, slot: number, result: CallResult): void {
     const waiter = run.waiters[slot];
     if (waiter === undefined) return;
     run.waiters[slot] = undefined;
     this.#count -= 1;
-    this.#answered += 1;
+    this.#settled += 1;
     this.#bytes -= waiter.command.length;
-    answerMeasured(this.#runtime, waiter, answer);
+    settleMeasured(this.#runtime, waiter, result);
   }
 }

@@ -1,11 +1,11 @@
 /** Waits until the local state is fresh enough for each read. */
 import type { Consistency, ErrorCode, HoldfastError } from '../../base/index.ts';
 import type { LogIndex, Raft, ReadResult } from '../../raft/index.ts';
-import type { CallClock } from '../runtime/call-timing.ts';
+import type { CallTiming } from '../runtime/call-timing.ts';
 import { firstIdOfLife } from './forward-codec.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { failure } from '../runtime/waiter.ts';
-import type { UnavailableAnswer } from '../runtime/waiter.ts';
+import type { UnavailableResult } from '../runtime/waiter.ts';
 
 type ReadingCore = Pick<Raft, 'leader' | 'read' | 'leaseReadIndex'>;
 
@@ -28,13 +28,13 @@ export type ReadDone = (error: HoldfastError | undefined) => void;
  * `leadership`: for queries to the leader side, which need to know that this node leads. Unlike
  * others they are served while a command is unfinished, since sessions must be renewed meanwhile.
  */
-type Need = Consistency | 'leadership';
+type ReadKind = Consistency | 'leadership';
 
 interface Reader {
-  readonly need: Need;
+  readonly kind: ReadKind;
   readonly done: ReadDone;
   readonly deadline: number;
-  /** In ticks of `CallClock`; 0 for a read that is not measured. */
+  /** In ticks of `CallTiming`; 0 for a read that is not measured. */
   readonly arrivedAt: number;
   /** See `ReadOptions`. */
   readonly isQuick: boolean;
@@ -43,7 +43,7 @@ interface Reader {
 /** Readers that share one read index. */
 interface Barrier {
   readonly context: number;
-  /** When it was asked for and when it was confirmed, in ticks of `CallClock`. */
+  /** When it was asked for and when it was confirmed, in ticks of `CallTiming`. */
   readonly takenAt: number;
   decidedAt: number;
   /** Undefined until the read index is confirmed. */
@@ -60,8 +60,8 @@ interface Barrier {
 export class Reads {
   readonly #runtime: Runtime;
   readonly #raft: ReadingCore;
-  readonly #unavailable: UnavailableAnswer;
-  readonly #clock: CallClock;
+  readonly #unavailable: UnavailableResult;
+  readonly #clock: CallTiming;
   #queue: Reader[] = [];
   #barriers: Barrier[] = [];
   #nextContext: number;
@@ -75,9 +75,9 @@ export class Reads {
   /** When the quick reads of this turn will have had their time; undefined for the first few. */
   #quickUntil: number | undefined;
   #isQuickOver = false;
-  #refused: { readonly done: ReadDone; readonly error: HoldfastError }[] = [];
+  #rejected: { readonly done: ReadDone; readonly error: HoldfastError }[] = [];
 
-  constructor(runtime: Runtime, raft: ReadingCore, unavailable: UnavailableAnswer) {
+  constructor(runtime: Runtime, raft: ReadingCore, unavailable: UnavailableResult) {
     this.#runtime = runtime;
     this.#raft = raft;
     this.#unavailable = unavailable;
@@ -91,20 +91,20 @@ export class Reads {
 
   /** `arrivedAt`: 0 for a read that is not measured. */
   add(
-    need: Need,
+    kind: ReadKind,
     done: ReadDone,
     deadline: number,
     arrivedAt: number = 0,
-    isQuick: boolean = need === 'leadership',
+    isQuick: boolean = kind === 'leadership',
   ): void {
     this.#count += 1;
     if (deadline < this.#earliestDeadline) this.#earliestDeadline = deadline;
-    this.#queue.push({ need, done, deadline, arrivedAt, isQuick });
+    this.#queue.push({ kind, done, deadline, arrivedAt, isQuick });
     this.#runtime.schedule();
   }
 
-  refuse(done: ReadDone, error: HoldfastError): void {
-    this.#refused.push({ done, error });
+  reject(done: ReadDone, error: HoldfastError): void {
+    this.#rejected.push({ done, error });
     this.#runtime.schedule();
   }
 
@@ -117,7 +117,7 @@ export class Reads {
     this.#quickServed = 0;
     this.#quickUntil = undefined;
     this.#isQuickOver = false;
-    if (this.#refused.length > 0) this.#answerRefused();
+    if (this.#rejected.length > 0) this.#settleRejected();
     if (this.#queue.length === 0) return;
     this.#serveCheap(now, applied);
     if (this.#queue.length === 0 || now < this.#notBefore) return;
@@ -140,7 +140,7 @@ export class Reads {
    * Serves `local` reads, and `lease` reads while the lease holds; the others stay in the queue.
    */
   #serveCheap(now: number, applied: LogIndex | undefined): void {
-    if (this.#queue.every(({ need }) => need !== 'local' && need !== 'lease')) return;
+    if (this.#queue.every(({ kind }) => kind !== 'local' && kind !== 'lease')) return;
     const { environment, settings } = this.#runtime;
     // Ticks were counted at the beginning of this turn, so they do not include a stall within it.
     const isTimely = environment.now() - now < settings.tickMs;
@@ -150,8 +150,8 @@ export class Reads {
     const leasing: Reader[] = [];
     const local: Reader[] = [];
     for (const reader of this.#queue) {
-      if (reader.need === 'local' && applied !== undefined) local.push(reader);
-      else if (reader.need === 'lease' && leased !== undefined) leasing.push(reader);
+      if (reader.kind === 'local' && applied !== undefined) local.push(reader);
+      else if (reader.kind === 'lease' && leased !== undefined) leasing.push(reader);
       else rest.push(reader);
     }
     this.#queue = rest;
@@ -179,7 +179,7 @@ export class Reads {
     return now - leaptAtMs <= settings.electionTimeoutMs;
   }
 
-  answered(result: ReadResult): void {
+  onResult(result: ReadResult): void {
     const at = this.#barriers.findIndex(({ context }) => context === result.context);
     if (at === -1) return;
     const barrier = this.#barriers[at]!;
@@ -264,7 +264,7 @@ export class Reads {
     const served: Reader[] = [];
     for (const barrier of this.#barriers) {
       if (barrier.index === undefined) continue;
-      const isServed = ({ need }: Reader): boolean => need === 'leadership';
+      const isServed = ({ kind }: Reader): boolean => kind === 'leadership';
       served.push(...barrier.readers.filter(isServed));
       barrier.readers = barrier.readers.filter((reader) => !isServed(reader));
     }
@@ -302,7 +302,7 @@ export class Reads {
   }
 
   failAll(code: ErrorCode, message: string): void {
-    this.#answerRefused();
+    this.#settleRejected();
     const readers = [...this.#queue, ...this.#barriers.flatMap((barrier) => barrier.readers)];
     this.#queue = [];
     this.#barriers = [];
@@ -311,18 +311,18 @@ export class Reads {
     this.#measure(readers);
   }
 
-  #answerRefused(): void {
-    const refused = this.#refused;
-    this.#refused = [];
-    for (const { done, error } of refused) done(error);
+  #settleRejected(): void {
+    const rejected = this.#rejected;
+    this.#rejected = [];
+    for (const { done, error } of rejected) done(error);
   }
 
   /** Their queries were carried out as they were answered, so the clock is read after them. */
-  #measure(answered: readonly Reader[]): void {
-    if (answered.length === 0) return;
+  #measure(completed: readonly Reader[]): void {
+    if (completed.length === 0) return;
     this.#runtime.environment.now();
     const { reads } = this.#runtime.instruments;
-    for (const { arrivedAt } of answered) this.#clock.measure(reads, arrivedAt);
+    for (const { arrivedAt } of completed) this.#clock.measure(reads, arrivedAt);
   }
 
   #end(reader: Reader, error: HoldfastError | undefined): void {
@@ -331,6 +331,6 @@ export class Reads {
   }
 }
 
-function errorOf(answer: ReturnType<UnavailableAnswer>): HoldfastError | undefined {
-  return answer.type === 'error' ? answer.error : undefined;
+function errorOf(result: ReturnType<UnavailableResult>): HoldfastError | undefined {
+  return result.type === 'error' ? result.error : undefined;
 }

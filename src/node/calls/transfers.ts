@@ -1,34 +1,34 @@
 /** Hands leadership over on request. */
 import { unreachable } from '../../base/index.ts';
 import type { NodeId, Raft, RaftEvent } from '../../raft/index.ts';
-import type { Answer } from '../runtime/contract.ts';
+import type { CallResult } from '../runtime/contract.ts';
 import { decodeTarget } from './forward-codec.ts';
 import type { LeaderService } from './leader-queue.ts';
-import { answerAll, answerWaiter, failure } from '../runtime/waiter.ts';
-import type { UnavailableAnswer, Waiter } from '../runtime/waiter.ts';
+import { settleAll, settleWaiter, failure } from '../runtime/waiter.ts';
+import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
-const DONE: Answer = { type: 'ok', payload: new Uint8Array(0) };
+const DONE: CallResult = { type: 'ok', payload: new Uint8Array(0) };
 
 export class Transfers implements LeaderService {
   readonly #raft: Raft;
-  readonly #unavailable: UnavailableAnswer;
+  readonly #unavailable: UnavailableResult;
   #pending: Waiter[] = [];
   /** The target for which requests wait, since it still applies its log or does not answer. */
   #busy: NodeId | undefined;
 
-  constructor(raft: Raft, unavailable: UnavailableAnswer) {
+  constructor(raft: Raft, unavailable: UnavailableResult) {
     this.#raft = raft;
     this.#unavailable = unavailable;
   }
 
   /** The answer to a request that could not begin in time. */
-  notBegun(): Answer {
+  notBegun(): CallResult {
     const busy = this.#busy;
     if (busy === undefined || !this.#raft.isFollowerBehind(busy)) {
       return this.#unavailable('not-applied');
     }
-    const answers = this.#raft.status().progress[busy]?.recentlyActive === true;
-    const what = answers ? 'still applies its log' : 'does not answer this leader';
+    const responds = this.#raft.status().progress[busy]?.recentlyActive === true;
+    const what = responds ? 'still applies its log' : 'does not answer this leader';
     const text = `${busy} ${what}: hand over once its status shows it ready`;
     return failure('timeout', text);
   }
@@ -42,10 +42,10 @@ export class Transfers implements LeaderService {
     if (to === undefined) {
       if (this.#raft.status().membership.voters.length === 1) {
         const alone = 'there is no other voter to take over: add a member first';
-        answerWaiter(waiter, failure('membership-refused', alone));
+        settleWaiter(waiter, failure('membership-refused', alone));
         return true;
       }
-      answerWaiter(waiter, failure('no-quorum', 'no other voter can be reached to take over'));
+      settleWaiter(waiter, failure('no-quorum', 'no other voter can be reached to take over'));
       return true;
     }
     // As the leader it would answer nobody until then, and this one still serves.
@@ -58,10 +58,10 @@ export class Transfers implements LeaderService {
     }
     switch (result.reason) {
       case 'self':
-        answerWaiter(waiter, DONE);
+        settleWaiter(waiter, DONE);
         return true;
       case 'notVoter':
-        answerWaiter(waiter, failure('invalid-argument', `${to} is not a voter of this cluster`));
+        settleWaiter(waiter, failure('invalid-argument', `${to} is not a voter of this cluster`));
         return true;
       case 'notLeader':
       case 'transferring':
@@ -78,18 +78,18 @@ export class Transfers implements LeaderService {
     // down, and another node was elected.
     const text = `${event.to} did not take leadership over in time`;
     const missed = failure('timeout', text, { outcome: 'unknown' });
-    answerAll(pending, event.completed ? DONE : missed);
+    settleAll(pending, event.completed ? DONE : missed);
   }
 
   expire(now: number): void {
     if (!this.#pending.some(({ deadline }) => deadline <= now)) return;
     const late = this.#pending.filter(({ deadline }) => deadline <= now);
     this.#pending = this.#pending.filter(({ deadline }) => deadline > now);
-    answerAll(late, this.#unavailable('unknown'));
+    settleAll(late, this.#unavailable('unknown'));
   }
 
-  failAll(answer: Answer): void {
-    answerAll(this.#pending, answer);
+  failAll(result: CallResult): void {
+    settleAll(this.#pending, result);
     this.#pending = [];
   }
 }

@@ -8,10 +8,10 @@ import type { StateVerification } from '../runtime/contract.ts';
 import { nextTurn, type Runtime } from '../runtime/runtime.ts';
 import { bucketsToList, differencesIn } from './differences.ts';
 import { decodeList, decodeSums, type BucketSum } from './entry-hashes.ts';
-import type { EntryQuestion, EntryQuestions } from './entry-queries.ts';
+import type { EntryQuery, EntryQueries } from './entry-queries.ts';
 
 /** The first level of the releases that answer questions about entries. */
-const ANSWERS_FROM_LEVEL = 3;
+const RESPONDS_FROM_LEVEL = 3;
 
 export type Differences = Pick<StateVerification, 'differences' | 'hasMore' | 'note'>;
 
@@ -22,7 +22,7 @@ export interface Search {
 }
 
 /** The answers of all members, and why some are missing. */
-interface Answers<T> {
+interface Responses<T> {
   /** The log index at which they were given. */
   index: number;
   readonly found: Map<NodeId, T>;
@@ -38,9 +38,9 @@ interface Sums {
 export class DifferenceSearch {
   readonly #runtime: Runtime;
   readonly #peers: Peers;
-  readonly #questions: EntryQuestions;
+  readonly #questions: EntryQueries;
 
-  constructor(runtime: Runtime, peers: Peers, questions: EntryQuestions) {
+  constructor(runtime: Runtime, peers: Peers, questions: EntryQueries) {
     this.#runtime = runtime;
     this.#peers = peers;
     this.#questions = questions;
@@ -89,7 +89,7 @@ export class DifferenceSearch {
     }
   }
 
-  #sums(members: readonly NodeId[], search: Search): Promise<Answers<Sums>> {
+  #sums(members: readonly NodeId[], search: Search): Promise<Responses<Sums>> {
     const question = { type: 'sums', values: search.values } as const;
     return this.#ask(question, members, search, (payload) => {
       const hash = createHash('sha256').update(payload).digest('hex');
@@ -98,7 +98,7 @@ export class DifferenceSearch {
   }
 
   /** Asks for the entries of buckets whose sums differ. */
-  async #named(sums: Answers<Sums>, search: Search): Promise<Differences> {
+  async #named(sums: Responses<Sums>, search: Search): Promise<Differences> {
     if (sums.found.size < 2) return { differences: [], note: noteOf(sums) };
     const byMember = new Map(Array.from(sums.found, ([id, { buckets }]) => [id, buckets]));
     const { buckets, hasMore } = bucketsToList(byMember);
@@ -118,7 +118,7 @@ export class DifferenceSearch {
   /** A release that takes each question for a mark would hash its whole state for it. */
   #olderMember(): string | undefined {
     for (const { id, release } of this.#peers.all()) {
-      if (release !== undefined && release.newestLevel >= ANSWERS_FROM_LEVEL) continue;
+      if (release !== undefined && release.newestLevel >= RESPONDS_FROM_LEVEL) continue;
       const text = 'which cannot tell the entries that differ: upgrade it first';
       return `${id} runs release ${release?.release ?? '0.1.0'}, ${text}`;
     }
@@ -127,37 +127,39 @@ export class DifferenceSearch {
 
   /** The first question may take half of the time that is left, since another one may follow. */
   async #ask<T>(
-    question: EntryQuestion,
+    question: EntryQuery,
     members: readonly NodeId[],
     { deadline, mark }: Search,
     decode: (payload: Uint8Array) => T,
-  ): Promise<Answers<T>> {
+  ): Promise<Responses<T>> {
     const { environment } = this.#runtime;
     const leftMs = deadline - environment.now();
     const timeoutMs = question.type === 'sums' ? leftMs / 2 : leftMs;
-    const answers: Answers<T> = { index: 0, found: new Map(), problems: new Map() };
-    if (timeoutMs <= 0) return answers;
+    const responses: Responses<T> = { index: 0, found: new Map(), problems: new Map() };
+    if (timeoutMs <= 0) return responses;
     const given = await this.#questions.ask(question, { members, timeoutMs, mark });
     for (const id of members) {
-      const answer = given.get(id);
-      const problem = problemOf(answer);
-      if (answer === undefined || problem !== '') answers.problems.set(id, problem);
-      else answers.found.set(id, decode(answer.payload));
-      answers.index = answer?.index ?? answers.index;
+      const response = given.get(id);
+      const problem = problemOf(response);
+      if (response === undefined || problem !== '') responses.problems.set(id, problem);
+      else responses.found.set(id, decode(response.payload));
+      responses.index = response?.index ?? responses.index;
       await nextTurn(environment);
     }
-    return answers;
+    return responses;
   }
 }
 
 const GONE = 'the entries no longer differ, or the difference lies outside of them';
 const NO_TIME = 'no time was left to name the entries that differ: give a longer timeout';
 
-function problemOf(answer: StateDetail | undefined): string {
-  return answer === undefined ? 'its entries took too long: give a longer timeout' : answer.problem;
+function problemOf(response: StateDetail | undefined): string {
+  return response === undefined
+    ? 'its entries took too long: give a longer timeout'
+    : response.problem;
 }
 
-function noteOf({ problems }: Answers<unknown>, otherwise = NO_TIME): string {
+function noteOf({ problems }: Responses<unknown>, otherwise = NO_TIME): string {
   const texts = Array.from(problems, ([id, problem]) => `${id}: ${problem}`);
   return texts.length > 0 ? texts.join('; ') : otherwise;
 }

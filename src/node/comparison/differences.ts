@@ -12,10 +12,10 @@ const MOST_LOGGED = 5;
 const MOST_CHARS = 512 * 1024;
 
 /** The answers of the members that were asked. */
-type Answers<T> = ReadonlyMap<NodeId, T>;
+type Responses<T> = ReadonlyMap<NodeId, T>;
 
 /** Buckets in which members differ, as many as may be listed: at least one, if there is any. */
-export function bucketsToList(sums: Answers<ReadonlyMap<number, BucketSum>>): {
+export function bucketsToList(sums: Responses<ReadonlyMap<number, BucketSum>>): {
   readonly buckets: readonly number[];
   readonly hasMore: boolean;
 } {
@@ -36,7 +36,7 @@ export function bucketsToList(sums: Answers<ReadonlyMap<number, BucketSum>>): {
 /** An entry as each member has it; a member that lacks it is not among them. */
 type Versions = Map<NodeId, ListedEntry>;
 
-export function differencesIn(lists: Answers<readonly ListedEntry[]>): {
+export function differencesIn(lists: Responses<readonly ListedEntry[]>): {
   readonly differences: readonly StateDifference[];
   readonly hasMore: boolean;
 } {
@@ -64,7 +64,7 @@ export function differencesIn(lists: Answers<readonly ListedEntry[]>): {
   return { differences: found.slice(0, MOST_NAMED), hasMore: found.length > MOST_NAMED };
 }
 
-function byEntry(lists: Answers<readonly ListedEntry[]>): Iterable<Versions> {
+function byEntry(lists: Responses<readonly ListedEntry[]>): Iterable<Versions> {
   const entries = new Map<string, Versions>();
   for (const [member, list] of lists) {
     for (const entry of list) {
@@ -86,7 +86,7 @@ function isMoved(versions: Versions): boolean {
 }
 
 function isBefore(versions: Versions, others: Versions | undefined): boolean {
-  return others === undefined || entryOf(versions).place < entryOf(others).place;
+  return others === undefined || entryOf(versions).position < entryOf(others).position;
 }
 
 function groupsOf(

@@ -27,7 +27,7 @@ export interface ListedEntry {
   /** The hash of the entry before it; 0 where the order does not count. */
   readonly before: number;
   /** How many entries of the property precede it. */
-  readonly place: number;
+  readonly position: number;
   /** The beginning of the value, if it was asked for. */
   readonly value?: string;
 }
@@ -45,7 +45,7 @@ class EntryWalk {
   /** The hash of the present entry's property and key. */
   name = 0;
   before = 0;
-  place = 0;
+  position = 0;
   /** The length of the present key. */
   keyChars = 0;
   #property: string | undefined;
@@ -55,7 +55,7 @@ class EntryWalk {
     const isFirst = property !== this.#property;
     if (isFirst) this.#propertyHash = hashOf(property, 0);
     this.before = isOrdered && !isFirst ? this.name : 0;
-    this.place = isFirst ? 0 : this.place + 1;
+    this.position = isFirst ? 0 : this.position + 1;
     this.#property = property;
     const text = key === undefined ? '' : JSON.stringify(key);
     this.keyChars = text.length;
@@ -133,13 +133,13 @@ export class EntryList {
     walk.next(entry);
     if (!this.#buckets.has(walk.bucket)) return;
     const { property, key, value } = entry;
-    const { before, place } = walk;
+    const { before, position } = walk;
     this.#listed.push({
       property,
       ...(key !== undefined && { key }),
       hash: hashOf(value, 0),
       before,
-      place,
+      position,
       ...(this.#hasValues && { value: value.slice(0, MAX_VALUE_CHARS) }),
     });
   }

@@ -10,15 +10,15 @@ import type { Entry, NodeId } from '../../raft/index.ts';
 import type { StateDetail } from '../../transport/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
-import { Pace } from '../snapshots/snapshot-stream.ts';
+import { SnapshotThrottle } from '../snapshots/snapshot-stream.ts';
 import { BucketSums, EntryList } from './entry-hashes.ts';
 
 /** `values` says whether lists show the values of entries. */
-export type EntryQuestion =
+export type EntryQuery =
   | { readonly type: 'sums'; readonly values: boolean }
   | { readonly type: 'list'; readonly values: boolean; readonly buckets: readonly number[] };
 
-type Asked = EntryQuestion & { readonly id: string; readonly from: NodeId };
+type Asked = EntryQuery & { readonly id: string; readonly from: NodeId };
 
 interface Asking {
   readonly members: readonly NodeId[];
@@ -29,7 +29,7 @@ interface Asking {
 
 interface Open {
   readonly missing: Set<NodeId>;
-  readonly answers: Map<NodeId, StateDetail>;
+  readonly responses: Map<NodeId, StateDetail>;
   readonly end: () => void;
 }
 
@@ -41,15 +41,15 @@ const MOST_AT_ONCE = 4;
 /** Other work may go on after about this much text: one or two milliseconds. */
 const PIECE_CHARS = 64 * 1024;
 
-export class EntryQuestions {
+export class EntryQueries {
   readonly #runtime: Runtime;
   readonly #stateMachine: StateMachine;
-  readonly #send: (answer: StateDetail) => void;
+  readonly #send: (response: StateDetail) => void;
   readonly #open = new Map<string, Open>();
-  #answering = 0;
+  #responding = 0;
   #isStopped = false;
 
-  constructor(runtime: Runtime, machine: StateMachine, send: (answer: StateDetail) => void) {
+  constructor(runtime: Runtime, machine: StateMachine, send: (response: StateDetail) => void) {
     this.#runtime = runtime;
     this.#stateMachine = machine;
     this.#send = send;
@@ -57,20 +57,20 @@ export class EntryQuestions {
 
   /** Resolves to the answers that arrived in time. Rejects if the question could not be asked. */
   ask(
-    question: EntryQuestion,
+    question: EntryQuery,
     { members, timeoutMs, mark }: Asking,
   ): Promise<ReadonlyMap<NodeId, StateDetail>> {
     const { environment, id: from } = this.#runtime;
     const id = environment.newId();
     return new Promise((resolve, reject) => {
-      const answers = new Map<NodeId, StateDetail>();
+      const responses = new Map<NodeId, StateDetail>();
       const end = (): void => {
         cancelTimer();
         this.#open.delete(id);
-        resolve(answers);
+        resolve(responses);
       };
       const cancelTimer = environment.setTimer(timeoutMs, end);
-      this.#open.set(id, { missing: new Set(members), answers, end });
+      this.#open.set(id, { missing: new Set(members), responses, end });
       const asked: Asked = { id, from, ...question };
       mark(JSON.stringify(asked)).catch((error) => {
         reject(error as Error);
@@ -79,11 +79,11 @@ export class EntryQuestions {
     });
   }
 
-  received(answer: StateDetail): void {
-    const open = this.#open.get(answer.mark);
+  received(response: StateDetail): void {
+    const open = this.#open.get(response.mark);
     if (open === undefined) return;
-    open.answers.set(answer.from, answer);
-    open.missing.delete(answer.from);
+    open.responses.set(response.from, response);
+    open.missing.delete(response.from);
     if (open.missing.size === 0) open.end();
   }
 
@@ -95,7 +95,7 @@ export class EntryQuestions {
     const asked = questionIn(mark);
     if (asked === undefined) return false;
     const { id, from, ...question } = asked;
-    const told = {
+    const message = {
       type: 'stateDetail',
       from: this.#runtime.id,
       to: from,
@@ -103,39 +103,39 @@ export class EntryQuestions {
       index,
     } as const;
     void this.#read(question).then(
-      (payload) => this.#answer({ ...told, problem: '', payload }),
+      (payload) => this.#respond({ ...message, problem: '', payload }),
       (error: unknown) => {
-        this.#answer({ ...told, problem: messageOf(error), payload: new Uint8Array(0) });
+        this.#respond({ ...message, problem: messageOf(error), payload: new Uint8Array(0) });
       },
     );
     return true;
   }
 
-  #answer(answer: StateDetail): void {
+  #respond(response: StateDetail): void {
     if (this.#isStopped) return;
     this.#runtime.post(() => {
-      if (answer.to === answer.from) this.received(answer);
-      else this.#send(answer);
+      if (response.to === response.from) this.received(response);
+      else this.#send(response);
     });
   }
 
   /** Cuts the state at once, and reads it while commands go on. */
-  async #read(question: EntryQuestion): Promise<Uint8Array> {
-    if (this.#answering === MOST_AT_ONCE) throw new Error(`${MOST_AT_ONCE} others are under way`);
+  async #read(question: EntryQuery): Promise<Uint8Array> {
+    if (this.#responding === MOST_AT_ONCE) throw new Error(`${MOST_AT_ONCE} others are under way`);
     const entries = this.#stateMachine.entriesToCompare?.();
     if (entries === undefined) throw new Error('its state machine has no `entriesToCompare`');
-    this.#answering += 1;
+    this.#responding += 1;
     try {
       const collected = collectorFor(question);
       await this.#readAll(entries, (entry) => collected.add(entry));
       return collected.encode();
     } finally {
-      this.#answering -= 1;
+      this.#responding -= 1;
     }
   }
 
   async #readAll(entries: Iterable<StateEntry>, each: (entry: StateEntry) => void): Promise<void> {
-    const pace = new Pace(this.#runtime.environment);
+    const pace = new SnapshotThrottle(this.#runtime.environment);
     let chars = 0;
     for (const entry of entries) {
       each(entry);
@@ -165,7 +165,7 @@ function questionIn(mark: string): Asked | undefined {
   }
 }
 
-function collectorFor(question: EntryQuestion): BucketSums | EntryList {
+function collectorFor(question: EntryQuery): BucketSums | EntryList {
   switch (question.type) {
     case 'sums':
       return new BucketSums(question.values);

@@ -14,11 +14,11 @@ import type { Peers } from '../members/peers.ts';
 import type { ComparedMember, StateVerification } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
-import type { UnavailableAnswer } from '../runtime/waiter.ts';
-import { cutSnapshot } from '../snapshots/snapshot-stream.ts';
+import type { UnavailableResult } from '../runtime/waiter.ts';
+import { takeSnapshot } from '../snapshots/snapshot-stream.ts';
 import { differencesText } from './differences.ts';
 import { DifferenceSearch, type Differences, type Search } from './difference-search.ts';
-import { EntryQuestions } from './entry-queries.ts';
+import { EntryQueries } from './entry-queries.ts';
 
 /**
  * The most states that are hashed at a time, since each keeps a copy of the state. A node that was
@@ -50,7 +50,7 @@ interface Comparison {
 interface ComparisonOptions {
   readonly send: (message: StateHash | StateDetail) => void;
   /** Returns the reason why the cluster has not served a call in time. */
-  readonly unavailable: UnavailableAnswer;
+  readonly unavailable: UnavailableResult;
 }
 
 export class StateComparisons {
@@ -60,7 +60,7 @@ export class StateComparisons {
   readonly #stateMachine: StateMachine;
   readonly #options: ComparisonOptions;
   readonly #open = new Map<string, Comparison>();
-  readonly #questions: EntryQuestions;
+  readonly #questions: EntryQueries;
   readonly #search: DifferenceSearch;
   #hashing = 0;
   #stopped = false;
@@ -77,7 +77,7 @@ export class StateComparisons {
     this.#peers = peers;
     this.#stateMachine = stateMachine;
     this.#options = options;
-    this.#questions = new EntryQuestions(runtime, stateMachine, options.send);
+    this.#questions = new EntryQueries(runtime, stateMachine, options.send);
     this.#search = new DifferenceSearch(runtime, peers, this.#questions);
   }
 
@@ -112,7 +112,7 @@ export class StateComparisons {
         reject,
         search: () => {
           if (this.#stateMachine.entriesToCompare === undefined) return;
-          search ??= this.#search.run(this.#answered(mark), request);
+          search ??= this.#search.run(this.#responded(mark), request);
         },
       });
       request.mark(mark).catch((error) => this.#fail(mark, error as HoldfastError));
@@ -205,14 +205,14 @@ export class StateComparisons {
   }
 
   /** The members that have sent a hash. */
-  #answered(mark: string): NodeId[] {
+  #responded(mark: string): NodeId[] {
     const hashes = this.#open.get(mark)?.hashes.values() ?? [];
     return Array.from(hashes).flatMap(({ from, hash }) => (hash === '' ? [] : from));
   }
 
   async #hash(index: LogIndex, mark: string): Promise<void> {
     const { id } = this.#runtime;
-    const told = { type: 'stateHash', from: id, mark, index } as const;
+    const message = { type: 'stateHash', from: id, mark, index } as const;
     let [hash, problem] = ['', ''];
     try {
       hash = await this.#hashAt(index);
@@ -222,8 +222,8 @@ export class StateComparisons {
     if (this.#stopped) return;
     this.#runtime.post(() => {
       for (const to of this.#members()) {
-        if (to === id) this.received({ ...told, to, hash, problem });
-        else if (!this.#isFirstRelease(to)) this.#options.send({ ...told, to, hash, problem });
+        if (to === id) this.received({ ...message, to, hash, problem });
+        else if (!this.#isFirstRelease(to)) this.#options.send({ ...message, to, hash, problem });
       }
     });
   }
@@ -234,18 +234,18 @@ export class StateComparisons {
     const version = machineVersionOf(this.#raft.membershipAt(index));
     const isStopped = (): boolean => this.#stopped;
     const { environment } = this.#runtime;
-    const cut = cutSnapshot(this.#stateMachine, { version }, environment, {
+    const stream = takeSnapshot(this.#stateMachine, { version }, environment, {
       isStopped,
       mayKeep: false,
     });
     this.#hashing += 1;
     try {
       const sum = createHash('sha256');
-      for await (const chunk of cut.chunks) sum.update(chunk);
+      for await (const chunk of stream.chunks) sum.update(chunk);
       return sum.digest('hex');
     } finally {
       this.#hashing -= 1;
-      cut.end().catch(() => {});
+      stream.end().catch(() => {});
     }
   }
 
@@ -253,8 +253,8 @@ export class StateComparisons {
     const comparison = this.#open.get(mark);
     if (comparison === undefined) return;
     if (comparison.hashes.size === 0) {
-      const answer = this.#options.unavailable('not-applied');
-      if (answer.type === 'error') this.#fail(mark, answer.error);
+      const response = this.#options.unavailable('not-applied');
+      if (response.type === 'error') this.#fail(mark, response.error);
       return;
     }
     const diverged = isDiverged(comparison);

@@ -4,11 +4,11 @@ import type { LogStore } from '../../log-store/index.ts';
 import { decodeMembership } from '../../raft/index.ts';
 import type { Entry, LogIndex, SnapshotMeta } from '../../raft/index.ts';
 import type { EntrySkips } from './entry-skips.ts';
-import type { Progress } from './startup-progress.ts';
+import type { StartupProgress } from './startup-progress.ts';
 import { MachineCalls, NO_RESULT, type Result } from './machine-calls.ts';
-import { restoreError, restoreFrom, tellVersions } from './restore.ts';
+import { restoreError, restoreFrom, notifyVersions } from './restore.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
-import { MachinePace } from '../runtime/slow-machine.ts';
+import { SlowMachineMonitor } from '../runtime/slow-machine.ts';
 import { settle } from '../runtime/runtime.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
@@ -54,7 +54,7 @@ export class Applier {
   readonly #handlers: ApplierHandlers;
   readonly #calls: MachineCalls;
   readonly #skips: EntrySkips;
-  readonly #pace: MachinePace;
+  readonly #pace: SlowMachineMonitor;
   #queue: Entry[] = [];
   /** Entries of the queue that are already applied. The next one may be applied in part. */
   #head = 0;
@@ -71,7 +71,7 @@ export class Applier {
   /** How long the state machine has worked since the start. */
   #workedMs = 0;
   /** `batchApplied` was last called for this index. */
-  #toldIndex: LogIndex;
+  #notifiedIndex: LogIndex;
   #restoring = false;
   #restoreBegunAt = 0;
   /** How much of the snapshot is read, and its size. */
@@ -90,13 +90,13 @@ export class Applier {
     this.#store = store;
     this.#stateMachine = stateMachine;
     this.#index = from.index;
-    this.#toldIndex = from.index;
+    this.#notifiedIndex = from.index;
     this.#time = from.time;
     this.#version = from.version;
     this.#handlers = handlers;
     this.#skips = skips;
     this.#calls = new MachineCalls(stateMachine, runtime.environment, skips);
-    this.#pace = new MachinePace(runtime);
+    this.#pace = new SlowMachineMonitor(runtime);
   }
 
   get index(): LogIndex {
@@ -121,7 +121,7 @@ export class Applier {
   }
 
   /** How far the restore is that goes on; undefined while none does. */
-  get restored(): Progress | undefined {
+  get restored(): StartupProgress | undefined {
     if (!this.#restoring) return undefined;
     const tookMs = this.#runtime.environment.now() - this.#restoreBegunAt;
     return { ...this.#restoredBytes, tookMs };
@@ -203,12 +203,12 @@ export class Applier {
     this.#restoring = false;
     this.#index = snapshot.index;
     this.#time = snapshot.time;
-    this.#version = tellVersions(this.#stateMachine, snapshot);
+    this.#version = notifyVersions(this.#stateMachine, snapshot);
     // It may be newer than the one that was asked for.
     this.#queue = this.#queue.filter(({ index }) => index > snapshot.index);
     this.#queuedBytes = this.#queue.reduce((sum, { data }) => sum + data.length, 0);
     this.#handlers.restored(snapshot);
-    this.#tellOfBatch();
+    this.#notifyBatch();
     const next = this.#restoreNext;
     this.#restoreNext = undefined;
     // The queue holds the entries that follow this snapshot.
@@ -238,13 +238,13 @@ export class Applier {
       if (isResumed && !calls.isUnfinished) break;
     } while (this.#isBehind && now <= until);
     if (calls.isUnfinished) return true;
-    if (this.#index > this.#toldIndex) this.#tellOfBatch();
+    if (this.#index > this.#notifiedIndex) this.#notifyBatch();
     this.#dropApplied();
     return this.#isBehind;
   }
 
-  #tellOfBatch(): void {
-    this.#toldIndex = this.#index;
+  #notifyBatch(): void {
+    this.#notifiedIndex = this.#index;
     this.#handlers.batchApplied(this.#index);
   }
 
@@ -262,7 +262,7 @@ export class Applier {
     this.#skips.open(entry);
     if (entry.type === 'membership') {
       const membership = decodeMembership(entry.data);
-      this.#version = tellVersions(this.#stateMachine, { ...entry, membership });
+      this.#version = notifyVersions(this.#stateMachine, { ...entry, membership });
     }
     if (entry.type !== 'command') return [NO_RESULT];
     this.#readAhead(entry);

@@ -3,7 +3,7 @@ import type { LogIndex, Raft } from '../../raft/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Applier } from './applier.ts';
 import { progressText, restoreText } from './startup-progress.ts';
-import type { Progress } from './startup-progress.ts';
+import type { StartupProgress } from './startup-progress.ts';
 
 export class CatchUp {
   readonly #runtime: Runtime;
@@ -45,7 +45,7 @@ export class CatchUp {
     return this.#replayed !== undefined;
   }
 
-  get #replayed(): Progress | undefined {
+  get #replayed(): StartupProgress | undefined {
     const { index, at } = this.#from;
     const all = Math.min(this.#raft.commitIndex, this.#raft.inheritedIndex) - index;
     const done = this.#applier.index - index;

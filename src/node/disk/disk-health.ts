@@ -2,7 +2,7 @@
 import type { HoldfastError } from '../../base/index.ts';
 import type { Raft } from '../../raft/index.ts';
 import type { CampaignPermit } from '../calls/campaign-permit.ts';
-import { DiskPace } from './disk-latency.ts';
+import { DiskLatency } from './disk-latency.ts';
 import type { DiskWriter } from './disk-writer.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
@@ -23,7 +23,7 @@ const OWNER_CHECK_MS = 250;
  * have been fast for a while.
  */
 export class DiskHealth {
-  readonly #pace: DiskPace;
+  readonly #pace: DiskLatency;
   readonly #runtime: Runtime;
   readonly #raft: Raft;
   readonly #writer: DiskWriter;
@@ -37,7 +37,7 @@ export class DiskHealth {
   #waitsForSuccessor = false;
 
   constructor(runtime: Runtime, raft: Raft, writer: DiskWriter, permit: CampaignPermit) {
-    this.#pace = new DiskPace(runtime);
+    this.#pace = new DiskLatency(runtime);
     this.#runtime = runtime;
     this.#raft = raft;
     this.#writer = writer;

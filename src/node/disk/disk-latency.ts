@@ -8,7 +8,7 @@ const WRITES = 16;
 /** Older writes say nothing about the disk as it is now. */
 const STALE_MS = 20_000;
 
-export class DiskPace {
+export class DiskLatency {
   readonly #runtime: Runtime;
   #averageMs = 0;
   #wroteAt = -Infinity;

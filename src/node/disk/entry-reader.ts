@@ -22,7 +22,7 @@ export class EntryReader {
   /** Requests that failed and are repeated at the next tick. */
   #unreadable: FetchRequest[] = [];
   /** Failed requests that were logged already. */
-  readonly #told = new WeakSet<FetchRequest>();
+  readonly #logged = new WeakSet<FetchRequest>();
 
   constructor(
     runtime: Runtime,
@@ -92,8 +92,8 @@ export class EntryReader {
       return;
     }
     // The core asks only once, so the request is repeated until the store answers.
-    if (!this.#told.has(request)) this.#runtime.environment.log('warn', text);
-    this.#told.add(request);
+    if (!this.#logged.has(request)) this.#runtime.environment.log('warn', text);
+    this.#logged.add(request);
     this.#unreadable.push(request);
   }
 }

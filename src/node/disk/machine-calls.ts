@@ -2,7 +2,7 @@
 import {
   HoldfastError,
   isBytes,
-  isRefusal,
+  isRejection,
   messageOf,
   NewerFormatError,
   plainBytes,
@@ -30,7 +30,7 @@ export class MachineCalls {
   readonly #skips: EntrySkips;
   /** Whether the machine skips the parts of an entry by itself. */
   readonly #hasParts: boolean;
-  #hasToldOfResult = false;
+  #hasLoggedResult = false;
   /** Until the machine throws. */
   #mayReadAhead = true;
   /** What is left of an unfinished command. */
@@ -94,7 +94,7 @@ export class MachineCalls {
       this.#rest = applied;
       return undefined;
     } catch (error) {
-      return [this.#refused(entry, error)];
+      return [this.#rejected(entry, error)];
     }
   }
 
@@ -107,7 +107,7 @@ export class MachineCalls {
       return [this.#checked(entry, step.value)];
     } catch (error) {
       this.giveUp();
-      return [this.#refused(entry, error)];
+      return [this.#rejected(entry, error)];
     }
   }
 
@@ -130,11 +130,11 @@ export class MachineCalls {
       const result = results[i];
       if (!(result instanceof Error)) return this.#checked(entry, result);
       this.#skips.open(entry);
-      return this.#refused(entry, result);
+      return this.#rejected(entry, result);
     });
   }
 
-  #refused(entry: Entry, error: unknown): HoldfastError {
+  #rejected(entry: Entry, error: unknown): HoldfastError {
     if (stopsNode(error)) throw applyFailure(entry.index, error, this.#skips.withPresentPart());
     const text = `the state machine threw at log index ${entry.index}: ${messageOf(error)}`;
     this.#environment.log('error', text);
@@ -145,8 +145,8 @@ export class MachineCalls {
   #checked({ index }: Entry, result: unknown): Result {
     if (isBytes(result)) return result;
     const text = `${describeResult(result)} (at log index ${index})`;
-    if (!this.#hasToldOfResult) this.#environment.log('error', text);
-    this.#hasToldOfResult = true;
+    if (!this.#hasLoggedResult) this.#environment.log('error', text);
+    this.#hasLoggedResult = true;
     return new HoldfastError('invalid-command', text, { outcome: 'unknown' });
   }
 }
@@ -179,7 +179,7 @@ export function isUnfinished(
 /** Errors that the other replicas may not have had stop this one. */
 function stopsNode(error: unknown): boolean {
   return (
-    error instanceof NewerFormatError || error instanceof WrongProgramError || !isRefusal(error)
+    error instanceof NewerFormatError || error instanceof WrongProgramError || !isRejection(error)
   );
 }
 

@@ -12,7 +12,7 @@ const BATCH_BYTES = MIB;
  * A node starts from its snapshot, and applies its log only once a leader sends the commit index.
  * Until then its state may be older than one that it has shown before.
  */
-export class EarlierRuns {
+export class ReplayTarget {
   readonly #runtime: Runtime;
   readonly #raft: Raft;
   readonly #applier: Applier;

@@ -9,7 +9,7 @@ import type { StateMachine } from '../runtime/state-machine.ts';
 import { isSeed } from '../bootstrap/seed.ts';
 import { applyFailure } from './apply-failure.ts';
 import { EntrySkips } from './entry-skips.ts';
-import { restoreFrom, tellVersions } from './restore.ts';
+import { restoreFrom, notifyVersions } from './restore.ts';
 
 const BATCH_BYTES = 4 * 1024 * 1024;
 
@@ -42,7 +42,7 @@ export async function replayStore(
   if (snapshot !== undefined) {
     // A founding snapshot is empty, and no state machine reads it.
     at = snapshot.index === 0 ? snapshot : await restoreFrom(store, machine, environment);
-    version = tellVersions(machine, at);
+    version = notifyVersions(machine, at);
   }
   if (storeId === newStoreId || (at !== undefined && isSeed(at.membership))) {
     const what =
@@ -65,7 +65,7 @@ export async function replayStore(
       parts.open(entry);
       if (entry.type === 'membership') {
         membership = decodeMembership(entry.data);
-        version = tellVersions(machine, { ...entry, membership });
+        version = notifyVersions(machine, { ...entry, membership });
       } else if (entry.type === 'command') {
         const { data, time } = entry;
         try {

@@ -23,7 +23,7 @@ const RESTORE_CHUNK_BYTES = 256 * 1024;
  * Tells the state machine which level the cluster has at this place of the log. Returns the version
  * of the state machine in force there.
  */
-export function tellVersions(machine: StateMachine, at: SnapshotMeta): number {
+export function notifyVersions(machine: StateMachine, at: SnapshotMeta): number {
   const { index, term, time, membership } = at;
   const version = checkVersion(machine, membership);
   const level = levelOf(membership);
@@ -78,16 +78,16 @@ export function restoreError(error: unknown): HoldfastError {
 async function* chunksOf(
   reader: SnapshotReader,
   environment: Environment,
-  told: { read(bytes: number): void; unreadable(error: unknown): void },
+  hooks: { read(bytes: number): void; unreadable(error: unknown): void },
 ): AsyncGenerator<Uint8Array> {
   for (let offset = 0; offset < reader.size;) {
     const chunk = await reader.read(offset, RESTORE_CHUNK_BYTES).catch((error: unknown) => {
-      told.unreadable(error);
+      hooks.unreadable(error);
       throw error;
     });
     offset += chunk.length;
     yield plainBytes(chunk);
-    told.read(offset);
+    hooks.read(offset);
     // Lets a follower answer its leader during a restore.
     await nextTurn(environment);
   }

@@ -53,8 +53,8 @@ export class ClusterLevel {
   /** Since when only `levelDelayMs` keeps the level from rising. */
   #readySinceMs: number | undefined;
   /** The highest level that this process has logged. */
-  #toldLevel: number;
-  #toldVersion: number;
+  #loggedLevel: number;
+  #loggedVersion: number;
 
   constructor(runtime: Runtime, raft: Raft, peers: Peers, options: ClusterLevelOptions) {
     this.#runtime = runtime;
@@ -63,8 +63,8 @@ export class ClusterLevel {
     this.#stamp = options.stamp;
     this.#isNew = options.isNew;
     this.#spares = options.spares;
-    this.#toldLevel = levelOf(raft.membership);
-    this.#toldVersion = machineVersionOf(raft.membership);
+    this.#loggedLevel = levelOf(raft.membership);
+    this.#loggedVersion = machineVersionOf(raft.membership);
   }
 
   get hasAutopilot(): boolean {
@@ -94,16 +94,16 @@ export class ClusterLevel {
   tick(): void {
     const { environment, settings } = this.#runtime;
     const level = levelOf(this.#raft.membership);
-    if (level > this.#toldLevel) {
+    if (level > this.#loggedLevel) {
       const excluded = `releases that know only level ${level - 1} can no longer be members`;
       environment.log('info', `the cluster is at level ${level}: ${excluded}`);
     }
-    this.#toldLevel = level;
+    this.#loggedLevel = level;
     const version = machineVersionOf(this.#raft.membership);
-    if (version > this.#toldVersion) {
+    if (version > this.#loggedVersion) {
       environment.log('info', `version ${version} of the state machine is in force`);
     }
-    this.#toldVersion = version;
+    this.#loggedVersion = version;
     const target = this.leads ? this.#ready() : undefined;
     if (target === undefined) {
       this.#readySinceMs = undefined;
@@ -123,7 +123,7 @@ export class ClusterLevel {
     const members = this.members();
     const { newestLevel } = newestOf(members, this.#peers.release);
     // Otherwise the cluster is at the highest level already, so nothing can prevent it.
-    if (levelOf(this.#raft.membership) < newestLevel) refuseIf(this.#obstacle(members));
+    if (levelOf(this.#raft.membership) < newestLevel) throwIfBlocked(this.#obstacle(members));
     return this.#risen(members);
   }
 
@@ -149,7 +149,7 @@ export class ClusterLevel {
    * not answer.
    */
   checkReleases(): void {
-    refuseIf(this.#older(this.members()));
+    throwIfBlocked(this.#older(this.members()));
   }
 
   /** The target when something may rise by itself, apart from `levelDelayMs`. */
@@ -247,7 +247,7 @@ export class ClusterLevel {
   }
 }
 
-function refuseIf(obstacle: string | undefined): void {
+function throwIfBlocked(obstacle: string | undefined): void {
   if (obstacle === undefined) return;
   throw new HoldfastError('membership-refused', `the level cannot rise now: ${obstacle}`);
 }

@@ -22,7 +22,7 @@ export class ClusterTimeout {
   readonly #peers: Peers;
   readonly #ownMs: number;
   readonly #stamp: () => number;
-  #toldMs: number | undefined;
+  #loggedMs: number | undefined;
 
   constructor(
     runtime: Runtime,
@@ -40,7 +40,7 @@ export class ClusterTimeout {
   tick(): void {
     const { electionTimeoutMs } = this.#raft.membership;
     if (electionTimeoutMs === undefined) return;
-    if (electionTimeoutMs !== this.#toldMs) this.#tell(electionTimeoutMs);
+    if (electionTimeoutMs !== this.#loggedMs) this.#log(electionTimeoutMs);
     // If all agree on another one, this node has it, too.
     if (electionTimeoutMs === this.#ownMs || this.#raft.role !== 'leader') return;
     if (!this.#isAgreed()) return;
@@ -49,10 +49,10 @@ export class ClusterTimeout {
     this.#raft.changeMembership(target, this.#stamp());
   }
 
-  #tell(electionTimeoutMs: number): void {
+  #log(electionTimeoutMs: number): void {
     const { environment } = this.#runtime;
-    const isChange = this.#toldMs !== undefined;
-    this.#toldMs = electionTimeoutMs;
+    const isChange = this.#loggedMs !== undefined;
+    this.#loggedMs = electionTimeoutMs;
     const text = `electionTimeoutMs is ${electionTimeoutMs} in this cluster`;
     if (electionTimeoutMs === this.#ownMs) {
       if (isChange) environment.log('info', `${text} from now on`);

@@ -94,7 +94,7 @@ export class KnownPositions {
   }
 
   /** Why a peer's store must not take part; undefined when it may. */
-  refuse({ id, storeId, start }: PeerIdentity): ReturnType<TransportHandlers['refuseStore']> {
+  check({ id, storeId, start }: PeerIdentity): ReturnType<TransportHandlers['refuseStore']> {
     const known = this.#known.get(id);
     if (known?.storeId !== storeId || start === undefined) return undefined;
     const { term, lastIndex } = start.position;

@@ -26,11 +26,11 @@ export class MachineVersions {
   /** What needs no delay: an operator has asked for it, or the cluster is new. */
   #approved = '';
   /** The versions in force that this process has logged, and the machines that were dropped. */
-  #told: Versions = NONE;
-  #toldDropped: ReadonlySet<string> = new Set();
+  #logged: Versions = NONE;
+  #loggedDropped: ReadonlySet<string> = new Set();
   readonly #lacksDrop: () => boolean;
   /** The members that this leader has logged as lacking a machine or its newest version. */
-  #toldLacks = '';
+  #loggedLacks = '';
   #nextLookMs = 0;
 
   /** `lacksDrop`: whether this node's last snapshot still has a machine that was dropped. */
@@ -49,19 +49,19 @@ export class MachineVersions {
   /** To be called before the level of a new cluster rises, which is an entry in its log. */
   tick(): void {
     if (this.#machine.machines === undefined) return;
-    this.#tellDropped(this.#machine.machines);
-    this.#tell(this.#machine.machines.inForce);
+    this.#logDropped(this.#machine.machines);
+    this.#log(this.#machine.machines.inForce);
     if (!this.#level.leads) {
       this.#common = undefined;
       this.#approved = '';
-      this.#toldLacks = '';
+      this.#loggedLacks = '';
     } else {
       if (this.#level.isUnused()) this.approve();
-      this.#tellLacks();
+      this.#logLacks();
     }
   }
 
-  #tellLacks(): void {
+  #logLacks(): void {
     const { environment } = this.#runtime;
     const nowMs = environment.now();
     if (nowMs < this.#nextLookMs) return;
@@ -72,29 +72,29 @@ export class MachineVersions {
       return lack === undefined ? [] : [`version ${newest} of machine ${name} waits: ${lack}`];
     });
     const text = lacks.join('; ');
-    if (text === this.#toldLacks) return;
-    this.#toldLacks = text;
+    if (text === this.#loggedLacks) return;
+    this.#loggedLacks = text;
     if (text !== '') environment.log('info', text);
   }
 
-  #tell(inForce: Versions): void {
-    if (inForce === this.#told) return;
-    for (const [name, version] of inForce) {
-      if (version === this.#told.get(name)) continue;
+  #log(active: Versions): void {
+    if (active === this.#logged) return;
+    for (const [name, version] of active) {
+      if (version === this.#logged.get(name)) continue;
       this.#runtime.environment.log('info', `version ${version} of machine ${name} is in force`);
     }
-    this.#told = inForce;
+    this.#logged = active;
   }
 
   /** Says so once the program can do without the machine. */
-  #tellDropped({ dropped, known }: InnerMachines): void {
-    if (dropped === this.#toldDropped || this.#lacksDrop()) return;
+  #logDropped({ dropped, known }: InnerMachines): void {
+    if (dropped === this.#loggedDropped || this.#lacksDrop()) return;
     for (const name of dropped) {
-      if (this.#toldDropped.has(name) || !known.has(name)) continue;
+      if (this.#loggedDropped.has(name) || !known.has(name)) continue;
       const text = `machine ${name} was dropped: this node can be started without it`;
       this.#runtime.environment.log('info', text);
     }
-    this.#toldDropped = dropped;
+    this.#loggedDropped = dropped;
   }
 
   /** What all members have now may come in force without further delay. */
@@ -126,13 +126,13 @@ export class MachineVersions {
   }
 
   status(): readonly NamedMachineStatus[] {
-    const { inForce = NONE, dropped = NO_NAMES } = this.#machine.machines ?? {};
+    const { inForce: active = NONE, dropped = NO_NAMES } = this.#machine.machines ?? {};
     const members = this.#level.members();
     const known = members.flatMap(({ identity }) => [...(identity?.machines?.keys() ?? [])]);
-    const all = new Set([...inForce.keys(), ...known]);
+    const all = new Set([...active.keys(), ...known]);
     const names = Array.from(all).filter((name) => !dropped.has(name));
     return names.toSorted().map((name) => {
-      const version = inForce.get(name) ?? 0;
+      const version = active.get(name) ?? 0;
       const newest = Math.max(version, ...members.map((member) => versionOf(member, name)));
       const waitsFor = newest === version ? undefined : this.#obstacle(members, name, version);
       return { name, version, newest, waitsFor };
@@ -164,8 +164,8 @@ function versionOf({ identity }: Known, name: string): number {
 }
 
 /** Names a connected member that has nothing newer than this version. */
-function lackAmong(members: readonly Known[], name: string, inForce: number): string | undefined {
-  const older = members.find((member) => member.identity && versionOf(member, name) <= inForce);
+function lackAmong(members: readonly Known[], name: string, active: number): string | undefined {
+  const older = members.find((member) => member.identity && versionOf(member, name) <= active);
   if (older === undefined) return undefined;
   const version = versionOf(older, name);
   return version === 0 ? `${older.id} does not have it` : `${older.id} has version ${version}`;

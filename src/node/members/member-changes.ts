@@ -17,8 +17,8 @@ import type { MembershipChange } from '../runtime/contract.ts';
 import { decodeChange } from '../calls/forward-codec.ts';
 import type { LeaderService } from '../calls/leader-queue.ts';
 import type { Peers } from './peers.ts';
-import { answerWaiter, failure } from '../runtime/waiter.ts';
-import type { UnavailableAnswer, Waiter } from '../runtime/waiter.ts';
+import { settleWaiter, failure } from '../runtime/waiter.ts';
+import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
 const DONE = new Uint8Array(0);
 /** The autopilot would take these changes back. */
@@ -39,7 +39,7 @@ interface PendingChange {
    * follow.
    */
   entered: boolean;
-  answered: boolean;
+  isSettled: boolean;
 }
 
 export class MemberChanges implements LeaderService {
@@ -48,7 +48,7 @@ export class MemberChanges implements LeaderService {
   readonly #level: ClusterLevel;
   readonly #machines: MachineVersions;
   readonly #stamp: () => number;
-  readonly #unavailable: UnavailableAnswer;
+  readonly #unavailable: UnavailableResult;
   #pending: PendingChange[] = [];
 
   constructor(
@@ -57,7 +57,7 @@ export class MemberChanges implements LeaderService {
     level: ClusterLevel,
     machines: MachineVersions,
     stamp: () => number,
-    unavailable: UnavailableAnswer,
+    unavailable: UnavailableResult,
   ) {
     this.#raft = raft;
     this.#peers = peers;
@@ -88,20 +88,20 @@ export class MemberChanges implements LeaderService {
       const result = this.#raft.changeMembership(target, this.#stamp());
       if (result.type === 'appended') {
         const { index, term } = result;
-        this.#pending.push({ waiter, index, term, entered: false, answered: false });
+        this.#pending.push({ waiter, index, term, entered: false, isSettled: false });
         return true;
       }
-      return this.#refused(waiter, result.reason);
+      return this.#rejected(waiter, result.reason);
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
-      answerWaiter(waiter, { type: 'error', error });
+      settleWaiter(waiter, { type: 'error', error });
       return true;
     }
   }
 
   #mark(waiter: Waiter, mark: string): boolean {
     if (!this.#raft.mark(new TextEncoder().encode(mark), this.#stamp())) return false;
-    answerWaiter(waiter, { type: 'ok', payload: DONE });
+    settleWaiter(waiter, { type: 'ok', payload: DONE });
     return true;
   }
 
@@ -120,27 +120,27 @@ export class MemberChanges implements LeaderService {
   /** The voters that answer with the store on record; this leader counts. */
   #alive(voters: readonly NodeId[]): NodeId[] {
     const { id, progress, membership } = this.#raft.status();
-    const answers = (voter: NodeId): boolean => {
+    const responds = (voter: NodeId): boolean => {
       const recorded = memberOf(membership, voter)?.storeId;
       const active = progress[voter]?.recentlyActive === true;
       return active && this.#peers.connected(voter)?.storeId === recorded;
     };
-    return voters.filter((voter) => voter === id || answers(voter));
+    return voters.filter((voter) => voter === id || responds(voter));
   }
 
   /** Before a node may lose its data, every other voter must be reachable, with its own data. */
   #checkStandDown(id: NodeId): void {
     const { role, membership } = this.#raft;
     if (role !== 'leader' || !membership.voters.includes(id)) return;
-    const refuse = (why: string): never => {
+    const reject = (why: string): never => {
       throw new HoldfastError('membership-refused', `${id} cannot be installed anew now: ${why}`);
     };
-    if (id === this.#raft.status().id) refuse('it leads; leadership must move first');
+    if (id === this.#raft.status().id) reject('it leads; leadership must move first');
     this.#checkAlone(id);
     const others = membership.voters.filter((voter) => voter !== id);
     const alive = this.#alive(others);
     const missing = others.filter((voter) => !alive.includes(voter));
-    if (missing.length > 0) refuse(`${missing.join(', ')} cannot be reached`);
+    if (missing.length > 0) reject(`${missing.join(', ')} cannot be reached`);
   }
 
   /** Only one node that votes, or will vote again, may be without its data. */
@@ -154,12 +154,12 @@ export class MemberChanges implements LeaderService {
     throw new HoldfastError('membership-refused', `${id} cannot be installed anew now: ${why}`);
   }
 
-  #refused(
+  #rejected(
     waiter: Waiter,
     reason: Extract<ReturnType<Raft['changeMembership']>, { type: 'refused' }>['reason'],
   ): boolean {
-    const refuse = (why: string): boolean => {
-      answerWaiter(waiter, failure('membership-refused', why));
+    const reject = (why: string): boolean => {
+      settleWaiter(waiter, failure('membership-refused', why));
       return true;
     };
     switch (reason) {
@@ -168,14 +168,14 @@ export class MemberChanges implements LeaderService {
       case 'transferring':
         return false;
       case 'unchanged':
-        answerWaiter(waiter, { type: 'ok', payload: DONE });
+        settleWaiter(waiter, { type: 'ok', payload: DONE });
         return true;
       case 'noVoters':
-        return refuse('a cluster needs a voter: this change would leave none');
+        return reject('a cluster needs a voter: this change would leave none');
       case 'notCaughtUp':
-        return refuse('the learner has not caught up with the log yet: try again later');
+        return reject('the learner has not caught up with the log yet: try again later');
       case 'invalid':
-        return refuse('the change is not a valid membership');
+        return reject('the change is not a valid membership');
       default:
         return unreachable(reason);
     }
@@ -185,19 +185,19 @@ export class MemberChanges implements LeaderService {
   applied(entry: Entry): void {
     if (this.#pending.length === 0) return;
     for (const change of this.#pending) {
-      if (change.answered) continue;
+      if (change.isSettled) continue;
       if (change.index === entry.index) this.#entered(change, entry);
       if (change.entered && entry.type === 'membership' && this.#isFinal(entry.index)) {
-        this.#answer(change, { type: 'ok', payload: DONE });
+        this.#settle(change, { type: 'ok', payload: DONE });
       }
     }
-    this.#pending = this.#pending.filter(({ answered }) => !answered);
+    this.#pending = this.#pending.filter(({ isSettled: settled }) => !settled);
   }
 
   #entered(change: PendingChange, entry: Entry): void {
     change.entered = change.term === entry.term;
     if (change.entered) return;
-    this.#answer(change, failure('not-leader', 'leadership was lost before the change committed'));
+    this.#settle(change, failure('not-leader', 'leadership was lost before the change committed'));
   }
 
   #isFinal(index: LogIndex): boolean {
@@ -207,19 +207,19 @@ export class MemberChanges implements LeaderService {
   expire(now: number): void {
     if (this.#pending.length === 0) return;
     for (const change of this.#pending) {
-      if (change.waiter.deadline <= now) this.#answer(change, this.#unavailable('unknown'));
+      if (change.waiter.deadline <= now) this.#settle(change, this.#unavailable('unknown'));
     }
-    this.#pending = this.#pending.filter(({ answered }) => !answered);
+    this.#pending = this.#pending.filter(({ isSettled: settled }) => !settled);
   }
 
-  failAll(answer: Parameters<typeof answerWaiter>[1]): void {
-    for (const change of this.#pending) this.#answer(change, answer);
+  failAll(result: Parameters<typeof settleWaiter>[1]): void {
+    for (const change of this.#pending) this.#settle(change, result);
     this.#pending = [];
   }
 
-  #answer(change: PendingChange, answer: Parameters<typeof answerWaiter>[1]): void {
-    change.answered = true;
-    answerWaiter(change.waiter, answer);
+  #settle(change: PendingChange, result: Parameters<typeof settleWaiter>[1]): void {
+    change.isSettled = true;
+    settleWaiter(change.waiter, result);
   }
 }
 

@@ -14,7 +14,7 @@ type Announced = Pick<PeerIdentity, 'id' | 'address' | 'storeId'>;
  * caught up. A member that was added before it was started gets its store recorded, and a member
  * that has moved its new address.
  */
-export class MemberUpkeep {
+export class MemberUpdater {
   readonly #runtime: Runtime;
   readonly #raft: Raft;
   readonly #peers: Peers;

@@ -19,7 +19,7 @@ interface Absence {
   warnAt: number;
 }
 
-export class Presence {
+export class MissingMembers {
   readonly #runtime: Runtime;
   readonly #raft: Raft;
   readonly #peers: Peers;
@@ -54,9 +54,9 @@ export class Presence {
     if (this.#absent.size === 0) return undefined;
     const now = this.#runtime.environment.now();
     // A member may have come back since the last look.
-    const answers = this.#answering();
+    const responds = this.#responsive();
     const long = [...this.#absent].filter(([id, { since }]) => {
-      return now >= since + NEW_LEADER_MS && !answers(id);
+      return now >= since + NEW_LEADER_MS && !responds(id);
     });
     const texts = long.map(([id, { since }]) => this.#silence(id, now - since));
     return texts.length === 0 ? undefined : texts.join(', ');
@@ -87,7 +87,7 @@ export class Presence {
     environment.log('warn', `${left}: nothing can be written until ${needed} run again`, true);
   }
 
-  #answering(): (id: NodeId) => boolean {
+  #responsive(): (id: NodeId) => boolean {
     const { progress } = this.#raft.status();
     return (id) => progress[id]?.recentlyActive === true;
   }
@@ -95,16 +95,16 @@ export class Presence {
   #watchMembers(): void {
     const { environment, id: own } = this.#runtime;
     const { membership } = this.#raft;
-    const answers = this.#answering();
+    const responds = this.#responsive();
     const now = environment.now();
     for (const [id, { since, warnAt }] of this.#absent) {
-      if (isMember(membership, id) && !answers(id)) continue;
+      if (isMember(membership, id) && !responds(id)) continue;
       this.#absent.delete(id);
-      const wasTold = warnAt > since + FIRST_WARNING_MS;
-      if (wasTold && isMember(membership, id)) environment.log('info', `${id} answers again`);
+      const wasLogged = warnAt > since + FIRST_WARNING_MS;
+      if (wasLogged && isMember(membership, id)) environment.log('info', `${id} answers again`);
     }
     for (const id of Object.keys(membership.members) as NodeId[]) {
-      if (id === own || answers(id)) continue;
+      if (id === own || responds(id)) continue;
       const absence = this.#absent.get(id) ?? { since: now, warnAt: now + FIRST_WARNING_MS };
       this.#absent.set(id, absence);
       if (now < absence.warnAt) continue;

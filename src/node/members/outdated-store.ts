@@ -34,7 +34,7 @@ export async function markOutdated(store: LogStore, by: OutdatedBy): Promise<voi
 }
 
 /** @throws HoldfastError `corrupt-data` */
-export function refuseOutdated({ votedFor }: Metadata): void {
+export function checkNotOutdated({ votedFor }: Metadata): void {
   for (const by of ['data-in-use', 'corrupt-data'] as const) {
     if (votedFor !== MARKS[by]) continue;
     const remedy = 'Delete it, and start the node with an empty store: the cluster fills it';

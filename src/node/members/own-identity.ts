@@ -11,16 +11,16 @@ import type {
 } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 import { knownVersion } from '../runtime/machine-version.ts';
-import { foundingTerms } from '../bootstrap/bootstrap-terms.ts';
+import { bootstrapTerms } from '../bootstrap/bootstrap-terms.ts';
 import { promiseOf } from '../runtime/raft-options.ts';
 import { wholeTimeout } from '../runtime/effective-settings.ts';
-import { foundingIndex, type Seed } from '../bootstrap/seed.ts';
+import { bootstrapIndex, type Seed } from '../bootstrap/seed.ts';
 
 export interface IdentityHooks {
   /** Undefined before this node knows its cluster. */
   readonly membership: () => Membership | undefined;
   /** The founding record, while the store holds it. */
-  readonly founding: () => SnapshotMeta | undefined;
+  readonly bootstrap: () => SnapshotMeta | undefined;
   /**
    * The id of the cluster that this node is joining; '' when it joins none, or has not chosen yet.
    */
@@ -47,7 +47,7 @@ export class OwnIdentity {
   readonly storeId: string;
   readonly seed: Seed | undefined;
   readonly release: ReleaseIdentity;
-  readonly foundingTerms: string;
+  readonly bootstrapTerms: string;
   readonly configuration: string;
   readonly #options: NodeOptions;
   readonly #hooks: IdentityHooks;
@@ -61,7 +61,7 @@ export class OwnIdentity {
     this.seed = seed;
     this.#startId = options.environment.newId();
     this.#startedAt = options.environment.now();
-    this.foundingTerms = foundingTerms(options.peers, seed?.digest);
+    this.bootstrapTerms = bootstrapTerms(options.peers, seed?.digest);
     const { configuration = '', proposedConfiguration, machines } = options.stateMachine;
     this.release = {
       release: RELEASE,
@@ -98,9 +98,9 @@ export class OwnIdentity {
       address,
       clusterId: this.clusterId,
       storeId: this.storeId,
-      foundingPeers: this.foundingTerms,
+      foundingPeers: this.bootstrapTerms,
       configuration: this.configuration,
-      founding: this.#hooks.founding(),
+      founding: this.#hooks.bootstrap(),
       release: this.release,
       start: this.#startFor(listener),
       stateBudget: this.#options.stateBudget,
@@ -117,7 +117,7 @@ export class OwnIdentity {
       promisedMs: promiseOf(this.#options.settings),
       electionTimeoutMs: wholeTimeout(this.#options.settings),
       agreement: this.#hooks.agreement(),
-      firstIndex: foundingIndex(this.seed, this.#options.environment),
+      firstIndex: bootstrapIndex(this.seed, this.#options.environment),
       position: this.#hooks.position(),
       listenerStoreId: known?.storeId,
     };

@@ -116,11 +116,11 @@ export class PeerAdmission {
       const needed = `start it with release ${releaseOf(level)} or later`;
       return `${peer.id} runs release ${release}, but the cluster is at level ${level}: ${needed}`;
     }
-    const inForce = machineVersionOf(membership ?? {});
+    const active = machineVersionOf(membership ?? {});
     const known = versionOf(peer.release);
-    if (known >= inForce) return undefined;
+    if (known >= active) return undefined;
     return (
-      `${peer.id} knows version ${known} of the state machine, but version ${inForce} is in ` +
+      `${peer.id} knows version ${known} of the state machine, but version ${active} is in ` +
       'force: start it with the newer code'
     );
   }
@@ -155,7 +155,7 @@ export class PeerAdmission {
   }
 
   #disagreement(peer: PeerIdentity, membership: Membership | undefined): string | undefined {
-    const [terms, theirs] = [this.#self.foundingTerms, peer.foundingPeers];
+    const [terms, theirs] = [this.#self.bootstrapTerms, peer.foundingPeers];
     if (membership !== undefined || peer.clusterId !== '' || terms === '') return undefined;
     if (theirs === terms || theirs === '') return undefined;
     const { id, peers } = this.#options;

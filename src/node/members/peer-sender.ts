@@ -2,7 +2,7 @@
 import type { AppendRequest, HeartbeatRequest, NodeId } from '../../raft/index.ts';
 import type { PeerMessage, Transport } from '../../transport/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { MessageLog } from '../runtime/message-logger.ts';
+import { MessageLogger } from '../runtime/message-logger.ts';
 import { RoundTrips } from './round-trips.ts';
 
 /** How long a message may be held. */
@@ -21,7 +21,7 @@ export class PeerSender {
   readonly #transport: Transport;
   readonly #runtime: Pick<Runtime, 'environment' | 'instruments'>;
   readonly #isConnected: (id: NodeId) => boolean;
-  readonly #messages: MessageLog;
+  readonly #messages: MessageLogger;
   /** The last message of each kind that waits, by receiver. */
   readonly #heartbeats = new Map<NodeId, HeartbeatRequest>();
   readonly #commits = new Map<NodeId, AppendRequest>();
@@ -36,7 +36,7 @@ export class PeerSender {
     this.#runtime = runtime;
     this.#isConnected = isConnected;
     this.roundTrips = new RoundTrips(runtime);
-    this.#messages = new MessageLog(runtime.environment);
+    this.#messages = new MessageLogger(runtime.environment);
   }
 
   send(message: PeerMessage): void {

@@ -9,7 +9,7 @@ import type {
   StateBudget,
 } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
-import { foundingText } from '../bootstrap/bootstrap-terms.ts';
+import { bootstrapText } from '../bootstrap/bootstrap-terms.ts';
 import { KnownMembers } from './known-members.ts';
 import { KnownPositions } from './known-positions.ts';
 import { FIRST_RELEASE, type OwnIdentity } from './own-identity.ts';
@@ -52,7 +52,7 @@ export class Peers {
   readonly #budgets = new Map<NodeId, StateBudget>();
   #announced = '';
   /** The cluster id that peers were told last; undefined before the first time. */
-  #toldClusterId: string | undefined;
+  #announcedClusterId: string | undefined;
 
   constructor(options: NodeOptions, self: OwnIdentity, membership: () => Membership | undefined) {
     this.#options = options;
@@ -210,21 +210,21 @@ export class Peers {
 
   /** Tells the transport which nodes to connect to. */
   announce(): void {
-    this.#tellCluster();
+    this.#announceCluster();
     const addresses = this.#addresses.current(this.#membership(), this.#isConnected);
     addresses.delete(this.#options.id);
-    const text = foundingText(addresses);
+    const text = bootstrapText(addresses);
     if (text === this.#announced) return;
     this.#announced = text;
     this.#options.transport.setPeers(addresses);
   }
 
   /** A node that has found its cluster drops its connections to nodes of other clusters. */
-  #tellCluster(): void {
+  #announceCluster(): void {
     const clusterId = this.#self.clusterId;
-    const told = this.#toldClusterId;
-    this.#toldClusterId = clusterId;
-    if (told === undefined || told === clusterId) return;
+    const announced = this.#announcedClusterId;
+    this.#announcedClusterId = clusterId;
+    if (announced === undefined || announced === clusterId) return;
     for (const [id, peer] of this.#connected) {
       if (peer.clusterId === '' || peer.clusterId === clusterId) continue;
       this.lost(id);

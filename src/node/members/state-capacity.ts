@@ -7,10 +7,10 @@
 import { HoldfastError, MIB } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import type { Peers } from '../members/peers.ts';
-import type { StateRoomStatus } from '../runtime/contract.ts';
+import type { StateCapacityStatus } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
-import { answerWaiter } from '../runtime/waiter.ts';
+import { settleWaiter } from '../runtime/waiter.ts';
 import type { Waiter } from '../runtime/waiter.ts';
 
 /** From this share of the limit on, the node warns. */
@@ -37,7 +37,7 @@ interface Unapplied {
   readonly bytes: number;
 }
 
-export class StateRoom {
+export class StateCapacity {
   readonly #runtime: Runtime;
   readonly #peers: Peers;
   readonly #machine: StateMachine;
@@ -54,7 +54,7 @@ export class StateRoom {
   }
 
   /** Use and limit of the memory that is nearest to its limit; undefined when there is no limit. */
-  status(): StateRoomStatus | undefined {
+  status(): StateCapacityStatus | undefined {
     const { memory } = this.#machine;
     const limit = this.#limit;
     if (memory === undefined || limit === undefined) return undefined;
@@ -107,8 +107,8 @@ export class StateRoom {
     for (const waiter of waiters) {
       const growth = side.growthWithin(waiter.command, left, limitBytes);
       if (growth === undefined) {
-        this.#runtime.instruments.refused.add('state-full');
-        answerWaiter(waiter, { type: 'error', error: this.#refusal(waitingBytes) });
+        this.#runtime.instruments.rejected.add('state-full');
+        settleWaiter(waiter, { type: 'error', error: this.#rejection(waitingBytes) });
       } else {
         left -= growth;
         admitted.push(waiter);
@@ -117,7 +117,7 @@ export class StateRoom {
     return admitted;
   }
 
-  #refusal(waitingBytes: number): HoldfastError {
+  #rejection(waitingBytes: number): HoldfastError {
     const waiting =
       waitingBytes < MIB / 10
         ? ''

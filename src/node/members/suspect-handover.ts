@@ -6,7 +6,7 @@ import type { Runtime } from '../runtime/runtime.ts';
 /** A handover that fails holds up commands for one election timeout. The next waits for so many. */
 const RETRY_TIMEOUTS = 30;
 
-export interface ReliefHooks {
+export interface HandoverHooks {
   /** See `StateMachine.isSuspect`. */
   readonly isSuspect: () => boolean;
   readonly appliedIndex: () => LogIndex;
@@ -19,15 +19,15 @@ export interface ReliefHooks {
  * over. A suspect node never offers, so leadership does not return to it this way, and it stays
  * where it is if all voters are suspect.
  */
-export class Relief {
+export class SuspectHandover {
   readonly #runtime: Runtime;
   readonly #raft: Raft;
-  readonly #hooks: ReliefHooks;
+  readonly #hooks: HandoverHooks;
   /** What this leader had applied when it first asked. Undefined while it needs no relief. */
   #index: LogIndex | undefined;
   #askAt = -Infinity;
 
-  constructor(runtime: Runtime, raft: Raft, hooks: ReliefHooks) {
+  constructor(runtime: Runtime, raft: Raft, hooks: HandoverHooks) {
     this.#runtime = runtime;
     this.#raft = raft;
     this.#hooks = hooks;

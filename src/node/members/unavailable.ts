@@ -2,34 +2,34 @@
 import type { Outcome } from '../../base/index.ts';
 import { majority } from '../../raft/index.ts';
 import type { NodeId, Raft } from '../../raft/index.ts';
-import type { Answer } from '../runtime/contract.ts';
+import type { CallResult } from '../runtime/contract.ts';
 import { failure } from '../runtime/waiter.ts';
 import type { OwnMembership } from './own-membership.ts';
 import type { Peers } from './peers.ts';
-import type { Presence } from './missing-members.ts';
+import type { MissingMembers } from './missing-members.ts';
 
 /** What a node knows of itself and its cluster. */
 interface Situation {
   readonly id: NodeId;
   readonly raft: Raft;
   readonly peers: Peers;
-  readonly presence: Presence;
+  readonly missingMembers: MissingMembers;
   readonly ownMembership: OwnMembership;
   /** What this node has to do before it can answer, in words that follow its name. */
   readonly work: string | undefined;
 }
 
 /** The cause: this node is no member, it reaches no majority, or the leader is slow. */
-export function unavailableAnswer(
-  { id, raft, peers, presence, ownMembership, work }: Situation,
+export function unavailableResult(
+  { id, raft, peers, missingMembers, ownMembership, work }: Situation,
   outcome: Outcome,
-): Answer {
+): CallResult {
   const { leader, membership } = raft;
   const { voters, outgoing } = membership;
   const reaches = (voter: NodeId): boolean => voter === id || peers.connected(voter) !== undefined;
   const reachable = voters.filter(reaches).length;
   const needed = majority(voters.length);
-  const unheard = presence.fault;
+  const unheard = missingMembers.fault;
   if (unheard !== undefined) return failure('no-quorum', unheard, { outcome });
   if (leader !== undefined && reachable >= needed) {
     const why = work === undefined ? `${leader} leads` : `${id} ${work}`;

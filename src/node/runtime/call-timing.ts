@@ -5,7 +5,7 @@ const TICKS_PER_MS = 100;
 const MARKS = 1024;
 
 /**
- * When a call passed its stages, in ticks of `CallClock`:
+ * When a call passed its stages, in ticks of `CallTiming`:
  *
  *     begun ── queued in this node ── taken ── decided ── applied here ── done
  *
@@ -27,7 +27,7 @@ export interface CallStages {
  * Times are counted in ticks of 1/100 ms as 32-bit numbers, which start again after 11 hours. V8
  * stores such numbers in an object without allocating memory, unlike fractions.
  */
-export class CallClock {
+export class CallTiming {
   /** The last reading. */
   ticks = 0;
   /** The stages of the calls that are being answered now. */
@@ -49,9 +49,9 @@ export class CallClock {
 
   /** Entries up to `index` were committed just now. */
   committed(index: number): void {
-    const place = this.#marks++ % MARKS;
-    this.#committed[place] = index;
-    this.#committedAt[place] = this.ticks;
+    const slot = this.#marks++ % MARKS;
+    this.#committed[slot] = index;
+    this.#committedAt[slot] = this.ticks;
   }
 
   /** The commands answered from now on were taken at that time, and `index` was applied. */

@@ -14,7 +14,7 @@ import type { LogStore } from '../../log-store/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Entry, Member, Membership, NodeId, Role } from '../../raft/index.ts';
 import type { Offer, Placement, StateBudget, Transport } from '../../transport/index.ts';
-import type { CallClock } from './call-timing.ts';
+import type { CallTiming } from './call-timing.ts';
 import type { NodeSettings } from './settings.ts';
 import type { StateMachine } from './state-machine.ts';
 
@@ -143,7 +143,7 @@ export interface AutopilotCalls {
   peerAt(id: string, address: string): void;
 }
 
-export type Answer =
+export type CallResult =
   | { readonly type: 'ok'; readonly payload: Uint8Array }
   | { readonly type: 'error'; readonly error: HoldfastError };
 
@@ -229,7 +229,7 @@ export interface CompareOptions extends CallOptions {
 }
 
 /** How much memory the replicated state takes, and how much it may take. */
-export interface StateRoomStatus {
+export interface StateCapacityStatus {
   readonly usedBytes: number;
   readonly limitBytes: number;
   /** The member that has the least memory for the state. */
@@ -290,7 +290,7 @@ export interface NodeStatus {
   /** Absent until this node takes part. */
   readonly level?: LevelStatus;
   /** Absent when nothing limits the state. */
-  readonly state?: StateRoomStatus;
+  readonly state?: StateCapacityStatus;
   /** Absent while no member knows more than version 1. */
   readonly machine?: MachineVersionStatus;
   /** Absent while no member has any. */
@@ -335,7 +335,7 @@ export type MembershipChange =
 export interface RaftNode {
   readonly id: NodeId;
   /** Times the calls of this node without reading the clock for each. */
-  readonly clock: CallClock;
+  readonly clock: CallTiming;
   /**
    * Opens the store, listens, and founds or joins a cluster. Resolves when the node takes part,
    * which may be before it has a leader.
@@ -345,7 +345,7 @@ export interface RaftNode {
    * Replicates one command. The answer is the state machine's result, sent once the command is
    * durable on a majority.
    */
-  propose(command: Uint8Array, done: (answer: Answer) => void, options?: ProposeOptions): void;
+  propose(command: Uint8Array, done: (result: CallResult) => void, options?: ProposeOptions): void;
   /** Calls `done` with undefined once the local state is fresh enough to answer a read. */
   readBarrier(
     consistency: Consistency,
@@ -353,7 +353,7 @@ export interface RaftNode {
     options?: ReadOptions,
   ): void;
   /** Asks the leader's `LeaderSide`, once a majority has confirmed that leader. */
-  leaderQuery(request: Uint8Array, done: (answer: Answer) => void, options?: CallOptions): void;
+  leaderQuery(request: Uint8Array, done: (result: CallResult) => void, options?: CallOptions): void;
   changeMembership(change: MembershipChange, options?: CallOptions): Promise<void>;
   /**
    * Saves a snapshot of the present state, and then shortens the log. Resolves to the log index of

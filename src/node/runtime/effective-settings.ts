@@ -5,7 +5,7 @@ import type { NodeSettings } from './settings.ts';
  * Follows the cluster's election timeout instead of the node's own. If that is shorter, heartbeats
  * come more often, in proportion: the others would miss them otherwise.
  */
-export class FollowedSettings {
+export class EffectiveSettings {
   readonly #own: NodeSettings;
   readonly #timeoutMs: () => number | undefined;
   #followed: number | undefined;

@@ -19,7 +19,7 @@ export class Instruments {
     'Time from the arrival of a read at this node to its answer.',
     LATENCY_BOUNDS,
   );
-  readonly refused: LabelledCounter = new LabelledCounter(
+  readonly rejected: LabelledCounter = new LabelledCounter(
     'holdfast_calls_refused_total',
     'Commands and reads that this node refused for lack of room or size, by error code.',
     'code',
@@ -86,7 +86,7 @@ export class Instruments {
     'holdfast_snapshots_failed_total',
     'Snapshots that could not be saved. The log grows until one is saved.',
   );
-  /** How late the timer of the event loop is: see `Loop`. */
+  /** How late the timer of the event loop is: see `LoopScheduler`. */
   readonly delays: Histogram = new Histogram(
     'holdfast_event_loop_delay_seconds',
     'How late a timer was that is due at least every 120 ms. Code that holds the event loop ' +

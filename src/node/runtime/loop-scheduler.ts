@@ -5,21 +5,21 @@
 import type { Histogram } from '../../metrics/index.ts';
 import type { Environment } from './contract.ts';
 
-export interface LoopHooks {
-  readonly turn: () => void;
+export interface SchedulerHooks {
+  readonly iterate: () => void;
   /** When the next turn must run if nothing arrives before; Infinity if that is not known yet. */
-  readonly nextTurnAt: () => number;
+  readonly nextIterationAt: () => number;
   /** Called before each turn with the time since it was due, which is negative if it is early. */
   readonly late?: (lateMs: number) => void;
   /** Called once, when a turn throws. No turn follows. */
   readonly failed: (error: unknown) => void;
 }
 
-/** Never runs `turn` inside another turn, nor after it has thrown or the loop was stopped. */
-export class Loop {
+/** Never runs `iterate` inside another turn, nor after it has thrown or the loop was stopped. */
+export class LoopScheduler {
   readonly #environment: Environment;
   readonly #delays: Histogram;
-  readonly #hooks: LoopHooks;
+  readonly #hooks: SchedulerHooks;
   #completions: (() => void)[] = [];
   #running = false;
   #scheduled = false;
@@ -29,9 +29,9 @@ export class Loop {
   /** When the timer is due; Infinity without one. */
   #timerDueAt = Infinity;
   /** When the next turn is due at the latest. The time that a turn takes does not make it late. */
-  #turnDueAt = Infinity;
+  #iterationDueAt = Infinity;
 
-  constructor(environment: Environment, delays: Histogram, hooks: LoopHooks) {
+  constructor(environment: Environment, delays: Histogram, hooks: SchedulerHooks) {
     this.#environment = environment;
     this.#delays = delays;
     this.#hooks = hooks;
@@ -77,7 +77,7 @@ export class Loop {
 
   /** A timer that is due early enough stays. So most turns set none. */
   #setTimer(): void {
-    const dueAt = this.#hooks.nextTurnAt();
+    const dueAt = this.#hooks.nextIterationAt();
     const stays = this.#postpones ? this.#timerDueAt === dueAt : this.#timerDueAt <= dueAt;
     this.#postpones = false;
     if (stays || this.#stopped) return;
@@ -101,11 +101,11 @@ export class Loop {
     if (this.#running || this.#stopped) return;
     this.#running = true;
     try {
-      this.#hooks.late?.(this.#environment.now() - this.#turnDueAt);
-      this.#hooks.turn();
+      this.#hooks.late?.(this.#environment.now() - this.#iterationDueAt);
+      this.#hooks.iterate();
       if (this.#completions.length > 0) this.schedule();
       this.#setTimer();
-      this.#turnDueAt = Math.max(this.#timerDueAt, this.#environment.now());
+      this.#iterationDueAt = Math.max(this.#timerDueAt, this.#environment.now());
     } catch (error) {
       this.stop();
       this.#hooks.failed(error);

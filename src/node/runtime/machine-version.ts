@@ -22,10 +22,10 @@ export function versionOf(identity: ReleaseIdentity | undefined): number {
  * not know: it would apply commands by other rules than the other replicas.
  */
 export function checkVersion(machine: StateMachine, membership: Membership): number {
-  const [known, inForce] = [knownVersion(machine), machineVersionOf(membership)];
-  if (inForce <= known) return inForce;
+  const [known, active] = [knownVersion(machine), machineVersionOf(membership)];
+  if (active <= known) return active;
   const text =
-    `the cluster has version ${inForce} of the state machine in force, and this node knows ` +
+    `the cluster has version ${active} of the state machine in force, and this node knows ` +
     `version ${known}: start it with the newer code. Its data is unchanged`;
   throw new HoldfastError('wrong-version', text);
 }

@@ -9,7 +9,7 @@ import type { Environment } from './contract.ts';
 /** One line for each reason in this time. */
 const REPEAT_MS = 1_000;
 
-export class MessageLog {
+export class MessageLogger {
   readonly #environment: Environment;
   /** When a message was last reported as ignored, by reason. */
   readonly #ignoredAt = new Map<string, number>();

@@ -27,7 +27,7 @@ const HOW_TO_SILENCE =
   'holdfast: the option `log` of Holdfast.start redirects or silences these lines';
 let hasPrinted = false;
 
-export class KeptLog {
+export class NodeLogger {
   readonly #options: KeptLogOptions;
   #level: LogLevel;
   /** Once the newer half is full, it takes the place of the older one. */

@@ -32,7 +32,7 @@ export function raftOptions(
     random: () => environment.random(),
     isRestarted: !isNew,
     pacesOf: (electionTimeoutMs) => paces(following(settings, electionTimeoutMs)),
-    toldPromises: {
+    announcedPromises: {
       ticksOf: (voter) => {
         const promisedMs = promises.promisedMs(voter);
         return promisedMs === undefined ? undefined : Math.floor(promisedMs / tickMs);

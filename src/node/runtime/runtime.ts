@@ -2,7 +2,7 @@
  * What every part of a node gets: the node's id, its settings, and the way back into the turn loop.
  */
 import type { NodeId } from '../../raft/index.ts';
-import type { CallClock } from './call-timing.ts';
+import type { CallTiming } from './call-timing.ts';
 import type { Environment } from './contract.ts';
 import type { NodeSettings } from './settings.ts';
 import type { Instruments } from './instruments.ts';
@@ -15,7 +15,7 @@ export interface Runtime {
   readonly environment: Environment;
   readonly instruments: Instruments;
   /** Notes the stages of calls. */
-  readonly clock: CallClock;
+  readonly clock: CallTiming;
   /** Absent where no loop runs the turns. */
   readonly stalls?: LoopStalls;
   /** See `StateMachine`. */

@@ -10,7 +10,7 @@ const REPEAT_MS = 10_000;
  * While `apply` or `query` runs, a node sends no heartbeats. If one call takes as long as an
  * election timeout, the others elect another leader.
  */
-export class MachinePace {
+export class SlowMachineMonitor {
   readonly #runtime: Pick<Runtime, 'environment' | 'settings'>;
   #warnedAt = -Infinity;
 

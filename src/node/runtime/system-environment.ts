@@ -4,17 +4,17 @@ import {
   clearTimeout,
   dateNow,
   machineClock,
-  refuseFakeTimers,
+  checkRealTimers,
   setImmediate,
   setTimeout,
 } from '../../system/index.ts';
 import type { Environment } from './contract.ts';
-import { KeptLog } from './node-logger.ts';
+import { NodeLogger } from './node-logger.ts';
 
 const ID_BYTES = 16;
 
-export function systemEnvironment(log: KeptLog = new KeptLog()): Environment {
-  refuseFakeTimers();
+export function systemEnvironment(log: NodeLogger = new NodeLogger()): Environment {
+  checkRealTimers();
   return {
     now: machineClock.now,
     leaptAt: () => machineClock.leaptAtMs,

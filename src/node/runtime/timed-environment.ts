@@ -1,8 +1,8 @@
-import type { CallClock } from './call-timing.ts';
+import type { CallTiming } from './call-timing.ts';
 import type { Environment } from './contract.ts';
 
 /** Returns the same environment, except that `clock` notes each reading of its clock. */
-export function timedEnvironment(environment: Environment, clock: CallClock): Environment {
+export function timedEnvironment(environment: Environment, clock: CallTiming): Environment {
   return {
     now: () => clock.read(environment.now()),
     ...(environment.leaptAt === undefined

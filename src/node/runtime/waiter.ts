@@ -1,12 +1,12 @@
 /** A call that waits for the leader, on this node or on another. */
 import { HoldfastError, limitFields } from '../../base/index.ts';
 import type { ErrorCode, HoldfastErrorOptions, Outcome } from '../../base/index.ts';
-import type { Answer, CommandHolder } from './contract.ts';
+import type { CallResult, CommandHolder } from './contract.ts';
 import type { Runtime } from './runtime.ts';
 
 /** Takes the answers to one forwarded request; see `ForwardReceiver`. */
-export interface AnswerBatch {
-  answer(slot: number, answer: Answer): void;
+export interface ResultBatch {
+  settle(slot: number, result: CallResult): void;
 }
 
 /**
@@ -17,35 +17,39 @@ export interface Waiter {
   /** As it arrived. Once a long command is in the log, this is a view of the log's bytes. */
   command: Uint8Array;
   readonly holder: CommandHolder | undefined;
-  readonly done: ((answer: Answer) => void) | undefined;
-  readonly batch: AnswerBatch | undefined;
+  readonly done: ((result: CallResult) => void) | undefined;
+  readonly batch: ResultBatch | undefined;
   readonly slot: number;
   /** By the environment's clock. */
   readonly deadline: number;
-  /** In ticks of `CallClock`; 0 for a command that is not measured. */
+  /** In ticks of `CallTiming`; 0 for a command that is not measured. */
   readonly arrivedAt: number;
 }
 
 /** The answer to a call that was not served in time; it says why. */
-export type UnavailableAnswer = (outcome: Outcome) => Answer;
+export type UnavailableResult = (outcome: Outcome) => CallResult;
 
-export function answerWaiter(waiter: Waiter, answer: Answer): void {
-  if (waiter.done !== undefined) waiter.done(answer);
-  else waiter.batch?.answer(waiter.slot, answer);
+export function settleWaiter(waiter: Waiter, result: CallResult): void {
+  if (waiter.done !== undefined) waiter.done(result);
+  else waiter.batch?.settle(waiter.slot, result);
 }
 
 /** Also measures how long the caller has waited. */
-export function answerMeasured(
+export function settleMeasured(
   { clock, instruments, joinedIn }: Pick<Runtime, 'clock' | 'instruments' | 'joinedIn'>,
   waiter: Waiter,
-  answer: Answer,
+  result: CallResult,
 ): void {
   const { arrivedAt, command } = waiter;
   if (arrivedAt !== 0) clock.measure(instruments.writes, arrivedAt, joinedIn?.(command)?.length);
-  answerWaiter(waiter, answer);
+  settleWaiter(waiter, result);
 }
 
-export function failure(code: ErrorCode, message: string, options?: HoldfastErrorOptions): Answer {
+export function failure(
+  code: ErrorCode,
+  message: string,
+  options?: HoldfastErrorOptions,
+): CallResult {
   return { type: 'error', error: new HoldfastError(code, message, options) };
 }
 
@@ -56,8 +60,8 @@ export function tooManyPending(limit: string, value: number): HoldfastError {
 }
 
 /** Gives all waiters left in the list the same answer. */
-export function answerAll(waiters: readonly (Waiter | undefined)[], answer: Answer): void {
+export function settleAll(waiters: readonly (Waiter | undefined)[], result: CallResult): void {
   for (const waiter of waiters) {
-    if (waiter !== undefined) answerWaiter(waiter, answer);
+    if (waiter !== undefined) settleWaiter(waiter, result);
   }
 }

@@ -9,7 +9,7 @@ import type { SnapshotSaver } from './snapshot-saver.ts';
 const RESERVE_MS = 4000;
 
 /** See `RaftNode.saveForRestart`. If saving fails or takes too long, the next start replays. */
-export function saveLastSnapshot(
+export function saveShutdownSnapshot(
   runtime: Runtime,
   raft: Raft,
   saver: SnapshotSaver,

@@ -63,7 +63,7 @@ interface Staging {
   /** The last chunk has arrived, and the store is making the snapshot durable. */
   finishing: boolean;
   /** The chunk whose sender waits for the store. */
-  unanswered: SnapshotChunkRequest | undefined;
+  pending: SnapshotChunkRequest | undefined;
 }
 
 /**
@@ -76,7 +76,7 @@ export class SnapshotReceiver {
   readonly #raft: Raft;
   readonly #store: LogStore;
   #staging: Staging | undefined;
-  #answeredAt = -Infinity;
+  #respondedAt = -Infinity;
 
   constructor(runtime: Runtime, raft: Raft, store: LogStore) {
     this.#runtime = runtime;
@@ -88,7 +88,7 @@ export class SnapshotReceiver {
     let staging = this.#staging;
     if (staging?.finishing === true) {
       // This snapshot can no longer be abandoned: the sender of another one has to send it again.
-      if (isSame(staging.meta, chunk.snapshot) && chunk.last) staging.unanswered = chunk;
+      if (isSame(staging.meta, chunk.snapshot) && chunk.last) staging.pending = chunk;
       else this.#correct(chunk, 0);
       return;
     }
@@ -111,17 +111,17 @@ export class SnapshotReceiver {
    */
   #correct(chunk: SnapshotChunkRequest, nextOffset: number): void {
     const { environment } = this.#runtime;
-    if (environment.now() - this.#answeredAt >= this.#pauseMs) {
-      this.#answer(chunk, nextOffset, false);
+    if (environment.now() - this.#respondedAt >= this.#pauseMs) {
+      this.#respond(chunk, nextOffset, false);
     } else if (chunk.last) {
-      this.#answerLater(chunk, nextOffset);
+      this.#respondLater(chunk, nextOffset);
     }
   }
 
-  #answerLater(chunk: SnapshotChunkRequest, nextOffset: number): void {
+  #respondLater(chunk: SnapshotChunkRequest, nextOffset: number): void {
     const { environment } = this.#runtime;
     environment.setTimer(this.#pauseMs, () => {
-      this.#runtime.post(() => this.#answer(chunk, nextOffset, false));
+      this.#runtime.post(() => this.#respond(chunk, nextOffset, false));
     });
   }
 
@@ -140,21 +140,21 @@ export class SnapshotReceiver {
       feed,
       nextOffset: 0,
       finishing: false,
-      unanswered: undefined,
+      pending: undefined,
     };
     this.#staging = staging;
     settle(
       this.#runtime,
       this.#store.saveSnapshot(meta, feed),
       () => this.#saved(staging),
-      (error) => this.#refused(staging, error),
+      (error) => this.#rejected(staging, error),
     );
     return staging;
   }
 
   #take(staging: Staging, chunk: SnapshotChunkRequest): void {
     staging.nextOffset += chunk.data.length;
-    staging.unanswered = chunk;
+    staging.pending = chunk;
     if (chunk.last) {
       staging.finishing = true;
       staging.feed.end(chunk.data);
@@ -163,7 +163,7 @@ export class SnapshotReceiver {
     // The next chunk is requested once the store has taken this one.
     staging.feed.push(chunk.data, () => {
       this.#runtime.post(() => {
-        if (this.#staging !== staging || staging.unanswered !== chunk) return;
+        if (this.#staging !== staging || staging.pending !== chunk) return;
         this.#conclude(staging, staging.nextOffset, false);
       });
     });
@@ -183,19 +183,19 @@ export class SnapshotReceiver {
     if (snapshotIndex < meta.index && meta.index <= appliedIndex) this.#raft.snapshotSaved(meta);
   }
 
-  #refused(staging: Staging, error: unknown): void {
+  #rejected(staging: Staging, error: unknown): void {
     if (this.#staging !== staging) return;
     this.#staging = undefined;
     const text = `the snapshot at ${staging.meta.index} was not taken: ${messageOf(error)}`;
     this.#runtime.environment.log('warn', text);
     // A store that refuses once may refuse again, so the next attempt comes later.
-    if (staging.unanswered !== undefined) this.#answerLater(staging.unanswered, 0);
+    if (staging.pending !== undefined) this.#respondLater(staging.pending, 0);
   }
 
   #conclude(staging: Staging, nextOffset: number, complete: boolean): void {
-    const chunk = staging.unanswered;
-    staging.unanswered = undefined;
-    if (chunk !== undefined) this.#answer(chunk, nextOffset, complete);
+    const chunk = staging.pending;
+    staging.pending = undefined;
+    if (chunk !== undefined) this.#respond(chunk, nextOffset, complete);
   }
 
   #abandon(reason: string): void {
@@ -203,8 +203,8 @@ export class SnapshotReceiver {
     this.#staging = undefined;
   }
 
-  #answer(chunk: SnapshotChunkRequest, nextOffset: number, complete: boolean): void {
-    this.#answeredAt = this.#runtime.environment.now();
+  #respond(chunk: SnapshotChunkRequest, nextOffset: number, complete: boolean): void {
+    this.#respondedAt = this.#runtime.environment.now();
     this.#raft.snapshotChunkStaged(chunk, { nextOffset, complete });
   }
 }

@@ -6,9 +6,9 @@ import type { Entry, LogIndex, Raft, SnapshotMeta } from '../../raft/index.ts';
 import type { SnapshotFailure } from '../runtime/contract.ts';
 import { settle } from '../runtime/runtime.ts';
 import type { Runtime } from '../runtime/runtime.ts';
-import { cutSnapshot, MAX_CHUNK_BYTES } from './snapshot-stream.ts';
-import type { Pace, SaveEffort, SnapshotCut } from './snapshot-stream.ts';
-import { isLarge, SnapshotPoints } from './snapshot-schedule.ts';
+import { takeSnapshot, MAX_CHUNK_BYTES } from './snapshot-stream.ts';
+import type { SnapshotThrottle, SaveEffort, SnapshotStream } from './snapshot-stream.ts';
+import { isLarge, SnapshotSchedule } from './snapshot-schedule.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 import type { RestartCosts } from './restart-costs.ts';
 import { UnsavedPermissions } from './unsaved-permissions.ts';
@@ -65,17 +65,17 @@ export class SnapshotSaver {
   readonly #isReplaying: () => boolean;
   readonly #isAllowedAt: SaverHooks['isAllowedAt'];
   readonly #costs: RestartCosts;
-  readonly #points: SnapshotPoints;
+  readonly #points: SnapshotSchedule;
   readonly #permissions: UnsavedPermissions;
   /** The pace of the snapshot that is being saved. */
-  #underWay: Pace | undefined;
+  #underWay: SnapshotThrottle | undefined;
   #isHurried = false;
   /** Points that were passed within a batch, or while the log in the store was applied. */
   #duePoints = 0;
   /** The size of the state after the last entry; undefined before. */
   #bytes: number | undefined;
   #stopped = false;
-  #hasToldOfSize = false;
+  #hasLoggedSize = false;
   /** Calls that the next snapshot answers. */
   #requests: Request[] = [];
   /** Calls that the snapshot under way answers: all that came before it was taken. */
@@ -105,8 +105,8 @@ export class SnapshotSaver {
     this.#isAllowedAt = isAllowedAt;
     this.#costs = costs;
     const { snapshotEveryEntries, snapshotEveryBytes } = runtime.settings;
-    this.#points = new SnapshotPoints(snapshotEveryEntries, snapshotEveryBytes, {
-      shareOf: (index) => this.#turnAt(index),
+    this.#points = new SnapshotSchedule(snapshotEveryEntries, snapshotEveryBytes, {
+      shareOf: (index) => this.#staggerAt(index),
       payback: (bytes) => this.#payback(bytes),
     });
     this.#permissions = new UnsavedPermissions(stateMachine);
@@ -117,7 +117,7 @@ export class SnapshotSaver {
   }
 
   /** This node's place among the members, from 0 to 1. */
-  #turnAt(index: LogIndex): number {
+  #staggerAt(index: LogIndex): number {
     const ids = Object.keys(this.#raft.membershipAt(index).members);
     return ids.filter((id) => id < this.#runtime.id).length / Math.max(ids.length, 1);
   }
@@ -147,8 +147,8 @@ export class SnapshotSaver {
     this.#bytes = bytes;
     this.#costs.applied(entry);
     this.#saveDrop();
-    const joined = entry.type === 'command' ? this.#runtime.joinedIn?.(entry.data) : undefined;
-    if (this.#points.passed(entry, bytes, joined?.length)) this.#duePoints += 1;
+    const batched = entry.type === 'command' ? this.#runtime.joinedIn?.(entry.data) : undefined;
+    if (this.#points.passed(entry, bytes, batched?.length)) this.#duePoints += 1;
     if (this.#duePoints === 0 || !isLast || !this.#isAllowedAt(entry)) return;
     if (this.#keepsLog) return;
     if (this.#duePoints === 1 && isLarge(bytes) && this.#isReplaying()) return;
@@ -186,11 +186,11 @@ export class SnapshotSaver {
     try {
       return this.#stateMachine.snapshotBytes ?? 0;
     } catch (error) {
-      if (!this.#hasToldOfSize) {
+      if (!this.#hasLoggedSize) {
         const text = `snapshotBytes of the state machine threw: ${messageOf(error)}`;
         this.#runtime.environment.log('warn', `${text}. It counts as 0`);
       }
-      this.#hasToldOfSize = true;
+      this.#hasLoggedSize = true;
       return 0;
     }
   }
@@ -209,7 +209,7 @@ export class SnapshotSaver {
     const isEarly =
       this.#points.isDueEarly(position.index, this.#bytes, nowMs) ||
       (this.#lacksPermissions &&
-        this.#permissions.isDue(nowMs, this.#bytes, this.#turnAt(position.index)));
+        this.#permissions.isDue(nowMs, this.#bytes, this.#staggerAt(position.index)));
     if (this.#duePoints === 0 && !isEarly) return;
     this.#duePoints = 0;
     this.#save(position);
@@ -240,7 +240,7 @@ export class SnapshotSaver {
   }
 
   /** The snapshot under way, if a node that stops finishes it and begins no other. */
-  get #awaitedAtStop(): Pace | undefined {
+  get #awaitedAtStop(): SnapshotThrottle | undefined {
     return isLarge(this.#bytes ?? 0) && !this.lacksDrop ? this.#underWay : undefined;
   }
 
@@ -277,7 +277,7 @@ export class SnapshotSaver {
     this.#stopped = true;
     this.#served.push(...this.#requests);
     this.#requests = [];
-    this.#refuseServed(new HoldfastError('stopped', `node ${this.#runtime.id} was stopped`));
+    this.#rejectServed(new HoldfastError('stopped', `node ${this.#runtime.id} was stopped`));
   }
 
   /** Answers `saveNow`. To be called again when the state can be read. */
@@ -290,7 +290,7 @@ export class SnapshotSaver {
       return;
     }
     this.#takeRequests();
-    this.#answerServed(this.#raft.snapshotIndex);
+    this.#resolveServed(this.#raft.snapshotIndex);
   }
 
   #takeRequests(): void {
@@ -302,14 +302,14 @@ export class SnapshotSaver {
     const meta: SnapshotMeta = { index, term, time, membership: this.#raft.membershipAt(index) };
     const drops = this.#drops;
     const { revision } = this.#permissions;
-    let cut: SnapshotCut;
+    let stream: SnapshotStream;
     const bytes = this.#stateBytes();
     this.#points.taken(bytes);
     this.#costs.saving(bytes);
     this.#takeRequests();
     try {
       const version = machineVersionOf(meta.membership);
-      cut = cutSnapshot(this.#stateMachine, { version }, this.#runtime.environment, {
+      stream = takeSnapshot(this.#stateMachine, { version }, this.#runtime.environment, {
         isStopped: () => this.#stopped,
         mayKeep: mayKeepChunks(this.#store),
         divided: (chunkBytes) => this.#divided(chunkBytes),
@@ -318,13 +318,13 @@ export class SnapshotSaver {
       this.#failed(meta, error);
       return;
     }
-    this.#underWay = cut.pace;
-    if (this.#isHurried) cut.pace.hurry();
+    this.#underWay = stream.pace;
+    if (this.#isHurried) stream.pace.hurry();
     this.#startedAt = this.#runtime.environment.now();
-    const saved = this.#store.saveSnapshot(meta, cut.chunks);
+    const saved = this.#store.saveSnapshot(meta, stream.chunks);
     // The state machine keeps the snapshot's state until the iterator ends, and a store may stop
     // reading before.
-    const end = (): Promise<void> => cut.end();
+    const end = (): Promise<void> => stream.end();
     saved.then(end, end).catch(() => {});
     settle(
       this.#runtime,
@@ -332,7 +332,7 @@ export class SnapshotSaver {
       () => {
         this.#dropped.saved = drops;
         this.#permissions.saved(revision);
-        this.#saved(meta, cut.pace.effort);
+        this.#saved(meta, stream.pace.effort);
       },
       (error) => this.#failed(meta, error),
     );
@@ -351,7 +351,7 @@ export class SnapshotSaver {
       const through = (meta.index - this.#runtime.settings.trailingEntries) as LogIndex;
       if (through >= this.#raft.firstIndex) this.#raft.compact(through);
     }
-    this.#answerServed(meta.index);
+    this.#resolveServed(meta.index);
     this.serveRequests();
   }
 
@@ -366,26 +366,26 @@ export class SnapshotSaver {
       `snapshot at ${index} was not saved: ${reason}. ` +
       'The log is kept and grows until a snapshot is saved; the node tries again';
     this.#runtime.environment.log('error', text);
-    this.#refuseServed(new HoldfastError('internal', text, { cause: error }));
+    this.#rejectServed(new HoldfastError('internal', text, { cause: error }));
     this.serveRequests();
   }
 
   #divided(bytes: number): void {
-    if (this.#hasToldOfSize) return;
-    this.#hasToldOfSize = true;
+    if (this.#hasLoggedSize) return;
+    this.#hasLoggedSize = true;
     const text =
       `the state machine yielded ${bytes} bytes of its snapshot at once. Making and storing them ` +
       `holds the node: yield chunks of at most ${MAX_CHUNK_BYTES} bytes`;
     this.#runtime.environment.log('warn', text);
   }
 
-  #answerServed(index: LogIndex): void {
+  #resolveServed(index: LogIndex): void {
     const served = this.#served;
     this.#served = [];
     for (const { resolve } of served) resolve(index);
   }
 
-  #refuseServed(error: HoldfastError): void {
+  #rejectServed(error: HoldfastError): void {
     const served = this.#served;
     this.#served = [];
     for (const { reject } of served) reject(error);

@@ -48,7 +48,7 @@ interface PointHooks {
  * else. Its next point comes when a snapshot frees enough of the disk, or when it shortens a
  * restart enough, whichever is first.
  */
-export class SnapshotPoints {
+export class SnapshotSchedule {
   readonly #everyEntries: number;
   readonly #everyBytes: number;
   readonly #hooks: PointHooks;
@@ -56,7 +56,7 @@ export class SnapshotPoints {
   #commands = 0;
   #bytes = 0;
   /** The log index of this member's next turn; undefined until half of the way is in the log. */
-  #turn: number | undefined;
+  #slot: number | undefined;
   /** The first size of a large state since the last point. */
   #firstBytes: number | undefined;
   /** Since when hardly any log has come, and how much there was then; undefined before. */
@@ -79,7 +79,7 @@ export class SnapshotPoints {
     this.#commands += commands;
     this.#bytes += entry.data.length + ENTRY_OVERHEAD_BYTES;
     if (isLarge(stateBytes)) this.#firstBytes ??= stateBytes;
-    const isPoint = this.#hasCome(1, stateBytes) || this.#isTurn(entry.index, stateBytes);
+    const isPoint = this.#hasCome(1, stateBytes) || this.#isOwnSlot(entry.index, stateBytes);
     if (isPoint) this.restart();
     return isPoint;
   }
@@ -124,10 +124,10 @@ export class SnapshotPoints {
     return isLarge(stateBytes) && this.#hooks.payback(stateBytes) >= part;
   }
 
-  #isTurn(index: LogIndex, stateBytes: number): boolean {
+  #isOwnSlot(index: LogIndex, stateBytes: number): boolean {
     if (!isLarge(stateBytes) || !this.#hasCome(0.5, stateBytes)) return false;
-    this.#turn ??= this.#lastTurn(index);
-    return index >= this.#turn;
+    this.#slot ??= this.#lastSlot(index);
+    return index >= this.#slot;
   }
 
   /**
@@ -135,7 +135,7 @@ export class SnapshotPoints {
    * way, which may be before `index`: then the snapshot is due now. Turns follow from the log
    * index, so that members keep them apart whatever happens to one of them.
    */
-  #lastTurn(index: LogIndex): number {
+  #lastSlot(index: LogIndex): number {
     const end = index + this.#entries;
     const doublings = Math.log2(2 * this.#entries);
     const period = 2 ** (Math.floor(doublings * PERIODS_PER_DOUBLING) / PERIODS_PER_DOUBLING);
@@ -154,7 +154,7 @@ export class SnapshotPoints {
     this.#entries = 0;
     this.#commands = 0;
     this.#bytes = 0;
-    this.#turn = undefined;
+    this.#slot = undefined;
     this.#firstBytes = undefined;
     this.#quiet = undefined;
     this.#isOwed = false;

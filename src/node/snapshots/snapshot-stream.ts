@@ -28,14 +28,14 @@ export interface SaveEffort {
   readonly durationMs: number;
 }
 
-export interface SnapshotCut {
+export interface SnapshotStream {
   readonly chunks: AsyncIterable<Uint8Array>;
-  readonly pace: Pace;
+  readonly pace: SnapshotThrottle;
   /** Lets the state machine free what it kept for the snapshot. */
   end(): Promise<void>;
 }
 
-export interface CutHooks {
+export interface StreamHooks {
   readonly isStopped: () => boolean;
   /** The reader may keep chunks, so each gets memory of its own. */
   readonly mayKeep: boolean;
@@ -48,22 +48,22 @@ export interface CutHooks {
  * store were slow to ask, the snapshot would show the state of a later entry, which a restart would
  * then apply again.
  */
-export function cutSnapshot(
+export function takeSnapshot(
   machine: StateMachine,
   context: SnapshotContext,
   environment: Environment,
-  hooks: CutHooks,
-): SnapshotCut {
-  const cut = beginSnapshot(machine, context);
-  const first = cut.next();
+  hooks: StreamHooks,
+): SnapshotStream {
+  const stream = beginSnapshot(machine, context);
+  const first = stream.next();
   // The consumer of the chunks gets this error.
   first.catch(() => {});
-  const pace = new Pace(environment);
+  const pace = new SnapshotThrottle(environment);
   return {
-    chunks: paced(first, cut, pace, hooks),
+    chunks: paced(first, stream, pace, hooks),
     pace,
     end: async () => {
-      await cut.return?.();
+      await stream.return?.();
     },
   };
 }
@@ -91,12 +91,12 @@ export function beginSnapshot(
  */
 async function* paced(
   first: Promise<IteratorResult<Uint8Array>>,
-  cut: AsyncIterator<Uint8Array>,
-  pace: Pace,
-  { isStopped, mayKeep, divided }: CutHooks,
+  stream: AsyncIterator<Uint8Array>,
+  pace: SnapshotThrottle,
+  { isStopped, mayKeep, divided }: StreamHooks,
 ): AsyncGenerator<Uint8Array> {
   pace.resume();
-  for (let result = await first; result.done !== true; result = await cut.next()) {
+  for (let result = await first; result.done !== true; result = await stream.next()) {
     const chunk: unknown = result.value;
     if (!isBytes(chunk)) throw notBytes(chunk);
     if (chunk.length > MAX_CHUNK_BYTES) divided?.(chunk.length);
@@ -114,7 +114,7 @@ async function* paced(
 }
 
 /** Lets long work go on in pieces, with rests. */
-export class Pace {
+export class SnapshotThrottle {
   readonly #environment: Environment;
   /** When the present work or rest began. */
   #since: number;

@@ -38,12 +38,12 @@ export class UnsavedPermissions {
   /**
    * Returns true once for each delay, so a snapshot that fails is tried again after another one.
    *
-   * @param turn from 0 to 1, and different for each member, so that they do not save together
+   * @param stagger from 0 to 1, and different for each member, so that they do not save together
    */
-  isDue(nowMs: number, stateBytes: number, turn: number): boolean {
+  isDue(nowMs: number, stateBytes: number, stagger: number): boolean {
     this.#sinceMs ??= nowMs;
     const delayMs = Math.max(MIN_DELAY_MS, (stateBytes / MIB) * DELAY_MS_PER_MIB);
-    if (nowMs - this.#sinceMs < delayMs * (1 + turn)) return false;
+    if (nowMs - this.#sinceMs < delayMs * (1 + stagger)) return false;
     this.#sinceMs = undefined;
     return true;
   }

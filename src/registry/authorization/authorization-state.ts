@@ -8,7 +8,7 @@ export interface OpenSessions {
 }
 
 /** The parts of the state on which the needs of a few requests depend. */
-export interface Circumstances extends OpenSessions {
+export interface AuthorizationState extends OpenSessions {
   hasMap(name: ByteString): boolean;
   /** Whether the session is in the lock's queue with this token. */
   hasPlace(place: LockPlaceRef): boolean;
@@ -18,7 +18,7 @@ export interface Circumstances extends OpenSessions {
   userOf(login: number): number | undefined;
 }
 
-export class PresentCircumstances implements Circumstances {
+export class CurrentAuthorizationState implements AuthorizationState {
   readonly #state: RegistryState;
 
   constructor(state: RegistryState) {

@@ -2,55 +2,59 @@
 import { prefixEnd, unreachable } from '../../base/index.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
-import type { NameKind, Need } from '../schema/rights-types.ts';
-import type { RegistryRefusal } from '../schema/types.ts';
-import { LOG_IN, refuse, show } from '../limit-checks.ts';
+import type { NameKind, RequiredPermission } from '../schema/rights-types.ts';
+import type { RegistryError } from '../schema/types.ts';
+import { LOG_IN, checkLimits, show } from '../limit-checks.ts';
 import { GUEST, NODE, type Rights } from '../store/rights.ts';
 import type { Requirement, Requirements } from './permissions.ts';
 
 /** Refuses a login that has ended, and guests while they have no role. */
-export function refuseGuest(rights: Rights, login: number): RegistryRefusal | undefined {
+export function checkLoggedIn(rights: Rights, login: number): RegistryError | undefined {
   if (rights.isOpen || login === NODE) return undefined;
   if (rights.userOf(login) === undefined) {
-    return refuse('not-logged-in', 'this login has ended, or was taken away: log in again');
+    return checkLimits('not-logged-in', 'this login has ended, or was taken away: log in again');
   }
   if (login !== GUEST || rights.records.guest.length > 0) return undefined;
-  return refuse('not-logged-in', `only users may use this registry: ${LOG_IN}`);
+  return checkLimits('not-logged-in', `only users may use this registry: ${LOG_IN}`);
 }
 
 /**
  * Returns a refusal for the first right that is missing. It depends on the request and the rights
  * alone, so it tells nothing about what the registry holds.
  */
-export function judge(
+export function authorize(
   rights: Rights,
   login: number,
   requirements: Requirements,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   for (const requirement of requirements) {
     const missing = missingOf(rights, login, requirement);
     if (missing === undefined) continue;
-    const refusal = refuseGuest(rights, login);
-    if (refusal !== undefined) return refusal;
+    const rejection = checkLoggedIn(rights, login);
+    if (rejection !== undefined) return rejection;
     const user = rights.userOf(login) ?? GUEST;
     const { may, remedy } = describe(rights, user, missing);
     if (user === GUEST) {
-      return refuse('denied', `a client that has not logged in ${may}: ${LOG_IN}`, {
+      return checkLimits('denied', `a client that has not logged in ${may}: ${LOG_IN}`, {
         reason: 'anonymous',
       });
     }
     const name = show(rights.records.users.get(user)?.name ?? '');
-    return refuse('denied', `user ${name} ${may}: ${remedy}`);
+    return checkLimits('denied', `user ${name} ${may}: ${remedy}`);
   }
   return undefined;
 }
 
-function missingOf(rights: Rights, login: number, requirement: Requirement): Need | undefined {
+function missingOf(
+  rights: Rights,
+  login: number,
+  requirement: Requirement,
+): RequiredPermission | undefined {
   if (requirement.type !== 'either') {
     return rights.may(login, requirement) ? undefined : requirement;
   }
   const { anyOf } = requirement;
-  return anyOf.some((need) => rights.may(login, need)) ? undefined : anyOf[0];
+  return anyOf.some((permission) => rights.may(login, permission)) ? undefined : anyOf[0];
 }
 
 /** What the user may not do, and how that can change. */
@@ -59,20 +63,20 @@ interface Missing {
   readonly remedy: string;
 }
 
-function describe(rights: Rights, user: number, need: Need): Missing {
-  switch (need.type) {
+function describe(rights: Rights, user: number, permission: RequiredPermission): Missing {
+  switch (permission.type) {
     case 'names':
-      return describeNames(rights, user, need);
+      return describeNames(rights, user, permission);
     case 'power':
-      return { may: `lacks the right "${need.power}"`, remedy: givenBy(need.power) };
+      return { may: `lacks the right "${permission.power}"`, remedy: givenBy(permission.power) };
     case 'session': {
-      const may = `may not use session ${need.session}, which belongs to another user`;
+      const may = `may not use session ${permission.session}, which belongs to another user`;
       return { may, remedy: `that takes the right "operate", and ${givenBy('operate')}` };
     }
     case 'user':
       return { may: 'may not change another user', remedy: givenBy('admin') };
     default:
-      return unreachable(need);
+      return unreachable(permission);
   }
 }
 
@@ -86,14 +90,14 @@ const ONE: Record<NameKind, string> = {
 function describeNames(
   rights: Rights,
   user: number,
-  need: Extract<Need, { type: 'names' }>,
+  permission: Extract<RequiredPermission, { type: 'names' }>,
 ): Missing {
-  const { kind, verb, start, end } = need;
+  const { kind, verb, start, end } = permission;
   if (end === `${start}\0`) {
     const remedy = givenBy(`${verb} ${prefixOf(start)}`, kind);
     return { may: `may not ${verb} ${ONE[kind]} ${show(start)}`, remedy };
   }
-  const gap = rights.accessOf(user).gap(need) ?? start;
+  const gap = rights.accessOf(user).gap(permission) ?? start;
   const first = gap === start ? '' : `, but only those before ${show(gap)}`;
   const may = `may not ${verb} all ${kind}${between(start, end)}${first}`;
   const prefix = start <= FIRST_CLIENT_KEY && end === undefined ? "''" : prefixOf(start);

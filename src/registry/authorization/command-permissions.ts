@@ -8,7 +8,7 @@ import type { ByteString } from '../schema/basics.ts';
 import type { MapCommand } from '../schema/map-types.ts';
 import type { TableCommand } from '../schema/table-types.ts';
 import type { LeasePut, RegistryCommand, TxnCommand, TxnCompare, TxnOp } from '../schema/types.ts';
-import type { Circumstances } from './authorization-state.ts';
+import type { AuthorizationState } from './authorization-state.ts';
 import {
   ADMIN,
   keysIn,
@@ -27,7 +27,10 @@ import { readKey, readRange } from './raw-key-permissions.ts';
  * answers.
  */
 // oxlint-disable-next-line max-lines-per-function -- one case for each command
-export function needsOf(command: RegistryCommand, now: Circumstances): Requirements {
+export function permissionsForCommand(
+  command: RegistryCommand,
+  now: AuthorizationState,
+): Requirements {
   switch (command.type) {
     case 'put':
       // The right to write includes the lock. `apply.ts` has a shortcut for this case.
@@ -38,11 +41,11 @@ export function needsOf(command: RegistryCommand, now: Circumstances): Requireme
     case 'lock':
       return [named('keys', 'lock', command.name)];
     case 'unlock':
-      return needsOfUnlock(command, now);
+      return permissionsForUnlock(command, now);
     case 'breakLock':
       return [named('keys', 'lock', command.name), ...OPERATE];
     case 'txn':
-      return needsOfTxn(command, now);
+      return permissionsForTxn(command, now);
     case 'machine':
       // The machine's own code decides which keys it changes.
       return [named('machines', 'write', command.machine)];
@@ -65,15 +68,15 @@ export function needsOf(command: RegistryCommand, now: Circumstances): Requireme
     case 'putQuota':
       return ADMIN;
     case 'putLogin':
-      return needsOfLogin(command);
+      return permissionsForLogin(command);
     case 'dropLogin':
-      return needsOfLoginsEnd(command, now);
+      return permissionsForDropLogin(command, now);
     case 'openMap':
     case 'detachMap':
     case 'dropMap':
     case 'mapPut':
     case 'mapRemove':
-      return needsOfMap(command, now);
+      return permissionsForMap(command, now);
     case 'openTable':
     case 'dropTable':
     case 'tableStore':
@@ -82,7 +85,7 @@ export function needsOf(command: RegistryCommand, now: Circumstances): Requireme
     case 'tableDisconnect':
     case 'tableDisconnectAll':
     case 'acknowledgeNotices':
-      return needsOfTable(command);
+      return permissionsForTable(command);
     case 'openSession':
     case 'openLease':
       return NOTHING;
@@ -105,11 +108,14 @@ export function needsOf(command: RegistryCommand, now: Circumstances): Requireme
 }
 
 /** Users change their own passwords and tokens. Whose a certificate is, an admin knows. */
-function needsOfLogin({ login }: CommandOf<'putLogin'>): Requirements {
+function permissionsForLogin({ login }: CommandOf<'putLogin'>): Requirements {
   return login.way.type === 'certificate' ? ADMIN : [{ type: 'user', user: login.user }];
 }
 
-function needsOfLoginsEnd({ id }: CommandOf<'dropLogin'>, now: Circumstances): Requirements {
+function permissionsForDropLogin(
+  { id }: CommandOf<'dropLogin'>,
+  now: AuthorizationState,
+): Requirements {
   const user = now.userOf(id);
   return user === undefined ? ADMIN : [{ type: 'user', user }];
 }
@@ -123,14 +129,14 @@ function writeAndRead(key: ByteString): Requirements {
  * A refusal names the present holder. So unless the session has this place, it takes the right to
  * see the lock. During the lock-delay a place has outlived its session, and is nobody's.
  */
-function needsOfUnlock(command: CommandOf<'unlock'>, now: Circumstances): Requirements {
+function permissionsForUnlock(command: CommandOf<'unlock'>, now: AuthorizationState): Requirements {
   const { name, session } = command;
   const hasPlace = now.hasPlace(command);
   if (now.isOpen(session)) return hasPlace ? [own(session)] : [own(session), seeLock(name)];
   return hasPlace ? [seeLock(name), ...OPERATE] : [seeLock(name)];
 }
 
-function needsOfMap(command: MapCommand, now: Circumstances): Requirements {
+function permissionsForMap(command: MapCommand, now: AuthorizationState): Requirements {
   const { map } = command;
   const read = named('maps', 'read', map);
   const write = named('maps', 'write', map);
@@ -149,7 +155,7 @@ function needsOfMap(command: MapCommand, now: Circumstances): Requirements {
   }
 }
 
-function needsOfTable(command: TableCommand): Requirements {
+function permissionsForTable(command: TableCommand): Requirements {
   if (command.type === 'acknowledgeNotices') return [own(command.session)];
   const write = named('tables', 'write', command.table);
   switch (command.type) {
@@ -159,8 +165,8 @@ function needsOfTable(command: TableCommand): Requirements {
       return [write];
     case 'tableStore': {
       const { connect, table } = command;
-      const needs = [write, named('tables', 'read', table)];
-      return connect === undefined ? needs : [...needs, own(connect.peer)];
+      const required = [write, named('tables', 'read', table)];
+      return connect === undefined ? required : [...required, own(connect.peer)];
     }
     case 'tableConnect':
     case 'tableDisconnect':
@@ -172,11 +178,15 @@ function needsOfTable(command: TableCommand): Requirements {
 }
 
 /** Both branches count at all depths, so that the refusal does not tell which one would run. */
-function needsOfTxn(txn: TxnCommand, now: Circumstances, all: Requirement[] = []): Requirements {
-  for (const compare of txn.compares) all.push(...needsOfCompare(compare, now));
+function permissionsForTxn(
+  txn: TxnCommand,
+  now: AuthorizationState,
+  all: Requirement[] = [],
+): Requirements {
+  for (const compare of txn.compares) all.push(...permissionsForCompare(compare, now));
   for (const op of [...txn.success, ...txn.failure]) {
-    if (op.type === 'txn') needsOfTxn(op, now, all);
-    else all.push(...needsOfOp(op, now));
+    if (op.type === 'txn') permissionsForTxn(op, now, all);
+    else all.push(...permissionsForOp(op, now));
   }
   return all;
 }
@@ -185,7 +195,7 @@ function needsOfTxn(txn: TxnCommand, now: Circumstances, all: Requirement[] = []
  * Clients check that they still hold a lock by comparing the revision of their place with its
  * token. Who may take the lock may do so.
  */
-function needsOfCompare(compare: TxnCompare, now: Circumstances): Requirements {
+function permissionsForCompare(compare: TxnCompare, now: AuthorizationState): Requirements {
   const { start, target, operator, operand } = compare;
   const isOfToken = target === 'createRevision' && operator === 'equal' && operand !== 0;
   const place = isOfToken && !isReserved(start) ? placeInKey(start) : undefined;
@@ -195,20 +205,20 @@ function needsOfCompare(compare: TxnCompare, now: Circumstances): Requirements {
 }
 
 /** The answer has the value, also where the key keeps it. The session will own the key. */
-function needsOfLeasePut(put: LeasePut, now: Circumstances): Requirements {
+function permissionsForLeasePut(put: LeasePut, now: AuthorizationState): Requirements {
   const { key, value, lease, isSession } = put;
-  const needs = value === undefined ? writeAndRead(key) : [named('keys', 'write', key)];
-  if (lease === undefined) return needs;
+  const required = value === undefined ? writeAndRead(key) : [named('keys', 'write', key)];
+  if (lease === undefined) return required;
   const session = isSession ? sessionIn(lease) : now.sessionWith(lease);
-  return session === undefined || !now.isOpen(session) ? needs : [...needs, own(session)];
+  return session === undefined || !now.isOpen(session) ? required : [...required, own(session)];
 }
 
-function needsOfOp(op: Exclude<TxnOp, TxnCommand>, now: Circumstances): Requirements {
+function permissionsForOp(op: Exclude<TxnOp, TxnCommand>, now: AuthorizationState): Requirements {
   switch (op.type) {
     case 'put':
       return [named('keys', 'write', op.key)];
     case 'leasePut':
-      return needsOfLeasePut(op, now);
+      return permissionsForLeasePut(op, now);
     case 'increment':
     case 'delete':
       return writeAndRead(op.key);

@@ -18,10 +18,10 @@ import {
   type Requirements,
 } from './permissions.ts';
 import { READ_ALL, readKey, readRange } from './raw-key-permissions.ts';
-import type { Circumstances } from './authorization-state.ts';
+import type { AuthorizationState } from './authorization-state.ts';
 
 /** Present rights also decide about earlier revisions. */
-export function needsOfQuery(query: RegistryQuery, now: Circumstances): Requirements {
+export function permissionsForQuery(query: RegistryQuery, now: AuthorizationState): Requirements {
   switch (query.type) {
     case 'get':
       // `query.ts` has a shortcut for the keys of clients.
@@ -57,7 +57,7 @@ export function needsOfQuery(query: RegistryQuery, now: Circumstances): Requirem
     case 'owners':
       return SEE_SESSIONS;
     case 'machine':
-      return needsOfMachineQuery(query);
+      return permissionsForMachineQuery(query);
     case 'treeHash':
     case 'treeBucket':
     case 'treeKeys':
@@ -74,7 +74,7 @@ export function needsOfQuery(query: RegistryQuery, now: Circumstances): Requirem
   }
 }
 
-function needsOfMachineQuery({ machine, body: [kind] }: MachineQuery): Requirements {
+function permissionsForMachineQuery({ machine, body: [kind] }: MachineQuery): Requirements {
   // Encoding a command is the first step of proposing it.
   if (kind === QueryKind.encode) return [named('machines', 'write', machine)];
   const read = named('machines', 'read', machine);

@@ -11,7 +11,7 @@ import {
 } from '../schema/reserved-keys.ts';
 import { lockOfPlace } from '../schema/lock-queue-keys.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
-import type { NameKind, Need } from '../schema/rights-types.ts';
+import type { NameKind, RequiredPermission } from '../schema/rights-types.ts';
 import type { KeyRange } from '../schema/types.ts';
 import type { OpenSessions } from './authorization-state.ts';
 import { NOTHING, own, seeLock, type Requirements } from './permissions.ts';
@@ -35,7 +35,7 @@ const NAMES_IN: Partial<Record<ReservedKind, NameKind>> = {
 
 /** Reading everything, the registry's own records included. */
 export const READ_ALL: Requirements = (['keys', 'maps', 'tables', 'machines'] as const).map(
-  (kind): Need => ({ type: 'names', kind, verb: 'read', start: '', end: undefined }),
+  (kind): RequiredPermission => ({ type: 'names', kind, verb: 'read', start: '', end: undefined }),
 );
 
 export function readKey(key: ByteString, now: OpenSessions): Requirements {

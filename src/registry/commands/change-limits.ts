@@ -1,7 +1,7 @@
-import type { Act, CommandOf } from '../execution-context.ts';
+import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { limitsFault } from '../schema/limits.ts';
 import type { RegistryLimits } from '../schema/cluster-limits.ts';
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import type { RegistryResult } from '../schema/types.ts';
 
 /**
@@ -9,9 +9,12 @@ import type { RegistryResult } from '../schema/types.ts';
  * stays. So do the other limits, which operators may have changed: a leader proposes its options
  * again before it has applied its whole log, and new ones once the cluster's level has risen.
  */
-function setLimits({ state }: Act, { limits }: CommandOf<'setLimits'>): RegistryResult {
+function setLimits(
+  { state }: ExecutionContext,
+  { limits }: CommandOf<'setLimits'>,
+): RegistryResult {
   const fault = limitsFault(limits);
-  if (fault !== undefined) return refuse('invalid-argument', fault);
+  if (fault !== undefined) return checkLimits('invalid-argument', fault);
   const kept = { ...state.limits, ...changesBetween(state.configuredLimits, limits) };
   state.limits = limitsFault(kept) === undefined ? kept : limits;
   state.configuredLimits = limits;
@@ -26,17 +29,17 @@ function changesBetween(before: RegistryLimits, after: RegistryLimits): Partial<
 
 /** What is stored beyond a lowered limit stays. */
 export function changeLimits(
-  act: Act,
+  context: ExecutionContext,
   command: CommandOf<'setLimits' | 'setMemoryLimit' | 'changeLimits'>,
 ): RegistryResult {
-  const { state } = act;
-  if (command.type === 'setLimits') return setLimits(act, command);
+  const { state } = context;
+  if (command.type === 'setLimits') return setLimits(context, command);
   if (command.type === 'setMemoryLimit') {
     state.budget.limit = command.limit;
   } else {
     const limits = { ...state.limits, ...command.limits };
     const fault = limitsFault(limits);
-    if (fault !== undefined) return refuse('invalid-argument', fault);
+    if (fault !== undefined) return checkLimits('invalid-argument', fault);
     state.limits = limits;
   }
   return { type: 'done', revision: state.store.revision };

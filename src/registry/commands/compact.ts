@@ -1,17 +1,20 @@
-import type { Act, CommandOf } from '../execution-context.ts';
+import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import type { Revision } from '../schema/basics.ts';
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
 import type { Compaction } from '../store/compaction.ts';
 
 /** Kubernetes compacts every five minutes. After a single compaction the limits return. */
 const TAKEOVER_MS = 3_600_000;
 
-export function compact({ state, node }: Act, command: CommandOf<'compact'>): Progress {
+export function compact(
+  { state, node }: ExecutionContext,
+  command: CommandOf<'compact'>,
+): Progress {
   const { store, compaction } = state;
   const { revision, takesOver = false } = command;
   if (revision > store.revision) {
-    return refuse(
+    return checkLimits(
       'invalid-argument',
       `revision ${revision} is yet to come: the latest is ${store.revision}`,
     );
@@ -19,7 +22,7 @@ export function compact({ state, node }: Act, command: CommandOf<'compact'>): Pr
   // A client that takes over does not notice how far the cluster has compacted by itself.
   const reached = takesOver ? compaction.takeover.revision : compaction.compactRevision;
   if (revision <= reached) {
-    return refuse('compacted', `history is compacted to revision ${reached} already`);
+    return checkLimits('compacted', `history is compacted to revision ${reached} already`);
   }
   if (takesOver) compaction.takeover = { revision, until: store.time + TAKEOVER_MS };
   const last = (takesOver ? revision - 1 : revision) as Revision;

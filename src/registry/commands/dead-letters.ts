@@ -1,5 +1,5 @@
 /** Keeps the timers and effects that failed for good, until someone retries or discards them. */
-import type { Act } from '../execution-context.ts';
+import type { ExecutionContext } from '../execution-context.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { MAX_BATCH } from '../schema/machine-kinds.ts';
 import { deadLetterKey } from '../schema/reserved-keys.ts';
@@ -9,17 +9,17 @@ import {
   type TimerHeader,
   type TimerRecord,
 } from '../schema/timer-record.ts';
-import { GuestRecords } from './machine-records.ts';
+import { MachineRecordChanges } from './machine-records.ts';
 
 /** The changes of dead letters in one command. A batch of `MAX_BATCH` fits any `maxTxnOps`. */
 export class DeadLetters {
-  readonly #act: Act;
-  readonly #records: GuestRecords;
+  readonly #context: ExecutionContext;
+  readonly #records: MachineRecordChanges;
   readonly #added: [machine: ByteString, id: ByteString, header: TimerHeader][] = [];
 
-  constructor(act: Act) {
-    this.#act = act;
-    this.#records = new GuestRecords(act, act.state.store.deadLetters);
+  constructor(context: ExecutionContext) {
+    this.#context = context;
+    this.#records = new MachineRecordChanges(context, context.state.store.deadLetters);
   }
 
   get addedBytes(): number {
@@ -31,7 +31,7 @@ export class DeadLetters {
    * dropped to make space: the caller keeps the work, and tries again later.
    */
   add(machine: ByteString, id: ByteString, { header, body }: TimerRecord): boolean {
-    const { limits, date } = this.#act.state;
+    const { limits, date } = this.#context.state;
     if (this.#records.countOf(machine) >= limits.maxMachineTimers) return false;
     this.#records.checkChangeCount(MAX_BATCH);
     const value = encodeTimer({ header: { ...header, failedAt: date }, body });
@@ -52,6 +52,6 @@ export class DeadLetters {
   /** Makes the changes as part of the revision under way. */
   keep(): void {
     this.#records.keep();
-    for (const added of this.#added) this.#act.state.guests.observer?.deadLetter(...added);
+    for (const added of this.#added) this.#context.state.machines.observer?.deadLetter(...added);
   }
 }

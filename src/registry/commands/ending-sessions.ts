@@ -1,4 +1,4 @@
-import type { Act } from '../execution-context.ts';
+import type { ExecutionContext } from '../execution-context.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import type { Session } from '../store/session-table.ts';
 import type { RegistryState } from '../state.ts';
@@ -15,7 +15,7 @@ export interface Ending {
  * may end others, in chains of any length. A session in it counts as ended: it gets no more
  * notices.
  */
-export class Endings {
+export class EndingSessions {
   readonly state: RegistryState;
   readonly node: ByteString;
   /** Places in lock queues that stay for their lock-delay. */
@@ -24,9 +24,9 @@ export class Endings {
   #taken = 0;
   readonly #ids: Set<SessionId> = new Set();
 
-  constructor(act: Act) {
-    this.state = act.state;
-    this.node = act.node;
+  constructor(context: ExecutionContext) {
+    this.state = context.state;
+    this.node = context.node;
   }
 
   /** Adds a session, unless it was added before. */

@@ -1,7 +1,7 @@
 /** Estimates by how much a command may let the state grow, before it is carried out. */
 import { unreachable } from '../../base/index.ts';
 import { contentBytes } from '../schema/codec/command.ts';
-import type { RegistryCommand, RegistryRefusal, TxnCommand, TxnOp } from '../schema/types.ts';
+import type { RegistryCommand, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
 import { SESSIONS_SHARE } from '../memory-budget.ts';
 import type { RegistryState } from '../state.ts';
 
@@ -17,7 +17,7 @@ const RESERVED_SESSION_BYTES = 2 * SESSION_BYTES;
 export function checkGrowth(
   state: RegistryState,
   command: RegistryCommand,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   const growth = growthOf(state, command);
   if (growth === 0 || growth <= state.budget.freeBytes(shareFor(command))) return undefined;
   const { heapBytes, totalBytes } = state.budget.limit!;

@@ -1,7 +1,7 @@
 import { ByteReader, bytesToByteString, ByteWriter, unreachable } from '../../base/index.ts';
-import type { Act } from '../execution-context.ts';
+import type { ExecutionContext } from '../execution-context.ts';
 import type { KeyVersion } from '../store/key-version.ts';
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import { TREE_LOCK_KEY } from '../schema/reserved-keys.ts';
 import type { TreeCommand } from '../schema/tree-types.ts';
 import type { RegistryResult } from '../schema/types.ts';
@@ -12,30 +12,33 @@ import { NO_SESSION } from '../schema/basics.ts';
  * the session, or when it expires, like any other key. Its value is the log index that all trees
  * are to show.
  */
-export function changeTree(act: Act, command: TreeCommand): RegistryResult {
-  if (act.session === 0) {
-    return refuse('invalid-argument', 'hash trees are locked for a session, and none is named');
+export function changeTree(context: ExecutionContext, command: TreeCommand): RegistryResult {
+  if (context.session === 0) {
+    return checkLimits(
+      'invalid-argument',
+      'hash trees are locked for a session, and none is named',
+    );
   }
-  const lock = act.state.store.find(TREE_LOCK_KEY)?.live;
+  const lock = context.state.store.find(TREE_LOCK_KEY)?.live;
   const locking = command.type === 'lockTree';
-  if (lock === undefined) return locking ? moveTo(act) : refused(act, 'not_locked', lock);
-  if (lock.session !== act.session) {
-    return refused(act, locking ? 'locked' : 'not_allowed', lock);
+  if (lock === undefined) return locking ? moveTo(context) : rejected(context, 'not_locked', lock);
+  if (lock.session !== context.session) {
+    return rejected(context, locking ? 'locked' : 'not_allowed', lock);
   }
   switch (command.type) {
     case 'lockTree':
       return { type: 'treeLocked', revision: lock.modRevision, index: indexOf(lock) };
     case 'updateTree':
-      return moveTo(act);
+      return moveTo(context);
     case 'releaseTree':
-      return release(act);
+      return release(context);
     default:
       return unreachable(command);
   }
 }
 
 /** Has all trees show the state at this command. */
-function moveTo({ state, session, node, index }: Act): RegistryResult {
+function moveTo({ state, session, node, index }: ExecutionContext): RegistryResult {
   const { store, limits } = state;
   const stored = bytesToByteString(new ByteWriter().varint(index).finish());
   const expiresAt = store.time + limits.maxTreeLockMs;
@@ -45,13 +48,13 @@ function moveTo({ state, session, node, index }: Act): RegistryResult {
   return { type: 'treeLocked', revision, index };
 }
 
-function release({ state, node }: Act): RegistryResult {
+function release({ state, node }: ExecutionContext): RegistryResult {
   state.store.remove(state.store.find(TREE_LOCK_KEY)!, 'request', node);
   return { type: 'done', revision: state.commit() };
 }
 
-function refused(
-  { state }: Act,
+function rejected(
+  { state }: ExecutionContext,
   why: 'locked' | 'not_locked' | 'not_allowed',
   lock: KeyVersion | undefined,
 ): RegistryResult {

@@ -1,27 +1,32 @@
-import { type Act, type CommandOf, refuseIfLocked, viewOf } from '../execution-context.ts';
+import {
+  type ExecutionContext,
+  type CommandOf,
+  checkNotLocked,
+  viewOf,
+} from '../execution-context.ts';
 import { conflictOf, joinQueue } from './locks.ts';
 import { EXCLUSIVE, NO_METADATA } from '../store/lock-terms.ts';
-import { checkKey, checkKnownKey, checkTtl, checkValue, refuse } from '../limit-checks.ts';
-import { refusePutBeyondQuota } from './quotas.ts';
+import { checkKey, checkKnownKey, checkTtl, checkValue, checkLimits } from '../limit-checks.ts';
+import { checkPutQuota } from './quotas.ts';
 import type { KeyVersion } from '../store/key-version.ts';
-import type { PutRequest, RegistryRefusal, RegistryResult } from '../schema/types.ts';
+import type { PutRequest, RegistryError, RegistryResult } from '../schema/types.ts';
 import { NO_SESSION } from '../schema/basics.ts';
 
-export function put(act: Act, command: CommandOf<'put'>): RegistryResult {
-  const { state } = act;
+export function put(context: ExecutionContext, command: CommandOf<'put'>): RegistryResult {
+  const { state } = context;
   const { store } = state;
   const { key } = command;
-  const refusal =
-    checkPut(act, command, command.lock) ??
-    refuseIfLocked(act, key) ??
-    refusePutBeyondQuota(store, key, command.value.length);
-  if (refusal !== undefined) return refusal;
+  const rejection =
+    checkPut(context, command, command.lock) ??
+    checkNotLocked(context, key) ??
+    checkPutQuota(store, key, command.value.length);
+  if (rejection !== undefined) return rejection;
   if (command.lock && store.locks.holder(key) === undefined) {
-    const conflict = conflictOf(act, key, EXCLUSIVE);
+    const conflict = conflictOf(context, key, EXCLUSIVE);
     if (conflict !== undefined) return conflict;
-    joinQueue(act, key, EXCLUSIVE, NO_METADATA);
+    joinQueue(context, key, EXCLUSIVE, NO_METADATA);
   }
-  const record = putKey(act, command);
+  const record = putKey(context, command);
   const revision = state.commit();
   return { type: 'key', revision, view: { record, lock: store.locks.holder(key) } };
 }
@@ -31,20 +36,20 @@ export function put(act: Act, command: CommandOf<'put'>): RegistryResult {
  * takes the key's lock.
  */
 export function checkPut(
-  { state, session }: Act,
+  { state, session }: ExecutionContext,
   { key, value, ttlMs, ephemeral }: PutRequest,
   lock: boolean,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   const { limits } = state;
-  const refusal = checkKey(key, state) ?? checkValue(value, limits) ?? checkTtl(ttlMs, limits);
-  if (refusal !== undefined || session !== 0 || (!ephemeral && !lock)) return refusal;
+  const rejection = checkKey(key, state) ?? checkValue(value, limits) ?? checkTtl(ttlMs, limits);
+  if (rejection !== undefined || session !== 0 || (!ephemeral && !lock)) return rejection;
   const option = lock ? 'lock' : 'ephemeral';
-  return refuse('invalid-argument', `put with "${option}" needs a session to act for`);
+  return checkLimits('invalid-argument', `put with "${option}" needs a session to act for`);
 }
 
 /** Writes the key as part of the revision under way, and decides its expiry and its owner. */
 export function putKey(
-  { state: { store }, session, node }: Act,
+  { state: { store }, session, node }: ExecutionContext,
   { key, value, ttlMs, ephemeral }: PutRequest,
 ): KeyVersion {
   return store.put({
@@ -60,25 +65,25 @@ export function putKey(
  * Deletes a key and returns it as it was before. Deleting an absent key succeeds and changes
  * nothing.
  */
-export function remove(act: Act, command: CommandOf<'delete'>): RegistryResult {
-  const { state, node } = act;
+export function remove(context: ExecutionContext, command: CommandOf<'delete'>): RegistryResult {
+  const { state, node } = context;
   const { key } = command;
   const entry = state.store.find(key);
   const isThere = entry?.live !== undefined;
-  const refusal = checkKnownKey(key, state, isThere) ?? refuseIfLocked(act, key);
-  if (refusal !== undefined) return refusal;
-  const view = viewOf(act, key);
+  const rejection = checkKnownKey(key, state, isThere) ?? checkNotLocked(context, key);
+  if (rejection !== undefined) return rejection;
+  const view = viewOf(context, key);
   if (isThere) state.store.remove(entry, 'request', node);
   return { type: 'key', revision: state.commit(), view };
 }
 
 /** Removes a key's TTL. Without a TTL, or without the key, this succeeds and changes nothing. */
-export function persist(act: Act, command: CommandOf<'persist'>): RegistryResult {
-  const { state, node } = act;
+export function persist(context: ExecutionContext, command: CommandOf<'persist'>): RegistryResult {
+  const { state, node } = context;
   const { key } = command;
   const record = state.store.find(key)?.live;
-  const refusal = checkKnownKey(key, state, record !== undefined) ?? refuseIfLocked(act, key);
-  if (refusal !== undefined) return refusal;
+  const rejection = checkKnownKey(key, state, record !== undefined) ?? checkNotLocked(context, key);
+  if (rejection !== undefined) return rejection;
   if (record?.expiresAt !== undefined) {
     const { session } = record;
     // The value is stored again, because two versions must not share a place in a slab.
@@ -86,5 +91,5 @@ export function persist(act: Act, command: CommandOf<'persist'>): RegistryResult
     state.store.put({ key, stored, session, expiresAt: undefined, node });
   }
   const revision = state.commit();
-  return { type: 'key', revision, view: viewOf(act, key) };
+  return { type: 'key', revision, view: viewOf(context, key) };
 }

@@ -1,33 +1,33 @@
-import { type Act, type CommandOf, lockedBy } from '../execution-context.ts';
-import type { LockQueue, Place } from '../store/lock-queue.ts';
+import { type ExecutionContext, type CommandOf, lockedBy } from '../execution-context.ts';
+import type { LockQueue, QueuePlace } from '../store/lock-queue.ts';
 import { storeTerms } from '../store/lock-terms.ts';
-import { checkKey, checkLabel, checkTerms, refuse, show } from '../limit-checks.ts';
-import type { FencingToken, LockTerms, RegistryRefusal, RegistryResult } from '../schema/types.ts';
+import { checkKey, checkLabel, checkTerms, checkLimits, show } from '../limit-checks.ts';
+import type { FencingToken, LockTerms, RegistryError, RegistryResult } from '../schema/types.ts';
 import type { ByteString } from '../schema/basics.ts';
 
 /** Adds the acting session to the lock's queue, as part of the revision under way. */
 export function joinQueue(
-  act: Act,
+  context: ExecutionContext,
   name: ByteString,
   terms: LockTerms,
   metadata: Uint8Array,
 ): FencingToken {
-  const { session, node, state } = act;
+  const { session, node, state } = context;
   const key = state.store.locks.keyOf(name, session);
   const stored = storeTerms(terms, metadata);
   const record = state.store.put({ key, stored, session, expiresAt: undefined, node });
   return record.createRevision as number as FencingToken;
 }
 
-export function lock(act: Act, command: CommandOf<'lock'>): RegistryResult {
-  const { state, session } = act;
+export function lock(context: ExecutionContext, command: CommandOf<'lock'>): RegistryResult {
+  const { state, session } = context;
   const { name, wait, metadata, terms } = command;
   const { limits } = state;
-  const refusal =
+  const rejection =
     checkKey(name, state) ?? checkLabel('metadata', metadata, limits) ?? checkTerms(terms, limits);
-  if (refusal !== undefined) return refusal;
-  if (session === 0) return refuse('invalid-argument', 'lock needs a session to act for');
-  const conflict = conflictOf(act, name, terms);
+  if (rejection !== undefined) return rejection;
+  if (session === 0) return checkLimits('invalid-argument', 'lock needs a session to act for');
+  const conflict = conflictOf(context, name, terms);
   if (conflict !== undefined) return conflict;
   const queue = state.store.locks.queue(name);
   const place = queue?.find(session);
@@ -36,36 +36,36 @@ export function lock(act: Act, command: CommandOf<'lock'>): RegistryResult {
   // With `wait: false`, a session that joined the queue earlier keeps its place but gets a
   // refusal.
   if (!wait && !held && queue !== undefined) return lockedBy(queue);
-  const token = place?.token ?? joinQueue(act, name, terms, metadata);
+  const token = place?.token ?? joinQueue(context, name, terms, metadata);
   return { type: 'lock', revision: state.commit(), token, held };
 }
 
 /** Returns a refusal when the terms conflict with the session's own place, or with other places. */
 export function conflictOf(
-  act: Act,
+  context: ExecutionContext,
   name: ByteString,
   terms: LockTerms,
-): RegistryRefusal | undefined {
-  const queue = act.state.store.locks.queue(name);
+): RegistryError | undefined {
+  const queue = context.state.store.locks.queue(name);
   const first = queue?.first;
   if (queue === undefined || first === undefined) return undefined;
-  const own = queue.find(act.session)?.terms;
+  const own = queue.find(context.session)?.terms;
   if (own !== undefined && (own.mode !== terms.mode || own.permits !== terms.permits)) {
-    return refuse(
+    return checkLimits(
       'lock-conflict',
-      `session ${act.session} is in the queue of ${show(name)} as ${describe(own)} already: ` +
+      `session ${context.session} is in the queue of ${show(name)} as ${describe(own)} already: ` +
         `it must leave before it asks for ${describe(terms)}`,
     );
   }
   if (own !== undefined && own.delayMs < terms.delayMs) {
-    return refuse(
+    return checkLimits(
       'lock-conflict',
-      `session ${act.session} is in the queue of ${show(name)} with a lock-delay of ` +
+      `session ${context.session} is in the queue of ${show(name)} with a lock-delay of ` +
         `${own.delayMs} ms already: it must leave before it asks for ${terms.delayMs} ms`,
     );
   }
   if (first.terms.limit === terms.limit) return undefined;
-  return refuse(
+  return checkLimits(
     'lock-conflict',
     `${show(name)} is in use as ${describe(first.terms)}, not as ${describe(terms)}`,
   );
@@ -75,54 +75,59 @@ function describe({ mode, permits, limit }: LockTerms): string {
   return mode === 'semaphore' ? `${permits} of ${limit} permits` : mode;
 }
 
-export function unlock(act: Act, command: CommandOf<'unlock'>): RegistryResult {
-  const { state, node } = act;
+export function unlock(context: ExecutionContext, command: CommandOf<'unlock'>): RegistryResult {
+  const { state, node } = context;
   const { name, session, token } = command;
   const place = state.store.locks.queue(name)?.find(session);
   if (place?.token !== token) {
     return (
       checkKey(name, state) ??
-      notHeld(act, name, `session ${session} has no place with token ${token}`)
+      notHeld(context, name, `session ${session} has no place with token ${token}`)
     );
   }
   state.store.remove(place.entry, 'request', node);
   return { type: 'done', revision: state.commit() };
 }
 
-export function breakLock(act: Act, command: CommandOf<'breakLock'>): RegistryResult {
-  const { state, node } = act;
+export function breakLock(
+  context: ExecutionContext,
+  command: CommandOf<'breakLock'>,
+): RegistryResult {
+  const { state, node } = context;
   const { name, token, reason } = command;
   const { limits } = state;
-  const refusal = checkLabel('reason', reason, limits);
-  if (refusal !== undefined) return refusal;
+  const rejection = checkLabel('reason', reason, limits);
+  if (rejection !== undefined) return rejection;
   const place = heldWith(state.store.locks.queue(name), token);
   if (place === undefined) {
-    return checkKey(name, state) ?? notHeld(act, name, `token ${token} is not its holder's`);
+    return checkKey(name, state) ?? notHeld(context, name, `token ${token} is not its holder's`);
   }
   state.store.remove(place.entry, 'broken', node, reason);
   return { type: 'done', revision: state.commit() };
 }
 
 /** Returns a refusal unless a session holds the lock with this token. */
-export function refuseUnlessHeld(
-  act: Act,
+export function checkHeld(
+  context: ExecutionContext,
   name: ByteString,
   token: FencingToken,
-): RegistryRefusal | undefined {
-  if (heldWith(act.state.store.locks.queue(name), token) !== undefined) return undefined;
-  return checkKey(name, act.state) ?? notHeld(act, name, `token ${token} is not its holder's`);
+): RegistryError | undefined {
+  if (heldWith(context.state.store.locks.queue(name), token) !== undefined) return undefined;
+  return (
+    checkKey(name, context.state) ?? notHeld(context, name, `token ${token} is not its holder's`)
+  );
 }
 
-function heldWith(queue: LockQueue | undefined, token: FencingToken): Place | undefined {
+function heldWith(queue: LockQueue | undefined, token: FencingToken): QueuePlace | undefined {
   for (const place of queue?.granted.values() ?? []) if (place.token === token) return place;
   return undefined;
 }
 
-function notHeld(act: Act, name: ByteString, why: string): RegistryRefusal {
-  const holder = act.state.store.locks.queue(name)?.first;
+function notHeld(context: ExecutionContext, name: ByteString, why: string): RegistryError {
+  const holder = context.state.store.locks.queue(name)?.first;
   const now =
     holder === undefined
       ? 'nobody holds it'
       : `session ${holder.session} holds it with token ${holder.token}`;
-  return refuse('not-held', `lock ${show(name)}: ${why}; ${now}`);
+  return checkLimits('not-held', `lock ${show(name)}: ${why}; ${now}`);
 }

@@ -1,5 +1,5 @@
 /** What ends a login from level 4 on: a date, and the end of the token that created it. */
-import type { Act } from '../execution-context.ts';
+import type { ExecutionContext } from '../execution-context.ts';
 import { LOGIN_TERMS_LEVEL } from '../schema/codec/rights.ts';
 import { RIGHTS_KEY } from '../schema/reserved-keys.ts';
 import type { Login } from '../schema/rights-types.ts';
@@ -10,7 +10,10 @@ import { GUEST } from '../store/rights.ts';
 type Logins = ReadonlyMap<number, Login>;
 
 /** Adds the end date and the parent to a new login. A child never outlasts its parent. */
-export function withTerms({ state, login: creator = GUEST }: Act, login: Login): Login {
+export function withTerms(
+  { state, login: creator = GUEST }: ExecutionContext,
+  login: Login,
+): Login {
   if (state.level < LOGIN_TERMS_LEVEL) return login;
   const by = state.rights.records.logins.get(creator);
   const parent = login.way.type === 'token' && by?.way.type === 'token' ? by : undefined;

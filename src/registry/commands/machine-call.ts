@@ -1,36 +1,36 @@
 import { byteStringToUtf8 } from '../../base/index.ts';
-import type { Act } from '../execution-context.ts';
-import { OWN_PROGRAM, type Caller, type GuestCall, type KeyChange } from '../hosted-machines.ts';
+import type { ExecutionContext } from '../execution-context.ts';
+import { OWN_PROGRAM, type Caller, type MachineCall, type KeyChange } from '../hosted-machines.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
 import type { ScheduleRule, TimerRecord } from '../schema/timer-record.ts';
 import type { FencingToken, KeyView } from '../schema/types.ts';
 import { GUEST, NODE } from '../store/rights.ts';
 import type { DeadLetters } from './dead-letters.ts';
-import type { GuestEvents } from './machine-events.ts';
-import type { GuestKeys } from './machine-keys.ts';
-import type { GuestTimers } from './machine-timers.ts';
+import type { MachineEventBuffer } from './machine-events.ts';
+import type { MachineKeyChanges } from './machine-keys.ts';
+import type { MachineTimerChanges } from './machine-timers.ts';
 
 const ANONYMOUS: Caller = Object.freeze({ type: 'client', user: undefined });
 
 /** Gathers what the machines of one command change in the registry. */
 interface OpenChanges {
-  readonly keys: GuestKeys;
-  readonly events: GuestEvents;
-  readonly timers: GuestTimers;
+  readonly keys: MachineKeyChanges;
+  readonly events: MachineEventBuffer;
+  readonly timers: MachineTimerChanges;
   readonly deadLetters: DeadLetters;
   nextIndex(): number;
 }
 
 /** The registry's services to a user's state machine while it applies one command. */
-export class OpenCall implements GuestCall {
-  readonly #act: Act;
+export class OpenCall implements MachineCall {
+  readonly #context: ExecutionContext;
   readonly #open: OpenChanges;
   readonly #machine: ByteString;
   readonly version: number;
   readonly index: number;
 
-  constructor(act: Act, open: OpenChanges, machine: ByteString, version: number) {
-    this.#act = act;
+  constructor(context: ExecutionContext, open: OpenChanges, machine: ByteString, version: number) {
+    this.#context = context;
     this.#open = open;
     this.#machine = machine;
     this.version = version;
@@ -38,19 +38,19 @@ export class OpenCall implements GuestCall {
   }
 
   get term(): number {
-    return this.#act.state.term;
+    return this.#context.state.term;
   }
 
   get time(): number {
-    return this.#act.state.store.time;
+    return this.#context.state.store.time;
   }
 
   get date(): number {
-    return this.#act.state.date;
+    return this.#context.state.date;
   }
 
   get caller(): Caller {
-    const { timer, login = GUEST, state } = this.#act;
+    const { timer, login = GUEST, state } = this.#context;
     if (timer !== undefined) return timer;
     if (login <= NODE) return login === NODE ? OWN_PROGRAM : ANONYMOUS;
     const name = state.rights.records.users.get(state.rights.userOf(login) ?? GUEST)?.name;
@@ -58,11 +58,11 @@ export class OpenCall implements GuestCall {
   }
 
   get level(): number {
-    return this.#act.state.level;
+    return this.#context.state.level;
   }
 
   get session(): SessionId {
-    return this.#act.session;
+    return this.#context.session;
   }
 
   find(key: ByteString): KeyView {

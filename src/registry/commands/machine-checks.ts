@@ -1,15 +1,15 @@
 /**
  * The commands that compare what machines did with the leader's digests, and accept a difference.
  */
-import type { Act, CommandOf } from '../execution-context.ts';
+import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import type { RegistryResult } from '../schema/types.ts';
-import { refuseUnlessInForce } from './machines.ts';
+import { checkActive } from './machines.ts';
 
 export function checkMachines(
-  { state }: Act,
+  { state }: ExecutionContext,
   { machines }: CommandOf<'checkMachines'>,
 ): RegistryResult {
-  const { digests, observer } = state.guests;
+  const { digests, observer } = state.machines;
   for (const leaders of machines) {
     const index = digests.check(leaders);
     if (index !== undefined) observer?.diverged(leaders.machine, index);
@@ -18,12 +18,12 @@ export function checkMachines(
 }
 
 export function acceptMachine(
-  { state }: Act,
+  { state }: ExecutionContext,
   { machine }: CommandOf<'acceptMachine'>,
 ): RegistryResult {
-  const rejection = refuseUnlessInForce(state, machine);
+  const rejection = checkActive(state, machine);
   if (rejection !== undefined) return rejection;
-  if (state.guests.digests.diverged.has(machine)) state.guests.observer?.accepted(machine);
-  state.guests.digests.reset(machine);
+  if (state.machines.digests.diverged.has(machine)) state.machines.observer?.accepted(machine);
+  state.machines.digests.reset(machine);
   return { type: 'done', revision: state.commit() };
 }

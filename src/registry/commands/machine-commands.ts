@@ -1,7 +1,7 @@
 /** Dispatches the commands that concern users' state machines. */
 import { unreachable } from '../../base/index.ts';
-import type { Act, CommandOf } from '../execution-context.ts';
-import type { MachineUpkeepCommand } from '../schema/machine-types.ts';
+import type { ExecutionContext, CommandOf } from '../execution-context.ts';
+import type { MachineMaintenanceCommand } from '../schema/machine-types.ts';
 import type { Progress } from '../steps.ts';
 import { acceptMachine, checkMachines } from './machine-checks.ts';
 import { resetMachineDate } from './machine-date.ts';
@@ -12,26 +12,26 @@ import { callMachine } from './machines.ts';
 import { planSchedules } from './timer-firing.ts';
 
 export function changeMachine(
-  act: Act,
-  command: CommandOf<'machine' | 'setMachines' | 'dropMachine'> | MachineUpkeepCommand,
+  context: ExecutionContext,
+  command: CommandOf<'machine' | 'setMachines' | 'dropMachine'> | MachineMaintenanceCommand,
 ): Progress {
   switch (command.type) {
     case 'machine':
-      return callMachine(act, command);
+      return callMachine(context, command);
     case 'setMachines':
-      return setMachines(act, command);
+      return setMachines(context, command);
     case 'dropMachine':
-      return dropMachine(act, command);
+      return dropMachine(context, command);
     case 'planSchedules':
-      return planSchedules(act, command);
+      return planSchedules(context, command);
     case 'checkMachines':
-      return checkMachines(act, command);
+      return checkMachines(context, command);
     case 'migrateMachine':
-      return migrateMachine(act, command);
+      return migrateMachine(context, command);
     case 'acceptMachine':
-      return acceptMachine(act, command);
+      return acceptMachine(context, command);
     case 'resetMachineDate':
-      return resetMachineDate(act, command);
+      return resetMachineDate(context, command);
     default:
       return unreachable(command);
   }

@@ -1,7 +1,7 @@
 /** Takes the date of machines back to the leader's clock, after a clock that was far ahead. */
-import type { Act, CommandOf } from '../execution-context.ts';
+import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { datedTimerKey } from '../schema/reserved-keys.ts';
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
 import { after, ITEMS_PER_STEP, type Progress, type Steps } from '../steps.ts';
 import type { KeyEntry } from '../store/key-version.ts';
@@ -16,21 +16,21 @@ const TOLERANCE_MS = 60_000;
  * otherwise have schedules repeat all their runs since then.
  */
 export function resetMachineDate(
-  { state }: Act,
+  { state }: ExecutionContext,
   { clientDate }: CommandOf<'resetMachineDate'>,
 ): Progress {
   const aheadMs = state.leaderClock - clientDate;
   if (Math.abs(aheadMs) > TOLERANCE_MS) {
     const by = `${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
     const rule = `they have to agree within ${TOLERANCE_MS / 1000} s. Correct the clocks first`;
-    return refuse('invalid-argument', `the leader's clock is ${by} this client's: ${rule}`);
+    return checkLimits('invalid-argument', `the leader's clock is ${by} this client's: ${rule}`);
   }
-  state.guests.lastDate = Math.min(state.guests.lastDate, state.leaderClock);
+  state.machines.lastDate = Math.min(state.machines.lastDate, state.leaderClock);
   return after(resetTimers(state), () => ({ type: 'done', revision: state.commit() }));
 }
 
 function* resetTimers(state: RegistryState): Steps<void> {
-  for (const machine of Array.from(state.guests.inForce.versions.keys()).toSorted()) {
+  for (const machine of Array.from(state.machines.inForce.versions.keys()).toSorted()) {
     const entries = yield* liveWithPrefix(state.store, datedTimerKey(machine, ''));
     for (const [i, entry] of entries.entries()) {
       resetTimer(state, entry);

@@ -1,21 +1,21 @@
 /** The events that machines emit in one command. */
 import { byteStringToBytes, limitFields } from '../../base/index.ts';
-import type { Act } from '../execution-context.ts';
-import { RefusedCall } from '../hosted-machines.ts';
-import { checkEntryKey, refuse } from '../limit-checks.ts';
+import type { ExecutionContext } from '../execution-context.ts';
+import { RejectedCall } from '../hosted-machines.ts';
+import { checkEntryKey, checkLimits } from '../limit-checks.ts';
 import { RECORD_OVERHEAD_BYTES } from '../store/mvcc-store.ts';
-import { bytesOfRecord, mayGrow, refuseGrowth } from './machine-growth.ts';
+import { bytesOfRecord, mayGrow, growthError } from './machine-growth.ts';
 import { eventOrderKey, eventsKey } from '../schema/reserved-keys.ts';
 import { CALENDAR_LEVEL } from '../schema/timer-record.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
-import type { RegistryRefusal } from '../schema/types.ts';
+import type { RegistryError } from '../schema/types.ts';
 
 /**
  * Gathers events until the command is kept. Those of one machine and topic become one record, which
  * replaces the one of an earlier command. So watches deliver them as they deliver changes of keys.
  */
-export class GuestEvents {
-  readonly #act: Act;
+export class MachineEventBuffer {
+  readonly #context: ExecutionContext;
   /** Events in JSON, separated by commas, by the keys of their records. */
   readonly #lists = new Map<ByteString, ByteString>();
   /** The keys of those records for each event, by machine. */
@@ -23,24 +23,24 @@ export class GuestEvents {
   /** The size of all records. */
   #bytes = 0;
 
-  constructor(act: Act) {
-    this.#act = act;
+  constructor(context: ExecutionContext) {
+    this.#context = context;
   }
 
-  /** Throws `RefusedCall` for a topic or events that are too long. */
+  /** Throws `RejectedCall` for a topic or events that are too long. */
   emit(machine: ByteString, topic: ByteString, event: ByteString): void {
-    const { limits } = this.#act.state;
+    const { limits } = this.#context.state;
     const key = eventsKey(machine, topic);
     const before = this.#lists.get(key);
-    const refusal =
-      (topic === '' ? undefined : checkEntryKey(topic, limits)) ?? this.#refuseNewTopic(key);
-    if (refusal !== undefined) throw new RefusedCall(refusal);
+    const rejection =
+      (topic === '' ? undefined : checkEntryKey(topic, limits)) ?? this.#checkNewTopic(key);
+    if (rejection !== undefined) throw new RejectedCall(rejection);
     const ofRecord = before === undefined ? RECORD_OVERHEAD_BYTES + key.length : 0;
     const bytes = this.#bytes + ofRecord + event.length + 1;
     if (bytes > limits.maxValueBytes) {
       const limit = `the limit is ${limits.maxValueBytes} (maxValueBytes)`;
-      throw new RefusedCall(
-        refuse(
+      throw new RejectedCall(
+        checkLimits(
           'too-large',
           `events of ${bytes} bytes: ${limit}`,
           limitFields('maxValueBytes', limits.maxValueBytes),
@@ -58,7 +58,7 @@ export class GuestEvents {
   get addedBytes(): number {
     let bytes = 0;
     for (const [key, list] of this.#records()) {
-      const before = this.#act.state.store.find(key)?.live?.valueLength;
+      const before = this.#context.state.store.find(key)?.live?.valueLength;
       bytes += bytesOfRecord(key, list.length + 2) - bytesOfRecord(key, before);
     }
     return bytes;
@@ -69,7 +69,7 @@ export class GuestEvents {
    * one more list has the number of the topic for each of its events.
    */
   #records(): Iterable<readonly [key: ByteString, list: ByteString]> {
-    if (this.#lists.size < 2 || this.#act.state.level < CALENDAR_LEVEL) return this.#lists;
+    if (this.#lists.size < 2 || this.#context.state.level < CALENDAR_LEVEL) return this.#lists;
     const records = [...this.#lists];
     for (const [machine, keys] of this.#orders) {
       const numbers = new Map(Array.from(new Set(keys), (key, number) => [key, number]));
@@ -82,14 +82,14 @@ export class GuestEvents {
   }
 
   /** The record of a topic that is known is replaced, and history makes room by itself. */
-  #refuseNewTopic(key: ByteString): RegistryRefusal | undefined {
-    const isKnown = this.#act.state.store.find(key)?.live !== undefined;
-    return isKnown || mayGrow(this.#act) ? undefined : refuseGrowth('the number of its topics');
+  #checkNewTopic(key: ByteString): RegistryError | undefined {
+    const isKnown = this.#context.state.store.find(key)?.live !== undefined;
+    return isKnown || mayGrow(this.#context) ? undefined : growthError('the number of its topics');
   }
 
   /** Makes the records as part of the revision under way. */
   keep(): void {
-    const { state, node } = this.#act;
+    const { state, node } = this.#context;
     const { store } = state;
     for (const [key, list] of this.#records()) {
       const stored = store.values.store(byteStringToBytes(`[${list}]`));

@@ -1,14 +1,14 @@
 /** What machines may do while the nodes are short of memory for the state. */
-import type { Act } from '../execution-context.ts';
+import type { ExecutionContext } from '../execution-context.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { MACHINES_SHARE } from '../memory-budget.ts';
 import { RECORD_BYTES } from './growth-estimate.ts';
-import { refuse } from '../limit-checks.ts';
-import type { RegistryRefusal } from '../schema/types.ts';
+import { checkLimits } from '../limit-checks.ts';
+import type { RegistryError } from '../schema/types.ts';
 
 /** Whether the leader lets the command grow the state. It does not hold timers back. */
-export function mayGrow({ state, timerBytes }: Act): boolean {
-  return timerBytes !== undefined || state.guests.inForce.mayGrow;
+export function mayGrow({ state, timerBytes }: ExecutionContext): boolean {
+  return timerBytes !== undefined || state.machines.inForce.mayGrow;
 }
 
 /**
@@ -16,9 +16,13 @@ export function mayGrow({ state, timerBytes }: Act): boolean {
  * records of `addedBytes`. Timers may use all of the limit, so that they can make room. So may the
  * failures of effects: until these are dead letters, nobody can retry or discard them.
  */
-export function fitsInMemory(act: Act, addedBytes: number, isFailure = false): boolean {
-  const share = isFailure || act.timerBytes !== undefined ? 1 : MACHINES_SHARE;
-  return addedBytes <= act.state.budget.freeBytes(share);
+export function fitsInMemory(
+  context: ExecutionContext,
+  addedBytes: number,
+  isFailure = false,
+): boolean {
+  const share = isFailure || context.timerBytes !== undefined ? 1 : MACHINES_SHARE;
+  return addedBytes <= context.state.budget.freeBytes(share);
 }
 
 /** The memory of a record, about; 0 for none. */
@@ -26,8 +30,8 @@ export function bytesOfRecord(key: ByteString, valueLength: number | undefined):
   return valueLength === undefined ? 0 : RECORD_BYTES + key.length + valueLength;
 }
 
-export function refuseGrowth(what: string): RegistryRefusal {
+export function growthError(what: string): RegistryError {
   const remedy = 'Commands that make it smaller are carried out';
   const text = `${what} would grow, and the nodes are short of memory for the state. ${remedy}`;
-  return refuse('state-full', text);
+  return checkLimits('state-full', text);
 }

@@ -1,14 +1,14 @@
 /** The keys that machines read and change in one command. */
 import { limitFields } from '../../base/index.ts';
-import { type Act, refuseIfLocked } from '../execution-context.ts';
-import { type KeyChange, RefusedCall, refuseFor } from '../hosted-machines.ts';
-import { checkKnownKey, refuse, show } from '../limit-checks.ts';
+import { type ExecutionContext, checkNotLocked } from '../execution-context.ts';
+import { type KeyChange, RejectedCall, throwIfRejected } from '../hosted-machines.ts';
+import { checkKnownKey, checkLimits, show } from '../limit-checks.ts';
 import { NO_SESSION, type ByteString, type KeyRecord, type Revision } from '../schema/basics.ts';
-import type { FencingToken, KeyView, RegistryRefusal } from '../schema/types.ts';
+import type { FencingToken, KeyView, RegistryError } from '../schema/types.ts';
 import { expireNamed } from './expiry.ts';
-import { bytesOfRecord, mayGrow, refuseGrowth } from './machine-growth.ts';
+import { bytesOfRecord, mayGrow, growthError } from './machine-growth.ts';
 import { checkPut, putKey } from './keys.ts';
-import { refuseUnlessHeld } from './locks.ts';
+import { checkHeld } from './locks.ts';
 
 /** The fields of a record that a change decides. */
 type Draft = Pick<KeyRecord, 'key' | 'value' | 'session' | 'expiresAt'>;
@@ -18,8 +18,8 @@ type Draft = Pick<KeyRecord, 'key' | 'value' | 'session' | 'expiresAt'>;
  * refuse them any more. A key that is changed again gets the last change only, since a revision
  * shows one.
  */
-export class GuestKeys {
-  readonly #act: Act;
+export class MachineKeyChanges {
+  readonly #context: ExecutionContext;
   readonly #changes = new Map<ByteString, KeyChange>();
   /** Those of `#changes` that are not in the store yet. */
   readonly #left: Iterator<KeyChange> = this.#changes.values();
@@ -29,8 +29,8 @@ export class GuestKeys {
   /** By how much the changes let the keys grow in memory. */
   addedBytes = 0;
 
-  constructor(act: Act) {
-    this.#act = act;
+  constructor(context: ExecutionContext) {
+    this.#context = context;
   }
 
   /** The number of keys that were changed so far. */
@@ -39,7 +39,7 @@ export class GuestKeys {
   }
 
   find(key: ByteString): KeyView {
-    const { state } = this.#act;
+    const { state } = this.#context;
     expireNamed(state, key);
     const change = this.#changes.get(key);
     const before = this.recordBefore(key);
@@ -50,11 +50,11 @@ export class GuestKeys {
 
   /** The record without the changes of machines. */
   protected recordBefore(key: ByteString): KeyRecord | undefined {
-    return this.#act.state.store.find(key)?.live;
+    return this.#context.state.store.find(key)?.live;
   }
 
   /** Returns a refusal if no machine may change the key any more. */
-  protected refuseChange(_key: ByteString): RegistryRefusal | undefined {
+  protected checkChange(_key: ByteString): RegistryError | undefined {
     return undefined;
   }
 
@@ -64,13 +64,13 @@ export class GuestKeys {
     before: KeyRecord | undefined,
   ): KeyRecord {
     const expiresAt = this.endOf(put.ttlMs);
-    const owner = put.ephemeral ? this.#act.session : NO_SESSION;
+    const owner = put.ephemeral ? this.#context.session : NO_SESSION;
     return this.follower({ key: put.key, value: put.value, session: owner, expiresAt }, before);
   }
 
   /** When a key with this TTL ends. */
   protected endOf(ttlMs: number): number | undefined {
-    return ttlMs === 0 ? undefined : this.#act.state.store.time + ttlMs;
+    return ttlMs === 0 ? undefined : this.#context.state.store.time + ttlMs;
   }
 
   /** The record that follows `before`. Its revisions are not known yet. */
@@ -84,50 +84,50 @@ export class GuestKeys {
       createRevision: before?.createRevision ?? (0 as Revision),
       modRevision: 0 as Revision,
       version: (before?.version ?? 0) + 1,
-      node: this.#act.node,
-      time: this.#act.state.store.time,
+      node: this.#context.node,
+      time: this.#context.state.store.time,
     };
   }
 
   change(change: KeyChange): void {
     const { key } = change;
-    const { state } = this.#act;
+    const { state } = this.#context;
     expireNamed(state, key);
     const earlier = this.#changes.get(key);
     const before = earlier === undefined ? this.recordBefore(key)?.value.length : lengthOf(earlier);
     const isThere = before !== undefined;
     const wrong =
       change.type === 'put'
-        ? checkPut(this.#act, change, false)
+        ? checkPut(this.#context, change, false)
         : checkKnownKey(key, state, isThere);
-    refuseFor(wrong ?? refuseIfLocked(this.#act, key));
+    throwIfRejected(wrong ?? checkNotLocked(this.#context, key));
     if (change.type === 'delete' && !isThere) return;
-    refuseFor(this.refuseChange(key));
-    if (change.type === 'put' && !mayGrow(this.#act)) this.#refuseIfLonger(change);
+    throwIfRejected(this.checkChange(key));
+    if (change.type === 'put' && !mayGrow(this.#context)) this.#checkLengths(change);
     const bytes = this.#bytes + sizeOf(change) - sizeOf(earlier);
-    refuseFor(this.#checkSize(this.count + (earlier === undefined ? 1 : 0), bytes));
+    throwIfRejected(this.#checkSize(this.count + (earlier === undefined ? 1 : 0), bytes));
     this.#bytes = bytes;
     this.addedBytes += bytesOfRecord(key, lengthOf(change)) - bytesOfRecord(key, before);
     this.#changes.set(key, change);
   }
 
-  #refuseIfLonger({ key, value }: Extract<KeyChange, { type: 'put' }>): void {
+  #checkLengths({ key, value }: Extract<KeyChange, { type: 'put' }>): void {
     const before = this.recordBefore(key);
     if (before === undefined || before.value.length < value.length) {
-      throw new RefusedCall(refuseGrowth(`key ${show(key)}`));
+      throw new RejectedCall(growthError(`key ${show(key)}`));
     }
   }
 
   /** A watch sends all changes of a revision at once. A single value has a limit of its own. */
-  #checkSize(count: number, bytes: number): RegistryRefusal | undefined {
-    const { maxTxnOps, maxTxnReadBytes } = this.#act.state.limits;
+  #checkSize(count: number, bytes: number): RegistryError | undefined {
+    const { maxTxnOps, maxTxnReadBytes } = this.#context.state.limits;
     if (count > maxTxnOps) {
       const text = `a command changes ${count} keys: the limit is ${maxTxnOps} (maxTxnOps)`;
-      return refuse('too-large', text, limitFields('maxTxnOps', maxTxnOps));
+      return checkLimits('too-large', text, limitFields('maxTxnOps', maxTxnOps));
     }
     if (bytes <= maxTxnReadBytes || count === 1) return undefined;
     const limit = `the limit is ${maxTxnReadBytes} (maxTxnReadBytes)`;
-    return refuse(
+    return checkLimits(
       'too-large',
       `a command writes keys and values of ${bytes} bytes: ${limit}`,
       limitFields('maxTxnReadBytes', maxTxnReadBytes),
@@ -135,8 +135,8 @@ export class GuestKeys {
   }
 
   demand(lock: ByteString, token: FencingToken): void {
-    expireNamed(this.#act.state, lock);
-    refuseFor(refuseUnlessHeld(this.#act, lock, token));
+    expireNamed(this.#context.state, lock);
+    throwIfRejected(checkHeld(this.#context, lock, token));
   }
 
   /** The change of a key by a machine. */
@@ -156,12 +156,12 @@ export class GuestKeys {
 
   #make(change: KeyChange): void {
     if (change.type === 'put') {
-      putKey(this.#act, change);
+      putKey(this.#context, change);
       return;
     }
-    const { store } = this.#act.state;
+    const { store } = this.#context.state;
     const entry = store.find(change.key);
-    if (entry?.live !== undefined) store.remove(entry, 'request', this.#act.node);
+    if (entry?.live !== undefined) store.remove(entry, 'request', this.#context.node);
   }
 }
 

@@ -1,10 +1,10 @@
 /** The changes of machines' timers and dead letters in one command, until the command is kept. */
 import { limitFields } from '../../base/index.ts';
-import type { Act } from '../execution-context.ts';
-import { RefusedCall } from '../hosted-machines.ts';
+import type { ExecutionContext } from '../execution-context.ts';
+import { RejectedCall } from '../hosted-machines.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import { nameIn } from '../schema/reserved-keys.ts';
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import type { RecordCounts } from '../store/record-counts.ts';
 import { bytesOfRecord } from './machine-growth.ts';
 
@@ -14,8 +14,8 @@ export interface NewRecord {
 }
 
 /** Changes of reserved records of one kind. */
-export class GuestRecords {
-  readonly #act: Act;
+export class MachineRecordChanges {
+  readonly #context: ExecutionContext;
   readonly #counts: RecordCounts;
   readonly #put = new Map<ByteString, NewRecord>();
   readonly #removed = new Set<ByteString>();
@@ -24,8 +24,8 @@ export class GuestRecords {
   /** By how much the changes let the records grow in memory. */
   addedBytes = 0;
 
-  constructor(act: Act, counts: RecordCounts) {
-    this.#act = act;
+  constructor(context: ExecutionContext, counts: RecordCounts) {
+    this.#context = context;
     this.#counts = counts;
   }
 
@@ -39,19 +39,19 @@ export class GuestRecords {
   }
 
   #stored(key: ByteString): NewRecord | undefined {
-    return this.#act.state.store.find(key)?.live;
+    return this.#context.state.store.find(key)?.live;
   }
 
   /**
-   * Throws `RefusedCall` for one change too many: a watch sends those of a revision at once.
+   * Throws `RejectedCall` for one change too many: a watch sends those of a revision at once.
    *
    * @param allowed so many changes are accepted however low `maxTxnOps` is
    */
   checkChangeCount(allowed = 0): void {
-    const { maxTxnOps } = this.#act.state.limits;
+    const { maxTxnOps } = this.#context.state.limits;
     if (this.#put.size + this.#removed.size < Math.max(maxTxnOps, allowed)) return;
     const text = `a command sets and cancels at most ${maxTxnOps} timers (maxTxnOps)`;
-    throw new RefusedCall(refuse('too-large', text, limitFields('maxTxnOps', maxTxnOps)));
+    throw new RejectedCall(checkLimits('too-large', text, limitFields('maxTxnOps', maxTxnOps)));
   }
 
   put(key: ByteString, record: NewRecord): void {
@@ -81,7 +81,7 @@ export class GuestRecords {
 
   /** Makes the changes as part of the revision under way. */
   keep(): void {
-    const { state, node } = this.#act;
+    const { state, node } = this.#context;
     const { store } = state;
     for (const key of this.#removed) store.remove(store.find(key)!, 'request', node);
     for (const [key, { value, expiresAt }] of this.#put) {

@@ -1,9 +1,9 @@
 /** The timers and schedules that machines set and cancel in one command. */
 import { bytesToByteString, limitFields } from '../../base/index.ts';
-import type { Act } from '../execution-context.ts';
-import { RefusedCall, refuseFor } from '../hosted-machines.ts';
-import { checkTtl, checkValue, refuse } from '../limit-checks.ts';
-import { bytesOfRecord, fitsInMemory, mayGrow, refuseGrowth } from './machine-growth.ts';
+import type { ExecutionContext } from '../execution-context.ts';
+import { RejectedCall, throwIfRejected } from '../hosted-machines.ts';
+import { checkTtl, checkValue, checkLimits } from '../limit-checks.ts';
+import { bytesOfRecord, fitsInMemory, mayGrow, growthError } from './machine-growth.ts';
 import { datedTimerKey, timerId, timerKey } from '../schema/reserved-keys.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { MAX_BATCH } from '../schema/machine-kinds.ts';
@@ -15,20 +15,20 @@ import {
   type ScheduleRule,
   type TimerRecord,
 } from '../schema/timer-record.ts';
-import { GuestRecords, type NewRecord } from './machine-records.ts';
+import { MachineRecordChanges, type NewRecord } from './machine-records.ts';
 
 /**
  * A timer is a record that expires, so it survives restarts, snapshots and backups. `fireTimer`
- * carries out its command. Each method throws `RefusedCall` beyond a limit.
+ * carries out its command. Each method throws `RejectedCall` beyond a limit.
  */
-export class GuestTimers {
-  readonly #act: Act;
-  readonly #records: GuestRecords;
+export class MachineTimerChanges {
+  readonly #context: ExecutionContext;
+  readonly #records: MachineRecordChanges;
   #count = 0;
 
-  constructor(act: Act) {
-    this.#act = act;
-    this.#records = new GuestRecords(act, act.state.store.timers);
+  constructor(context: ExecutionContext) {
+    this.#context = context;
+    this.#records = new MachineRecordChanges(context, context.state.store.timers);
   }
 
   /** By how much the changes let the timers grow in memory. */
@@ -41,8 +41,8 @@ export class GuestTimers {
    * has. `ms` is at least 1, so a timer never fires in the entry that set it.
    */
   after(machine: ByteString, index: number, ms: number, body: Uint8Array): ByteString {
-    const { limits, store } = this.#act.state;
-    refuseFor(checkTtl(ms, limits) ?? checkValue(body, limits));
+    const { limits, store } = this.#context.state;
+    throwIfRejected(checkTtl(ms, limits) ?? checkValue(body, limits));
     const id = timerId(index, this.#count);
     this.#set(machine, timerKey(machine, id), { value: body, expiresAt: store.time + ms });
     this.#count++;
@@ -54,7 +54,7 @@ export class GuestTimers {
     this.#checkDated('at', body);
     const id = timerId(index, this.#count);
     const value = encodeTimer({ header: { due }, body });
-    const expiresAt = due > this.#act.state.date ? due : this.#soon;
+    const expiresAt = due > this.#context.state.date ? due : this.#soon;
     this.#set(machine, datedTimerKey(machine, id), { value, expiresAt });
     this.#count++;
     return id;
@@ -67,7 +67,7 @@ export class GuestTimers {
     const before = this.#records.find(key);
     const old = before && decodeTimer(before.value);
     if (old === undefined || JSON.stringify(old.header.rule) !== JSON.stringify(rule)) {
-      const header = { schedule: name, rule, after: this.#act.state.date };
+      const header = { schedule: name, rule, after: this.#context.state.date };
       this.#set(machine, key, { value: encodeTimer({ header, body }), expiresAt: undefined });
     } else if (bytesToByteString(old.body) !== bytesToByteString(body)) {
       const value = encodeTimer({ header: old.header, body });
@@ -92,33 +92,33 @@ export class GuestTimers {
 
   /** The first date that is not due in this entry. */
   get #soon(): number {
-    return this.#act.state.leaderClock + 1;
+    return this.#context.state.leaderClock + 1;
   }
 
   #checkDated(call: string, body: Uint8Array): void {
-    const { level, limits } = this.#act.state;
+    const { level, limits } = this.#context.state;
     if (level < CALENDAR_LEVEL) {
       const text = `\`${call}\` needs level ${CALENDAR_LEVEL}; \`holdfast level\` shows the level`;
-      throw new RefusedCall(refuse('wrong-version', text));
+      throw new RejectedCall(checkLimits('wrong-version', text));
     }
-    refuseFor(checkValue(body, limits));
+    throwIfRejected(checkValue(body, limits));
   }
 
   #set(machine: ByteString, key: ByteString, record: NewRecord, allowedChanges = 0): void {
-    const { limits } = this.#act.state;
+    const { limits } = this.#context.state;
     const records = this.#records;
-    if (!mayGrow(this.#act)) throw new RefusedCall(refuseGrowth('the number of its timers'));
+    if (!mayGrow(this.#context)) throw new RejectedCall(growthError('the number of its timers'));
     if (records.countOf(machine) >= limits.maxMachineTimers && records.find(key) === undefined) {
       const text = `the machine has ${limits.maxMachineTimers} timers (maxMachineTimers)`;
-      throw new RefusedCall(
-        refuse('overloaded', text, limitFields('maxMachineTimers', limits.maxMachineTimers)),
+      throw new RejectedCall(
+        checkLimits('overloaded', text, limitFields('maxMachineTimers', limits.maxMachineTimers)),
       );
     }
     records.checkChangeCount(allowedChanges);
     const addedBytes = records.addedBytes + bytesOfRecord(key, record.value.length);
     // The timers of one command could take more than all memory before the command ends.
-    if (addedBytes > limits.maxValueBytes && !fitsInMemory(this.#act, addedBytes)) {
-      throw new RefusedCall(refuseGrowth('the number of its timers'));
+    if (addedBytes > limits.maxValueBytes && !fitsInMemory(this.#context, addedBytes)) {
+      throw new RejectedCall(growthError('the number of its timers'));
     }
     records.put(key, record);
   }

@@ -3,15 +3,15 @@ import {
   finish,
   HoldfastError,
   invariant,
-  isRefusal,
+  isRejection,
   limitFields,
   messageOf,
   oneLine,
   utf8ToByteString,
 } from '../../base/index.ts';
-import type { Act } from '../execution-context.ts';
-import { type Guest, RefusedCall } from '../hosted-machines.ts';
-import { refuse, show } from '../limit-checks.ts';
+import type { ExecutionContext } from '../execution-context.ts';
+import { type HostedMachine, RejectedCall } from '../hosted-machines.ts';
+import { checkLimits, show } from '../limit-checks.ts';
 import { CommandKind, isInspection } from '../schema/machine-kinds.ts';
 import { CALENDAR_LEVEL } from '../schema/timer-record.ts';
 import { describeDivergence } from '../machine-digests.ts';
@@ -19,14 +19,14 @@ import type { RegistryState } from '../state.ts';
 import { heapOfResults } from '../store/dedup-window.ts';
 import type { ByteString } from '../schema/basics.ts';
 import type { MachineCommand, MachineQuery, MachineReply } from '../schema/machine-types.ts';
-import type { RegistryRefusal } from '../schema/types.ts';
+import type { RegistryError } from '../schema/types.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { OpenCall } from './machine-call.ts';
-import { GuestEvents } from './machine-events.ts';
-import { fitsInMemory, mayGrow, refuseGrowth } from './machine-growth.ts';
-import { GuestKeys, lengthOf } from './machine-keys.ts';
-import { type LengthChange, refuseBeyondQuota } from './quotas.ts';
-import { GuestTimers } from './machine-timers.ts';
+import { MachineEventBuffer } from './machine-events.ts';
+import { fitsInMemory, mayGrow, growthError } from './machine-growth.ts';
+import { MachineKeyChanges, lengthOf } from './machine-keys.ts';
+import { type LengthChange, checkQuota } from './quotas.ts';
+import { MachineTimerChanges } from './machine-timers.ts';
 
 /** Refusals are kept for repetitions, so what a machine throws is cut to this length. */
 const MAX_MESSAGE_CHARS = 1000;
@@ -37,8 +37,8 @@ const REJECTED_DIGEST = 0x5bd1e995;
 const SEE_STATUS = '`holdfast status` shows what the cluster waits for';
 
 /** A machine that the log may use. */
-interface MachineInForce {
-  readonly guest: Guest;
+interface ActiveMachine {
+  readonly hosted: HostedMachine;
   readonly version: number;
 }
 
@@ -46,30 +46,27 @@ interface MachineInForce {
  * The only place that decides whether a machine exists, and in which version. The record of the
  * machines in force says so, never the program, which may differ between replicas.
  */
-function inForce(state: RegistryState, name: ByteString): MachineInForce | RegistryRefusal {
-  const { guests } = state;
-  const version = guests.inForce.versions.get(name);
-  if (version === undefined) return refuseAbsent(state, name);
-  const guest = guests.known.get(name);
-  invariant(guest !== undefined, 'a replica has the machines in force', name);
-  return { guest, version };
+function activeMachine(state: RegistryState, name: ByteString): ActiveMachine | RegistryError {
+  const { machines } = state;
+  const version = machines.inForce.versions.get(name);
+  if (version === undefined) return absentError(state, name);
+  const hosted = machines.known.get(name);
+  invariant(hosted !== undefined, 'a replica has the machines in force', name);
+  return { hosted, version };
 }
 
-function refuseAbsent({ guests }: RegistryState, name: ByteString): RegistryRefusal {
-  if (guests.dropped.has(name)) {
+function absentError({ machines }: RegistryState, name: ByteString): RegistryError {
+  if (machines.dropped.has(name)) {
     const remedy = 'A new machine needs another name';
-    return refuse('no-such-machine', `machine ${show(name)} was dropped. ${remedy}`);
+    return checkLimits('no-such-machine', `machine ${show(name)} was dropped. ${remedy}`);
   }
   const rule = 'it begins once every node was started with it';
   const text = `this cluster has no machine ${show(name)}: ${rule}. ${SEE_STATUS}`;
-  return refuse('no-such-machine', text);
+  return checkLimits('no-such-machine', text);
 }
 
-export function refuseUnlessInForce(
-  state: RegistryState,
-  name: ByteString,
-): RegistryRefusal | undefined {
-  return state.guests.inForce.versions.has(name) ? undefined : refuseAbsent(state, name);
+export function checkActive(state: RegistryState, name: ByteString): RegistryError | undefined {
+  return state.machines.inForce.versions.has(name) ? undefined : absentError(state, name);
 }
 
 /**
@@ -77,93 +74,93 @@ export function refuseUnlessInForce(
  * of it is kept, or nothing.
  */
 export class OpenMachines {
-  readonly #act: Act;
-  readonly #guests: Guest[] = [];
-  #keys: GuestKeys | undefined;
+  readonly #context: ExecutionContext;
+  readonly #machines: HostedMachine[] = [];
+  #keys: MachineKeyChanges | undefined;
   #lastIndex: number;
   /** The heap of all machines before the command. */
   readonly #heapBefore: number;
-  #events: GuestEvents | undefined;
-  #timers: GuestTimers | undefined;
+  #events: MachineEventBuffer | undefined;
+  #timers: MachineTimerChanges | undefined;
   #deadLetters: DeadLetters | undefined;
 
-  constructor(act: Act, keys?: GuestKeys) {
-    this.#act = act;
+  constructor(context: ExecutionContext, keys?: MachineKeyChanges) {
+    this.#context = context;
     this.#keys = keys;
-    this.#lastIndex = act.state.guests.lastIndex;
-    this.#heapBefore = act.state.guests.heapBytes;
+    this.#lastIndex = context.state.machines.lastIndex;
+    this.#heapBefore = context.state.machines.heapBytes;
   }
 
   /** The log index. Commands that share an entry, and some after them, get the next numbers. */
   nextIndex(): number {
-    this.#lastIndex = Math.max(this.#act.index, this.#lastIndex + 1);
+    this.#lastIndex = Math.max(this.#context.index, this.#lastIndex + 1);
     return this.#lastIndex;
   }
 
-  get keys(): GuestKeys {
-    return (this.#keys ??= new GuestKeys(this.#act));
+  get keys(): MachineKeyChanges {
+    return (this.#keys ??= new MachineKeyChanges(this.#context));
   }
 
-  get events(): GuestEvents {
-    return (this.#events ??= new GuestEvents(this.#act));
+  get events(): MachineEventBuffer {
+    return (this.#events ??= new MachineEventBuffer(this.#context));
   }
 
-  get timers(): GuestTimers {
-    return (this.#timers ??= new GuestTimers(this.#act));
+  get timers(): MachineTimerChanges {
+    return (this.#timers ??= new MachineTimerChanges(this.#context));
   }
 
   get deadLetters(): DeadLetters {
-    return (this.#deadLetters ??= new DeadLetters(this.#act));
+    return (this.#deadLetters ??= new DeadLetters(this.#context));
   }
 
-  /** Has a machine carry out a command. After a refusal, `takeBack` must follow. */
-  run(command: MachineCommand): Uint8Array | RegistryRefusal {
-    const { state } = this.#act;
-    const machine = inForce(state, command.machine);
+  /** Has a machine carry out a command. After a refusal, `rollBack` must follow. */
+  run(command: MachineCommand): Uint8Array | RegistryError {
+    const { state } = this.#context;
+    const machine = activeMachine(state, command.machine);
     if ('code' in machine) return machine;
     const result = this.#call(machine, command);
     const isRejected = 'code' in result;
-    state.guests.observer?.ran(command.machine, isRejected);
-    noteDigest(this.#act, command.machine, machine.guest, isRejected);
+    state.machines.observer?.ran(command.machine, isRejected);
+    noteDigest(this.#context, command.machine, machine.hosted, isRejected);
     return result;
   }
 
-  #call({ guest, version }: MachineInForce, command: MachineCommand): Uint8Array | RegistryRefusal {
+  #call({ hosted, version }: ActiveMachine, command: MachineCommand): Uint8Array | RegistryError {
     if (command.needs > version) {
       const rule = `this command needs version ${command.needs}, and ${version} is in force`;
       const text = `machine ${show(command.machine)}: ${rule}. ${SEE_STATUS}`;
-      return refuse('wrong-version', text);
+      return checkLimits('wrong-version', text);
     }
-    if (!this.#guests.includes(guest)) this.#guests.push(guest);
-    const { bytes } = guest;
+    if (!this.#machines.includes(hosted)) this.#machines.push(hosted);
+    const { bytes } = hosted;
     try {
-      const call = new OpenCall(this.#act, this, command.machine, version);
-      const payload = guest.run(command.body, call);
-      const growth = { from: bytes, to: guest.bytes };
+      const call = new OpenCall(this.#context, this, command.machine, version);
+      const payload = hosted.run(command.body, call);
+      const growth = { from: bytes, to: hosted.bytes };
       return (
-        sizeFault(this.#act, command.machine, growth, payload) ??
+        sizeFault(this.#context, command.machine, growth, payload) ??
         this.#checkMemory(command) ??
         payload
       );
     } catch (error) {
-      const refusal = refusalOf(command.machine, error);
-      this.#act.state.guests.observer?.threw(command.machine, error);
-      return refusal;
+      const rejection = rejectionOf(command.machine, error);
+      this.#context.state.machines.observer?.threw(command.machine, error);
+      return rejection;
     }
   }
 
   /** Returns a rejection if the command lets the state grow beyond its limit, in any way. */
-  #checkMemory({ machine, body }: MachineCommand): RegistryRefusal | undefined {
-    const { state, timerBytes = 0 } = this.#act;
+  #checkMemory({ machine, body }: MachineCommand): RegistryError | undefined {
+    const { state, timerBytes = 0 } = this.#context;
     const added =
       (this.#keys?.addedBytes ?? 0) +
       (this.#timers?.addedBytes ?? 0) +
       (this.#deadLetters?.addedBytes ?? 0) +
       (this.#events?.addedBytes ?? 0);
-    const growth = state.guests.heapBytes - this.#heapBefore + added - timerBytes;
+    const growth = state.machines.heapBytes - this.#heapBefore + added - timerBytes;
     const isFailure = body[0] === CommandKind.failures;
-    if (growth <= 0 || fitsInMemory(this.#act, added, isFailure)) return undefined;
-    return refuseGrowth(`machine ${show(machine)}`);
+    if (growth <= 0 || fitsInMemory(this.#context, added, isFailure)) return undefined;
+    return growthError(`machine ${show(machine)}`);
   }
 
   /** The keys that machines have changed, with the lengths of their new values. */
@@ -175,53 +172,53 @@ export class OpenMachines {
 
   /** Makes all changes, as part of the revision under way. */
   keep(): void {
-    const { guests, level, date } = this.#act.state;
-    guests.lastIndex = this.#lastIndex;
-    if (level >= CALENDAR_LEVEL) guests.lastDate = date;
-    for (const guest of this.#guests) guest.commit();
+    const { machines, level, date } = this.#context.state;
+    machines.lastIndex = this.#lastIndex;
+    if (level >= CALENDAR_LEVEL) machines.lastDate = date;
+    for (const hosted of this.#machines) hosted.commit();
     this.#keys?.keep();
     this.#events?.keep();
     this.#timers?.keep();
     this.#deadLetters?.keep();
   }
 
-  takeBack(): void {
-    for (const guest of this.#guests) guest.takeBack();
+  rollBack(): void {
+    for (const hosted of this.#machines) hosted.rollBack();
   }
 }
 
 export function noteDigest(
-  { state, index }: Act,
+  { state, index }: ExecutionContext,
   machine: ByteString,
-  { digest }: Guest,
+  { digest }: HostedMachine,
   isRejected: boolean,
 ): void {
   if (digest === undefined || state.level < CALENDAR_LEVEL) return;
-  state.guests.digests.note(machine, index, isRejected ? REJECTED_DIGEST : digest);
+  state.machines.digests.note(machine, index, isRejected ? REJECTED_DIGEST : digest);
 }
 
 /** Returns a rejection if this replica does not serve the machine. It is never replicated. */
-export function refuseDiverged(
-  { guests }: RegistryState,
+export function checkDiverged(
+  { machines }: RegistryState,
   machine: ByteString,
-): RegistryRefusal | undefined {
-  const index = guests.digests.diverged.get(machine);
+): RegistryError | undefined {
+  const index = machines.digests.diverged.get(machine);
   if (index === undefined) return undefined;
-  return refuse('wrong-version', describeDivergence(machine, index));
+  return checkLimits('wrong-version', describeDivergence(machine, index));
 }
 
 /** Returns a refusal of a command that takes too much. One that frees memory is carried out. */
 function sizeFault(
-  act: Act,
+  context: ExecutionContext,
   machine: ByteString,
   { from, to }: { readonly from: number; readonly to: number },
   { length }: Uint8Array,
-): RegistryRefusal | undefined {
-  const { maxMachineBytes, maxMachineResultBytes } = act.state.limits;
-  if (to > from && !mayGrow(act)) return refuseGrowth(`machine ${show(machine)}`);
+): RegistryError | undefined {
+  const { maxMachineBytes, maxMachineResultBytes } = context.state.limits;
+  if (to > from && !mayGrow(context)) return growthError(`machine ${show(machine)}`);
   if (to > from && to > maxMachineBytes) {
     const rule = `the limit is ${maxMachineBytes} (maxMachineBytes)`;
-    return refuse(
+    return checkLimits(
       'state-full',
       `machine ${show(machine)} would take ${to} bytes: ${rule}`,
       limitFields('maxMachineBytes', maxMachineBytes),
@@ -229,7 +226,7 @@ function sizeFault(
   }
   if (length <= maxMachineResultBytes) return undefined;
   const rule = `the limit is ${maxMachineResultBytes} (maxMachineResultBytes)`;
-  return refuse(
+  return checkLimits(
     'too-large',
     `result of ${length} bytes from machine ${show(machine)}: ${rule}`,
     limitFields('maxMachineResultBytes', maxMachineResultBytes),
@@ -237,56 +234,59 @@ function sizeFault(
 }
 
 /** Throws errors that the other replicas may not have met: then this one stops. */
-export function refusalOf(machine: ByteString, error: unknown): RegistryRefusal {
-  if (error instanceof RefusedCall) {
-    const { code, message, fields } = error.refusal;
-    return refuse(code, `machine ${show(machine)}: ${message}`, fields);
+export function rejectionOf(machine: ByteString, error: unknown): RegistryError {
+  if (error instanceof RejectedCall) {
+    const { code, message, fields } = error.rejection;
+    return checkLimits(code, `machine ${show(machine)}: ${message}`, fields);
   }
-  if (!isRefusal(error)) {
+  if (!isRejection(error)) {
     const text = `machine ${show(machine)} threw: ${messageOf(error)}`;
     throw new HoldfastError('internal', text, { outcome: 'unknown', cause: error });
   }
-  return refuse('invalid-command', `${show(machine)} threw: ${shown(error)}`);
+  return checkLimits('invalid-command', `${show(machine)} threw: ${shown(error)}`);
 }
 
 /** Checks quotas and the memory for the result. Neither holds for the command of a timer. */
 function checkOutcome(
-  act: Act,
+  context: ExecutionContext,
   open: OpenMachines,
   payload: Uint8Array,
-): RegistryRefusal | undefined {
-  const { state, timerBytes, keepsResult } = act;
+): RegistryError | undefined {
+  const { state, timerBytes, keepsResult } = context;
   if (timerBytes !== undefined) return undefined;
-  const rejection = finish(refuseBeyondQuota(state.store, () => open.lengthChanges()));
+  const rejection = finish(checkQuota(state.store, () => open.lengthChanges()));
   if (rejection !== undefined || keepsResult !== true) return rejection;
   return state.budget.checkResult(heapOfResults(payload.length, 0));
 }
 
-export function callMachine(act: Act, command: MachineCommand): MachineReply | RegistryRefusal {
-  const open = new OpenMachines(act);
+export function callMachine(
+  context: ExecutionContext,
+  command: MachineCommand,
+): MachineReply | RegistryError {
+  const open = new OpenMachines(context);
   const payload = open.run(command);
-  const result = 'code' in payload ? payload : (checkOutcome(act, open, payload) ?? payload);
+  const result = 'code' in payload ? payload : (checkOutcome(context, open, payload) ?? payload);
   if ('code' in result) {
-    open.takeBack();
+    open.rollBack();
     return result;
   }
   open.keep();
-  return { type: 'machine', revision: act.state.commit(), payload: result };
+  return { type: 'machine', revision: context.state.commit(), payload: result };
 }
 
 export function askMachine(
   state: RegistryState,
   { machine: name, body }: MachineQuery,
-): MachineReply | RegistryRefusal {
-  const machine = inForce(state, name);
+): MachineReply | RegistryError {
+  const machine = activeMachine(state, name);
   if ('code' in machine) return machine;
-  const rejection = isInspection(body) ? undefined : refuseDiverged(state, name);
+  const rejection = isInspection(body) ? undefined : checkDiverged(state, name);
   if (rejection !== undefined) return rejection;
   try {
-    const payload = machine.guest.query(body);
+    const payload = machine.hosted.query(body);
     return { type: 'machine', revision: state.store.revision, payload };
   } catch (error) {
-    return refuse('invalid-argument', `${show(name)} threw: ${shown(error)}`);
+    return checkLimits('invalid-argument', `${show(name)} threw: ${shown(error)}`);
   }
 }
 

@@ -1,11 +1,11 @@
 import { limitFields, unreachable } from '../../base/index.ts';
-import { type Act, type CommandOf, viewOf } from '../execution-context.ts';
+import { type ExecutionContext, type CommandOf, viewOf } from '../execution-context.ts';
 import { EMPTY_VALUE, type KeyVersion } from '../store/key-version.ts';
 import { liveWithin } from './live-keys.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
 import { decodeMapOptions, encodeMapOptions } from '../schema/map-definition.ts';
 import type { MapCommand, MapOptions, MapRef } from '../schema/map-types.ts';
-import { checkEntryKey, checkName, checkValue, refuse, show } from '../limit-checks.ts';
+import { checkEntryKey, checkName, checkValue, checkLimits, show } from '../limit-checks.ts';
 import {
   mapEntryPrefix,
   mapKey,
@@ -16,40 +16,40 @@ import {
   openerPrefix,
 } from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
-import type { KeyEvent, KeyRange, RegistryRefusal, RegistryResult } from '../schema/types.ts';
+import type { KeyEvent, KeyRange, RegistryError, RegistryResult } from '../schema/types.ts';
 import { NO_SESSION, type ByteString, type Revision } from '../schema/basics.ts';
 
-export function changeMap(act: Act, command: MapCommand): Progress {
-  const refusal = checkName('map', command.map);
-  if (refusal !== undefined) return refusal;
+export function changeMap(context: ExecutionContext, command: MapCommand): Progress {
+  const rejection = checkName('map', command.map);
+  if (rejection !== undefined) return rejection;
   switch (command.type) {
     case 'openMap':
-      return openMap(act, command);
+      return openMap(context, command);
     case 'detachMap':
-      return detachMap(act, command);
+      return detachMap(context, command);
     case 'dropMap':
-      return dropMap(act, command);
+      return dropMap(context, command);
     case 'mapPut':
-      return mapPut(act, command);
+      return mapPut(context, command);
     case 'mapRemove':
-      return mapRemove(act, command);
+      return mapRemove(context, command);
     default:
       return unreachable(command);
   }
 }
 
-function openMap(act: Act, command: CommandOf<'openMap'>): RegistryResult {
-  const { state, session, node } = act;
+function openMap(context: ExecutionContext, command: CommandOf<'openMap'>): RegistryResult {
+  const { state, session, node } = context;
   const { store } = state;
   const { map } = command;
-  if (session === 0) return refuse('invalid-argument', 'a map is opened for a session');
+  if (session === 0) return checkLimits('invalid-argument', 'a map is opened for a session');
   const there = store.find(mapKey(map))?.live;
-  const refusal =
+  const rejection =
     there === undefined && command.created === 0
       ? undefined
-      : (refuseAbsent(there, command) ?? refuseOptions(map, optionsIn(there!), command));
-  if (refusal !== undefined) return refusal;
-  const definition = there ?? create(act, command);
+      : (checkExists(there, command) ?? checkOptions(map, optionsIn(there!), command));
+  if (rejection !== undefined) return rejection;
+  const definition = there ?? create(context, command);
   const key = openerKey(map, session);
   if (store.find(key)?.live === undefined) {
     store.put({ key, stored: EMPTY_VALUE, session, expiresAt: undefined, node });
@@ -58,18 +58,21 @@ function openMap(act: Act, command: CommandOf<'openMap'>): RegistryResult {
   return { type: 'map', revision: state.commit(), existed: there !== undefined, created };
 }
 
-function create({ state: { store }, node }: Act, { map, ...options }: CommandOf<'openMap'>) {
+function create(
+  { state: { store }, node }: ExecutionContext,
+  { map, ...options }: CommandOf<'openMap'>,
+) {
   const common = { session: NO_SESSION, expiresAt: undefined, node };
   store.put({ key: mapMarkKey(map), stored: EMPTY_VALUE, ...common });
   return store.put({ key: mapKey(map), stored: encodeMapOptions(options), ...common });
 }
 
-function detachMap(act: Act, command: CommandOf<'detachMap'>): Progress {
-  const { state, session, node } = act;
+function detachMap(context: ExecutionContext, command: CommandOf<'detachMap'>): Progress {
+  const { state, session, node } = context;
   const { store } = state;
-  if (session === 0) return refuse('invalid-argument', 'a map is detached from for a session');
-  const refusal = refuseAbsent(store.find(mapKey(command.map))?.live, command);
-  if (refusal !== undefined) return refusal;
+  if (session === 0) return checkLimits('invalid-argument', 'a map is detached from for a session');
+  const rejection = checkExists(store.find(mapKey(command.map))?.live, command);
+  if (rejection !== undefined) return rejection;
   const opener = store.find(openerKey(command.map, session));
   const isThere = opener?.live !== undefined;
   if (isThere) store.remove(opener, 'request', node);
@@ -78,33 +81,33 @@ function detachMap(act: Act, command: CommandOf<'detachMap'>): Progress {
   return more === undefined ? detached() : after(more, detached);
 }
 
-function dropMap({ state, node }: Act, command: CommandOf<'dropMap'>): Progress {
+function dropMap({ state, node }: ExecutionContext, command: CommandOf<'dropMap'>): Progress {
   const { map } = command;
-  const refusal = refuseAbsent(state.store.find(mapKey(map))?.live, command);
-  if (refusal !== undefined) return refusal;
+  const rejection = checkExists(state.store.find(mapKey(map))?.live, command);
+  if (rejection !== undefined) return rejection;
   return after(drop(state, map, 'request', node), () => ({
     type: 'done',
     revision: state.commit(),
   }));
 }
 
-function mapPut(act: Act, command: CommandOf<'mapPut'>): RegistryResult {
-  const { state, session, node } = act;
+function mapPut(context: ExecutionContext, command: CommandOf<'mapPut'>): RegistryResult {
+  const { state, session, node } = context;
   const { store, limits } = state;
   const { map, key: name, value } = command;
   const definition = store.find(mapKey(map))?.live;
-  const refusal =
-    checkEntryKey(name, limits) ?? checkValue(value, limits) ?? refuseAbsent(definition, command);
-  if (refusal !== undefined) return refusal;
+  const rejection =
+    checkEntryKey(name, limits) ?? checkValue(value, limits) ?? checkExists(definition, command);
+  if (rejection !== undefined) return rejection;
   const { prune } = optionsIn(definition!);
   if (prune && session === 0) {
     const rule = 'entries belong to sessions: put needs a session to act for';
-    return refuse('invalid-argument', `map ${show(map)} prunes, so ${rule}`);
+    return checkLimits('invalid-argument', `map ${show(map)} prunes, so ${rule}`);
   }
   const key = mapEntryPrefix(map) + name;
   const isNew = store.find(key)?.live === undefined;
   if (isNew && store.maps.of(map).entries >= limits.maxMapEntries) {
-    return refuse(
+    return checkLimits(
       'too-large',
       `map ${show(map)} has ${limits.maxMapEntries} entries (maxMapEntries)`,
       limitFields('maxMapEntries', limits.maxMapEntries),
@@ -112,21 +115,21 @@ function mapPut(act: Act, command: CommandOf<'mapPut'>): RegistryResult {
   }
   const owner = prune ? session : NO_SESSION;
   store.put({ key, stored: store.values.store(value), session: owner, expiresAt: undefined, node });
-  return { type: 'key', revision: state.commit(), view: viewOf(act, key) };
+  return { type: 'key', revision: state.commit(), view: viewOf(context, key) };
 }
 
-function mapRemove(act: Act, command: CommandOf<'mapRemove'>): RegistryResult {
-  const { state, node } = act;
+function mapRemove(context: ExecutionContext, command: CommandOf<'mapRemove'>): RegistryResult {
+  const { state, node } = context;
   const { store, limits } = state;
   const { map, key: name } = command;
   const key = mapEntryPrefix(map) + name;
   const entry = store.find(key);
   const isThere = entry?.live !== undefined;
-  const refusal =
+  const rejection =
     (isThere ? undefined : checkEntryKey(name, limits)) ??
-    refuseAbsent(store.find(mapKey(map))?.live, command);
-  if (refusal !== undefined) return refusal;
-  const view = viewOf(act, key);
+    checkExists(store.find(mapKey(map))?.live, command);
+  if (rejection !== undefined) return rejection;
+  const view = viewOf(context, key);
   if (isThere) store.remove(entry, 'request', node);
   return { type: 'key', revision: state.commit(), view };
 }
@@ -176,30 +179,33 @@ function optionsIn(definition: KeyVersion): MapOptions {
   return decodeMapOptions(definition.value);
 }
 
-function refuseAbsent(
+function checkExists(
   definition: KeyVersion | undefined,
   { map, created }: MapRef,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   if (definition === undefined) {
-    return refuse('no-such-map', `there is no map ${show(map)}: it was never opened, or dropped`);
+    return checkLimits(
+      'no-such-map',
+      `there is no map ${show(map)}: it was never opened, or dropped`,
+    );
   }
   const actual: Revision = definition.createRevision;
   if (created === 0 || created === actual) return undefined;
-  return refuse(
+  return checkLimits(
     'no-such-map',
     `map ${show(map)} of revision ${created} was dropped: there is a new one since ${actual}`,
   );
 }
 
-function refuseOptions(
+function checkOptions(
   map: ByteString,
   has: MapOptions,
   wanted: MapOptions,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   for (const name of ['persist', 'prune'] as const) {
     if (has[name] === wanted[name]) continue;
     const values = `it was created with ${name} ${has[name]}, not ${wanted[name]}`;
-    return refuse('map-conflict', `map ${show(map)}: ${values}`);
+    return checkLimits('map-conflict', `map ${show(map)}: ${values}`);
   }
   return undefined;
 }

@@ -1,8 +1,8 @@
 /** Limits of what the keys under a prefix take together. */
 import { limitFields } from '../../base/index.ts';
 import type { ByteString } from '../schema/basics.ts';
-import type { RegistryRefusal } from '../schema/types.ts';
-import { refuse, show } from '../limit-checks.ts';
+import type { RegistryError } from '../schema/types.ts';
+import { checkLimits, show } from '../limit-checks.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { MvccStore } from '../store/mvcc-store.ts';
 import type { QuotaTally } from '../store/quota-tallies.ts';
@@ -39,25 +39,25 @@ export function* countKeys(store: MvccStore, prefix: ByteString): Steps<void> {
 }
 
 /** Returns a refusal if the keys under a prefix would grow beyond its quota by this put. */
-export function refusePutBeyondQuota(
+export function checkPutQuota(
   store: MvccStore,
   key: ByteString,
   length: number,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   if (store.quotas.isEmpty) return undefined;
   const growth = growthBy(store, key, length);
   for (const tally of store.quotas.of(key)) {
-    const refusal = refuseGrowth(tally, growth);
-    if (refusal !== undefined) return refusal;
+    const rejection = checkGrowth(tally, growth);
+    if (rejection !== undefined) return rejection;
   }
   return undefined;
 }
 
 /** The same for all changes of a command together. Only the first change of a key counts. */
-export function* refuseBeyondQuota(
+export function* checkQuota(
   store: MvccStore,
   changes: () => Iterable<LengthChange>,
-): Steps<RegistryRefusal | undefined> {
+): Steps<RegistryError | undefined> {
   if (store.quotas.isEmpty) return undefined;
   const growths = new Map<QuotaTally, Growth>();
   const seen = new Set<ByteString>();
@@ -72,8 +72,8 @@ export function* refuseBeyondQuota(
     if (seen.size % ITEMS_PER_STEP === 0) yield;
   }
   for (const [tally, growth] of growths) {
-    const refusal = refuseGrowth(tally, growth);
-    if (refusal !== undefined) return refusal;
+    const rejection = checkGrowth(tally, growth);
+    if (rejection !== undefined) return rejection;
   }
   return undefined;
 }
@@ -92,10 +92,10 @@ function growthBy(store: MvccStore, key: ByteString, length: number | undefined)
 }
 
 /** Where a quota was lowered, what does not make it worse is still allowed. */
-function refuseGrowth(
+function checkGrowth(
   { quota, keys, bytes }: QuotaTally,
   growth: Growth,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   const { prefix, maxKeys, maxBytes } = quota;
   const hasKeys = maxKeys === 0 || growth.keys <= 0 || keys + growth.keys <= maxKeys;
   const hasBytes = maxBytes === 0 || growth.bytes <= 0 || bytes + growth.bytes <= maxBytes;
@@ -106,5 +106,5 @@ function refuseGrowth(
   const remedy = 'delete some, or have an admin raise it with `holdfast quota set`';
   const text = `keys that begin with ${show(prefix)} would ${would}, and their quota is ${may}`;
   const fields = hasKeys ? limitFields('quotaBytes', maxBytes) : limitFields('quotaKeys', maxKeys);
-  return refuse('state-full', `${text}: ${remedy}`, fields);
+  return checkLimits('state-full', `${text}: ${remedy}`, fields);
 }

@@ -1,5 +1,5 @@
 import { KIB, limitFields, MIB, unreachable } from '../../base/index.ts';
-import type { Act, CommandOf } from '../execution-context.ts';
+import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { NO_SESSION } from '../schema/basics.ts';
 import { SIZES_FIRST_LEVEL } from '../schema/codec/item-limit.ts';
 import type { RegistryLimits } from '../schema/cluster-limits.ts';
@@ -13,8 +13,8 @@ import type {
   Role,
   User,
 } from '../schema/rights-types.ts';
-import type { RegistryRefusal, RegistryResult } from '../schema/types.ts';
-import { checkKey, checkName, refuse, show } from '../limit-checks.ts';
+import type { RegistryError, RegistryResult } from '../schema/types.ts';
+import { checkKey, checkName, checkLimits, show } from '../limit-checks.ts';
 import { after, type Progress } from '../steps.ts';
 import { GUEST, type Rights, ROOT } from '../store/rights.ts';
 import { withoutOrphans, withTerms } from './login-expiry.ts';
@@ -59,25 +59,25 @@ interface Change {
  * Changes who may do what. Each change also writes a record with a digest of all rights, by which
  * replicas are compared, and which gives the change a revision.
  */
-export function changeRights(act: Act, command: RightsCommand): Progress {
-  const { state } = act;
+export function changeRights(context: ExecutionContext, command: RightsCommand): Progress {
+  const { state } = context;
   const { store, rights } = state;
   if (command.at !== 0 && command.at !== rights.at) {
     const why = `they were last changed at revision ${rights.at}, not at ${command.at}`;
-    return refuse('rights-changed', `somebody else has changed the rights: ${why}`);
+    return checkLimits('rights-changed', `somebody else has changed the rights: ${why}`);
   }
-  const change = changeOf(act, command);
+  const change = changeOf(context, command);
   if ('code' in change) return change;
   const isOldQuota =
     command.type !== 'putQuota' || store.quotas.get(command.quota.prefix) !== undefined;
   const lastId = Math.max(rights.records.lastId, change.id);
   const changed = rights.with({ lastId, ...change.records, at: store.nextRevision });
-  const tooLarge = checkSize(act, changed);
+  const tooLarge = checkSize(context, changed);
   if (tooLarge !== undefined) return tooLarge;
   if (!changed.canChange) {
     const remedy =
       '`holdfast user add NAME --role root` adds an admin with a login that has no end';
-    return refuse('invalid-argument', `nobody could change rights any more: ${remedy}`);
+    return checkLimits('invalid-argument', `nobody could change rights any more: ${remedy}`);
   }
   state.rights = changed;
   state.loginEnds.update(store.time);
@@ -89,25 +89,25 @@ export function changeRights(act: Act, command: RightsCommand): Progress {
 }
 
 /** A change that makes the permissions no larger is allowed beyond the limit. */
-function checkSize({ state }: Act, changed: Rights): RegistryRefusal | undefined {
+function checkSize({ state }: ExecutionContext, changed: Rights): RegistryError | undefined {
   const share = MEMORY_SHARE * (state.budget.limit?.heapBytes ?? Infinity);
   const most = Math.floor(Math.max(MIN_BYTES, Math.min(MAX_BYTES, share)));
   const { bytes } = changed;
   if (state.level < SIZES_FIRST_LEVEL || bytes <= Math.max(most, state.rights.bytes))
     return undefined;
   const rule = `the limit is ${most}; remove those that are not needed`;
-  return refuse('too-large', `users, roles, logins and quotas of ${bytes} bytes: ${rule}`);
+  return checkLimits('too-large', `users, roles, logins and quotas of ${bytes} bytes: ${rule}`);
 }
 
-function changeOf(act: Act, command: RightsCommand): Change | RegistryRefusal {
-  const { records } = act.state.rights;
+function changeOf(context: ExecutionContext, command: RightsCommand): Change | RegistryError {
+  const { records } = context.state.rights;
   switch (command.type) {
     case 'putRole':
-      return putRole(act, command);
+      return putRole(context, command);
     case 'putUser':
-      return putUserWithWays(act, command);
+      return putUserWithWays(context, command);
     case 'putLogin':
-      return putLogin(act, records, command.login);
+      return putLogin(context, records, command.login);
     case 'dropRole':
       return dropRole(records, command.id);
     case 'dropUser':
@@ -115,54 +115,64 @@ function changeOf(act: Act, command: RightsCommand): Change | RegistryRefusal {
     case 'dropLogin':
       return dropLogin(records, command.id);
     case 'setGuest':
-      return setGuest(act, command);
+      return setGuest(context, command);
     case 'putQuota':
-      return putQuota(act, command);
+      return putQuota(context, command);
     default:
       return unreachable(command);
   }
 }
 
-function putRole({ state, index }: Act, { role }: CommandOf<'putRole'>): Change | RegistryRefusal {
+function putRole(
+  { state, index }: ExecutionContext,
+  { role }: CommandOf<'putRole'>,
+): Change | RegistryError {
   const { records } = state.rights;
   const { roles } = records;
-  if (role.id === ROOT.id) return refuse('invalid-argument', ROOT_STAYS);
+  if (role.id === ROOT.id) return checkLimits('invalid-argument', ROOT_STAYS);
   if (role.id !== 0 && !roles.has(role.id)) return unknown('role', role.id);
-  const refusal =
+  const rejection =
     checkName('role', role.name) ??
     checkFree('role', role, [ROOT, ...roles.values()]) ??
     checkCount(role.id === 0 ? roles.size + 1 : 0, MAX_ROLES, 'roles') ??
     checkCount(role.grants.length, MAX_GRANTS, 'grants in one role') ??
     firstOf(role.grants, (grant) => checkGrant(grant, state.limits));
-  if (refusal !== undefined) return refusal;
+  if (rejection !== undefined) return rejection;
   const id = role.id === 0 ? newId(records, index) : role.id;
   return { id, records: { roles: new Map(roles).set(id, { ...role, id }) } };
 }
 
-function putUser({ state, index }: Act, { user }: CommandOf<'putUser'>): Change | RegistryRefusal {
+function putUser(
+  { state, index }: ExecutionContext,
+  { user }: CommandOf<'putUser'>,
+): Change | RegistryError {
   const { records } = state.rights;
   const { users } = records;
   if (user.id !== 0 && !users.has(user.id)) return unknown('user', user.id);
-  const refusal =
+  const rejection =
     checkName('user', user.name) ??
     (state.level < COLONS_FIRST_LEVEL ? checkColon(user) : undefined) ??
     checkFree('user', user, users.values()) ??
     checkCount(user.id === 0 ? users.size + 1 : 0, MAX_USERS, 'users') ??
     checkRoles(state.rights, user.roles);
-  if (refusal !== undefined) return refusal;
+  if (rejection !== undefined) return rejection;
   const id = user.id === 0 ? newId(records, index) : user.id;
   return { id, records: { users: new Map(users).set(id, { ...user, id }) } };
 }
 
-function putUserWithWays(act: Act, command: CommandOf<'putUser'>): Change | RegistryRefusal {
+function putUserWithWays(
+  context: ExecutionContext,
+  command: CommandOf<'putUser'>,
+): Change | RegistryError {
   const { ways = [] } = command;
-  const user = checkCount(ways.length, MAX_WAYS, 'logins of a new user') ?? putUser(act, command);
+  const user =
+    checkCount(ways.length, MAX_WAYS, 'logins of a new user') ?? putUser(context, command);
   if ('code' in user) return user;
-  const before = act.state.rights.records;
+  const before = context.state.rights.records;
   let records = { ...user.records, lastId: Math.max(before.lastId, user.id) };
   for (const way of ways) {
     const login = putLogin(
-      act,
+      context,
       { ...before, ...records },
       { id: 0, user: user.id, endsAt: 0, way },
     );
@@ -172,14 +182,18 @@ function putUserWithWays(act: Act, command: CommandOf<'putUser'>): Change | Regi
   return { id: user.id, records };
 }
 
-function checkColon({ name }: User): RegistryRefusal | undefined {
+function checkColon({ name }: User): RegistryError | undefined {
   if (!name.includes(':')) return undefined;
-  return refuse('invalid-argument', `a user's name has no colon, unlike ${show(name)}`);
+  return checkLimits('invalid-argument', `a user's name has no colon, unlike ${show(name)}`);
 }
 
 /** A changed password is a new login, so whoever came in by the old one has to log in again. */
-function putLogin(act: Act, records: RightsRecords, given: Login): Change | RegistryRefusal {
-  const login = withTerms(act, given);
+function putLogin(
+  context: ExecutionContext,
+  records: RightsRecords,
+  given: Login,
+): Change | RegistryError {
+  const login = withTerms(context, given);
   const { logins, users } = records;
   if (!users.has(login.user)) return unknown('user', login.user);
   const { way } = login;
@@ -195,7 +209,7 @@ function putLogin(act: Act, records: RightsRecords, given: Login): Change | Regi
     if (same !== undefined && same.id !== login.id) {
       const whose = `the name ${show(way.name)} in certificates`;
       const user = show(users.get(same.user)!.name);
-      return refuse('invalid-argument', `${whose} stands for user ${user} already`);
+      return checkLimits('invalid-argument', `${whose} stands for user ${user} already`);
     }
   }
   const changed = new Map(logins);
@@ -203,12 +217,14 @@ function putLogin(act: Act, records: RightsRecords, given: Login): Change | Regi
   const own = [...changed.values()].filter(({ user }) => user === login.user);
   const first = own.length < MAX_LOGINS ? undefined : firstToEnd(own, login);
   if (first !== undefined) changed.delete(first.id);
-  const refusal = first ? undefined : checkCount(own.length + 1, MAX_LOGINS, 'logins of one user');
-  if (refusal !== undefined) return refusal;
-  const id = newId(records, act.index);
+  const rejection = first
+    ? undefined
+    : checkCount(own.length + 1, MAX_LOGINS, 'logins of one user');
+  if (rejection !== undefined) return rejection;
+  const id = newId(records, context.index);
   const left = withoutOrphans(changed.set(id, { ...login, id }));
   if (left.has(id)) return { id, records: { logins: left } };
-  return refuse('invalid-argument', 'a token cannot replace a login with which it would end');
+  return checkLimits('invalid-argument', 'a token cannot replace a login with which it would end');
 }
 
 /**
@@ -223,21 +239,24 @@ function firstToEnd(logins: readonly Login[], added: Login): Login | undefined {
   return ending.toSorted((a, b) => a.endsAt - b.endsAt)[0];
 }
 
-function checkWay(way: LoginWay): RegistryRefusal | undefined {
+function checkWay(way: LoginWay): RegistryError | undefined {
   if (way.type === 'certificate') return undefined;
   if (way.stored.length !== HASH_BYTES || way.server.length !== HASH_BYTES) {
-    return refuse('invalid-argument', `a ${way.type} is checked by hashes of ${HASH_BYTES} bytes`);
+    return checkLimits(
+      'invalid-argument',
+      `a ${way.type} is checked by hashes of ${HASH_BYTES} bytes`,
+    );
   }
   if (way.type === 'token') return undefined;
   const { salt, log2N, blockSize, parallelism } = way;
   const work = 2 ** log2N * blockSize * parallelism;
   const isUsable = log2N > 0 && work > 0 && work <= MAX_HASH_WORK;
   if (isUsable && salt.length <= MAX_SALT_BYTES) return undefined;
-  return refuse('invalid-argument', 'this hash of a password has no cost, or takes too much');
+  return checkLimits('invalid-argument', 'this hash of a password has no cost, or takes too much');
 }
 
-function dropRole({ roles, users, guest }: RightsRecords, id: number): Change | RegistryRefusal {
-  if (id === ROOT.id) return refuse('invalid-argument', ROOT_STAYS);
+function dropRole({ roles, users, guest }: RightsRecords, id: number): Change | RegistryError {
+  if (id === ROOT.id) return checkLimits('invalid-argument', ROOT_STAYS);
   if (!roles.has(id)) return unknown('role', id);
   const left = new Map(roles);
   left.delete(id);
@@ -249,7 +268,7 @@ function dropRole({ roles, users, guest }: RightsRecords, id: number): Change | 
   return { id, records: { roles: left, users: new Map(changed), guest: others(guest) } };
 }
 
-function dropUser({ users, logins }: RightsRecords, id: number): Change | RegistryRefusal {
+function dropUser({ users, logins }: RightsRecords, id: number): Change | RegistryError {
   if (!users.has(id)) return unknown('user', id);
   const left = new Map(users);
   left.delete(id);
@@ -257,33 +276,39 @@ function dropUser({ users, logins }: RightsRecords, id: number): Change | Regist
   return { id, records: { users: left, logins: withoutOrphans(new Map(others)) } };
 }
 
-function dropLogin({ logins }: RightsRecords, id: number): Change | RegistryRefusal {
+function dropLogin({ logins }: RightsRecords, id: number): Change | RegistryError {
   if (!logins.has(id)) return unknown('login', id);
   const left = new Map(logins);
   left.delete(id);
   return { id, records: { logins: withoutOrphans(left) } };
 }
 
-function setGuest({ state }: Act, command: CommandOf<'setGuest'>): Change | RegistryRefusal {
+function setGuest(
+  { state }: ExecutionContext,
+  command: CommandOf<'setGuest'>,
+): Change | RegistryError {
   const { roles: guest, secret } = command;
-  const refusal = checkRoles(state.rights, guest);
-  if (refusal !== undefined) return refusal;
+  const rejection = checkRoles(state.rights, guest);
+  if (rejection !== undefined) return rejection;
   const isFirst = state.rights.records.secret.length === 0;
   return { id: GUEST, records: isFirst ? { guest, secret } : { guest } };
 }
 
-function putQuota({ state }: Act, { quota }: CommandOf<'putQuota'>): Change | RegistryRefusal {
+function putQuota(
+  { state }: ExecutionContext,
+  { quota }: CommandOf<'putQuota'>,
+): Change | RegistryError {
   const { quotas } = state.rights.records;
   const { prefix, maxKeys, maxBytes } = quota;
   const changed = new Map(quotas);
   if (maxKeys === 0 && maxBytes === 0) {
     if (changed.delete(prefix)) return { id: 0, records: { quotas: changed } };
-    return refuse('not-found', `there is no quota for keys that begin with ${show(prefix)}`);
+    return checkLimits('not-found', `there is no quota for keys that begin with ${show(prefix)}`);
   }
-  const refusal =
+  const rejection =
     (prefix === '' ? undefined : checkKey(prefix, state)) ??
     checkCount(changed.set(prefix, quota).size, MAX_QUOTAS, 'quotas');
-  return refusal ?? { id: 0, records: { quotas: changed } };
+  return rejection ?? { id: 0, records: { quotas: changed } };
 }
 
 /** An id that no record had before, not even in the cluster whose backup this one began with. */
@@ -291,25 +316,25 @@ function newId({ lastId }: RightsRecords, index: number): number {
   return Math.max(index, lastId + 1);
 }
 
-function checkCount(count: number, most: number, what: string): RegistryRefusal | undefined {
+function checkCount(count: number, most: number, what: string): RegistryError | undefined {
   if (count <= most) return undefined;
-  return refuse('overloaded', `there may be ${most} ${what}: remove those that nobody needs`);
+  return checkLimits('overloaded', `there may be ${most} ${what}: remove those that nobody needs`);
 }
 
 function checkFree(
   what: 'role' | 'user',
   { id, name }: Role | User,
   all: Iterable<Role | User>,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   for (const other of all) {
     if (other.name === name && other.id !== id) {
-      return refuse('invalid-argument', `there is a ${what} ${show(name)} already`);
+      return checkLimits('invalid-argument', `there is a ${what} ${show(name)} already`);
     }
   }
   return undefined;
 }
 
-function checkRoles(rights: Rights, ids: readonly number[]): RegistryRefusal | undefined {
+function checkRoles(rights: Rights, ids: readonly number[]): RegistryError | undefined {
   const missing = ids.find((id) => rights.role(id) === undefined);
   return missing === undefined ? undefined : unknown('role', missing);
 }
@@ -317,16 +342,19 @@ function checkRoles(rights: Rights, ids: readonly number[]): RegistryRefusal | u
 function checkGrant(
   { verbs, start, end }: Grant,
   limits: RegistryLimits,
-): RegistryRefusal | undefined {
-  if (verbs.length === 0) return refuse('invalid-argument', 'a grant allows nothing');
+): RegistryError | undefined {
+  if (verbs.length === 0) return checkLimits('invalid-argument', 'a grant allows nothing');
   if (end !== undefined && end <= start) {
-    return refuse('invalid-argument', `a grant from ${show(start)} to ${show(end)} has no names`);
+    return checkLimits(
+      'invalid-argument',
+      `a grant from ${show(start)} to ${show(end)} has no names`,
+    );
   }
   const bounds = end === undefined ? [start] : [start, end];
   // The end of a range of one key is the key with a zero byte.
   const longest = Math.max(...bounds.map((bound) => bound.length)) - 1;
   if (longest <= limits.maxKeyBytes) return undefined;
-  return refuse(
+  return checkLimits(
     'too-large',
     `a grant of names above ${limits.maxKeyBytes} bytes (maxKeyBytes)`,
     limitFields('maxKeyBytes', limits.maxKeyBytes),
@@ -344,6 +372,6 @@ function firstOf<T, Found>(
   return undefined;
 }
 
-function unknown(what: string, id: number): RegistryRefusal {
-  return refuse('not-found', `there is no ${what} with the id ${id}`);
+function unknown(what: string, id: number): RegistryError {
+  return checkLimits('not-found', `there is no ${what} with the id ${id}`);
 }

@@ -1,12 +1,12 @@
 /** Removes what a session owns when it ends. */
 import { unreachable } from '../../base/index.ts';
 import { ITEMS_PER_STEP, sortByKey, type Steps } from '../steps.ts';
-import type { Ending, Endings } from './ending-sessions.ts';
+import type { Ending, EndingSessions } from './ending-sessions.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import { readStoredTerms } from '../store/lock-terms.ts';
 import { openerLeft } from './maps.ts';
 import { reservedKind } from '../schema/reserved-keys.ts';
-import { peerEnded, takeDownTable } from './table-cleanup.ts';
+import { peerEnded, removeTable } from './table-cleanup.ts';
 import { NO_SESSION } from '../schema/basics.ts';
 
 /**
@@ -14,7 +14,7 @@ import { NO_SESSION } from '../schema/basics.ts';
  * added, and removes what each owns in key order. Sessions that end because of that join the queue,
  * so chains of any length need no recursion.
  */
-export function* endSessions(endings: Endings): Steps<void> {
+export function* endSessions(endings: EndingSessions): Steps<void> {
   for (let ending = endings.next(); ending !== undefined; ending = endings.next()) {
     yield* endSession(endings, ending);
   }
@@ -22,7 +22,7 @@ export function* endSessions(endings: Endings): Steps<void> {
 }
 
 /** Keeps the sessions for queries about earlier moments. */
-function* remember({ all, state }: Endings): Steps<void> {
+function* remember({ all, state }: EndingSessions): Steps<void> {
   const { store, ended, compaction } = state;
   const revision = store.isChanging ? store.nextRevision : store.revision;
   for (const [i, { session, why }] of all.entries()) {
@@ -34,7 +34,7 @@ function* remember({ all, state }: Endings): Steps<void> {
   ended.trim(compaction.compactRevision);
 }
 
-function* endSession(endings: Endings, ending: Ending): Steps<void> {
+function* endSession(endings: EndingSessions, ending: Ending): Steps<void> {
   const { session } = ending;
   for (const entry of yield* sortByKey(session.keys)) {
     // The removal of an earlier key may have removed this one.
@@ -47,11 +47,15 @@ function* endSession(endings: Endings, ending: Ending): Steps<void> {
 }
 
 /** Removes a key, or returns how to remove it with all that goes with it. */
-function endOwned(endings: Endings, ending: Ending, entry: KeyEntry): Steps<void> | undefined {
+function endOwned(
+  endings: EndingSessions,
+  ending: Ending,
+  entry: KeyEntry,
+): Steps<void> | undefined {
   const kind = reservedKind(entry.key);
   switch (kind) {
     case 'table':
-      return takeDownTable(endings, entry, ending.why);
+      return removeTable(endings, entry, ending.why);
     case 'edge':
       return peerEnded(endings, entry, ending.why);
     case 'opener':
@@ -85,7 +89,7 @@ function endOwned(endings: Endings, ending: Ending, entry: KeyEntry): Steps<void
  * A place with a lock-delay stays, with its token, as a key without a session that expires by
  * itself.
  */
-function removeOwned({ state: { store }, node, delayed }: Endings, entry: KeyEntry): void {
+function removeOwned({ state: { store }, node, delayed }: EndingSessions, entry: KeyEntry): void {
   if (!delayed.has(entry)) {
     store.remove(entry, 'sessionEnded', node);
     return;

@@ -1,49 +1,59 @@
 import { limitFields } from '../../base/index.ts';
-import type { Act, CommandOf } from '../execution-context.ts';
-import { Endings } from './ending-sessions.ts';
-import { checkLabel, checkSessionTtl, refuse, show } from '../limit-checks.ts';
+import type { ExecutionContext, CommandOf } from '../execution-context.ts';
+import { EndingSessions } from './ending-sessions.ts';
+import { checkLabel, checkSessionTtl, checkLimits, show } from '../limit-checks.ts';
 import { endSessions } from './session-cleanup.ts';
 import { after, type Progress } from '../steps.ts';
 import { GUEST, NODE } from '../store/rights.ts';
 import { Session } from '../store/session-table.ts';
 import { NO_LEASE } from '../schema/lease-id.ts';
 import type { RegistryState } from '../state.ts';
-import type { RegistryRefusal, RegistryResult, SessionRequest } from '../schema/types.ts';
+import type { RegistryError, RegistryResult, SessionRequest } from '../schema/types.ts';
 import type { LeaseId, SessionId } from '../schema/basics.ts';
 
 /**
  * Opens a session with a lease id that its client chose. It may also live as long as a key with a
  * TTL, since that is what leases are for.
  */
-export function openLease(act: Act, command: CommandOf<'openLease'>): RegistryResult {
+export function openLease(
+  context: ExecutionContext,
+  command: CommandOf<'openLease'>,
+): RegistryResult {
   const { lease } = command;
-  if (lease === NO_LEASE) return refuse('invalid-argument', 'a lease id must not be 0');
-  if (act.state.store.sessions.withLease(lease) !== undefined) {
-    return refuse('lease-taken', `lease ${lease} is in use by another session: choose another id`);
+  if (lease === NO_LEASE) return checkLimits('invalid-argument', 'a lease id must not be 0');
+  if (context.state.store.sessions.withLease(lease) !== undefined) {
+    return checkLimits(
+      'lease-taken',
+      `lease ${lease} is in use by another session: choose another id`,
+    );
   }
-  return openSession(act, command, lease);
+  return openSession(context, command, lease);
 }
 
 /** `lease`: the id that the client chose, if it did. */
-export function openSession(act: Act, command: SessionRequest, lease?: LeaseId): RegistryResult {
-  const { state, index } = act;
+export function openSession(
+  context: ExecutionContext,
+  command: SessionRequest,
+  lease?: LeaseId,
+): RegistryResult {
+  const { state, index } = context;
   const { limits, store } = state;
   const { ttlMs, label, metadata, trapExits } = command;
   const mayBeLong = lease !== undefined && limits.maxTtlMs > limits.maxSessionTtlMs;
-  const refusal =
+  const rejection =
     checkSessionTtl(ttlMs, limits, mayBeLong ? 'maxTtlMs' : 'maxSessionTtlMs') ??
     checkLabel('label', label, limits) ??
     checkLabel('metadata', metadata, limits);
-  if (refusal !== undefined) return refusal;
+  if (rejection !== undefined) return rejection;
   if (store.sessions.size >= limits.maxSessions) {
-    return refuse(
+    return checkLimits(
       'overloaded',
       `${limits.maxSessions} sessions are open (maxSessions)`,
       limitFields('maxSessions', limits.maxSessions),
     );
   }
-  const owner = state.rights.userOf(act.login ?? GUEST) ?? GUEST;
-  const tooMany = refuseOwner(state, owner);
+  const owner = state.rights.userOf(context.login ?? GUEST) ?? GUEST;
+  const tooMany = checkOwner(state, owner);
   if (tooMany !== undefined) return tooMany;
   const id = index as SessionId;
   const copy = new Uint8Array(metadata.length);
@@ -56,7 +66,7 @@ export function openSession(act: Act, command: SessionRequest, lease?: LeaseId):
 }
 
 /** Returns a refusal if the user has as many sessions as it may have. */
-function refuseOwner({ rights, store }: RegistryState, owner: number): RegistryRefusal | undefined {
+function checkOwner({ rights, store }: RegistryState, owner: number): RegistryError | undefined {
   const user = rights.records.users.get(owner);
   if (user === undefined || user.maxSessions === 0) return undefined;
   const open = store.sessions.ownedBy(owner);
@@ -64,21 +74,27 @@ function refuseOwner({ rights, store }: RegistryState, owner: number): RegistryR
   const text = `user ${show(user.name)} has ${open} sessions, and may have ${user.maxSessions}`;
   const remedy = 'close those that nobody needs, or have an admin raise the limit';
   const fields = limitFields('sessionsOfUser', user.maxSessions);
-  return refuse('overloaded', `${text}: ${remedy} with \`holdfast user limit\``, fields);
+  return checkLimits('overloaded', `${text}: ${remedy} with \`holdfast user limit\``, fields);
 }
 
-export function closeSession(act: Act, command: CommandOf<'closeSession'>): Progress {
-  const session = act.state.store.sessions.get(command.session);
+export function closeSession(
+  context: ExecutionContext,
+  command: CommandOf<'closeSession'>,
+): Progress {
+  const session = context.state.store.sessions.get(command.session);
   if (session === undefined) return unknownSession(command.session);
-  const endings = new Endings(act);
+  const endings = new EndingSessions(context);
   endings.add(session, 'closed');
-  return after(endSessions(endings), () => ({ type: 'done', revision: act.state.commit() }));
+  return after(endSessions(endings), () => ({ type: 'done', revision: context.state.commit() }));
 }
 
 /** Skips sessions that have ended since the leader proposed this. */
-export function expireSessions(act: Act, command: CommandOf<'expireSessions'>): Progress {
-  const { state } = act;
-  const endings = new Endings(act);
+export function expireSessions(
+  context: ExecutionContext,
+  command: CommandOf<'expireSessions'>,
+): Progress {
+  const { state } = context;
+  const endings = new EndingSessions(context);
   for (const id of [...command.sessions].toSorted((a, b) => a - b)) {
     const session = state.store.sessions.get(id);
     if (session !== undefined) endings.add(session, 'expired');
@@ -87,8 +103,11 @@ export function expireSessions(act: Act, command: CommandOf<'expireSessions'>): 
 }
 
 /** Skips sessions that have ended or belong to a user. A claim ignores `maxSessions`. */
-export function claimSessions(act: Act, command: CommandOf<'claimSessions'>): RegistryResult {
-  const { state, login = GUEST } = act;
+export function claimSessions(
+  context: ExecutionContext,
+  command: CommandOf<'claimSessions'>,
+): RegistryResult {
+  const { state, login = GUEST } = context;
   const user = state.rights.userOf(login) ?? GUEST;
   // The node that saw a renewal may not have known yet that access is closed.
   const renewed = state.rights.isOpen || login === NODE ? command.renewed : [];
@@ -98,7 +117,7 @@ export function claimSessions(act: Act, command: CommandOf<'claimSessions'>): Re
 }
 
 export function unknownSession(session: SessionId): RegistryResult {
-  return refuse(
+  return checkLimits(
     'session-expired',
     `session ${session} is not open: it expired, was closed, or never was`,
     { session },

@@ -8,8 +8,8 @@ import { byteStringToBytes, crc32, finish } from '../../base/index.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import { headerOf } from '../schema/codec/command.ts';
 import { behindName, nameIn, SKIPPED_PREFIX } from '../schema/reserved-keys.ts';
-import type { ReadCommand } from '../parse-command.ts';
-import { refuse } from '../limit-checks.ts';
+import type { ParsedCommand } from '../parse-command.ts';
+import { checkLimits } from '../limit-checks.ts';
 import type { RegistryContext } from '../node-contract.ts';
 import type { RegistryState } from '../state.ts';
 import type { KeyEntry } from '../store/key-version.ts';
@@ -33,7 +33,7 @@ export function skipIfNamed(
   part: number,
   bytes: Uint8Array,
   loginOfBatch?: number,
-): ReadCommand | undefined {
+): ParsedCommand | undefined {
   state.parts = parts;
   state.commandPart = part;
   const token = parts?.begin(part);
@@ -45,7 +45,10 @@ export function skipIfNamed(
   // The command itself may hold secrets, and its client learns that it was not applied.
   const text = `command of ${bytes.length} bytes, session ${header?.session ?? NO_SESSION}`;
   record(state, token, byteStringToBytes(text));
-  const rejection = refuse('invalid-command', `an operator had this command skipped (${token})`);
+  const rejection = checkLimits(
+    'invalid-command',
+    `an operator had this command skipped (${token})`,
+  );
   return header === undefined ? rejection : { header, rejection };
 }
 

@@ -3,7 +3,7 @@
  * revision.
  */
 import { encodeNotice } from '../schema/codec/notice.ts';
-import type { Endings } from './ending-sessions.ts';
+import type { EndingSessions } from './ending-sessions.ts';
 import { liveWithPrefix } from './live-keys.ts';
 import type { Steps } from '../steps.ts';
 import { type KeyEntry, storeValue } from '../store/key-version.ts';
@@ -20,7 +20,7 @@ import type { KeyEvent } from '../schema/types.ts';
 
 /** Erases a live entry, and then its edges in the order in which they were made. */
 export function* eraseEntry(
-  endings: Endings,
+  endings: EndingSessions,
   entry: KeyEntry,
   reason: DisconnectReason,
 ): Steps<void> {
@@ -46,7 +46,7 @@ function causeOf(reason: DisconnectReason): KeyEvent['cause'] {
 
 /** Handles the end of the peer of the edge in `entry`. Returns what is left to do. */
 export function peerEnded(
-  endings: Endings,
+  endings: EndingSessions,
   entry: KeyEntry,
   why: SessionEnd,
 ): Steps<void> | undefined {
@@ -63,8 +63,8 @@ export function peerEnded(
 }
 
 /** Removes a table with its entries. `entry` is the table's own record, which goes last. */
-export function* takeDownTable(
-  endings: Endings,
+export function* removeTable(
+  endings: EndingSessions,
   entry: KeyEntry,
   why: 'dropped' | SessionEnd,
 ): Steps<void> {
@@ -79,7 +79,7 @@ export function* takeDownTable(
  * Notifies the peer of a removed edge, once: by a notice, or by ending a session that does not trap
  * exits. A peer that has ended, or ends in this revision, gets none.
  */
-export function notifyPeer(endings: Endings, edge: Edge, reason: DisconnectReason): void {
+export function notifyPeer(endings: EndingSessions, edge: Edge, reason: DisconnectReason): void {
   if (edge.edge === 'backward_link') return;
   const { state, node } = endings;
   const { table, key, connection, peer } = edge;

@@ -4,7 +4,7 @@ import { liveWithPrefix } from './live-keys.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import type { MvccStore } from '../store/mvcc-store.ts';
 import type { Steps } from '../steps.ts';
-import { edgeKey, entryEdgePrefix, placeOfEdge } from '../schema/reserved-keys.ts';
+import { edgeKey, entryEdgePrefix, entryOfEdge } from '../schema/reserved-keys.ts';
 import type { ConnectionId, EdgeType } from '../schema/table-types.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
 
@@ -36,7 +36,7 @@ export function putEdge(store: MvccStore, edge: Edge, node: ByteString): void {
 /** Reads the edge in the live record `entry`. */
 export function readEdge(entry: KeyEntry): RecordedEdge {
   const { session: peer, value } = entry.latest;
-  const { table, key, connection } = placeOfEdge(entry.key);
+  const { table, key, connection } = entryOfEdge(entry.key);
   // A spread would take several times as long.
   return { table, key, connection, edge: edgeOf(value[0]!), peer, entry };
 }

@@ -3,7 +3,7 @@
  * postponed, or it becomes a dead letter.
  */
 import { backoffMs, byteStringToUtf8 } from '../../base/index.ts';
-import type { Act, CommandOf } from '../execution-context.ts';
+import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import type { Caller } from '../hosted-machines.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import { behindName, datedTimerKey, isDatedTimer, nameIn } from '../schema/reserved-keys.ts';
@@ -13,7 +13,7 @@ import {
   encodeTimer,
   type TimerRecord,
 } from '../schema/timer-record.ts';
-import type { RegistryRefusal, RegistryResult } from '../schema/types.ts';
+import type { RegistryError, RegistryResult } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import { DeadLetters } from './dead-letters.ts';
@@ -27,7 +27,7 @@ import { callMachine } from './machines.ts';
  */
 const RETRY = { firstMs: 1000, perTimerMs: 5 };
 /** Rejections whose cause can pass without a change of the program. */
-const TEMPORARY: ReadonlySet<RegistryRefusal['code']> = new Set([
+const TEMPORARY: ReadonlySet<RegistryError['code']> = new Set([
   'state-full',
   'overloaded',
   'locked',
@@ -49,24 +49,24 @@ export function fireTimer(state: RegistryState, entry: KeyEntry): void {
   const timerBytes = header.rule === undefined ? bytesOfRecord(entry.key, body.length) : 0;
   if (header.rule === undefined) store.remove(entry, 'expired', '');
   else if (!advanceSchedule(state, timer)) return;
-  const act = { ...actOfLeader(state), timerBytes, timer: callerOf(timer) };
-  const result = callMachine(act, { type: 'machine', machine, needs: 1, body });
+  const context = { ...leaderContext(state), timerBytes, timer: callerOf(timer) };
+  const result = callMachine(context, { type: 'machine', machine, needs: 1, body });
   state.commit();
   if (result.type !== 'error') return;
-  if (state.level < CALENDAR_LEVEL) state.guests.observer?.timerLost(machine, result.message);
+  if (state.level < CALENDAR_LEVEL) state.machines.observer?.timerLost(machine, result.message);
   else keepFailed(state, timer, result);
 }
 
-function actOfLeader(state: RegistryState): Act {
+function leaderContext(state: RegistryState): ExecutionContext {
   return { state, session: NO_SESSION, node: '', index: state.store.index };
 }
 
 export function readTimer(state: RegistryState, { key, latest }: KeyEntry): DueTimer {
-  const place = { machine: nameIn(key), id: behindName(key) };
-  if (isDatedTimer(key)) return { ...place, ...decodeTimer(latest.value) };
+  const ref = { machine: nameIn(key), id: behindName(key) };
+  if (isDatedTimer(key)) return { ...ref, ...decodeTimer(latest.value) };
   const due = state.leaderClock - (state.store.time - latest.expiresAt!);
   // The machine may keep the bytes, and the store uses their memory again.
-  return { ...place, header: { due }, body: new Uint8Array(latest.value) };
+  return { ...ref, header: { due }, body: new Uint8Array(latest.value) };
 }
 
 function callerOf({ id, header: { schedule, due = 0 } }: DueTimer): Caller {
@@ -88,12 +88,8 @@ function advanceSchedule(state: RegistryState, timer: DueTimer): boolean {
   return missed !== 'skip' || attempts !== undefined || state.date - due <= MISSED_MS;
 }
 
-function keepFailed(
-  state: RegistryState,
-  timer: DueTimer,
-  { code, message }: RegistryRefusal,
-): void {
-  const { store, guests } = state;
+function keepFailed(state: RegistryState, timer: DueTimer, { code, message }: RegistryError): void {
+  const { store, machines } = state;
   const { machine, header } = timer;
   const attempts = (header.attempts ?? 0) + 1;
   if (TEMPORARY.has(code) || !addDeadLetter(state, runOf(timer, attempts), message)) {
@@ -104,7 +100,7 @@ function keepFailed(
     const postponed = { ...timer, header: { ...header, attempts, error: code } };
     putDated(state, postponed, state.leaderClock + pauseMs);
     const why = TEMPORARY.has(code) ? message : `${message}; there is no space for a dead letter`;
-    guests.observer?.timerPostponed(machine, why);
+    machines.observer?.timerPostponed(machine, why);
   }
   state.commit();
 }
@@ -119,7 +115,7 @@ function runOf(timer: DueTimer, attempts: number): DueTimer {
 /** Returns false if the machine has too many dead letters, or the state is full. */
 function addDeadLetter(state: RegistryState, timer: DueTimer, error: ByteString): boolean {
   const { machine, id, header, body } = timer;
-  const letters = new DeadLetters(actOfLeader(state));
+  const letters = new DeadLetters(leaderContext(state));
   const isAdded = letters.add(machine, id, { header: { ...header, error }, body });
   if (!isAdded || letters.addedBytes > state.budget.freeBytes()) return false;
   letters.keep();
@@ -141,7 +137,7 @@ export function putDated(
  * replicas. A schedule without a next run becomes a dead letter.
  */
 export function planSchedules(
-  { state }: Act,
+  { state }: ExecutionContext,
   { plans }: CommandOf<'planSchedules'>,
 ): RegistryResult {
   const { store } = state;

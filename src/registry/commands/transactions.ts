@@ -1,11 +1,11 @@
 import { finish, unreachable } from '../../base/index.ts';
-import { type Act, viewOf } from '../execution-context.ts';
+import { type ExecutionContext, viewOf } from '../execution-context.ts';
 import type { KeyEntry, KeyVersion } from '../store/key-version.ts';
 import { putKey } from './keys.ts';
 import { countRange, readRange } from '../queries/ranges.ts';
 import { UNLIMITED } from '../queries/scan.ts';
 import type { OpenMachines } from './machines.ts';
-import { type LengthChange, refuseBeyondQuota } from './quotas.ts';
+import { type LengthChange, checkQuota } from './quotas.ts';
 import { checkRepeats, checkTxn, isOfOneKey } from './txn-check.ts';
 import { type Plan, Planner, type Step } from './txn-plan.ts';
 import type { Progress, Steps } from '../steps.ts';
@@ -24,29 +24,29 @@ import { NO_SESSION, type ByteString } from '../schema/basics.ts';
  * Carries out a transaction. All that can refuse it is checked before the first change, so it is
  * done completely or not at all.
  */
-export function transact(act: Act, command: TxnCommand): Progress {
-  const malformed = checkTxn(act, command);
+export function transact(context: ExecutionContext, command: TxnCommand): Progress {
+  const malformed = checkTxn(context, command);
   if (malformed !== undefined) return malformed;
-  const steps = planAndRun(act, command);
+  const steps = planAndRun(context, command);
   return mayTakeLong(command) ? { type: 'unfinished', steps } : finish(steps);
 }
 
-function* planAndRun(act: Act, command: TxnCommand): Steps<RegistryResult> {
+function* planAndRun(context: ExecutionContext, command: TxnCommand): Steps<RegistryResult> {
   const repeat = yield* checkRepeats(command);
   if (repeat !== undefined) return repeat;
-  const planner = new Planner(act, command);
+  const planner = new Planner(context, command);
   const plan = yield* planner.plan(command);
   const { machines } = planner;
-  const refusal =
-    planner.refusal ?? (yield* refuseBeyondQuota(act.state.store, () => changesOf(plan, machines)));
-  if (refusal !== undefined) {
-    machines?.takeBack();
-    return refusal;
+  const rejection =
+    planner.rejection ?? (yield* checkQuota(context.state.store, () => changesOf(plan, machines)));
+  if (rejection !== undefined) {
+    machines?.rollBack();
+    return rejection;
   }
-  const room = act.state.limits.maxTxnReadBytes - planner.readBytes;
-  const branch = yield* new Transaction(act, room, machines).run(plan);
+  const allowance = context.state.limits.maxTxnReadBytes - planner.readBytes;
+  const branch = yield* new Transaction(context, allowance, machines).run(plan);
   machines?.keep();
-  return { type: 'txn', revision: act.state.commit(), ...branch };
+  return { type: 'txn', revision: context.state.commit(), ...branch };
 }
 
 /** The keys that a plan and its machines will change, with the lengths of their new values. */
@@ -75,14 +75,14 @@ function mayTakeLong({ compares, success, failure }: TxnCommand): boolean {
 }
 
 class Transaction {
-  readonly #act: Act;
+  readonly #context: ExecutionContext;
   /** Bytes that ranges may still return. */
-  #room: number;
+  #bytesLeft: number;
   readonly #machines: OpenMachines | undefined;
 
-  constructor(act: Act, room: number, machines: OpenMachines | undefined) {
-    this.#act = act;
-    this.#room = room;
+  constructor(context: ExecutionContext, allowance: number, machines: OpenMachines | undefined) {
+    this.#context = context;
+    this.#bytesLeft = allowance;
     this.#machines = machines;
   }
 
@@ -102,7 +102,7 @@ class Transaction {
     for (const entry of entries) {
       // Another range of the transaction may have deleted it.
       if (entry.live === undefined) continue;
-      this.#act.state.store.remove(entry, 'request', this.#act.node);
+      this.#context.state.store.remove(entry, 'request', this.#context.node);
       deleted += 1;
       yield;
     }
@@ -110,30 +110,30 @@ class Transaction {
   }
 
   #carryOut(step: Exclude<Step, Plan | { type: 'deleteEntries' | 'range' }>): TxnOpResult {
-    const { store } = this.#act.state;
+    const { store } = this.#context.state;
     switch (step.type) {
       case 'put':
-        return { type: 'put', view: this.#viewOf(putKey(this.#act, step)) };
+        return { type: 'put', view: this.#viewOf(putKey(this.#context, step)) };
       case 'leasePut': {
         // The value is stored again, because two versions must not share a place in a slab.
         const { key, value = store.find(key)!.live!.value, ttlMs, session } = step;
         const stored = store.values.store(value);
         const expiresAt = ttlMs === 0 ? undefined : store.time + ttlMs;
-        const draft = { key, stored, session, expiresAt, node: this.#act.node };
+        const draft = { key, stored, session, expiresAt, node: this.#context.node };
         return { type: 'put', view: this.#viewOf(store.put(draft)) };
       }
       case 'increment': {
         const { key, sum } = step;
         const before = store.find(key)?.live;
         const session = before?.session ?? NO_SESSION;
-        const { node } = this.#act;
+        const { node } = this.#context;
         const draft = { key, stored: `${sum}`, session, expiresAt: before?.expiresAt, node };
         return { type: 'put', view: this.#viewOf(store.put(draft)) };
       }
       case 'delete':
         return { type: 'delete', view: this.#delete(step.key) };
       case 'get':
-        return { type: 'get', view: viewOf(this.#act, step.key) };
+        return { type: 'get', view: viewOf(this.#context, step.key) };
       case 'machine':
         // Later steps read these keys.
         this.#machines!.keys.keep(step.changes);
@@ -144,27 +144,27 @@ class Transaction {
   }
 
   #viewOf(record: KeyVersion): KeyView {
-    return { record, lock: this.#act.state.store.locks.holder(record.key) };
+    return { record, lock: this.#context.state.store.locks.holder(record.key) };
   }
 
   #delete(key: ByteString): KeyView {
-    const { store } = this.#act.state;
-    const view = viewOf(this.#act, key);
+    const { store } = this.#context.state;
+    const view = viewOf(this.#context, key);
     const entry = store.find(key);
-    if (entry?.live !== undefined) store.remove(entry, 'request', this.#act.node);
+    if (entry?.live !== undefined) store.remove(entry, 'request', this.#context.node);
     return view;
   }
 
   /** The plan has already charged the keys that ranges visit. */
   *#range(query: RangeQuery): Steps<TxnOpResult> {
     yield;
-    const { state } = this.#act;
+    const { state } = this.#context;
     if (query.select?.countOnly === true) {
       return { type: 'count', count: (yield* countRange(state, query, UNLIMITED)).count };
     }
-    const room = { bytes: this.#room, budget: UNLIMITED, atLeastOne: false };
-    const { views, more, bytes } = yield* readRange(state, query, room);
-    this.#room -= bytes;
+    const allowance = { bytes: this.#bytesLeft, budget: UNLIMITED, atLeastOne: false };
+    const { views, more, bytes } = yield* readRange(state, query, allowance);
+    this.#bytesLeft -= bytes;
     return { type: 'range', views, more };
   }
 }

@@ -1,33 +1,33 @@
 /** Checks a transaction without looking at the stored keys. */
 import { limitFields, unreachable } from '../../base/index.ts';
-import type { Act } from '../execution-context.ts';
+import type { ExecutionContext } from '../execution-context.ts';
 import { checkTxnBounds } from '../queries/key-limits.ts';
 import { checkKeyRange } from '../queries/ranges.ts';
-import { checkKey, checkTtl, checkValue, refuse, show } from '../limit-checks.ts';
+import { checkKey, checkTtl, checkValue, checkLimits, show } from '../limit-checks.ts';
 import type { Steps } from '../steps.ts';
 import { checkPut } from './keys.ts';
-import type { KeyRange, LeasePut, RegistryRefusal, TxnCommand, TxnOp } from '../schema/types.ts';
+import type { KeyRange, LeasePut, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
 import type { ByteString } from '../schema/basics.ts';
 
 /**
  * Checks all branches, whichever will run, so that the same transaction is refused in every state.
  */
-export function checkTxn(act: Act, txn: TxnCommand): RegistryRefusal | undefined {
-  return checkSize(act, txn) ?? checkParts(act, txn);
+export function checkTxn(context: ExecutionContext, txn: TxnCommand): RegistryError | undefined {
+  return checkSize(context, txn) ?? checkParts(context, txn);
 }
 
-function checkSize({ state }: Act, txn: TxnCommand): RegistryRefusal | undefined {
+function checkSize({ state }: ExecutionContext, txn: TxnCommand): RegistryError | undefined {
   const { maxTxnOps, maxTxnDepth } = state.limits;
   const { parts, depth } = sizeOf(txn);
   if (depth > maxTxnDepth) {
-    return refuse(
+    return checkLimits(
       'too-large',
       `transactions nested ${depth} deep: the limit is ${maxTxnDepth} (maxTxnDepth)`,
       limitFields('maxTxnDepth', maxTxnDepth),
     );
   }
   if (parts <= maxTxnOps) return undefined;
-  return refuse(
+  return checkLimits(
     'too-large',
     `transaction of ${parts} compares and operations: the limit is ${maxTxnOps} (maxTxnOps)`,
     limitFields('maxTxnOps', maxTxnOps),
@@ -46,57 +46,57 @@ function sizeOf(txn: TxnCommand): { readonly parts: number; readonly depth: numb
   return { parts, depth: below + 1 };
 }
 
-function checkParts(act: Act, txn: TxnCommand): RegistryRefusal | undefined {
+function checkParts(context: ExecutionContext, txn: TxnCommand): RegistryError | undefined {
   for (const compare of txn.compares) {
-    const refusal = checkKeyRange(compare) ?? checkTxnBounds(act.state, compare);
-    if (refusal !== undefined) return refusal;
+    const rejection = checkKeyRange(compare) ?? checkTxnBounds(context.state, compare);
+    if (rejection !== undefined) return rejection;
   }
   for (const op of [...txn.success, ...txn.failure]) {
-    const refusal = checkOp(act, op);
-    if (refusal !== undefined) return refusal;
+    const rejection = checkOp(context, op);
+    if (rejection !== undefined) return rejection;
   }
   return undefined;
 }
 
-function checkOp(act: Act, op: TxnOp): RegistryRefusal | undefined {
+function checkOp(context: ExecutionContext, op: TxnOp): RegistryError | undefined {
   switch (op.type) {
     case 'put':
-      return checkPut(act, op, false);
+      return checkPut(context, op, false);
     case 'leasePut':
-      return checkLeasePut(act, op);
+      return checkLeasePut(context, op);
     case 'increment':
-      return checkKey(op.key, act.state) ?? checkStep(op.by);
+      return checkKey(op.key, context.state) ?? checkStep(op.by);
     case 'delete':
-      return checkKey(op.key, act.state);
+      return checkKey(op.key, context.state);
     case 'get':
       return op.key.length === 0
-        ? refuse('invalid-key', 'a key must not be empty')
-        : checkTxnBounds(act.state, { start: op.key, end: undefined });
+        ? checkLimits('invalid-key', 'a key must not be empty')
+        : checkTxnBounds(context.state, { start: op.key, end: undefined });
     case 'deleteRange':
     case 'range':
-      return checkKeyRange(op) ?? checkTxnBounds(act.state, op);
+      return checkKeyRange(op) ?? checkTxnBounds(context.state, op);
     case 'machine':
       return undefined;
     case 'txn':
-      return checkParts(act, op);
+      return checkParts(context, op);
     default:
       return unreachable(op);
   }
 }
 
 function checkLeasePut(
-  { state }: Act,
+  { state }: ExecutionContext,
   { key, value, ttlMs }: LeasePut,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   const { limits } = state;
-  const refusal = checkKey(key, state) ?? checkTtl(ttlMs, limits);
-  return refusal ?? (value === undefined ? undefined : checkValue(value, limits));
+  const rejection = checkKey(key, state) ?? checkTtl(ttlMs, limits);
+  return rejection ?? (value === undefined ? undefined : checkValue(value, limits));
 }
 
-function checkStep(by: number): RegistryRefusal | undefined {
+function checkStep(by: number): RegistryError | undefined {
   return Number.isSafeInteger(by)
     ? undefined
-    : refuse('invalid-argument', `increment by ${by}: it must be a whole number below 2^53`);
+    : checkLimits('invalid-argument', `increment by ${by}: it must be a whole number below 2^53`);
 }
 
 /** The keys that a branch may change, whichever branches of its nested transactions run. */
@@ -111,13 +111,13 @@ interface Changes {
  * between them. What machines change is checked as they run; see `TxnKeys`. Each range is compared
  * with each put, so there are pauses if there are ranges.
  */
-export function* checkRepeats(txn: TxnCommand): Steps<RegistryRefusal | undefined> {
+export function* checkRepeats(txn: TxnCommand): Steps<RegistryError | undefined> {
   const changes = yield* changesOf(txn);
   return typeof changes === 'string' ? changedTwice(changes) : undefined;
 }
 
-export function changedTwice(key: ByteString): RegistryRefusal {
-  return refuse('invalid-argument', `key ${show(key)} is changed twice in one transaction`, {
+export function changedTwice(key: ByteString): RegistryError {
+  return checkLimits('invalid-argument', `key ${show(key)} is changed twice in one transaction`, {
     reason: 'duplicate-key',
   });
 }

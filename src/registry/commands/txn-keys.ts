@@ -1,9 +1,9 @@
 /** The keys that machines read and change in a transaction, beside its other operations. */
 import { NO_SESSION, type ByteString, type KeyRecord, type SessionId } from '../schema/basics.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
-import type { KeyRange, LeasePut, RegistryRefusal, TxnCommand, TxnOp } from '../schema/types.ts';
+import type { KeyRange, LeasePut, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
 import { byteStringToBytes } from '../../base/index.ts';
-import { GuestKeys } from './machine-keys.ts';
+import { MachineKeyChanges } from './machine-keys.ts';
 import { changedTwice, covers } from './txn-check.ts';
 
 /** An operation of a transaction that reads or changes keys by itself. */
@@ -20,14 +20,14 @@ type KeyChangeStep = Exclude<KeyStep, { type: 'get' | 'range' | 'deleteRange' }>
  * shows one change of a key. So a key is changed by operations or by machines, not by both, and by
  * machines only until an operation reads it.
  */
-export class TxnKeys extends GuestKeys {
+export class TxnKeys extends MachineKeyChanges {
   /** The operations that change single keys. There is one for each key. */
   readonly #changes = new Map<ByteString, KeyChangeStep>();
   readonly #deleted: KeyRange[] = [];
   readonly #read = new Set<ByteString>();
 
   /** Takes note of a planned operation, or returns a refusal if it cannot follow the machines. */
-  note(step: KeyStep): RegistryRefusal | undefined {
+  note(step: KeyStep): RegistryError | undefined {
     const isRead = step.type === 'get' || step.type === 'range';
     if (this.count > 0) {
       const range = 'key' in step ? { start: step.key, end: `${step.key}\0` } : step;
@@ -67,7 +67,7 @@ export class TxnKeys extends GuestKeys {
     return key >= FIRST_CLIENT_KEY && this.#deleted.some((range) => covers(range, key));
   }
 
-  protected override refuseChange(key: ByteString): RegistryRefusal | undefined {
+  protected override checkChange(key: ByteString): RegistryError | undefined {
     const isFinal = this.#changes.has(key) || this.#read.has(key) || this.#isDeleted(key);
     return isFinal ? changedTwice(key) : undefined;
   }

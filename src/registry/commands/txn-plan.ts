@@ -1,6 +1,6 @@
 /** Decides what a transaction will do, and whether it is allowed, before anything is changed. */
 import { limitFields, unreachable } from '../../base/index.ts';
-import { type Act, refuseIfLocked } from '../execution-context.ts';
+import { type ExecutionContext, checkNotLocked } from '../execution-context.ts';
 import {
   byteStringOf,
   compareStored,
@@ -17,7 +17,7 @@ import {
   RECORD_BYTES,
   spendOnRange,
 } from '../queries/ranges.ts';
-import { refuse, show } from '../limit-checks.ts';
+import { checkLimits, show } from '../limit-checks.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import { ScanBudget, scanInSteps, UNLIMITED } from '../queries/scan.ts';
 import type { Steps } from '../steps.ts';
@@ -26,7 +26,7 @@ import type {
   KeyRange,
   LeasePut,
   RangeQuery,
-  RegistryRefusal,
+  RegistryError,
   TxnCommand,
   TxnCompare,
   TxnOp,
@@ -69,7 +69,7 @@ const MAX_NUMBER_BYTES = 1024;
 const WHOLE_NUMBER = /^-?[0-9]+$/;
 
 export class Planner {
-  readonly #act: Act;
+  readonly #context: ExecutionContext;
   #deletes = 0;
   readonly #budget: ScanBudget;
   /** The most bytes that gets and deletes will return. */
@@ -79,7 +79,7 @@ export class Planner {
   /** The bytes of the ranges that were read in advance. */
   #rangeBytes = 0;
   readonly #putBytes = new Map<ByteString, number>();
-  refusal: RegistryRefusal | undefined;
+  rejection: RegistryError | undefined;
   readonly #keys: TxnKeys | undefined;
   /**
    * The machines that the transaction changes. They have carried out their commands already, so
@@ -87,19 +87,19 @@ export class Planner {
    */
   readonly machines: OpenMachines | undefined;
 
-  constructor(act: Act, txn: TxnCommand) {
-    this.#act = act;
+  constructor(context: ExecutionContext, txn: TxnCommand) {
+    this.#context = context;
     // Most clusters have no machines, and need not look for them.
-    if (act.state.guests.inForce.versions.size > 0 && usesMachines(txn)) {
-      this.#keys = new TxnKeys(act);
-      this.machines = new OpenMachines(act, this.#keys);
+    if (context.state.machines.inForce.versions.size > 0 && usesMachines(txn)) {
+      this.#keys = new TxnKeys(context);
+      this.machines = new OpenMachines(context, this.#keys);
     }
-    this.#budget = new ScanBudget(act.state.limits.maxTxnScanned, true);
+    this.#budget = new ScanBudget(context.state.limits.maxTxnScanned, true);
   }
 
-  /** Makes the plan. It must not be used if there is a `refusal`. */
+  /** Makes the plan. It must not be used if there is a `rejection`. */
   *plan(txn: TxnCommand): Steps<Plan> {
-    const { state } = this.#act;
+    const { state } = this.#context;
     let succeeded = true;
     for (const compare of txn.compares) {
       if (!succeeded) break;
@@ -107,16 +107,16 @@ export class Planner {
       else succeeded = yield* holdsForRange(state, compare, this.#budget);
       if (!isOfOneKey(compare)) yield;
     }
-    this.#refuseIfSpent();
+    this.#checkBudget();
     const steps: Step[] = [];
     for (const op of succeeded ? txn.success : txn.failure) {
-      if (this.refusal !== undefined) break;
+      if (this.rejection !== undefined) break;
       if (op.type === 'txn') steps.push(yield* this.plan(op));
       else if (op.type === 'machine') steps.push(this.#call(op));
       else if (op.type === 'range') steps.push(this.#noted(yield* this.#range(op)));
       else if (op.type !== 'deleteRange') steps.push(this.#noted(this.#step(op)));
       else {
-        this.refusal ??= this.#keys?.note(op);
+        this.rejection ??= this.#keys?.note(op);
         steps.push({ type: 'deleteEntries', entries: yield* this.#deletable(op) });
       }
       if (!('key' in op) || this.machines !== undefined) yield;
@@ -126,33 +126,33 @@ export class Planner {
 
   #call(command: MachineCommand): Step {
     // Without any machine in force this is a refusal.
-    const result = (this.machines ?? new OpenMachines(this.#act)).run(command);
+    const result = (this.machines ?? new OpenMachines(this.#context)).run(command);
     const payload = 'code' in result ? NO_PAYLOAD : result;
-    if ('code' in result) this.refusal = result;
+    if ('code' in result) this.rejection = result;
     this.#reads(payload.length);
     this.#willKeep(payload.length, 0);
     return { type: 'machine', payload, changes: this.#keys?.count ?? 0 };
   }
 
   #noted(step: PlainStep): Step {
-    if (this.#keys !== undefined) this.refusal ??= this.#keys.note(step);
+    if (this.#keys !== undefined) this.rejection ??= this.#keys.note(step);
     return step;
   }
 
   #step(op: Exclude<TxnOp, TxnCommand | { type: 'deleteRange' | 'machine' | 'range' }>): PlainStep {
     switch (op.type) {
       case 'increment':
-        this.refusal ??= refuseIfLocked(this.#act, op.key);
+        this.rejection ??= checkNotLocked(this.#context, op.key);
         return { type: 'increment', key: op.key, sum: this.#sum(op) };
       case 'put':
-        this.refusal ??= refuseIfLocked(this.#act, op.key);
+        this.rejection ??= checkNotLocked(this.#context, op.key);
         this.#putBytes.set(op.key, op.value.length);
         return op;
       case 'leasePut':
-        this.refusal ??= refuseIfLocked(this.#act, op.key);
+        this.rejection ??= checkNotLocked(this.#context, op.key);
         return this.#ownedPut(op);
       case 'delete':
-        this.refusal ??= refuseIfLocked(this.#act, op.key);
+        this.rejection ??= checkNotLocked(this.#context, op.key);
         this.#willRead(op.key);
         return op;
       case 'get':
@@ -164,21 +164,24 @@ export class Planner {
   }
 
   *#range(query: RangeQuery): Steps<RangeQuery> {
-    this.refusal ??= checkRange(this.#act.state, query);
-    if (this.refusal !== undefined) return query;
-    yield* spendOnRange(this.#act.state, query, this.#budget);
+    this.rejection ??= checkRange(this.#context.state, query);
+    if (this.rejection !== undefined) return query;
+    yield* spendOnRange(this.#context.state, query, this.#budget);
     if (!this.#budget.spent) yield* this.#readAhead(query);
-    this.#refuseIfSpent();
+    this.#checkBudget();
     return query;
   }
 
   /** Finds the session that the lease id names, or the one that the key keeps. */
   #ownedPut({ type, key, value, ttlMs, lease, isSession }: LeasePut): PlainStep {
-    const { store } = this.#act.state;
+    const { store } = this.#context.state;
     const before = store.find(key)?.live;
     if (before === undefined && (value === undefined || lease === undefined)) {
       const what = value === undefined ? 'value' : 'lease';
-      this.refusal ??= refuse('not-found', `key ${show(key)} is absent: it has no ${what} to keep`);
+      this.rejection ??= checkLimits(
+        'not-found',
+        `key ${show(key)} is absent: it has no ${what} to keep`,
+      );
     }
     // The answer has the value, also if the command has not.
     if (value === undefined) this.#willRead(key);
@@ -190,12 +193,12 @@ export class Planner {
   }
 
   #sessionNamed(lease: LeaseId, isSession: boolean): SessionId {
-    const session = this.#act.state.store.sessions.named(lease, isSession);
+    const session = this.#context.state.store.sessions.named(lease, isSession);
     if (session !== undefined) return session.id;
     const what = isSession
       ? `session ${sessionIn(lease)} is not open`
       : `no session has lease ${lease}`;
-    this.refusal ??= refuse(
+    this.rejection ??= checkLimits(
       'session-expired',
       `${what}: it expired, was closed, or never was`,
       isSession ? { session: sessionIn(lease) } : {},
@@ -203,19 +206,19 @@ export class Planner {
     return NO_SESSION;
   }
 
-  #refuseIfSpent(): void {
+  #checkBudget(): void {
     if (!this.#budget.spent) return;
-    this.refusal ??= refuse(
+    this.rejection ??= checkLimits(
       'too-large',
-      `transaction whose ranges visit more than ${this.#act.state.limits.maxTxnScanned} keys ` +
+      `transaction whose ranges visit more than ${this.#context.state.limits.maxTxnScanned} keys ` +
         '(maxTxnScanned)',
-      limitFields('maxTxnScanned', this.#act.state.limits.maxTxnScanned),
+      limitFields('maxTxnScanned', this.#context.state.limits.maxTxnScanned),
     );
   }
 
   /** The live keys of a range, without the places in lock queues and the registry's own records. */
   *#deletable({ start, end }: KeyRange): Steps<KeyEntry[]> {
-    const { state } = this.#act;
+    const { state } = this.#context;
     const { maxTxnDeletes } = state.limits;
     const entries: KeyEntry[] = [];
     const range = { start: start < FIRST_CLIENT_KEY ? FIRST_CLIENT_KEY : start, end };
@@ -224,16 +227,16 @@ export class Planner {
       if (state.store.locks.isPlace(record)) return true;
       entries.push(state.store.find(key)!);
       if (++this.#deletes > maxTxnDeletes) {
-        this.refusal ??= refuse(
+        this.rejection ??= checkLimits(
           'too-large',
           `transaction that deletes more than ${maxTxnDeletes} keys by ranges (maxTxnDeletes)`,
           limitFields('maxTxnDeletes', maxTxnDeletes),
         );
       }
-      this.refusal ??= refuseIfLocked(this.#act, key);
-      return this.refusal === undefined;
+      this.rejection ??= checkNotLocked(this.#context, key);
+      return this.rejection === undefined;
     });
-    this.#refuseIfSpent();
+    this.#checkBudget();
     return entries;
   }
 
@@ -241,7 +244,7 @@ export class Planner {
    * A transaction changes each key once, so the increment will find the value that is there now.
    */
   #sum({ key, by }: Extract<TxnOp, { type: 'increment' }>): number {
-    const { store, level } = this.#act.state;
+    const { store, level } = this.#context.state;
     const record = store.find(key)?.live;
     const isTooLong = level >= SIZES_FIRST_LEVEL && (record?.valueLength ?? 0) > MAX_NUMBER_BYTES;
     const stored = isTooLong
@@ -250,12 +253,12 @@ export class Planner {
     const text = byteStringOf(stored);
     const value = !isTooLong && WHOLE_NUMBER.test(text) ? Number(text) : NaN;
     if (!Number.isSafeInteger(value)) {
-      this.refusal ??= refuse(
+      this.rejection ??= checkLimits(
         'invalid-argument',
         `key ${show(key)} holds ${show(text)}, which is no whole number below 2^53 to increment`,
       );
     } else if (!Number.isSafeInteger(value + by)) {
-      this.refusal ??= refuse(
+      this.rejection ??= checkLimits(
         'invalid-argument',
         `key ${show(key)} holds ${value}: incremented by ${by} it would be beyond 2^53 - 1`,
       );
@@ -265,7 +268,7 @@ export class Planner {
 
   /** Returns the most bytes that reading the key will return. */
   #willRead(key: ByteString): number {
-    const { store } = this.#act.state;
+    const { store } = this.#context.state;
     const record: KeyVersion | undefined = store.find(key)?.live;
     const present = record === undefined ? 0 : bytesOfRead(record);
     const change = this.#keys?.changeOf(key);
@@ -280,7 +283,7 @@ export class Planner {
    * is of an earlier revision: the keys that it skips are bounded by nothing but `maxTxnScanned`.
    */
   *#readAhead(query: RangeQuery): Steps<void> {
-    const { state, keepsResult } = this.#act;
+    const { state, keepsResult } = this.#context;
     if (state.level < SIZES_FIRST_LEVEL || query.select?.countOnly === true) return;
     const { maxTxnReadBytes } = state.limits;
     const isUncharged = query.revision !== 0 && isPlainRange(state, query);
@@ -288,24 +291,24 @@ export class Planner {
     const mayNotFit = keepsResult === true && mostBytes > state.budget.freeResultBytes;
     if (!isUncharged && !mayNotFit) return;
     const budget = isUncharged ? this.#budget : UNLIMITED;
-    const room = { bytes: maxTxnReadBytes - this.#rangeBytes, budget, atLeastOne: false };
-    const { views, bytes } = yield* readRange(state, query, room);
+    const allowance = { bytes: maxTxnReadBytes - this.#rangeBytes, budget, atLeastOne: false };
+    const { views, bytes } = yield* readRange(state, query, allowance);
     this.#rangeBytes += bytes;
     this.#willKeep(bytes, views.length);
   }
 
   /** Results of deletes do not count: they hold what the transaction frees. */
   #willKeep(bytes: number, records: number): void {
-    if (this.#act.keepsResult !== true) return;
+    if (this.#context.keepsResult !== true) return;
     this.#keptBytes += heapOfResults(bytes, records);
-    this.refusal ??= this.#act.state.budget.checkResult(this.#keptBytes);
+    this.rejection ??= this.#context.state.budget.checkResult(this.#keptBytes);
   }
 
   #reads(bytes: number): void {
-    const { limits } = this.#act.state;
+    const { limits } = this.#context.state;
     this.readBytes += bytes;
     if (this.readBytes <= limits.maxTxnReadBytes) return;
-    this.refusal ??= refuse(
+    this.rejection ??= checkLimits(
       'too-large',
       `transaction that reads ${this.readBytes} bytes: the limit is ${limits.maxTxnReadBytes} ` +
         '(maxTxnReadBytes)',

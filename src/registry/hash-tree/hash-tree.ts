@@ -6,7 +6,7 @@ import type { Session } from '../store/session-table.ts';
 import { Hasher, isHashed, type TreeItem } from './tree-hash.ts';
 import { TreeListing, TreeListings } from './tree-listing.ts';
 import { TreeNode } from './tree-node.ts';
-import { TreeNotes } from './pending-changes.ts';
+import { PendingChanges } from './pending-changes.ts';
 import { prefixOf, subPrefixOf } from './tree-path.ts';
 import { TreeSession, TreeSessions } from './tree-sessions.ts';
 import type { TreePath, TreeState } from '../schema/tree-types.ts';
@@ -45,7 +45,7 @@ export class HashTree implements HistoryPin {
   readonly #listings = new TreeListings();
   /** Undefined when there is no tree. */
   #root: TreeNode | undefined;
-  #notes = new TreeNotes();
+  #notes = new PendingChanges();
   #sessions = new TreeSessions([]);
   /** The point that the tree shows, or will show once `step` has no more work. */
   #index = 0;
@@ -130,7 +130,7 @@ export class HashTree implements HistoryPin {
     this.#scanRevision = revision;
     this.#scanChangedBytes = this.#compaction.changedBytes;
     this.#sessions = new TreeSessions(sessions.values());
-    this.#notes = new TreeNotes(this.#sessions.items());
+    this.#notes = new PendingChanges(this.#sessions.items());
     this.#store.listener = this;
     sessions.listener = this;
   }
@@ -139,7 +139,7 @@ export class HashTree implements HistoryPin {
   #forget(): void {
     this.#root = undefined;
     this.#scanAt = undefined;
-    this.#notes = new TreeNotes();
+    this.#notes = new PendingChanges();
     this.#sessions = new TreeSessions([]);
     this.#listings.clear();
     this.#unpin();

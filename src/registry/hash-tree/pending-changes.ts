@@ -8,7 +8,7 @@ const MIN_NOTED = 65_536;
 const NOTED_PART = 1 / 4;
 
 /** The keys to hash again: those due at the present point, and those noted for the next one. */
-export class TreeNotes {
+export class PendingChanges {
   /** Keys due at the present point. They are taken from the end of the last list. */
   readonly #due: TreeItem[][] = [];
   /** Also due, but not counted, because they are no changes. */

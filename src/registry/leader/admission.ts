@@ -3,7 +3,7 @@
  */
 import { HoldfastError, MalformedBytesError } from '../../base/index.ts';
 import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth-estimate.ts';
-import { refuseDiverged } from '../commands/machines.ts';
+import { checkDiverged } from '../commands/machines.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { decodeWithin, type DecodedCommand } from '../schema/codec/command.ts';
 import type { RegistryCommand, TxnOp } from '../schema/types.ts';
@@ -49,7 +49,7 @@ function growthOfAll(
  * Returns an error for a command of a machine that this node does not serve: see `MachineDigests`.
  */
 export function checkServed(state: RegistryState, bytes: Uint8Array): HoldfastError | undefined {
-  const decoded = state.guests.digests.diverged.size === 0 ? undefined : decode(state, bytes);
+  const decoded = state.machines.digests.diverged.size === 0 ? undefined : decode(state, bytes);
   if (decoded === undefined) return undefined;
   const { command } = decoded;
   const parts =
@@ -57,7 +57,7 @@ export function checkServed(state: RegistryState, bytes: Uint8Array): HoldfastEr
   for (const part of parts) {
     if (part === undefined || state.hasResultFor(part.header)) continue;
     for (const machine of machinesIn(part.command)) {
-      const rejection = refuseDiverged(state, machine);
+      const rejection = checkDiverged(state, machine);
       if (rejection !== undefined) return new HoldfastError(rejection.code, rejection.message);
     }
   }

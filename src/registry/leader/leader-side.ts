@@ -27,7 +27,7 @@ interface ClusterView {
  * From this share of the memory for the state on, history makes room for keys: before the node
  * warns, so that a warning means that there are many keys.
  */
-const SHORT_OF_ROOM = 0.75;
+const NEARLY_FULL = 0.75;
 const COMPACT_AGAIN_MS = 200;
 const NONE_ENDED = { id: 0, at: -Infinity };
 
@@ -50,7 +50,7 @@ export class RegistryLeaderSide {
   /** The configured limits with the defaults of each level. `due` needs them at every tick. */
   readonly #wantedByLevel: RegistryLimits[] = [];
   #leading = false;
-  #isTurnOfMachines = false;
+  #machinesGoFirst = false;
   /**
    * Cluster time of the last proposal of limits; -Infinity when there was none since the election.
    */
@@ -103,28 +103,32 @@ export class RegistryLeaderSide {
    * undefined if there is nothing to change.
    */
   #machines(cluster: ClusterView): Uint8Array | undefined {
-    const { guests, level } = this.#state();
-    const { versions, mayGrow } = guests.inForce;
-    if (guests.known.size === 0 || Math.max(cluster.level, level) < MACHINES_LEVEL)
+    const { machines, level } = this.#state();
+    const { versions, mayGrow } = machines.inForce;
+    if (machines.known.size === 0 || Math.max(cluster.level, level) < MACHINES_LEVEL)
       return undefined;
-    const newer = guests.hasNewer ? Array.from(cluster.machines ?? []) : [];
+    const newer = machines.hasNewer ? Array.from(cluster.machines ?? []) : [];
     const rising = newer.filter(
       ([name, version]) =>
         version > (versions.get(name) ?? 0) &&
-        !guests.dropped.has(name) &&
-        !guests.needsMigration(name, version),
+        !machines.dropped.has(name) &&
+        !machines.needsMigration(name, version),
     );
     const share = versions.size === 0 ? 0 : (cluster.stateShare ?? 0);
-    const hasRoom = share < (mayGrow ? MACHINES_SHARE : MACHINES_ROOMY);
-    if (rising.length === 0 && hasRoom === mayGrow) return undefined;
-    const command = { type: 'setMachines', versions: new Map(rising), mayGrow: hasRoom } as const;
+    const hasCapacity = share < (mayGrow ? MACHINES_SHARE : MACHINES_ROOMY);
+    if (rising.length === 0 && hasCapacity === mayGrow) return undefined;
+    const command = {
+      type: 'setMachines',
+      versions: new Map(rising),
+      mayGrow: hasCapacity,
+    } as const;
     return encodeCommand(BARE_HEADER, command);
   }
 
   /** The cluster as this replica sees it without information from others. */
   get #alone(): ClusterView {
-    const { level, guests } = this.#state();
-    return { isAgreed: true, level, machines: guests.versions.known };
+    const { level, machines } = this.#state();
+    return { isAgreed: true, level, machines: machines.versions.known };
   }
 
   /** Whether this node leads, and has applied the entries of earlier leaders. */
@@ -173,8 +177,8 @@ export class RegistryLeaderSide {
    */
   #upkeepDue(time: number): Uint8Array | undefined {
     if (!this.#leading) return undefined;
-    this.#isTurnOfMachines = !this.#isTurnOfMachines;
-    return this.#isTurnOfMachines
+    this.#machinesGoFirst = !this.#machinesGoFirst;
+    return this.#machinesGoFirst
       ? (this.machines.due(time) ?? this.leases.due(time))
       : (this.leases.due(time) ?? this.machines.due(time));
   }
@@ -197,7 +201,7 @@ export class RegistryLeaderSide {
    * goes at once, and again until it is small: so writes go on soon after keys were deleted.
    */
   #compactionDue(time: number, stateShare: number): Uint8Array | undefined {
-    if (!this.#leading || stateShare < SHORT_OF_ROOM) return undefined;
+    if (!this.#leading || stateShare < NEARLY_FULL) return undefined;
     const { store, compaction } = this.#state();
     if (time < this.#compactedAt + COMPACT_AGAIN_MS) return undefined;
     const { heapBytes, valueBytes } = store.memory;

@@ -1,10 +1,10 @@
 import { Heap, MalformedBytesError } from '../../base/index.ts';
 import { encodeCommand, BARE_HEADER } from '../schema/codec/command.ts';
-import { decodeLeaseQuery, encodeLeaseAnswer, splitLeaseLogin } from '../schema/codec/lease.ts';
+import { decodeLeaseQuery, encodeLeaseResponse, splitLeaseLogin } from '../schema/codec/lease.ts';
 import { MAX_COMMAND_ITEMS } from '../schema/codec/item-limit.ts';
 import { atLevel } from '../schema/codec/error-fields.ts';
 import { encodeResult } from '../schema/codec/result.ts';
-import { refuseLogin } from '../login-checks.ts';
+import { checkLogin } from '../login-checks.ts';
 import type { RegistryState } from '../state.ts';
 import { GUEST, NODE } from '../store/rights.ts';
 import type { KeyEntry } from '../store/key-version.ts';
@@ -122,13 +122,13 @@ export class SessionLeases {
     const maxIds = Math.max(MAX_COMMAND_ITEMS, limits.maxSessions, store.sessions.size);
     const { login, query } = readQuery(request, maxIds);
     this.#now = time;
-    const isJudged = !rights.isOpen && login !== NODE;
-    const refusal = isJudged ? refuseLogin(rights, login, undefined) : undefined;
-    if (refusal !== undefined) return encodeResult(atLevel(refusal, level));
+    const isChecked = !rights.isOpen && login !== NODE;
+    const rejection = isChecked ? checkLogin(rights, login, undefined) : undefined;
+    if (rejection !== undefined) return encodeResult(atLevel(rejection, level));
     const isOwn = (session: SessionId): boolean => rights.may(login, { type: 'session', session });
     if (query.type === 'keepAlive') {
       const ttlMs = query.sessions.map((one) => (isOwn(one) ? this.#renew(one, time) : 0));
-      return encodeLeaseAnswer({ type: 'keepAlive', ttlMs });
+      return encodeLeaseResponse({ type: 'keepAlive', ttlMs });
     }
     const { sessions } = store;
     const seesAll = rights.may(login, { type: 'power', power: 'sessions' });
@@ -147,7 +147,7 @@ export class SessionLeases {
       const ttlMs = query.renew ? this.#renew(session, time) : (this.#live(session)?.ttlMs ?? 0);
       return ttlMs === 0 ? NO_TIME : { ttlMs, remainingMs: this.remainingMs(session) ?? 0 };
     });
-    return encodeLeaseAnswer({ type: 'leases', leases });
+    return encodeLeaseResponse({ type: 'leases', leases });
   }
 
   /** Returns the session's TTL, or 0 if it has ended or its end has been proposed. */

@@ -39,20 +39,20 @@ export class MachineTasks {
 
   /** The date never goes back, so a clock that was ahead once holds up all schedules. */
   #checkDate(time: number): void {
-    const { guests, dates } = this.#state();
-    const aheadMs = guests.lastDate - (time + dates.origin);
+    const { machines, dates } = this.#state();
+    const aheadMs = machines.lastDate - (time + dates.origin);
     if (aheadMs < DATE_WARNING.aheadMs || time < this.#dateWarningAt) return;
     this.#dateWarningAt = time + DATE_WARNING.againMs;
-    guests.observer?.dateIsAhead(aheadMs);
+    machines.observer?.dateIsAhead(aheadMs);
   }
 
   /** The command that converts a machine to a version that all members have, if that works. */
   migration(time: number, cluster: { readonly machines?: Versions }): Uint8Array | undefined {
     const state = this.#state();
-    const { guests, level } = state;
-    if (!guests.hasNewer || level < CALENDAR_LEVEL || time < this.#migrationAt) return undefined;
+    const { machines, level } = state;
+    if (!machines.hasNewer || level < CALENDAR_LEVEL || time < this.#migrationAt) return undefined;
     for (const [machine, version] of cluster.machines ?? []) {
-      if (!guests.needsMigration(machine, version) || guests.digests.diverged.has(machine))
+      if (!machines.needsMigration(machine, version) || machines.digests.diverged.has(machine))
         continue;
       if (tryMigration(state, machine, version)) {
         return encodeCommand(BARE_HEADER, { type: 'migrateMachine', machine, version });
@@ -64,7 +64,7 @@ export class MachineTasks {
 
   /** The command with the digests that the log lacks; undefined if it has all. */
   digests(): Uint8Array | undefined {
-    const machines = this.#state().guests.digests.unchecked(DIGESTS_PER_COMMAND);
+    const machines = this.#state().machines.digests.unchecked(DIGESTS_PER_COMMAND);
     if (machines.length === 0) return undefined;
     return encodeCommand(BARE_HEADER, { type: 'checkMachines', machines });
   }
@@ -87,12 +87,12 @@ export class MachineTasks {
   }
 
   #plan(key: ByteString): SchedulePlan {
-    const { store, guests } = this.#state();
+    const { store, machines } = this.#state();
     const { value, modRevision: revision } = store.find(key)!.latest;
     const { rule, after = 0 } = decodeTimer(value).header;
     const [cron, timeZone] = [byteStringToUtf8(rule!.cron), byteStringToUtf8(rule!.timeZone)];
     try {
-      const due = guests.known.get(nameIn(key))!.nextRun!(cron, timeZone, after);
+      const due = machines.known.get(nameIn(key))!.nextRun!(cron, timeZone, after);
       return { key, revision, due, error: '' };
     } catch (error) {
       const why = utf8ToByteString(oneLine(messageOf(error), MAX_ERROR_CHARS));

@@ -14,7 +14,7 @@ import {
 import type { RegistryState } from '../state.ts';
 import { type KeyVersion, sessionOf } from '../store/key-version.ts';
 import type { PastChange, PastQuery, PastRevision, PastSession } from '../schema/past-types.ts';
-import type { RegistryAnswer } from '../schema/query-types.ts';
+import type { QueryResponse } from '../schema/query-types.ts';
 import type { KeyRange } from '../schema/types.ts';
 import { NO_SESSION, type ByteString, type Revision, type SessionId } from '../schema/basics.ts';
 
@@ -36,9 +36,9 @@ export function listChanges(
   now: number,
   query: Extract<PastQuery, { type: 'changes' }>,
   isShown: (session: SessionId) => boolean,
-): RegistryAnswer {
-  const refusal = checkKeyRange(query) ?? checkBounds(state, query);
-  if (refusal !== undefined) return refusal;
+): QueryResponse {
+  const rejection = checkKeyRange(query) ?? checkBounds(state, query);
+  if (rejection !== undefined) return rejection;
   const { store, compaction, ended } = state;
   const last = query.before === 0 ? store.revision : Math.min(query.before - 1, store.revision);
   const first = Math.max(query.after, compaction.compactRevision) + 1;
@@ -68,7 +68,7 @@ class ChangeReader {
   readonly #lockBudget = new ScanBudget(MAX_QUERY_SCANNED, false);
   readonly #locks: LockHistory;
   readonly #named = new Set<SessionId>();
-  #room = MAX_PAGE_BYTES;
+  #bytesLeft = MAX_PAGE_BYTES;
   /** Whether a revision was read for this page. */
   #hasBegun = false;
 
@@ -81,7 +81,7 @@ class ChangeReader {
 
   /** Adds a revision if anything in it is wanted. Returns false when there is no room for it. */
   read(revision: number): boolean {
-    if (this.#budget.spent || this.#lockBudget.spent || this.#room <= 0) return false;
+    if (this.#budget.spent || this.#lockBudget.spent || this.#bytesLeft <= 0) return false;
     const { history } = this.#state.store;
     const all = history.at(revision)!;
     const { changes, left } = this.#changesOf(all, revision);
@@ -93,10 +93,10 @@ class ChangeReader {
     if (first === undefined) return true;
     const sizes = changes.map(sizeOfChange);
     const size = sizes.reduce((sum, one) => sum + one, CHANGE_BYTES);
-    if (size > this.#room && this.revisions.length > 0) return false;
+    if (size > this.#bytesLeft && this.revisions.length > 0) return false;
     let count = 0;
-    for (; count < changes.length && (count === 0 || this.#room > 0); count++) {
-      this.#room -= sizes[count]!;
+    for (; count < changes.length && (count === 0 || this.#bytesLeft > 0); count++) {
+      this.#bytesLeft -= sizes[count]!;
     }
     const shown = changes.slice(0, count);
     const { modRevision, time, node, actor } = changeAt(all, 0);
@@ -125,8 +125,10 @@ class ChangeReader {
       else if (this.#wants(version.key)) changes.push(changeOf(version));
     }
     if (places.length === 0) return { changes, left: 0 };
-    const room = Math.ceil(this.#room / CHANGE_BYTES) - changes.length;
-    const ofLocks = this.#locks.changes(places, revision, room, (name) => this.#isWithin(name));
+    const changesLeft = Math.ceil(this.#bytesLeft / CHANGE_BYTES) - changes.length;
+    const ofLocks = this.#locks.changes(places, revision, changesLeft, (name) =>
+      this.#isWithin(name),
+    );
     return { changes: [...changes, ...ofLocks.changes], left: ofLocks.left };
   }
 

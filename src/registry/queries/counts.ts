@@ -94,10 +94,10 @@ function* countByIndex(
   let visited = 0;
   for (let at = revision + 1; at <= latest; at++) {
     const changes = store.history.at(at)!;
-    for (let place = 0; place < changeCount(changes); place++) {
+    for (let position = 0; position < changeCount(changes); position++) {
       if (++visited > keys) return undefined;
       if (visited % ITEMS_PER_STEP === 0) yield;
-      const change = changeAt(changes, place);
+      const change = changeAt(changes, position);
       if (isWithin(change.key)) count += counted(change.previous) - counted(change);
     }
   }

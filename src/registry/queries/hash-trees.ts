@@ -1,6 +1,6 @@
 import { unreachable } from '../../base/index.ts';
 import type { HashTree } from '../hash-tree/hash-tree.ts';
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
 import { toTreeHash } from '../hash-tree/tree-hash.ts';
 import type { TreeSum } from '../hash-tree/tree-node.ts';
@@ -10,11 +10,11 @@ import {
   type TreeQuery,
   type TreeState,
 } from '../schema/tree-types.ts';
-import type { RegistryAnswer } from '../schema/query-types.ts';
+import type { QueryResponse } from '../schema/query-types.ts';
 import type { ByteString } from '../schema/basics.ts';
 
 /** An answer ends before the name that would exceed this; it has at least one. */
-const MAX_ANSWER_BYTES = 512 * 1024;
+const MAX_RESPONSE_BYTES = 512 * 1024;
 /** The size of a hash in an answer, without its name. */
 const HASH_BYTES = 16;
 /** The length of a path with a prefix and a sub-prefix, whose children are keys. */
@@ -24,15 +24,15 @@ type Children = TreeState | readonly NamedHash[];
 const NONE: readonly NamedHash[] = [];
 
 /** Answers from this replica's own tree. */
-export function answerTree({ store, tree }: RegistryState, query: TreeQuery): RegistryAnswer {
+export function runTreeQuery({ store, tree }: RegistryState, query: TreeQuery): QueryResponse {
   const rule = faultOf(query);
-  if (rule !== undefined) return refuse('invalid-argument', rule);
+  if (rule !== undefined) return checkLimits('invalid-argument', rule);
   const { revision } = store;
   if (query.type === 'resetTree') tree.reset();
   const { state } = tree;
   const found = state.type === 'ready' ? hashesOf(tree, query, state.locked) : state;
   if ('type' in found) return { type: 'tree', revision, state: found, hashes: NONE, more: false };
-  return { type: 'tree', revision, state, ...cut(found, afterOf(query)) };
+  return { type: 'tree', revision, state, ...pageOf(found, afterOf(query)) };
 }
 
 /** The rule that a query breaks, if any. */
@@ -95,14 +95,14 @@ function afterOf(query: TreeQuery): ByteString | undefined {
 }
 
 /** The hashes with names above `after`, as many as fit into an answer. */
-function cut(
+function pageOf(
   all: readonly NamedHash[],
   after: ByteString | undefined,
 ): { readonly hashes: readonly NamedHash[]; readonly more: boolean } {
   const rest = after === undefined ? all : all.filter(({ name }) => name > after);
   let bytes = 0;
   const fitting = rest.findIndex(
-    ({ name }) => (bytes += HASH_BYTES + name.length) > MAX_ANSWER_BYTES,
+    ({ name }) => (bytes += HASH_BYTES + name.length) > MAX_RESPONSE_BYTES,
   );
   if (fitting < 0) return { hashes: rest, more: false };
   return { hashes: rest.slice(0, Math.max(fitting, 1)), more: Math.max(fitting, 1) < rest.length };

@@ -4,10 +4,10 @@
  */
 import { FIRST_LEVEL, limitFields, MIB } from '../../base/index.ts';
 import { placeInKey } from '../schema/lock-queue-keys.ts';
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import { isReserved, MAX_NAME_BYTES } from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
-import type { KeyRange, RegistryRefusal } from '../schema/types.ts';
+import type { KeyRange, RegistryError } from '../schema/types.ts';
 import type { ByteString } from '../schema/basics.ts';
 
 /** A page of an answer ends before the item that would exceed this; it has at least one. */
@@ -21,7 +21,7 @@ type IsThere = (key: ByteString) => boolean;
 /**
  * For queries and watches. Returns a refusal when one of the range's bounds is too long for a key.
  */
-export function checkBounds(state: RegistryState, range: KeyRange): RegistryRefusal | undefined {
+export function checkBounds(state: RegistryState, range: KeyRange): RegistryError | undefined {
   if (isShort(state, range)) return undefined;
   return checkLongRange(state, range, (key) => state.store.find(key) !== undefined);
 }
@@ -30,20 +30,17 @@ export function checkBounds(state: RegistryState, range: KeyRange): RegistryRefu
  * For transactions. All replicas must agree, so this ignores deleted keys: one replica may keep
  * their history for longer than another.
  */
-export function checkTxnBounds(state: RegistryState, range: KeyRange): RegistryRefusal | undefined {
+export function checkTxnBounds(state: RegistryState, range: KeyRange): RegistryError | undefined {
   if (state.level === FIRST_LEVEL || isShort(state, range)) return undefined;
   return checkLongRange(state, range, (key) => state.store.find(key)?.live !== undefined);
 }
 
-export function checkLockBounds(
-  state: RegistryState,
-  range: KeyRange,
-): RegistryRefusal | undefined {
+export function checkLockBounds(state: RegistryState, range: KeyRange): RegistryError | undefined {
   if (isShort(state, range)) return undefined;
   return checkLongRange(state, range, (name) => state.store.locks.queue(name) !== undefined);
 }
 
-export function checkLockName(state: RegistryState, name: ByteString): RegistryRefusal | undefined {
+export function checkLockName(state: RegistryState, name: ByteString): RegistryError | undefined {
   const { maxKeyBytes } = state.limits;
   if (name.length <= maxKeyBytes || state.store.locks.queue(name) !== undefined) return undefined;
   return tooLong('lock name', name, maxKeyBytes);
@@ -53,7 +50,7 @@ export function checkLockName(state: RegistryState, name: ByteString): RegistryR
 export function checkSoughtKey(
   { limits: { maxKeyBytes } }: RegistryState,
   key: ByteString,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   return key.length <= maxKeyBytes ? undefined : tooLong('key', key, maxKeyBytes);
 }
 
@@ -65,7 +62,7 @@ function checkLongRange(
   { limits: { maxKeyBytes } }: RegistryState,
   { start, end }: KeyRange,
   isThere: IsThere,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   const bounds = end === undefined ? [start] : [start, end];
   const beyond = bounds.find((bound) => isBeyond(bound, maxKeyBytes, isThere));
   return beyond === undefined ? undefined : tooLong('key or bound', beyond, maxKeyBytes);
@@ -86,9 +83,9 @@ function lengthWithoutPlace(key: ByteString): number {
   return placeInKey(key)?.name.length ?? key.length;
 }
 
-function tooLong(what: string, text: ByteString, maxKeyBytes: number): RegistryRefusal {
+function tooLong(what: string, text: ByteString, maxKeyBytes: number): RegistryError {
   const rule = `the limit is ${maxKeyBytes} (maxKeyBytes)`;
-  return refuse(
+  return checkLimits(
     'too-large',
     `${what} of ${text.length} bytes: ${rule}`,
     limitFields('maxKeyBytes', maxKeyBytes),

@@ -1,7 +1,7 @@
 import { placeIn, placesAt, queueOf } from './past-locks.ts';
 import type { ScanBudget } from './scan.ts';
 import { byteStringOf, type KeyVersion } from '../store/key-version.ts';
-import type { LockQueue, Place } from '../store/lock-queue.ts';
+import type { LockQueue, QueuePlace } from '../store/lock-queue.ts';
 import { lockOfPlace, sessionOfPlace } from '../schema/lock-queue-keys.ts';
 import type { RegistryState } from '../state.ts';
 import type { ChangeType, PastChange } from '../schema/past-types.ts';
@@ -13,7 +13,7 @@ export const PLACE_UNITS = 10;
 /** A lock's queue after the last revision that was read, and the places in it. */
 interface PastQueue {
   /** By the keys of their records. */
-  readonly places: Map<ByteString, Place>;
+  readonly places: Map<ByteString, QueuePlace>;
   queue: LockQueue;
 }
 
@@ -92,7 +92,7 @@ function compare(
   const changes: PastChange[] = [];
   // Hundreds of sessions may leave a queue together.
   const bySession = new Map(versions.map((version) => [sessionOfPlace(version.key), version]));
-  const add = (type: ChangeType, { session, token }: Place): void => {
+  const add = (type: ChangeType, { session, token }: QueuePlace): void => {
     const version = bySession.get(session);
     const cause = version?.cause ?? 'request';
     const reason = cause === 'broken' ? byteStringOf(version!.stored) : '';
@@ -115,6 +115,6 @@ function compare(
 }
 
 /** The place stays for its lock-delay only. */
-function isDelayed({ entry }: Place): boolean {
+function isDelayed({ entry }: QueuePlace): boolean {
   return entry.latest.expiresAt !== undefined;
 }

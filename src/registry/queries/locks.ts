@@ -1,10 +1,10 @@
 import { checkLockBounds, checkLockName } from './key-limits.ts';
 import { Page } from './page.ts';
-import { refuse, show } from '../limit-checks.ts';
+import { checkLimits, show } from '../limit-checks.ts';
 import { readStoredTerms } from '../store/lock-terms.ts';
-import type { LockQueue, Place } from '../store/lock-queue.ts';
+import type { LockQueue, QueuePlace } from '../store/lock-queue.ts';
 import type { RegistryState } from '../state.ts';
-import type { RegistryAnswer, RegistryQuery } from '../schema/query-types.ts';
+import type { QueryResponse, RegistryQuery } from '../schema/query-types.ts';
 import type { LockInfo, LockPlaceRef, LockQueueEntry, LockStanding } from '../schema/types.ts';
 import type { SessionId } from '../schema/basics.ts';
 
@@ -25,11 +25,11 @@ export function lockQueue(
   state: RegistryState,
   leases: Leases,
   query: Extract<RegistryQuery, { type: 'lockQueue' }>,
-): RegistryAnswer {
+): QueryResponse {
   const { name } = query;
-  if (name.length === 0) return refuse('invalid-key', 'the name of a lock must not be empty');
-  const refusal = checkLockName(state, name);
-  if (refusal !== undefined) return refusal;
+  if (name.length === 0) return checkLimits('invalid-key', 'the name of a lock must not be empty');
+  const rejection = checkLockName(state, name);
+  if (rejection !== undefined) return rejection;
   const { locks, revision } = state.store;
   const time = timeOf(state, leases);
   const places = placesOf(locks.queue(name), query, leases, time);
@@ -56,23 +56,23 @@ export function placesOf(
 export function lockPlace(
   state: RegistryState,
   query: Extract<RegistryQuery, { type: 'lockPlace' }>,
-): RegistryAnswer {
+): QueryResponse {
   const { name, session, token } = query;
-  const refusal = checkLockName(state, name);
-  if (refusal !== undefined) return refusal;
+  const rejection = checkLockName(state, name);
+  if (rejection !== undefined) return rejection;
   const standing = standingOf(state, query);
   if (standing !== 'gone') {
     return { type: 'lockPlace', revision: state.store.revision, held: standing === 'held' };
   }
   if (state.store.sessions.get(session) === undefined) {
-    return refuse(
+    return checkLimits(
       'session-expired',
       `session ${session} is over, and its place in a lock's queue`,
       { session },
     );
   }
   const what = `session ${session} is no longer in the queue of lock ${show(name)}`;
-  return refuse('not-held', `${what} with token ${token}: it was removed`);
+  return checkLimits('not-held', `${what} with token ${token}: it was removed`);
 }
 
 /**
@@ -95,13 +95,13 @@ export function listLocks(
   state: RegistryState,
   leases: Leases,
   query: Extract<RegistryQuery, { type: 'locks' }>,
-): RegistryAnswer {
+): QueryResponse {
   const { start, end } = query;
   if (end !== undefined && end < start) {
-    return refuse('invalid-argument', 'the end of a range must not be before its start');
+    return checkLimits('invalid-argument', 'the end of a range must not be before its start');
   }
-  const refusal = checkLockBounds(state, query);
-  if (refusal !== undefined) return refusal;
+  const rejection = checkLockBounds(state, query);
+  if (rejection !== undefined) return rejection;
   const { store } = state;
   const time = timeOf(state, leases);
   const page = new Page<LockInfo>(query.limit);
@@ -138,7 +138,12 @@ export function infoOf(queue: LockQueue, leases: Leases, time: number): LockInfo
   return { name, holders, held: granted.size, permits, waiting: waiting.size };
 }
 
-function entryOf(queue: LockQueue, place: Place, leases: Leases, time: number): LockQueueEntry {
+function entryOf(
+  queue: LockQueue,
+  place: QueuePlace,
+  leases: Leases,
+  time: number,
+): LockQueueEntry {
   const { session, token, terms, entry } = place;
   const { stored, expiresAt, time: since } = entry.latest;
   const delayed = expiresAt !== undefined;

@@ -8,7 +8,7 @@ export class Page<Item> {
   /** Whether an item found no room. */
   more = false;
   readonly #limit: number;
-  #room = MAX_PAGE_BYTES;
+  #bytesLeft = MAX_PAGE_BYTES;
 
   /** `limit`: the greatest number of items; 0 for any. */
   constructor(limit: number) {
@@ -22,8 +22,8 @@ export class Page<Item> {
 
   /** Returns whether there was room for the item. */
   add(item: Item, bytes: number): boolean {
-    this.#room -= bytes;
-    this.more = this.isFull || (this.#room < 0 && this.items.length > 0);
+    this.#bytesLeft -= bytes;
+    this.more = this.isFull || (this.#bytesLeft < 0 && this.items.length > 0);
     if (!this.more) this.items.push(item);
     return !this.more;
   }

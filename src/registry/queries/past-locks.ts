@@ -3,16 +3,16 @@ import { checkLockBounds, checkLockName } from './key-limits.ts';
 import { infoOf, type Leases, placesOf, sizeOf } from './locks.ts';
 import { Page } from './page.ts';
 import { checkKeyRange } from './ranges.ts';
-import { checkRevision, meantRevision, timeOfRevision } from './revision-times.ts';
+import { checkRevision, resolveRevision, timeOfRevision } from './revision-times.ts';
 import { MAX_QUERY_SCANNED, ScanBudget } from './scan.ts';
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import { KeyEntry, type KeyVersion } from '../store/key-version.ts';
-import { LockQueue, type Place, placeOf } from '../store/lock-queue.ts';
+import { LockQueue, type QueuePlace, placeOf } from '../store/lock-queue.ts';
 import { readStoredTerms } from '../store/lock-terms.ts';
 import { sessionOfPlace } from '../schema/lock-queue-keys.ts';
 import type { RegistryState } from '../state.ts';
 import type { PastQuery } from '../schema/past-types.ts';
-import type { RegistryAnswer } from '../schema/query-types.ts';
+import type { QueryResponse } from '../schema/query-types.ts';
 import type { LockInfo } from '../schema/types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 
@@ -23,12 +23,12 @@ function noLeases(now: number): Leases {
   return { now, remainingMs: () => undefined };
 }
 
-export function pastQueue(state: RegistryState, query: QueryOf<'pastQueue'>): RegistryAnswer {
+export function pastQueue(state: RegistryState, query: QueryOf<'pastQueue'>): QueryResponse {
   const { name } = query;
-  const revision = meantRevision(state, query.revision);
-  const refusal = checkRevision(state, revision) ?? checkLockName(state, name);
-  if (refusal !== undefined) return refusal;
-  if (name.length === 0) return refuse('invalid-key', 'the name of a lock must not be empty');
+  const revision = resolveRevision(state, query.revision);
+  const rejection = checkRevision(state, revision) ?? checkLockName(state, name);
+  if (rejection !== undefined) return rejection;
+  if (name.length === 0) return checkLimits('invalid-key', 'the name of a lock must not be empty');
   const time = timeOfRevision(state, revision);
   const present = state.store.locks.queue(name);
   const budget = new ScanBudget(MAX_QUERY_SCANNED, false);
@@ -37,12 +37,12 @@ export function pastQueue(state: RegistryState, query: QueryOf<'pastQueue'>): Re
   return { type: 'lockQueue', revision: state.store.revision, time, ...page };
 }
 
-export function pastLocks(state: RegistryState, query: QueryOf<'pastLocks'>): RegistryAnswer {
+export function pastLocks(state: RegistryState, query: QueryOf<'pastLocks'>): QueryResponse {
   const { start, end } = query;
-  const revision = meantRevision(state, query.revision);
-  const refusal =
+  const revision = resolveRevision(state, query.revision);
+  const rejection =
     checkRevision(state, revision) ?? checkKeyRange(query) ?? checkLockBounds(state, query);
-  if (refusal !== undefined) return refusal;
+  if (rejection !== undefined) return rejection;
   const time = timeOfRevision(state, revision);
   const leases = noLeases(time);
   const budget = new ScanBudget(MAX_QUERY_SCANNED, false);
@@ -73,14 +73,14 @@ function queueAt(
 }
 
 /** Builds the queue of a lock from its places, in any order. */
-export function queueOf(name: ByteString, places: Iterable<Place>): LockQueue {
+export function queueOf(name: ByteString, places: Iterable<QueuePlace>): LockQueue {
   const queue = new LockQueue(name);
   for (const place of [...places].toSorted((a, b) => a.token - b.token)) queue.join(place);
   return queue;
 }
 
 /** The place that a record stood for. */
-export function placeIn(version: KeyVersion): Place {
+export function placeIn(version: KeyVersion): QueuePlace {
   const { terms } = readStoredTerms(version.stored);
   return placeOf(new KeyEntry(version), sessionOfPlace(version.key), terms);
 }
@@ -91,8 +91,8 @@ export function placesAt(
   { entries }: LockQueue,
   revision: Revision,
   budget: ScanBudget,
-): Map<ByteString, Place> {
-  const places = new Map<ByteString, Place>();
+): Map<ByteString, QueuePlace> {
+  const places = new Map<ByteString, QueuePlace>();
   for (const { key, latest } of entries) {
     let units = 1;
     let version: KeyVersion | undefined = latest;

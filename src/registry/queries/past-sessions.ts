@@ -1,8 +1,8 @@
 /** Sessions at an earlier revision, and those that made changes. */
 import { MAX_PAGE_BYTES } from './key-limits.ts';
-import { checkRevision, meantRevision, timeOfRevision } from './revision-times.ts';
+import { checkRevision, resolveRevision, timeOfRevision } from './revision-times.ts';
 import { Page } from './page.ts';
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import { MAX_ASKED } from '../schema/past-types.ts';
 import { GUEST } from '../schema/built-in-rights.ts';
 import { changeAt } from '../store/history.ts';
@@ -10,7 +10,7 @@ import { type Actor, sessionOf } from '../store/key-version.ts';
 import type { RegistryState } from '../state.ts';
 import type { Session } from '../store/session-table.ts';
 import type { PastQuery, PastSession } from '../schema/past-types.ts';
-import type { RegistryAnswer } from '../schema/query-types.ts';
+import type { QueryResponse } from '../schema/query-types.ts';
 import type { Revision, SessionId } from '../schema/basics.ts';
 
 /** The assumed size of a session, without its label and metadata. */
@@ -23,12 +23,12 @@ export function sizeOfSession({ label, metadata }: Pick<Session, 'label' | 'meta
 /** Those of the sessions that this replica knows, as many as there is room for in an answer. */
 export function findSessions(state: RegistryState, ids: ReadonlySet<SessionId>): PastSession[] {
   const sessions: PastSession[] = [];
-  let room = MAX_PAGE_BYTES;
+  let bytesLeft = MAX_PAGE_BYTES;
   for (const id of ids) {
     const session = findSession(state, id);
     if (session === undefined) continue;
-    room -= sizeOfSession(session);
-    if (room < 0) break;
+    bytesLeft -= sizeOfSession(session);
+    if (bytesLeft < 0) break;
     sessions.push(session);
   }
   return sessions;
@@ -50,10 +50,10 @@ export function maySeeSession(
 export function authors(
   state: RegistryState,
   { revisions }: Extract<PastQuery, { type: 'authors' }>,
-): RegistryAnswer {
+): QueryResponse {
   if (revisions.length > MAX_ASKED) {
     const rule = `at most ${MAX_ASKED} at once`;
-    return refuse('invalid-argument', `the authors of ${revisions.length} revisions: ${rule}`);
+    return checkLimits('invalid-argument', `the authors of ${revisions.length} revisions: ${rule}`);
   }
   const found = revisions.map((revision) => sessionOf(actorOf(state, revision)));
   const sessions = findSessions(state, new Set(found));
@@ -70,12 +70,12 @@ function actorOf({ store }: RegistryState, revision: Revision): Actor {
 export function owners(
   state: RegistryState,
   { sessions, revisions }: Extract<PastQuery, { type: 'owners' }>,
-): RegistryAnswer {
+): QueryResponse {
   const { store, ended, rights } = state;
   const count = sessions.length + revisions.length;
   if (count > MAX_ASKED) {
     const rule = `at most ${MAX_ASKED} at once`;
-    return refuse('invalid-argument', `the users of ${count} sessions or revisions: ${rule}`);
+    return checkLimits('invalid-argument', `the users of ${count} sessions or revisions: ${rule}`);
   }
   const actors = [...sessions, ...revisions.map((revision) => actorOf(state, revision))];
   const found = actors.map((actor) => {
@@ -111,11 +111,11 @@ function endedSession(session: Ended): PastSession {
 export function pastSessions(
   state: RegistryState,
   query: Extract<PastQuery, { type: 'pastSessions' }>,
-): RegistryAnswer {
+): QueryResponse {
   const { after, limit } = query;
-  const revision = meantRevision(state, query.revision);
-  const refusal = checkRevision(state, revision);
-  if (refusal !== undefined) return refusal;
+  const revision = resolveRevision(state, query.revision);
+  const rejection = checkRevision(state, revision);
+  if (rejection !== undefined) return rejection;
   const { store, ended } = state;
   const isLatest = revision === store.revision;
   const endOfRevision = isLatest ? Infinity : timeOfRevision(state, (revision + 1) as Revision);

@@ -1,28 +1,28 @@
 /** Runs a query for a range, in steps between which commands may be applied. */
 import { checkBounds, MAX_PAGE_BYTES } from './key-limits.ts';
 import { countAtRevision } from './counts.ts';
-import { dueTimeOf, meantRevision } from './revision-times.ts';
+import { dueTimeOf, resolveRevision } from './revision-times.ts';
 import { checkRange, inKeyOrder, readRange } from './ranges.ts';
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import { MAX_QUERY_SCANNED, ScanBudget } from './scan.ts';
 import type { RegistryState } from '../state.ts';
 import type { Steps } from '../steps.ts';
-import type { RegistryAnswer } from '../schema/query-types.ts';
+import type { QueryResponse } from '../schema/query-types.ts';
 import type { RangeQuery } from '../schema/types.ts';
 
 /**
  * The result is as of the first step, and is valid until the next command. No command may be
  * unfinished during a step. A caller that gives up has to call `return`.
  */
-export function* answerRange(
+export function* runRangeQuery(
   state: RegistryState,
   time: number,
   asked: RangeQuery,
-): Steps<RegistryAnswer> {
-  const refusal = checkRange(state, asked) ?? checkBounds(state, asked);
-  if (refusal !== undefined) return refusal;
+): Steps<QueryResponse> {
+  const rejection = checkRange(state, asked) ?? checkBounds(state, asked);
+  if (rejection !== undefined) return rejection;
   const { revision } = state.store;
-  const query = { ...asked, revision: meantRevision(state, asked.revision) };
+  const query = { ...asked, revision: resolveRevision(state, asked.revision) };
   const budget = new ScanBudget(MAX_QUERY_SCANNED, false, dueTimeOf(state, query.revision));
   const pin = { compactRevision: query.revision };
   state.compaction.pin(pin);
@@ -30,15 +30,15 @@ export function* answerRange(
     if (query.select?.countOnly === true) {
       return { type: 'count', revision, ...(yield* countAtRevision(state, query, budget)) };
     }
-    const room = { bytes: MAX_PAGE_BYTES, budget, atLeastOne: true };
-    const { views, more, next } = yield* readRange(state, query, room);
+    const allowance = { bytes: MAX_PAGE_BYTES, budget, atLeastOne: true };
+    const { views, more, next } = yield* readRange(state, query, allowance);
     if (next === undefined || inKeyOrder(query)) {
       return { type: 'range', revision, time, views, more, next };
     }
   } finally {
     state.compaction.unpin(pin);
   }
-  return refuse(
+  return checkLimits(
     'too-large',
     `a range that is sorted may visit ${MAX_QUERY_SCANNED} keys at most, and counts one more for ` +
       'every 64 bytes of values it sorts by: narrow it, or read it in key order',

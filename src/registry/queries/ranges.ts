@@ -3,18 +3,18 @@ import { EMPTY_VALUE, KeyVersion } from '../store/key-version.ts';
 import { checkRevision } from './revision-times.ts';
 import { FirstInOrder, hasFilter, isByKey, matches } from './ordering.ts';
 import { recentVersions } from './recent-versions.ts';
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import { type ScanBudget, scanInSteps } from './scan.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { RegistryState } from '../state.ts';
-import type { KeyRange, KeyView, RangeQuery, RegistryRefusal } from '../schema/types.ts';
+import type { KeyRange, KeyView, RangeQuery, RegistryError } from '../schema/types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 
 /** The assumed size of a record, without its key and value. */
 export const RECORD_BYTES = 64;
 
 /** How large an answer may be, and how many keys may be visited for it. */
-export interface ReadRoom {
+export interface ReadAllowance {
   readonly bytes: number;
   readonly budget: ScanBudget;
   /** Return at least one record, however large it is. */
@@ -43,13 +43,13 @@ export function bytesOfRead(record: KeyVersion): number {
   return RECORD_BYTES + record.key.length + record.valueLength + record.node.length;
 }
 
-export function checkKeyRange({ start, end }: KeyRange): RegistryRefusal | undefined {
+export function checkKeyRange({ start, end }: KeyRange): RegistryError | undefined {
   if (end === undefined || end >= start) return undefined;
-  return refuse('invalid-argument', 'the end of a range must not be before its start');
+  return checkLimits('invalid-argument', 'the end of a range must not be before its start');
 }
 
 /** Returns a refusal when the range is invalid or its revision cannot be read. */
-export function checkRange(state: RegistryState, query: RangeQuery): RegistryRefusal | undefined {
+export function checkRange(state: RegistryState, query: RangeQuery): RegistryError | undefined {
   return checkRevision(state, query.revision) ?? checkKeyRange(query);
 }
 
@@ -60,7 +60,7 @@ export function checkRange(state: RegistryState, query: RangeQuery): RegistryRef
 export function* readRange(
   state: RegistryState,
   query: RangeQuery,
-  room: ReadRoom,
+  allowance: ReadAllowance,
 ): Steps<RangeRead> {
   const limit = query.limit === 0 ? Infinity : query.limit;
   const views: KeyView[] = [];
@@ -69,7 +69,7 @@ export function* readRange(
   const take = (found: KeyVersion): boolean => {
     const record = query.keysOnly ? withoutValue(found) : found;
     const after = bytes + bytesOfRead(record);
-    const fits = after <= room.bytes || (room.atLeastOne && views.length === 0);
+    const fits = after <= allowance.bytes || (allowance.atLeastOne && views.length === 0);
     more = views.length >= limit || !fits;
     if (more) return false;
     bytes = after;
@@ -77,15 +77,15 @@ export function* readRange(
     return true;
   };
   if (query.select === undefined) {
-    const next = yield* scanInSteps(state, query, query.revision, room.budget, take);
+    const next = yield* scanInSteps(state, query, query.revision, allowance.budget, take);
     return { views, more: more || next !== undefined, bytes, next };
   }
   // The one after the last shows that there are more.
-  const wanted = Math.min(limit, Math.max(1, Math.floor(room.bytes / RECORD_BYTES))) + 1;
+  const wanted = Math.min(limit, Math.max(1, Math.floor(allowance.bytes / RECORD_BYTES))) + 1;
   const size = (found: KeyVersion): number =>
     bytesOfRead(found) - (query.keysOnly ? found.valueLength : 0);
-  const most = { bytes: room.bytes, size };
-  const { records, next } = yield* firstRecords(state, query, room.budget, wanted, most);
+  const most = { bytes: allowance.bytes, size };
+  const { records, next } = yield* firstRecords(state, query, allowance.budget, wanted, most);
   for (const record of records) {
     if (!take(record)) return { views, more, bytes, next: undefined };
     if (views.length % ITEMS_PER_STEP === 0) yield;

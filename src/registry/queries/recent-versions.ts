@@ -37,10 +37,10 @@ export function* recentVersions(
   for (let at: number = revision; at >= oldest && leading.size < wanted; at--) {
     if (at <= compaction.compactRevision) return undefined;
     const changes = store.history.at(at)!;
-    for (let place = 0; place < changeCount(changes); place++) {
+    for (let position = 0; position < changeCount(changes); position++) {
       if (++visited > scanned) return undefined;
       if (visited % ITEMS_PER_STEP === 0) yield;
-      const change = changeAt(changes, place);
+      const change = changeAt(changes, position);
       if (change.key < start || (end !== undefined && change.key >= end)) continue;
       const version = store.find(change.key)?.at(revision);
       if (version === undefined || isDueAt(version, dueAt) || !matches(version, select)) continue;

@@ -1,26 +1,26 @@
 /** Which revisions history still has, and when they were made. */
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import { changeAt } from '../store/history.ts';
 import type { RegistryState } from '../state.ts';
 import type { PastQuery } from '../schema/past-types.ts';
-import type { RegistryAnswer } from '../schema/query-types.ts';
-import type { RegistryRefusal } from '../schema/types.ts';
+import type { QueryResponse } from '../schema/query-types.ts';
+import type { RegistryError } from '../schema/types.ts';
 import type { Revision } from '../schema/basics.ts';
 
 /** Returns a refusal when a revision cannot be read; 0 stands for the latest. */
 export function checkRevision(
   { store, compaction }: RegistryState,
   revision: Revision,
-): RegistryRefusal | undefined {
+): RegistryError | undefined {
   const { compactRevision } = compaction;
   if (revision > store.revision) {
-    return refuse(
+    return checkLimits(
       'invalid-argument',
       `revision ${revision} is yet to come: the latest is ${store.revision}`,
     );
   }
   if (revision !== 0 && revision < compactRevision) {
-    return refuse(
+    return checkLimits(
       'compacted',
       `revision ${revision} is compacted: the oldest that can be read is ${compactRevision}`,
     );
@@ -29,7 +29,7 @@ export function checkRevision(
 }
 
 /** The revision that a query means: 0 stands for the latest. */
-export function meantRevision({ store }: RegistryState, revision: Revision): Revision {
+export function resolveRevision({ store }: RegistryState, revision: Revision): Revision {
   return revision === 0 ? store.revision : revision;
 }
 
@@ -61,7 +61,7 @@ export function timeline(
   state: RegistryState,
   now: number,
   { time }: Extract<PastQuery, { type: 'timeline' }>,
-): RegistryAnswer {
+): QueryResponse {
   const { store, ended, clock } = state;
   const { revision } = store;
   const at = (known: Revision): { revision: Revision; time: number } => {
@@ -70,7 +70,7 @@ export function timeline(
   const oldest = at(oldestRevision(state));
   if (time !== undefined && time < oldest.time) {
     const rule = `the oldest revision that can be read is ${oldest.revision}`;
-    return refuse('compacted', `history does not reach back so far: ${rule}`);
+    return checkLimits('compacted', `history does not reach back so far: ${rule}`);
   }
   return {
     type: 'timeline',

@@ -1,7 +1,12 @@
-import type { LoginWay, RightsAnswer, RightsQuery, RightsRecords } from '../schema/rights-types.ts';
-import { refuse } from '../limit-checks.ts';
+import type {
+  LoginWay,
+  RightsResponse,
+  RightsQuery,
+  RightsRecords,
+} from '../schema/rights-types.ts';
+import { checkLimits } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
-import type { RegistryRefusal } from '../schema/types.ts';
+import type { RegistryError } from '../schema/types.ts';
 
 const NO_BYTES = new Uint8Array(0);
 
@@ -11,9 +16,9 @@ export function shownRights(
   now: number,
   login: number,
   { all }: RightsQuery,
-): RightsAnswer | RegistryRefusal {
+): RightsResponse | RegistryError {
   const user = rights.userOf(login);
-  if (user === undefined) return refuse('not-logged-in', 'this login has ended: log in again');
+  if (user === undefined) return checkLimits('not-logged-in', 'this login has ended: log in again');
   const shown = all ? rights.records : ownPart(rights, login, user);
   // Clients add a token's lifetime to this, and a follower only knows the time of its last entry.
   const time = clock.present(now);

@@ -1,8 +1,8 @@
 /** One session with the names of its keys. */
-import { refuse } from '../limit-checks.ts';
+import { checkLimits } from '../limit-checks.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import type { ByteString } from '../schema/basics.ts';
-import type { RegistryAnswer, RegistryQuery } from '../schema/query-types.ts';
+import type { QueryResponse, RegistryQuery } from '../schema/query-types.ts';
 import type { RegistryState } from '../state.ts';
 import type { Session } from '../store/session-table.ts';
 import { Page } from './page.ts';
@@ -16,12 +16,12 @@ const MAX_NAMES = 8192;
 export function sessionWithKeys(
   state: RegistryState,
   { session: id, lease, after, limit }: Extract<RegistryQuery, { type: 'session' }>,
-): RegistryAnswer {
+): QueryResponse {
   const { revision, sessions } = state.store;
   const session = id === 0 ? sessions.withLease(lease) : sessions.get(id);
   if (session === undefined) {
     const what = id === 0 ? `a session with lease ${lease}` : `session ${id}`;
-    return refuse(
+    return checkLimits(
       'session-expired',
       `${what} is not open: it expired, was closed, or never was`,
       id === 0 ? {} : { session: id },

@@ -52,7 +52,7 @@ export {
   noticeKey,
   noticePrefix,
   NUMBER_DIGITS,
-  placeOfEdge,
+  entryOfEdge,
   reservedKind,
   type ReservedKind,
   TABLE_PREFIX,
@@ -68,7 +68,7 @@ export type * from './table-types.ts';
 export {
   compareTrees,
   TreeNotComparable,
-  type AnswerPair,
+  type ResponsePair,
   type DifferenceHandler,
   type KeyDifference,
   type TreeDifference,

@@ -19,7 +19,7 @@ export type MachineCommand = MachineRequest & {
  * The leader puts machines in force, or newer versions of them, once every member has the code.
  * What is in force already stays.
  */
-export interface SetMachinesCommand extends MachinesInForce {
+export interface SetMachinesCommand extends ActiveMachines {
   readonly type: 'setMachines';
 }
 
@@ -52,7 +52,7 @@ export interface EntryDigests {
 }
 
 /** These need the fourth level. */
-export type MachineUpkeepCommand =
+export type MachineMaintenanceCommand =
   | { readonly type: 'planSchedules'; readonly plans: readonly SchedulePlan[] }
   | { readonly type: 'checkMachines'; readonly machines: readonly EntryDigests[] }
   | { readonly type: 'migrateMachine'; readonly machine: ByteString; readonly version: number }
@@ -62,7 +62,7 @@ export type MachineUpkeepCommand =
   | { readonly type: 'resetMachineDate'; readonly clientDate: number };
 
 /** The machines that the log may use. */
-export interface MachinesInForce {
+export interface ActiveMachines {
   /** Versions by the names of the machines. */
   readonly versions: ReadonlyMap<ByteString, number>;
   /** Whether commands may make machines larger. They may not while memory is short. */

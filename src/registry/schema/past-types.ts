@@ -114,7 +114,7 @@ interface LocalKnowledge {
   readonly clock: readonly ClockStep[];
 }
 
-export type PastAnswer =
+export type PastResponse =
   | {
       readonly type: 'pastLocks';
       readonly revision: Revision;

@@ -2,16 +2,16 @@
 import type { ByteString, LeaseId, Revision, SessionId } from './basics.ts';
 import type { RegistryLimits } from './cluster-limits.ts';
 import type { MachineQuery, MachineReply } from './machine-types.ts';
-import type { PastAnswer, PastQuery } from './past-types.ts';
-import type { RightsAnswer, RightsQuery } from './rights-types.ts';
-import type { TreeAnswer, TreeQuery } from './tree-types.ts';
+import type { PastResponse, PastQuery } from './past-types.ts';
+import type { RightsResponse, RightsQuery } from './rights-types.ts';
+import type { TreeResponse, TreeQuery } from './tree-types.ts';
 import type {
   KeyView,
   LockInfo,
   LockPlaceRef,
   LockQueueEntry,
   RangeQuery,
-  RegistryRefusal,
+  RegistryError,
   RegistryStats,
   SessionInfo,
 } from './types.ts';
@@ -76,8 +76,8 @@ export type RegistryQuery =
   | MachineQuery
   | RightsQuery;
 
-export type RegistryAnswer =
-  | RegistryRefusal
+export type QueryResponse =
+  | RegistryError
   | {
       readonly type: 'get';
       readonly revision: Revision;
@@ -143,7 +143,7 @@ export type RegistryAnswer =
     }
   | { readonly type: 'stats'; readonly stats: RegistryStats }
   | { readonly type: 'limits'; readonly revision: Revision; readonly limits: RegistryLimits }
-  | PastAnswer
-  | TreeAnswer
+  | PastResponse
+  | TreeResponse
   | MachineReply
-  | RightsAnswer;
+  | RightsResponse;

@@ -151,7 +151,7 @@ export function edgeKey(table: ByteString, key: ByteString, id: ConnectionId): B
 }
 
 /** The table, the entry's key and the connection in the key of an edge. */
-export function placeOfEdge(edge: ByteString): {
+export function entryOfEdge(edge: ByteString): {
   readonly table: ByteString;
   readonly key: ByteString;
   readonly connection: ConnectionId;

@@ -108,7 +108,7 @@ export interface RightsRecords {
 }
 
 /** One thing that a request needs. */
-export type Need =
+export type RequiredPermission =
   | ({ readonly type: 'names'; readonly kind: NameKind; readonly verb: Verb } & NameRange)
   | { readonly type: 'power'; readonly power: Power }
   /** The session must belong to the login's user. `operate` stands in for that. */
@@ -150,7 +150,7 @@ export interface RightsQuery {
   readonly all: boolean;
 }
 
-export interface RightsAnswer {
+export interface RightsResponse {
   readonly type: 'rights';
   readonly revision: Revision;
   /** Cluster time in ms at which the query was answered. */

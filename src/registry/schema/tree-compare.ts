@@ -1,5 +1,5 @@
 import { unreachable } from '../../base/index.ts';
-import type { NamedHash, TreeAnswer, TreePath, TreeQuery, TreeState } from './tree-types.ts';
+import type { NamedHash, TreeResponse, TreePath, TreeQuery, TreeState } from './tree-types.ts';
 import type { ByteString } from './basics.ts';
 
 /** One of the two replicas that are compared. */
@@ -40,9 +40,9 @@ export class TreeNotComparable extends Error {
 }
 
 /** The answers of both replicas to one query. */
-export interface AnswerPair {
-  readonly local: TreeAnswer;
-  readonly remote: TreeAnswer;
+export interface ResponsePair {
+  readonly local: TreeResponse;
+  readonly remote: TreeResponse;
 }
 
 export type DifferenceHandler<Folded> = (difference: TreeDifference, folded: Folded) => Folded;
@@ -54,7 +54,7 @@ interface Pair {
   readonly remote: string | undefined;
 }
 
-type Asking<Result> = Generator<TreeQuery, Result, AnswerPair>;
+type Asking<Result> = Generator<TreeQuery, Result, ResponsePair>;
 
 /**
  * Finds the differences between the trees of two replicas, in a fixed order, and folds `handler`
@@ -113,9 +113,9 @@ function* compareChildren<Folded>(
   let after: ByteString | undefined;
   do {
     const query = { type: 'treeBucket', path, level: 1, bucket, after } as const;
-    const answers = yield* askBoth(query);
-    after = lastOfBoth(answers);
-    for (const { name, local, remote } of differing(answers, after)) {
+    const responses = yield* askBoth(query);
+    after = lastOfBoth(responses);
+    for (const { name, local, remote } of differing(responses, after)) {
       const childPath = [...path, name];
       const side = sideWithout(local, remote);
       if (side !== undefined && without === undefined) {
@@ -136,9 +136,9 @@ function* compareKeys<Folded>(
   let folded = initial;
   let after: ByteString | undefined;
   do {
-    const answers = yield* askBoth({ type: 'treeKeys', path, segment, after });
-    after = lastOfBoth(answers);
-    const keys = differing(answers, after).map(({ name, local, remote }): KeyDifference => {
+    const responses = yield* askBoth({ type: 'treeKeys', path, segment, after });
+    after = lastOfBoth(responses);
+    const keys = differing(responses, after).map(({ name, local, remote }): KeyDifference => {
       const side = sideWithout(local, remote);
       if (side === undefined) return { key: name, how: 'different' };
       return { key: name, how: side === 'local' ? 'missing' : 'remoteMissing' };
@@ -148,10 +148,10 @@ function* compareKeys<Folded>(
   return folded;
 }
 
-function* askBoth(query: TreeQuery): Asking<AnswerPair> {
-  const answers = yield query;
-  const local = pointOf(answers.local.state, 'local');
-  const remote = pointOf(answers.remote.state, 'remote');
+function* askBoth(query: TreeQuery): Asking<ResponsePair> {
+  const responses = yield query;
+  const local = pointOf(responses.local.state, 'local');
+  const remote = pointOf(responses.remote.state, 'remote');
   if (local.index !== remote.index) {
     throw new TreeNotComparable(
       'unequal_index',
@@ -160,7 +160,7 @@ function* askBoth(query: TreeQuery): Asking<AnswerPair> {
         'lock or update them first',
     );
   }
-  return answers;
+  return responses;
 }
 
 /** The state of a tree that can be compared; throws for any other. */
@@ -188,7 +188,7 @@ function notComparable(reason: Exclude<TreeState['type'], 'ready'>, side: TreeSi
 }
 
 /** Names whose hashes differ, in the order of names, up to `last` if it is given. */
-function differing({ local, remote }: AnswerPair, last?: ByteString): Pair[] {
+function differing({ local, remote }: ResponsePair, last?: ByteString): Pair[] {
   const [ours, theirs] = [byName(local.hashes), byName(remote.hashes)];
   const pairs: Pair[] = [];
   for (const name of new Set([...ours.keys(), ...theirs.keys()])) {
@@ -203,7 +203,7 @@ function byName(hashes: readonly NamedHash[]): Map<ByteString, string> {
 }
 
 /** The last name up to which both answers are complete; undefined when both are complete. */
-function lastOfBoth({ local, remote }: AnswerPair): ByteString | undefined {
+function lastOfBoth({ local, remote }: ResponsePair): ByteString | undefined {
   const lasts = [local, remote].filter(({ more }) => more).map(({ hashes }) => hashes.at(-1)!.name);
   return lasts.toSorted((a, b) => (a < b ? -1 : 1))[0];
 }

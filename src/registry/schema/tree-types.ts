@@ -113,7 +113,7 @@ export type TreeState =
   | { readonly type: 'not_locked' };
 
 /** `hashes` is empty unless `state` is `ready`, and always after a reset. */
-export interface TreeAnswer {
+export interface TreeResponse {
   readonly type: 'tree';
   readonly revision: Revision;
   readonly state: TreeState;

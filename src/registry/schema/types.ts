@@ -10,7 +10,7 @@ import type {
   DropMachineCommand,
   MachineCommand,
   MachineReply,
-  MachineUpkeepCommand,
+  MachineMaintenanceCommand,
   SetMachinesCommand,
 } from './machine-types.ts';
 import type { MapCommand, MapResult } from './map-types.ts';
@@ -190,7 +190,7 @@ export type RegistryCommand =
   | MachineCommand
   | SetMachinesCommand
   | DropMachineCommand
-  | MachineUpkeepCommand
+  | MachineMaintenanceCommand
   | RightsCommand;
 
 /** Keys from `start` (included) to `end` (excluded); to the last key if `end` is undefined. */
@@ -289,7 +289,7 @@ export type RegistryErrorCode =
   | 'rights-changed';
 
 /** The error in a result or an answer. */
-export interface RegistryRefusal {
+export interface RegistryError {
   readonly type: 'error';
   readonly code: RegistryErrorCode;
   readonly message: ByteString;
@@ -299,7 +299,7 @@ export interface RegistryRefusal {
 
 /** The result of a command. It is deterministic: every replica computes the same one. */
 export type RegistryResult =
-  | RegistryRefusal
+  | RegistryError
   /** `view`: the key after a put or persist, or before a delete. */
   | { readonly type: 'key'; readonly revision: Revision; readonly view: KeyView }
   | {
@@ -441,7 +441,7 @@ export type LeaseQuery =
       readonly areSessions: boolean;
       readonly leases: readonly LeaseId[];
     };
-export type LeaseAnswer =
+export type LeaseResponse =
   | {
       readonly type: 'keepAlive';
       /** For each session in the query its TTL in ms, or 0 if it has ended. */

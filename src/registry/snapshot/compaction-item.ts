@@ -3,20 +3,20 @@ import type { ByteReader, ByteWriter } from '../../base/index.ts';
 import { CompactedDeletes, type DeletedSpan } from '../store/compacted-deletes.ts';
 import type { Compaction, Takeover } from '../store/compaction.ts';
 
-export interface CompactionCut {
+export interface CapturedCompaction {
   readonly takeover: Takeover;
   readonly knownAfter: number;
   readonly spans: readonly DeletedSpan[];
 }
 
-export function cutCompaction({ takeover, deletes }: Compaction): CompactionCut {
+export function captureCompaction({ takeover, deletes }: Compaction): CapturedCompaction {
   return { takeover, knownAfter: deletes.knownAfter, spans: [...deletes.spans] };
 }
 
-export function writeCompaction(writer: ByteWriter, cut: CompactionCut): void {
-  writer.varint(cut.takeover.revision).varint(cut.takeover.until);
-  writer.varint(cut.knownAfter).varint(cut.spans.length);
-  for (const { first, last, revision } of cut.spans) {
+export function writeCompaction(writer: ByteWriter, captured: CapturedCompaction): void {
+  writer.varint(captured.takeover.revision).varint(captured.takeover.until);
+  writer.varint(captured.knownAfter).varint(captured.spans.length);
+  for (const { first, last, revision } of captured.spans) {
     writer.byteString(first).byteString(last).varint(revision);
   }
 }

@@ -1,6 +1,6 @@
 /** Builds a state from the data of another system, by the rules of the registry's commands. */
 import { finish, NEWEST_LEVEL } from '../../base/index.ts';
-import type { Act } from '../execution-context.ts';
+import type { ExecutionContext } from '../execution-context.ts';
 import { changeRights } from '../commands/rights.ts';
 import { openLease } from '../commands/sessions.ts';
 import { NO_SESSION, type LeaseId, type Revision, type SessionId } from '../schema/basics.ts';
@@ -26,12 +26,12 @@ export function importedState(data: ImportedState): { state: RegistryState; inde
   raiseLevel(state, NEWEST_LEVEL);
   // Limits that differ from these stay in force, like those that an operator has changed.
   state.configuredLimits = defaultLimits;
-  const act: Act = { state, session: NO_SESSION, node: '', index: 0 };
+  const context: ExecutionContext = { state, session: NO_SESSION, node: '', index: 0 };
   const sessions = new Map<LeaseId | undefined, SessionId>();
   for (const request of data.leases) {
     const index = sessions.size + 1;
     const ttlMs = Math.min(request.ttlMs, state.limits.maxTtlMs);
-    check(`lease ${request.lease}`, openLease({ ...act, index }, { ...request, ttlMs }));
+    check(`lease ${request.lease}`, openLease({ ...context, index }, { ...request, ttlMs }));
     sessions.set(request.lease, index as SessionId);
   }
   for (const { lease, ...record } of data.keys.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
@@ -40,7 +40,7 @@ export function importedState(data: ImportedState): { state: RegistryState; inde
     const session = sessions.get(lease) ?? NO_SESSION;
     state.store.load({ ...record, session, expiresAt: undefined, node: '', time: 0 });
   }
-  importRights(act, data);
+  importRights(context, data);
   return { state, index: Math.max(sessions.size, state.rights.records.lastId) };
 }
 
@@ -56,12 +56,15 @@ function limitsFor({ keys, leases }: ImportedState): RegistryLimits {
   return { ...defaultLimits, maxKeyBytes, maxValueBytes, maxSessions };
 }
 
-function importRights(act: Act, { roles, users, closedWith }: ImportedState): void {
+function importRights(
+  context: ExecutionContext,
+  { roles, users, closedWith }: ImportedState,
+): void {
   const at = 0 as Revision;
   const change = (what: string, command: RightsCommand): number => {
-    const progress = changeRights(act, command);
+    const progress = changeRights(context, command);
     check(what, progress.type === 'unfinished' ? finish(progress.steps) : progress);
-    return act.state.rights.records.lastId;
+    return context.state.rights.records.lastId;
   };
   const roleIds = new Map([[ROOT.name, ROOT.id]]);
   for (const { name, grants } of roles) {

@@ -1,18 +1,18 @@
 import { type ByteReader, type ByteWriter, finish } from '../../base/index.ts';
 import { liveWithPrefix } from '../commands/live-keys.ts';
-import { type Guest, type GuestReader, Guests } from '../hosted-machines.ts';
-import { readInForce } from '../active-machines.ts';
+import { type HostedMachine, type MachineReader, HostedMachines } from '../hosted-machines.ts';
+import { readActive } from '../active-machines.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { DROPPED_PREFIX, MACHINES_KEY } from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
 import { byteStringOf } from '../store/key-version.ts';
 
 /** The records say which machines there are, and which were dropped. */
-export function readMachines({ guests, store }: Pick<RegistryState, 'guests' | 'store'>): void {
-  const inForce = store.find(MACHINES_KEY)?.live;
-  if (inForce !== undefined) guests.inForce = readInForce(byteStringOf(inForce.stored));
+export function readMachines({ machines, store }: Pick<RegistryState, 'machines' | 'store'>): void {
+  const active = store.find(MACHINES_KEY)?.live;
+  if (active !== undefined) machines.inForce = readActive(byteStringOf(active.stored));
   const dropped = finish(liveWithPrefix(store, DROPPED_PREFIX));
-  guests.dropped = new Set(dropped.map(({ key }) => key.slice(DROPPED_PREFIX.length)));
+  machines.dropped = new Set(dropped.map(({ key }) => key.slice(DROPPED_PREFIX.length)));
 }
 
 /** What a snapshot of level 4 has of machines beside their states and records. */
@@ -21,7 +21,7 @@ export interface MachineMarks {
   readonly diverged: ReadonlyMap<ByteString, number>;
 }
 
-export function marksOf({ lastDate, digests }: Guests): MachineMarks {
+export function marksOf({ lastDate, digests }: HostedMachines): MachineMarks {
   return { lastDate, diverged: digests.diverged };
 }
 
@@ -30,25 +30,25 @@ export function writeMarks(writer: ByteWriter, { lastDate, diverged }: MachineMa
   for (const [machine, index] of diverged) writer.byteString(machine).varint(index);
 }
 
-export function readMarks(reader: ByteReader, guests: Guests): void {
-  guests.lastDate = reader.varint();
+export function readMarks(reader: ByteReader, machines: HostedMachines): void {
+  machines.lastDate = reader.varint();
   const diverged = new Map<ByteString, number>();
   for (let left = reader.varint(); left > 0; left--) {
     diverged.set(reader.byteString(), reader.varint());
   }
-  guests.digests.diverged = diverged;
+  machines.digests.diverged = diverged;
 }
 
 /** Reads the parts of machines in a snapshot. */
-export class GuestPartsReader {
-  readonly guests: Guests;
-  readonly #readers = new Map<ByteString, GuestReader>();
+export class MachinePartsReader {
+  readonly machines: HostedMachines;
+  readonly #readers = new Map<ByteString, MachineReader>();
   readonly #carried = new Map<ByteString, Uint8Array[]>();
 
   /** Parts of machines that `known` lacks are carried as they are. */
-  constructor(known: ReadonlyMap<ByteString, Guest>) {
-    for (const [name, guest] of known) this.#readers.set(name, guest.reader());
-    this.guests = new Guests(known, this.#carried);
+  constructor(known: ReadonlyMap<ByteString, HostedMachine>) {
+    for (const [name, hosted] of known) this.#readers.set(name, hosted.reader());
+    this.machines = new HostedMachines(known, this.#carried);
   }
 
   push(name: ByteString, piece: Uint8Array): void {
@@ -68,7 +68,7 @@ export class GuestPartsReader {
    * Throws a `WrongProgramError` when this program lacks a machine in force.
    */
   finish(): void {
-    this.guests.checkProgram();
+    this.machines.checkProgram();
     const read = Array.from(this.#readers.values(), (reader) => reader.finish());
     for (const use of read) use();
   }

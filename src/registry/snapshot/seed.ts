@@ -17,7 +17,7 @@ import { recordLevel } from '../level-upgrade.ts';
 import { isReserved } from '../schema/reserved-keys.ts';
 import { importedState } from './imported-state.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
-import { PAUSE, SnapshotCut, writeSnapshot } from './snapshot-writer.ts';
+import { PAUSE, SnapshotView, writeSnapshot } from './snapshot-writer.ts';
 import { RegistryState } from '../state.ts';
 import { Session } from '../store/session-table.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
@@ -65,7 +65,7 @@ export class SnapshotImage implements ReadSnapshot {
     const raised = finish(seedOf(state, index, raiseBy));
     return {
       summary: summaryOf(raised),
-      chunks: () => writeSnapshot(new SnapshotCut(raised)),
+      chunks: () => writeSnapshot(new SnapshotView(raised)),
     };
   }
 }
@@ -79,7 +79,7 @@ export function* beginningAt(index: number, reader: SnapshotReader): Generator<U
   const steps = seedOf(state, index, Math.max(0, index - state.store.revision));
   let step = steps.next();
   for (; step.done !== true; step = steps.next()) yield PAUSE;
-  yield* writeSnapshot(new SnapshotCut(step.value));
+  yield* writeSnapshot(new SnapshotView(step.value));
 }
 
 /** Makes the seed's state out of `state`, which is used up. */
@@ -88,8 +88,8 @@ function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<Re
   const sessions = [...store.sessions.values()].flatMap(({ id, lease }) => (lease ? [] : id));
   // Keys and timers that are due wait for the new cluster, which has the machines' code.
   store.index = index;
-  const act = { state, session: NO_SESSION, node: '', index };
-  const progress = expireSessions(act, { type: 'expireSessions', sessions });
+  const context = { state, session: NO_SESSION, node: '', index };
+  const progress = expireSessions(context, { type: 'expireSessions', sessions });
   if (progress.type === 'unfinished') yield* progress.steps;
   const revision = store.revision + raiseBy;
   if (!Number.isSafeInteger(revision)) {
@@ -126,11 +126,11 @@ function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<Re
  * which ends every seed.
  */
 function raisedState(
-  { limits, configuredLimits, level, dates, store, guests, rights }: RegistryState,
+  { limits, configuredLimits, level, dates, store, machines, rights }: RegistryState,
   revision: Revision,
 ): RegistryState {
   const before = level === FIRST_LEVEL ? revision : ((revision - 1) as Revision);
-  const raised = new RegistryState(limits, before, store.time, level, guests);
+  const raised = new RegistryState(limits, before, store.time, level, machines);
   raised.configuredLimits = configuredLimits;
   raised.dates = dates;
   raised.store.locks.movedAt = store.locks.movedAt;

@@ -44,7 +44,7 @@ export const ItemTag = {
    */
   session: 2,
   /** Sequence number and encoded result; belongs to the last session. */
-  answer: 3,
+  result: 3,
   /** A record. */
   key: 4,
   /** Number of changes. */

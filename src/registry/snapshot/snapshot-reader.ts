@@ -16,13 +16,13 @@ import { readRecord } from '../schema/codec/record.ts';
 import { decodeResult } from '../schema/codec/result.ts';
 import { copyVersion } from '../store/key-version.ts';
 import { limitsFault } from '../schema/limits.ts';
-import { DATED_LEVEL, NotedDates } from '../store/leader-dates.ts';
+import { DATED_LEVEL, LeaderDates } from '../store/leader-dates.ts';
 import { Session } from '../store/session-table.ts';
 import { BLOCK_HEADER_BYTES, BLOCK_MARK, ItemTag, SnapshotVersion } from './snapshot-format.ts';
 import { LEASES_LEVEL, readLease } from '../schema/lease-id.ts';
-import type { Guest } from '../hosted-machines.ts';
+import type { HostedMachine } from '../hosted-machines.ts';
 import { readCompaction } from './compaction-item.ts';
-import { GuestPartsReader, readMachines, readMarks } from './machine-parts.ts';
+import { MachinePartsReader, readMachines, readMarks } from './machine-parts.ts';
 import { RegistryState } from '../state.ts';
 import type {
   KeyEvent,
@@ -40,7 +40,7 @@ class DamagedBlockError extends MalformedBytesError {}
 /** The longest block. A greater length means that the snapshot is damaged. */
 const MAX_BLOCK_BYTES = 2 ** 30;
 /** Items come in the order of their tags, except for these, which were added later. */
-const PLACES = new Map<number, number>([
+const RANKS = new Map<number, number>([
   [ItemTag.compaction, ItemTag.session - 0.5],
   [ItemTag.endedLease, ItemTag.key - 0.5],
   [ItemTag.machine, ItemTag.end - 0.5],
@@ -62,14 +62,14 @@ export class SnapshotReader {
   /** Changes of the current revision that are still to come. */
   #changesLeft = 0;
   /** The last item's place in the order of items. */
-  #lastPlace: number = ItemTag.meta;
+  #lastRank: number = ItemTag.meta;
   #lastKey: ByteString = '';
   #ended = false;
-  readonly #machines: GuestPartsReader;
+  readonly #machines: MachinePartsReader;
 
   /** `machines`: those that get the states in the snapshot. The states of others are carried. */
-  constructor(machines: ReadonlyMap<ByteString, Guest> = new Map()) {
-    this.#machines = new GuestPartsReader(machines);
+  constructor(machines: ReadonlyMap<ByteString, HostedMachine> = new Map()) {
+    this.#machines = new MachinePartsReader(machines);
   }
 
   push(chunk: Uint8Array): void {
@@ -146,8 +146,8 @@ export class SnapshotReader {
       case ItemTag.session:
         this.#readSession(reader, state);
         return;
-      case ItemTag.answer:
-        this.#readAnswer(reader, state);
+      case ItemTag.result:
+        this.#readResult(reader, state);
         return;
       case ItemTag.compaction:
         readCompaction(reader, state.compaction);
@@ -189,10 +189,10 @@ export class SnapshotReader {
   #checkOrder(tag: number): void {
     const isChange = tag === ItemTag.put || tag === ItemTag.delete;
     if (isChange !== this.#changesLeft > 0) this.#damaged(`item ${tag} is out of place`);
-    if (isChange || tag === ItemTag.answer) return;
-    const place = PLACES.get(tag) ?? tag;
-    if (place < this.#lastPlace) this.#damaged(`item ${tag} is out of order`);
-    this.#lastPlace = place;
+    if (isChange || tag === ItemTag.result) return;
+    const rank = RANKS.get(tag) ?? tag;
+    if (rank < this.#lastRank) this.#damaged(`item ${tag} is out of order`);
+    this.#lastRank = rank;
   }
 
   #readMeta(reader: ByteReader): void {
@@ -215,17 +215,17 @@ export class SnapshotReader {
       compactRevision,
       time,
       undefined,
-      this.#machines.guests,
+      this.#machines.machines,
     );
     if (version >= withLevel) this.#readLevel(reader, this.#state);
     if (version < withMachines) return;
-    this.#machines.guests.lastIndex = reader.varint();
+    this.#machines.machines.lastIndex = reader.varint();
     const rights = readRights(reader);
     const records = version > withMachines ? readLoginTerms(reader, rights) : rights;
     this.#state.rights = this.#state.rights.with(records);
     if (version === withMachines) return;
     this.#state.budget.limit = readMemoryLimit(reader);
-    readMarks(reader, this.#machines.guests);
+    readMarks(reader, this.#machines.machines);
   }
 
   #readLevel(reader: ByteReader, state: RegistryState): void {
@@ -238,7 +238,7 @@ export class SnapshotReader {
     const spans = Array.from({ length: reader.varint() }, () => {
       return { from: reader.varint(), origin: reader.varint() };
     });
-    state.dates = new NotedDates(spans);
+    state.dates = new LeaderDates(spans);
   }
 
   #readLimits(reader: ByteReader): RegistryLimits {
@@ -268,13 +268,13 @@ export class SnapshotReader {
     state.store.sessions.add(this.#session);
   }
 
-  #readAnswer(reader: ByteReader, state: RegistryState): void {
+  #readResult(reader: ByteReader, state: RegistryState): void {
     if (this.#session === undefined) this.#damaged('an answer without a session');
     const sequence = reader.varint();
     const { window } = this.#session;
     const before = window.heapBytes;
     window.record(sequence, detached(state, decodeResult(reader.bytes())));
-    state.store.memory.answers(window.heapBytes - before);
+    state.store.memory.results(window.heapBytes - before);
   }
 
   #readKey(reader: ByteReader, { store }: RegistryState): void {

@@ -26,10 +26,10 @@ import {
   ItemTag,
   SnapshotVersion,
 } from './snapshot-format.ts';
-import type { GuestParts } from '../hosted-machines.ts';
+import type { MachineParts } from '../hosted-machines.ts';
 import { CALENDAR_LEVEL } from '../schema/timer-record.ts';
 import { TAKEOVER_LEVEL } from '../schema/codec/compact.ts';
-import { type CompactionCut, cutCompaction, writeCompaction } from './compaction-item.ts';
+import { type CapturedCompaction, captureCompaction, writeCompaction } from './compaction-item.ts';
 import { type MachineMarks, marksOf, writeMarks } from './machine-parts.ts';
 import { MACHINES_LEVEL } from '../schema/codec/machine.ts';
 import { LEASES_LEVEL, writeLease } from '../schema/lease-id.ts';
@@ -49,7 +49,7 @@ export const PAUSE: Uint8Array = new Uint8Array(0);
  */
 const KEYS_PER_PAUSE = 4096;
 
-interface SessionCut {
+interface CapturedSession {
   readonly session: Session;
   readonly window: DedupWindow;
   readonly owner: number;
@@ -60,10 +60,10 @@ interface SessionCut {
  * pinned. The window of a session is copied when it next changes. Only the lists of sessions and
  * of ended leases are copied now.
  */
-export class SnapshotCut {
+export class SnapshotView {
   readonly revision: Revision;
   readonly compactRevision: Revision;
-  readonly compaction: CompactionCut;
+  readonly compaction: CapturedCompaction;
   readonly time: number;
   readonly limits: RegistryLimits;
   readonly configuredLimits: RegistryLimits;
@@ -71,10 +71,10 @@ export class SnapshotCut {
   readonly level: number;
   readonly dates: readonly DatedSpan[];
   readonly placesMovedAt: number;
-  readonly sessions: readonly SessionCut[];
+  readonly sessions: readonly CapturedSession[];
   readonly endedLeases: readonly EndedLease[];
   /** None below the level from which on machines can have a state. */
-  readonly machines: GuestParts;
+  readonly machines: MachineParts;
   readonly machineMarks: MachineMarks;
   readonly lastMachineIndex: number;
   readonly rights: RightsRecords;
@@ -86,7 +86,7 @@ export class SnapshotCut {
     this.state = state;
     this.revision = state.store.revision;
     this.compactRevision = state.compaction.compactRevision;
-    this.compaction = cutCompaction(state.compaction);
+    this.compaction = captureCompaction(state.compaction);
     this.time = state.store.time;
     this.limits = state.limits;
     this.configuredLimits = state.configuredLimits;
@@ -99,9 +99,9 @@ export class SnapshotCut {
       return { session, window: session.window, owner: session.owner };
     });
     this.endedLeases = state.store.sessions.endedLeases.visibleFrom(this.compactRevision);
-    this.machines = state.level < MACHINES_LEVEL ? [] : state.guests.cut();
-    this.lastMachineIndex = state.guests.lastIndex;
-    this.machineMarks = marksOf(state.guests);
+    this.machines = state.level < MACHINES_LEVEL ? [] : state.machines.capture();
+    this.lastMachineIndex = state.machines.lastIndex;
+    this.machineMarks = marksOf(state.machines);
     this.rights = state.rights.records;
     state.compaction.pin(this);
   }
@@ -126,48 +126,48 @@ export class SnapshotCut {
  * Encodes a cut piece by piece, as chunks are requested, and closes it at the end. An empty chunk
  * is a pause in long work.
  */
-export function* writeSnapshot(cut: SnapshotCut): Generator<Uint8Array, void, undefined> {
-  for (const chunk of writeInPlace(cut)) yield new Uint8Array(chunk);
+export function* writeSnapshot(view: SnapshotView): Generator<Uint8Array, void, undefined> {
+  for (const chunk of writeInPlace(view)) yield new Uint8Array(chunk);
 }
 
 /** Like `writeSnapshot`, but a chunk is overwritten once the next one is requested. */
-export function* writeInPlace(cut: SnapshotCut): Generator<Uint8Array, void, undefined> {
+export function* writeInPlace(view: SnapshotView): Generator<Uint8Array, void, undefined> {
   const blocks = new BlockWriter();
   try {
-    cut.assertOpen();
-    for (const _ of writeItems(cut, blocks.items)) {
+    view.assertOpen();
+    for (const _ of writeItems(view, blocks.items)) {
       if (blocks.items.length >= FULL_BYTES) yield* blocks.finish();
       else yield PAUSE;
-      cut.assertOpen();
+      view.assertOpen();
     }
     blocks.items.u8(ItemTag.end).varint(blocks.count).u32(blocks.digest);
     yield* blocks.finish();
   } finally {
-    cut.close('it was read to its end, or its reader left');
+    view.close('it was read to its end, or its reader left');
   }
 }
 
 /** Yields whenever there are enough items for a block, or when it took long to find any. */
-function* writeItems(cut: SnapshotCut, items: ByteWriter): Generator<undefined> {
-  writeMeta(items, cut);
-  if (cut.level >= TAKEOVER_LEVEL) writeCompaction(items.u8(ItemTag.compaction), cut.compaction);
-  for (const one of cut.sessions) {
+function* writeItems(view: SnapshotView, items: ByteWriter): Generator<undefined> {
+  writeMeta(items, view);
+  if (view.level >= TAKEOVER_LEVEL) writeCompaction(items.u8(ItemTag.compaction), view.compaction);
+  for (const one of view.sessions) {
     const { window } = one;
-    writeSession(items, one, cut.level);
+    writeSession(items, one, view.level);
     if (items.length >= FULL_BYTES) yield;
-    for (const [sequence, result] of window.answers()) {
-      items.u8(ItemTag.answer).varint(sequence).bytes(encodeResult(result));
+    for (const [sequence, result] of window.results()) {
+      items.u8(ItemTag.result).varint(sequence).bytes(encodeResult(result));
       if (items.length >= FULL_BYTES) yield;
     }
   }
-  for (const { session, lease, releasedAt } of cut.endedLeases) {
+  for (const { session, lease, releasedAt } of view.endedLeases) {
     writeLease(items.u8(ItemTag.endedLease).varint(session), lease);
     items.varint(releasedAt);
     if (items.length >= FULL_BYTES) yield;
   }
-  yield* writeKeys(cut, items);
-  yield* writeHistory(cut, items);
-  for (const [name, pieces] of cut.machines) {
+  yield* writeKeys(view, items);
+  yield* writeHistory(view, items);
+  for (const [name, pieces] of view.machines) {
     for (const piece of pieces) {
       items.u8(ItemTag.machine).byteString(name).bytes(piece);
       if (items.length >= FULL_BYTES) yield;
@@ -175,20 +175,20 @@ function* writeItems(cut: SnapshotCut, items: ByteWriter): Generator<undefined> 
   }
 }
 
-function writeMeta(items: ByteWriter, cut: SnapshotCut): void {
-  const isFirstLevel = cut.level === FIRST_LEVEL;
-  items.u8(ItemTag.meta).varint(versionAt(cut.level));
-  items.varint(cut.revision).varint(cut.compactRevision).varint(cut.time);
-  writeLimits(items, cut.limits);
+function writeMeta(items: ByteWriter, view: SnapshotView): void {
+  const isFirstLevel = view.level === FIRST_LEVEL;
+  items.u8(ItemTag.meta).varint(versionAt(view.level));
+  items.varint(view.revision).varint(view.compactRevision).varint(view.time);
+  writeLimits(items, view.limits);
   if (isFirstLevel) return;
-  items.varint(cut.level).varint(cut.placesMovedAt);
-  writeLimits(items, cut.configuredLimits);
-  if (cut.level >= DATED_LEVEL) writeDates(items, cut.dates);
-  if (cut.level >= MACHINES_LEVEL) items.varint(cut.lastMachineIndex);
-  if (cut.level >= RIGHTS_LEVEL) writeRights(items, cut.rights);
-  if (cut.level >= LOGIN_TERMS_LEVEL) writeLoginTerms(items, cut.rights);
-  if (cut.level >= MEMORY_LIMIT_LEVEL) writeMemoryLimit(items, cut.memoryLimit);
-  if (cut.level >= CALENDAR_LEVEL) writeMarks(items, cut.machineMarks);
+  items.varint(view.level).varint(view.placesMovedAt);
+  writeLimits(items, view.configuredLimits);
+  if (view.level >= DATED_LEVEL) writeDates(items, view.dates);
+  if (view.level >= MACHINES_LEVEL) items.varint(view.lastMachineIndex);
+  if (view.level >= RIGHTS_LEVEL) writeRights(items, view.rights);
+  if (view.level >= LOGIN_TERMS_LEVEL) writeLoginTerms(items, view.rights);
+  if (view.level >= MEMORY_LIMIT_LEVEL) writeMemoryLimit(items, view.memoryLimit);
+  if (view.level >= CALENDAR_LEVEL) writeMarks(items, view.machineMarks);
 }
 
 function writeDates(items: ByteWriter, dates: readonly DatedSpan[]): void {
@@ -206,7 +206,7 @@ function versionAt(level: number): number {
 
 function writeSession(
   items: ByteWriter,
-  { session, window, owner }: SessionCut,
+  { session, window, owner }: CapturedSession,
   level: number,
 ): void {
   items.u8(ItemTag.session);
@@ -220,13 +220,13 @@ function writeSession(
 }
 
 /** Writes the keys as of the compact revision. */
-function* writeKeys(cut: SnapshotCut, items: ByteWriter): Generator<undefined> {
+function* writeKeys(view: SnapshotView, items: ByteWriter): Generator<undefined> {
   let start: ByteString | undefined = '';
   let keys = 0;
   while (start !== undefined) {
-    const chunk = cut.state.store.chunkFrom(start);
+    const chunk = view.state.store.chunkFrom(start);
     keys += chunk.length;
-    start = writeNextKeys(cut, items, chunk);
+    start = writeNextKeys(view, items, chunk);
     if (items.length < FULL_BYTES && keys < KEYS_PER_PAUSE) continue;
     yield;
     keys = 0;
@@ -238,7 +238,7 @@ function* writeKeys(cut: SnapshotCut, items: ByteWriter): Generator<undefined> {
  * the last key.
  */
 function writeNextKeys(
-  { state: { store }, compactRevision }: SnapshotCut,
+  { state: { store }, compactRevision }: SnapshotView,
   items: ByteWriter,
   chunk: readonly (KeyEntry | PackedKey)[],
 ): ByteString | undefined {
@@ -257,9 +257,9 @@ function writeNextKeys(
 }
 
 /** Writes the changes after the compact revision. */
-function* writeHistory(cut: SnapshotCut, items: ByteWriter): Generator<undefined> {
-  for (let revision = cut.compactRevision + 1; revision <= cut.revision; revision++) {
-    const changes = cut.state.store.history.at(revision)!;
+function* writeHistory(view: SnapshotView, items: ByteWriter): Generator<undefined> {
+  for (let revision = view.compactRevision + 1; revision <= view.revision; revision++) {
+    const changes = view.state.store.history.at(revision)!;
     const count = changeCount(changes);
     items.u8(ItemTag.revision).varint(count);
     for (let i = 0; i < count; i++) {
@@ -299,7 +299,7 @@ class BlockWriter {
     for (let at = 0; at < block.length; at += CHUNK_BYTES) {
       yield block.subarray(at, Math.min(at + CHUNK_BYTES, block.length));
     }
-    this.items.cutTo(BLOCK_HEADER_BYTES);
+    this.items.truncate(BLOCK_HEADER_BYTES);
   }
 }
 

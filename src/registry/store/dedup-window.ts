@@ -11,13 +11,13 @@ import type { RegistryLimits } from '../schema/cluster-limits.ts';
 
 const FIRST_CAPACITY = 8;
 /** The assumed size of a kept answer, without its contents. */
-const ANSWER_BYTES = 96;
+const RESULT_BYTES = 96;
 /** The assumed size of a lock holder in an answer, or of the result of one operation. */
 const PART_BYTES = 16;
 /** A larger ring is replaced once it is mostly empty. */
 const IDLE_CAPACITY = 64;
 /** The heap for each sequence number above the floor, with the ring's spare places. */
-const PLACE_HEAP_BYTES = 64;
+const SLOT_HEAP_BYTES = 64;
 /** The heap for the objects of a result, of one of its operations, or of a record in a range. */
 const PART_HEAP_BYTES = 200;
 
@@ -69,7 +69,7 @@ export class DedupWindow {
   /** What the window takes of the heap. It is the same on a replica that restored it. */
   get heapBytes(): number {
     return (
-      heapOfResults(this.#bytes, this.#parts) + PLACE_HEAP_BYTES * (this.#highest - this.#floor)
+      heapOfResults(this.#bytes, this.#parts) + SLOT_HEAP_BYTES * (this.#highest - this.#floor)
     );
   }
 
@@ -85,7 +85,7 @@ export class DedupWindow {
     copy.#parts = this.#parts;
     // Counted again and never taken back, because this window does not report when the snapshot
     // is done with the answers.
-    for (const [, result] of this.answers()) countKept(result, 1);
+    for (const [, result] of this.results()) countKept(result, 1);
     return copy;
   }
 
@@ -94,12 +94,12 @@ export class DedupWindow {
     if (acknowledged <= this.#floor) return;
     const last = Math.min(acknowledged, this.#highest);
     for (let sequence = this.#floor + 1; sequence <= last; sequence++) {
-      const place = sequence % this.#ring.length;
-      this.#bytes -= this.#costs[place]!;
-      this.#costs[place] = 0;
-      const forgotten = this.#ring[place];
+      const slot = sequence % this.#ring.length;
+      this.#bytes -= this.#costs[slot]!;
+      this.#costs[slot] = 0;
+      const forgotten = this.#ring[slot];
       if (forgotten !== undefined) this.#parts -= 1 + countKept(forgotten, -1);
-      this.#ring[place] = undefined;
+      this.#ring[slot] = undefined;
     }
     this.#floor = acknowledged;
     this.#highest = Math.max(this.#highest, acknowledged);
@@ -108,7 +108,7 @@ export class DedupWindow {
   }
 
   /** Clients recognize a full window by its limits; older ones read them from these messages. */
-  judge(sequence: number, limits: RegistryLimits): Verdict {
+  classify(sequence: number, limits: RegistryLimits): Verdict {
     if (sequence <= this.#floor) {
       const message = `sequence ${sequence} was acknowledged (all up to ${this.#floor} are)`;
       return { type: 'refused', code: 'sequence-too-old', message };
@@ -132,20 +132,20 @@ export class DedupWindow {
     return NEW;
   }
 
-  /** Keeps the answer to a number that `judge` found new. */
+  /** Keeps the answer to a number that `classify` found new. */
   record(sequence: number, result: RegistryResult): void {
     if (sequence > this.#floor + this.#ring.length) this.#resize(sequence);
-    const place = sequence % this.#ring.length;
+    const slot = sequence % this.#ring.length;
     const cost = costOf(result);
-    this.#ring[place] = result;
+    this.#ring[slot] = result;
     this.#parts += 1 + countKept(result, 1);
-    this.#costs[place] = cost;
+    this.#costs[slot] = cost;
     this.#bytes += cost;
     if (sequence > this.#highest) this.#highest = sequence;
   }
 
   /** The kept answers in the order of their numbers. */
-  *answers(): Generator<readonly [sequence: number, result: RegistryResult]> {
+  *results(): Generator<readonly [sequence: number, result: RegistryResult]> {
     for (let sequence = this.#floor + 1; sequence <= this.#highest; sequence++) {
       const result = this.#get(sequence);
       if (result !== undefined) yield [sequence, result];
@@ -217,7 +217,7 @@ function countBranch({ results }: TxnBranchResult, by: 1 | -1): number {
 }
 
 function count(record: KeyRecord | undefined, by: 1 | -1): void {
-  if (record instanceof KeyVersion) record.answers += by;
+  if (record instanceof KeyVersion) record.results += by;
 }
 
 /**
@@ -227,17 +227,17 @@ function count(record: KeyRecord | undefined, by: 1 | -1): void {
 function costOf(result: RegistryResult): number {
   switch (result.type) {
     case 'key':
-      return ANSWER_BYTES + bytesOfView(result.view);
+      return RESULT_BYTES + bytesOfView(result.view);
     case 'txn':
-      return ANSWER_BYTES + bytesOfBranch(result);
+      return RESULT_BYTES + bytesOfBranch(result);
     case 'error':
-      return ANSWER_BYTES + result.message.length;
+      return RESULT_BYTES + result.message.length;
     case 'stored':
-      return ANSWER_BYTES + bytesOfView({ record: result.record, lock: undefined });
+      return RESULT_BYTES + bytesOfView({ record: result.record, lock: undefined });
     case 'machine':
-      return ANSWER_BYTES + result.payload.length;
+      return RESULT_BYTES + result.payload.length;
     case 'connections':
-      return ANSWER_BYTES + result.connections.length * PART_BYTES;
+      return RESULT_BYTES + result.connections.length * PART_BYTES;
     case 'lock':
     case 'session':
     case 'done':
@@ -246,7 +246,7 @@ function costOf(result: RegistryResult): number {
     case 'treeLocked':
     case 'treeRefused':
     case 'rights':
-      return ANSWER_BYTES;
+      return RESULT_BYTES;
     default:
       return unreachable(result);
   }

@@ -39,9 +39,9 @@ export function changeCount(changes: Changes): number {
   return 'version' in changes ? 1 : changes.length;
 }
 
-/** `place` is from 0 to below the count. */
-export function changeAt(changes: Changes, place: number): KeyVersion {
-  return 'version' in changes ? changes : changes[place]!;
+/** `position` is from 0 to below the count. */
+export function changeAt(changes: Changes, position: number): KeyVersion {
+  return 'version' in changes ? changes : changes[position]!;
 }
 
 function* partsOf(changes: readonly KeyVersion[]): Generator<RevisionEvents> {
@@ -83,8 +83,8 @@ export class History {
 
   /** Undefined when the revision was removed or is in the future. */
   at(revision: number): Changes | undefined {
-    const place = this.#items.length - 1 - (this.#last - revision);
-    return place < this.#head ? undefined : this.#items[place];
+    const position = this.#items.length - 1 - (this.#last - revision);
+    return position < this.#head ? undefined : this.#items[position];
   }
 
   /** Removes the oldest revision, which must exist, and returns its changes. */
@@ -105,8 +105,8 @@ export class History {
   slice(from: number): RevisionEvents[] {
     const events: RevisionEvents[] = [];
     const begin = this.#items.length - 1 - (this.#last - from);
-    for (let place = Math.max(begin, this.#head); place < this.#items.length; place++) {
-      const changes = this.#items[place]!;
+    for (let position = Math.max(begin, this.#head); position < this.#items.length; position++) {
+      const changes = this.#items[position]!;
       const count = changeCount(changes);
       if (count > MAX_CHANGES) break;
       events.push(eventsOf(changes));

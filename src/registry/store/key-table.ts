@@ -104,12 +104,12 @@ class Shard {
 
   find(hash: number, key: ByteString): KeyEntry | undefined {
     if (this.#loaded.length > 0) this.#addLoaded();
-    const place = this.#placeOf(hash, key);
-    const item = place < 0 ? this.#otherOf(key) : this.#items[place];
+    const slot = this.#slotOf(hash, key);
+    const item = slot < 0 ? this.#otherOf(key) : this.#items[slot];
     if (typeof item !== 'number') return item;
     const entry = this.#packed.unpack(item);
-    if (place < 0) this.#others.set(key, entry);
-    else this.#items[place] = entry;
+    if (slot < 0) this.#others.set(key, entry);
+    else this.#items[slot] = entry;
     return entry;
   }
 
@@ -126,11 +126,11 @@ class Shard {
 
   delete(hash: number, key: ByteString): boolean {
     if (this.#loaded.length > 0) this.#addLoaded();
-    const place = this.#placeOf(hash, key);
-    if (place < 0 && !this.#others.delete(key)) return false;
-    if (place >= 0) {
-      this.#hashes[place] = 0;
-      this.#items[place] = undefined;
+    const slot = this.#slotOf(hash, key);
+    if (slot < 0 && !this.#others.delete(key)) return false;
+    if (slot >= 0) {
+      this.#hashes[slot] = 0;
+      this.#items[slot] = undefined;
     }
     this.#size--;
     return true;
@@ -142,11 +142,11 @@ class Shard {
   }
 
   /** The index of the key's entry; -1 when it is not in its bucket. */
-  #placeOf(hash: number, key: ByteString): number {
+  #slotOf(hash: number, key: ByteString): number {
     const hashes = this.#hashes;
-    let place = this.#bucketOf(hash);
-    for (const end = place + BUCKET; place < end; place++) {
-      if (hashes[place] === hash && this.#hasKey(this.#items[place]!, key)) return place;
+    let slot = this.#bucketOf(hash);
+    for (const end = slot + BUCKET; slot < end; slot++) {
+      if (hashes[slot] === hash && this.#hasKey(this.#items[slot]!, key)) return slot;
     }
     return -1;
   }
@@ -158,11 +158,11 @@ class Shard {
   /** Returns false when the bucket is full. */
   #put(hash: number, item: Item): boolean {
     const hashes = this.#hashes;
-    let place = this.#bucketOf(hash);
-    for (const end = place + BUCKET; place < end; place++) {
-      if (hashes[place] !== 0) continue;
-      hashes[place] = hash;
-      this.#items[place] = item;
+    let slot = this.#bucketOf(hash);
+    for (const end = slot + BUCKET; slot < end; slot++) {
+      if (hashes[slot] !== 0) continue;
+      hashes[slot] = hash;
+      this.#items[slot] = item;
       return true;
     }
     return false;
@@ -177,9 +177,9 @@ class Shard {
     // oxlint-disable-next-line unicorn/no-new-array -- takes half the time of `Array.from`
     this.#items = new Array<Item | undefined>(length).fill(undefined);
     this.#others.clear();
-    for (let place = 0; place < hashes.length; place++) {
+    for (let slot = 0; slot < hashes.length; slot++) {
       // A new bucket gets items from one old bucket only, so they fit.
-      if (hashes[place] !== 0) this.#put(hashes[place]!, items[place]!);
+      if (hashes[slot] !== 0) this.#put(hashes[slot]!, items[slot]!);
     }
     for (const [key, item] of others) {
       if (!this.#put(hashOf(key), item)) this.#others.set(key, item);

@@ -172,7 +172,7 @@ export class KeyVersion implements ValueWritingRecord {
   actor: Actor = 0;
   isLatest = true;
   /** The number of kept answers that contain this version; see `DedupWindow`. */
-  answers = 0;
+  results = 0;
   /** A caller still holds a reference, so the object must not be reused. */
   isLent = false;
 
@@ -234,7 +234,7 @@ export class KeyVersion implements ValueWritingRecord {
 
   /** Whether the version is still in use although no permitted read needs it. */
   get isKept(): boolean {
-    return this.isLent || this.answers > 0;
+    return this.isLent || this.results > 0;
   }
 
   get deleted(): boolean {

@@ -23,7 +23,7 @@ export interface DatedSpan {
   readonly origin: number;
 }
 
-export class NotedDates {
+export class LeaderDates {
   #spans: readonly DatedSpan[];
 
   constructor(spans: readonly DatedSpan[] = []) {

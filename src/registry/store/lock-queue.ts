@@ -4,12 +4,12 @@ import type { FencingToken, LockHolder, LockTerms } from '../schema/types.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
 
 /** One session's place in a lock's queue. */
-export interface Place extends LockHolder {
+export interface QueuePlace extends LockHolder {
   readonly entry: KeyEntry;
   readonly terms: LockTerms;
 }
 
-export function placeOf(entry: KeyEntry, session: SessionId, terms: LockTerms): Place {
+export function placeOf(entry: KeyEntry, session: SessionId, terms: LockTerms): QueuePlace {
   return { session, token: entry.latest.createRevision as number as FencingToken, entry, terms };
 }
 
@@ -28,8 +28,8 @@ export class LockQueue {
    * Places that hold the lock and places that wait. Both are in the order of `createRevision`,
    * because a new place always has the highest.
    */
-  readonly granted: SmallMap<SessionId, Place> = new SmallMap();
-  readonly waiting: Map<SessionId, Place> = new Map();
+  readonly granted: SmallMap<SessionId, QueuePlace> = new SmallMap();
+  readonly waiting: Map<SessionId, QueuePlace> = new Map();
   /** For a semaphore, the permits that are taken. */
   permits = 0;
 
@@ -38,7 +38,7 @@ export class LockQueue {
   }
 
   /** The oldest granted place. */
-  get first(): Place | undefined {
+  get first(): QueuePlace | undefined {
     return this.granted.oldest;
   }
 
@@ -50,12 +50,12 @@ export class LockQueue {
       : undefined;
   }
 
-  find(session: SessionId): Place | undefined {
+  find(session: SessionId): QueuePlace | undefined {
     return this.granted.get(session) ?? this.waiting.get(session);
   }
 
   /** All places in order. */
-  *places(): Generator<Place> {
+  *places(): Generator<QueuePlace> {
     yield* this.granted.values();
     yield* this.waiting.values();
   }
@@ -66,7 +66,7 @@ export class LockQueue {
   }
 
   /** Returns whether the place is granted at once. */
-  join(place: Place): boolean {
+  join(place: QueuePlace): boolean {
     const isGranted = this.admits(place.terms);
     if (isGranted) this.#grant(place);
     else this.waiting.set(place.session, place);
@@ -74,7 +74,7 @@ export class LockQueue {
   }
 
   /** Removes a session's place. `decided` hears of it, and of each place that is granted now. */
-  leave(session: SessionId, decided: (place: Place) => void): void {
+  leave(session: SessionId, decided: (place: QueuePlace) => void): void {
     const place = this.find(session);
     if (place === undefined) return;
     if (this.granted.delete(session)) this.permits -= place.terms.permits;
@@ -98,13 +98,13 @@ export class LockQueue {
     return terms.mode === 'semaphore' && this.permits + terms.permits <= terms.limit;
   }
 
-  #grant(place: Place): void {
+  #grant(place: QueuePlace): void {
     this.granted.set(place.session, place);
     this.permits += place.terms.permits;
   }
 
   /** Grants waiting places in order, up to the first that has to wait on. */
-  #grantMore(decided: (place: Place) => void): void {
+  #grantMore(decided: (place: QueuePlace) => void): void {
     for (const place of this.waiting.values()) {
       if (!this.#goesWithHolders(place.terms)) return;
       this.waiting.delete(place.session);

@@ -1,5 +1,5 @@
 import type { KeyEntry, KeyVersion } from './key-version.ts';
-import { LockQueue, type Place, placeOf } from './lock-queue.ts';
+import { LockQueue, type QueuePlace, placeOf } from './lock-queue.ts';
 import { readStoredTerms } from './lock-terms.ts';
 import { OrderedIndex } from './ordered-index.ts';
 import {
@@ -29,7 +29,7 @@ export class LockTable {
   /** Places that wait for a lock, of all locks together. */
   waiting = 0;
   /** Hears of each place that is granted or removed. */
-  onDecided: (place: Place) => void = () => undefined;
+  onDecided: (place: QueuePlace) => void = () => undefined;
   readonly #queues: Map<ByteString, LockQueue> = new Map();
   readonly #byName = new OrderedIndex<LockQueue>();
 
@@ -67,7 +67,7 @@ export class LockTable {
   }
 
   /** The granted place that an entry stands for; undefined for any other entry. */
-  heldPlace(entry: KeyEntry): Place | undefined {
+  heldPlace(entry: KeyEntry): QueuePlace | undefined {
     if (!this.isPlace(entry.latest)) return undefined;
     return this.queue(lockOfPlace(entry.key))?.granted.get(sessionOfPlace(entry.key));
   }
@@ -81,7 +81,7 @@ export class LockTable {
   }
 
   /** All places, granted or waiting. */
-  *places(): Generator<Place> {
+  *places(): Generator<QueuePlace> {
     for (const queue of this.#queues.values()) yield* queue.places();
   }
 

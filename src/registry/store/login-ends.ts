@@ -6,12 +6,12 @@
  * date that the leader has noted in the log.
  */
 import type { Login } from '../schema/rights-types.ts';
-import type { DatedSpan, NotedDates } from './leader-dates.ts';
+import type { DatedSpan, LeaderDates } from './leader-dates.ts';
 import type { Rights } from './rights.ts';
 
 interface DatedRights {
   readonly rights: Rights;
-  readonly dates: NotedDates;
+  readonly dates: LeaderDates;
 }
 
 export interface LoginEnd {
@@ -35,7 +35,7 @@ interface SortedEnds {
 export function endDateOf(
   { endsAt }: Login,
   createdAt: number,
-  { spans }: NotedDates,
+  { spans }: LeaderDates,
 ): number | undefined {
   const span = spans.findLast(({ from }) => from <= Math.min(createdAt, endsAt)) ?? spans[0];
   if (endsAt === 0 || span === undefined) return undefined;

@@ -71,10 +71,10 @@ export class OrderedIndex<T extends Keyed> {
       this.insert(item);
       return;
     }
-    const place = this.#lowerBound(chunk, key);
-    if (place === chunk.length) chunk.push(item);
-    else insertAt(chunk, place, item);
-    if (place === 0) this.#lows[at] = key;
+    const position = this.#lowerBound(chunk, key);
+    if (position === chunk.length) chunk.push(item);
+    else insertAt(chunk, position, item);
+    if (position === 0) this.#lows[at] = key;
     this.#counts[at]! += this.#countOf(item);
   }
 
@@ -95,19 +95,19 @@ export class OrderedIndex<T extends Keyed> {
   /** Puts an item in the place of the number that stood for it. */
   unpacked(item: T): void {
     const chunk = this.#chunks[this.#chunkOf(item.key)];
-    const place = chunk === undefined ? 0 : this.#lowerBound(chunk, item.key);
-    if (typeof chunk?.[place] === 'number') chunk[place] = item;
+    const position = chunk === undefined ? 0 : this.#lowerBound(chunk, item.key);
+    if (typeof chunk?.[position] === 'number') chunk[position] = item;
   }
 
   #keyOf(item: T | number): ByteString {
     return typeof item === 'number' ? this.#packed.keyAt(item) : item.key;
   }
 
-  #itemAt(chunk: (T | number)[], place: number): T {
-    const item = chunk[place]!;
+  #itemAt(chunk: (T | number)[], position: number): T {
+    const item = chunk[position]!;
     if (typeof item !== 'number') return item;
     const unpacked = this.#packed.itemAt(item);
-    chunk[place] = unpacked;
+    chunk[position] = unpacked;
     return unpacked;
   }
 
@@ -115,10 +115,10 @@ export class OrderedIndex<T extends Keyed> {
     const at = this.#chunkOf(key);
     const chunk = this.#chunks[at];
     if (chunk === undefined) return;
-    const place = this.#lowerBound(chunk, key);
-    if (place === chunk.length || this.#keyOf(chunk[place]!) !== key) return;
-    this.#counts[at]! -= this.#countOf(this.#itemAt(chunk, place));
-    chunk.splice(place, 1);
+    const position = this.#lowerBound(chunk, key);
+    if (position === chunk.length || this.#keyOf(chunk[position]!) !== key) return;
+    this.#counts[at]! -= this.#countOf(this.#itemAt(chunk, position));
+    chunk.splice(position, 1);
     if (chunk.length === 0) this.#dropChunk(at);
     else if (chunk.length < MERGE_BELOW / 2) this.#mergeAround(at);
   }
@@ -130,10 +130,10 @@ export class OrderedIndex<T extends Keyed> {
   scan(start: ByteString, visit: (item: T) => boolean): void {
     let at = Math.max(this.#chunkOf(start), 0);
     let chunk = this.#chunks[at];
-    let place = chunk === undefined ? 0 : this.#lowerBound(chunk, start);
+    let position = chunk === undefined ? 0 : this.#lowerBound(chunk, start);
     while (chunk !== undefined) {
-      for (; place < chunk.length; place++) if (!visit(this.#itemAt(chunk, place))) return;
-      place = 0;
+      for (; position < chunk.length; position++) if (!visit(this.#itemAt(chunk, position))) return;
+      position = 0;
       chunk = this.#chunks[++at];
     }
   }
@@ -146,9 +146,9 @@ export class OrderedIndex<T extends Keyed> {
     for (let at = Math.max(this.#chunkOf(start), 0); at < this.#chunks.length; at++) {
       const chunk = this.#chunks[at]!;
       const items: (T | number)[] = [];
-      for (let place = this.#lowerBound(chunk, start); place < chunk.length; place++) {
-        const item = chunk[place]!;
-        items.push(this.#isPacked(item) ? item : this.#itemAt(chunk, place));
+      for (let position = this.#lowerBound(chunk, start); position < chunk.length; position++) {
+        const item = chunk[position]!;
+        items.push(this.#isPacked(item) ? item : this.#itemAt(chunk, position));
       }
       if (items.length > 0) return items;
     }
@@ -164,8 +164,8 @@ export class OrderedIndex<T extends Keyed> {
       if (end !== undefined && this.#lows[at]! >= end) return;
       if (this.#counts[at] === 0) continue;
       const chunk = this.#chunks[at]!;
-      for (let place = this.#lowerBound(chunk, start); place < chunk.length; place++) {
-        const item = this.#itemAt(chunk, place);
+      for (let position = this.#lowerBound(chunk, start); position < chunk.length; position++) {
+        const item = this.#itemAt(chunk, position);
         if ((end !== undefined && item.key >= end) || !visit(item)) return;
       }
     }
@@ -185,9 +185,9 @@ export class OrderedIndex<T extends Keyed> {
     for (let at = this.#lastChunkOf(end); at >= first; at--) {
       if (skips && this.#counts[at] === 0) continue;
       const chunk = this.#chunks[at]!;
-      let place = end === undefined ? chunk.length : this.#lowerBound(chunk, end);
-      while (--place >= 0) {
-        const item = this.#itemAt(chunk, place);
+      let position = end === undefined ? chunk.length : this.#lowerBound(chunk, end);
+      while (--position >= 0) {
+        const item = this.#itemAt(chunk, position);
         if (item.key < start || !visit(item)) return;
       }
     }
@@ -214,8 +214,8 @@ export class OrderedIndex<T extends Keyed> {
   #countWithin(chunk: (T | number)[], start: ByteString, end: ByteString | undefined): number {
     const stop = end === undefined ? chunk.length : this.#lowerBound(chunk, end);
     let count = 0;
-    for (let place = this.#lowerBound(chunk, start); place < stop; place++) {
-      count += this.#isPacked(chunk[place]!) ? 1 : this.#countOf(this.#itemAt(chunk, place));
+    for (let position = this.#lowerBound(chunk, start); position < stop; position++) {
+      count += this.#isPacked(chunk[position]!) ? 1 : this.#countOf(this.#itemAt(chunk, position));
     }
     return count;
   }
@@ -293,9 +293,9 @@ export class OrderedIndex<T extends Keyed> {
   }
 }
 
-function insertAt<T>(chunk: T[], place: number, item: T): void {
+function insertAt<T>(chunk: T[], position: number, item: T): void {
   let at = chunk.length;
   chunk.push(item);
-  for (; at > place; at--) chunk[at] = chunk[at - 1]!;
-  chunk[place] = item;
+  for (; at > position; at--) chunk[at] = chunk[at - 1]!;
+  chunk[position] = item;
 }

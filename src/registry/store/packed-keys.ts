@@ -12,8 +12,8 @@ export type PackedKey = number;
 
 /** Records lie at multiples of this many bytes, so that a `PackedKey` has 31 bits at most. */
 const ALIGNMENT = 8;
-const PLACES = SLAB_BYTES / ALIGNMENT;
-const MAX_SLABS = 2 ** 31 / PLACES;
+const SLOTS = SLAB_BYTES / ALIGNMENT;
+const MAX_SLABS = 2 ** 31 / SLOTS;
 /** Longer records are not packed. */
 const MAX_RECORD_BYTES = 2 * MAX_SLAB_VALUE;
 /** The most keys in a slab: a command may have to wait while all of them are unpacked. */
@@ -53,8 +53,8 @@ export class PackedKeys {
   add(record: KeyRecord, bytes: Uint8Array): PackedKey | undefined {
     if (!mayBePacked(record) || bytes.length > MAX_RECORD_BYTES) return undefined;
     let slab = this.#slabs.at(-1);
-    const hasRoom = this.#lastKeys < MAX_KEYS && slab && slab.used + bytes.length < SLAB_BYTES;
-    if (slab === undefined || !hasRoom) {
+    const hasCapacity = this.#lastKeys < MAX_KEYS && slab && slab.used + bytes.length < SLAB_BYTES;
+    if (slab === undefined || !hasCapacity) {
       if (this.#slabs.length === MAX_SLABS) return undefined;
       slab = this.#values.slabForKeys();
       const number = this.#slabs.push(slab) - 1;
@@ -64,11 +64,11 @@ export class PackedKeys {
     const begin = slab.used;
     slab.bytes[begin] = PACKED;
     slab.bytes.set(bytes, begin + 1);
-    slab.used = nextPlace(begin + 1 + bytes.length);
+    slab.used = nextAligned(begin + 1 + bytes.length);
     slab.wanted += record.value.length;
     slab.minWanted += record.value.length / 2;
     this.#lastKeys++;
-    return (this.#slabs.length - 1) * PLACES + begin / ALIGNMENT;
+    return (this.#slabs.length - 1) * SLOTS + begin / ALIGNMENT;
   }
 
   keyAt(packed: PackedKey): ByteString {
@@ -114,13 +114,13 @@ export class PackedKeys {
       const reader = new ByteReader(bytes, at + 1);
       this.#replaceNumber(reader.byteString());
       skipRecordBody(reader);
-      at = nextPlace(reader.offset);
+      at = nextAligned(reader.offset);
     }
     this.#slabs[number] = undefined;
   }
 
   #slabOf(packed: PackedKey): Slab {
-    return this.#slabs[Math.floor(packed / PLACES)]!;
+    return this.#slabs[Math.floor(packed / SLOTS)]!;
   }
 
   #reader(packed: PackedKey): ByteReader {
@@ -138,9 +138,9 @@ function mayBePacked({ key, value, session, expiresAt }: KeyRecord): boolean {
 }
 
 function beginOf(packed: PackedKey): number {
-  return (packed % PLACES) * ALIGNMENT;
+  return (packed % SLOTS) * ALIGNMENT;
 }
 
-function nextPlace(at: number): number {
+function nextAligned(at: number): number {
   return Math.ceil(at / ALIGNMENT) * ALIGNMENT;
 }

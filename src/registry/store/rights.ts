@@ -3,7 +3,13 @@ import { writeRights } from '../schema/codec/rights.ts';
 import { GUEST, NODE, ROOT } from '../schema/built-in-rights.ts';
 import { NameIndex } from '../schema/name-lookup.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
-import type { Login, Need, RightsRecords, Role, User } from '../schema/rights-types.ts';
+import type {
+  Login,
+  RequiredPermission,
+  RightsRecords,
+  Role,
+  User,
+} from '../schema/rights-types.ts';
 import type { ByteString, Revision, SessionId } from '../schema/basics.ts';
 import { Access } from './role-access.ts';
 
@@ -73,22 +79,22 @@ export class Rights {
   }
 
   /** Whether a login may do one thing. One that has ended may do nothing. */
-  may(login: number, need: Need): boolean {
+  may(login: number, permission: RequiredPermission): boolean {
     if (this.isOpen || login === NODE) return true;
     const holder = this.#holderOf(login);
     if (holder === undefined) return false;
     const { user, access } = holder;
-    switch (need.type) {
+    switch (permission.type) {
       case 'names':
-        return access.gap(need) === undefined;
+        return access.gap(permission) === undefined;
       case 'power':
-        return access.powers.has(need.power);
+        return access.powers.has(permission.power);
       case 'user':
-        return need.user === user || access.powers.has('admin');
+        return permission.user === user || access.powers.has('admin');
       case 'session':
-        return this.#isOwn(user, need.session) || access.powers.has('operate');
+        return this.#isOwn(user, permission.session) || access.powers.has('operate');
       default:
-        return unreachable(need);
+        return unreachable(permission);
     }
   }
 

@@ -1,9 +1,16 @@
-import type { Grant, NameKind, Need, Power, Role, Verb } from '../schema/rights-types.ts';
+import type {
+  Grant,
+  NameKind,
+  RequiredPermission,
+  Power,
+  Role,
+  Verb,
+} from '../schema/rights-types.ts';
 import type { ByteString } from '../schema/basics.ts';
 import type { KeyRange } from '../schema/types.ts';
 import { NameRanges } from './name-ranges.ts';
 
-type NamesNeeded = Extract<Need, { type: 'names' }>;
+type NamesNeeded = Extract<RequiredPermission, { type: 'names' }>;
 type Uses = Readonly<Record<Verb, NameRanges>>;
 
 /** What some roles allow together. */

@@ -197,7 +197,7 @@ export class SessionTable {
     if (session !== undefined) {
       this.#owns(session.owner, -1);
       this.#memory.session(session.ownBytes, -1);
-      this.#memory.answers(-session.window.heapBytes);
+      this.#memory.results(-session.window.heapBytes);
       this.#endLease(session);
     }
     this.#sessions.delete(id);

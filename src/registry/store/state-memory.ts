@@ -80,7 +80,7 @@ export class StateMemory extends Usage {
   }
 
   /** The results kept for sessions take so many more bytes of the heap, or fewer. */
-  answers(heapBytes: number): void {
+  results(heapBytes: number): void {
     this.heapBytes += heapBytes;
     this.resultBytes += heapBytes;
   }

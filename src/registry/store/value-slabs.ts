@@ -58,7 +58,7 @@ export class ValueSlabs {
       this.#tidy(full);
     }
     this.#recent.inHistory++;
-    return place(this.#recent, value);
+    return copyInto(this.#recent, value);
   }
 
   /** Copies the value of a version whose change is not in history. */
@@ -145,7 +145,7 @@ export class ValueSlabs {
       this.#old = this.#emptySlab();
       this.#tidy(full);
     }
-    return place(this.#old, value);
+    return copyInto(this.#old, value);
   }
 
   #emptySlab(): Slab {
@@ -172,7 +172,7 @@ export function fitsSlab({ length }: Uint8Array): boolean {
 }
 
 /** Copies a value into a slab, which must have room for it. */
-function place(slab: Slab, value: Uint8Array): SlabValue {
+function copyInto(slab: Slab, value: Uint8Array): SlabValue {
   const { length } = value;
   const from = slab.used;
   slab.bytes.set(value, from);

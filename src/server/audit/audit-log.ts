@@ -4,8 +4,8 @@ import type { Metric } from '../../metrics/index.ts';
 import type { Request, Response } from '../../protocol/index.ts';
 import {
   decodeResult,
-  isRefusal,
-  joinedIn,
+  isRejection,
+  commandsInBatch,
   revisionIn,
   splitResults,
   useOfCommand,
@@ -20,7 +20,7 @@ import { nodeAction } from '../requests/operator-actions.ts';
 import { readCommand, readQuery } from '../requests/read-command.ts';
 import type { AuditFile } from './audit-file.ts';
 import { changedNames, readNames, requestName, textJson } from './command-names.ts';
-import { FailureBudget } from './failure-rate-limit.ts';
+import { FailureRateLimit } from './failure-rate-limit.ts';
 
 type ErrorResponse = Extract<Response, { type: 'error' }>;
 
@@ -32,7 +32,7 @@ export class AuditLog implements LoginAudit {
   readonly #date: () => number;
   /** Who each client is, as fields. */
   readonly #clients = new WeakMap<ConnectedClient, string>();
-  readonly #failures = new FailureBudget((omitted) => {
+  readonly #failures = new FailureRateLimit((omitted) => {
     this.#file.append(`{"time":"${this.#now()}","request":"login","omittedLines":${omitted}}`);
   });
   /** The last moment and its text, which many lines share. */
@@ -77,7 +77,7 @@ export class AuditLog implements LoginAudit {
   }
 
   /** The request was refused before anything was done for it. */
-  refused(request: Request, { code }: HoldfastError, client: ConnectedClient): void {
+  rejected(request: Request, { code }: HoldfastError, client: ConnectedClient): void {
     const action = nodeAction(request);
     this.#write(client, request.type, actionJson(action), `,"result":"${code}"`);
   }
@@ -105,43 +105,45 @@ export class AuditLog implements LoginAudit {
 
   #proposed(
     bytes: Uint8Array,
-    answer: Uint8Array | ErrorResponse | undefined,
+    result: Uint8Array | ErrorResponse | undefined,
     action: string | undefined,
     client: ConnectedClient,
   ): void {
     // A batch that the node rejected may be anything, such as batches within batches.
-    const parts = useOfCommand(withoutLogin(bytes)) === 'refused' ? undefined : joinedIn(bytes);
+    const parts =
+      useOfCommand(withoutLogin(bytes)) === 'refused' ? undefined : commandsInBatch(bytes);
     if (parts === undefined) {
-      this.#commanded(bytes, answer, action, client);
+      this.#commanded(bytes, result, action, client);
       return;
     }
-    const answers = answer instanceof Uint8Array ? splitResults(answer, parts.length) : [];
+    const results = result instanceof Uint8Array ? splitResults(result, parts.length) : [];
     for (const [i, part] of parts.entries()) {
-      this.#commanded(part, answers[i] ?? answer, undefined, client);
+      this.#commanded(part, results[i] ?? result, undefined, client);
     }
   }
 
   #commanded(
     bytes: Uint8Array,
-    answer: Uint8Array | ErrorResponse | undefined,
+    response: Uint8Array | ErrorResponse | undefined,
     action: string | undefined,
     client: ConnectedClient,
   ): void {
-    const isResult = answer instanceof Uint8Array && answer.length > 0 && !isRefusal(answer);
+    const isResult =
+      response instanceof Uint8Array && response.length > 0 && !isRejection(response);
     const sent = readCommand(bytes, isResult);
     if (sent === undefined || sent.command.type === 'joined') {
-      this.#write(client, 'unreadable', '', answerJson(answer));
+      this.#write(client, 'unreadable', '', resultJson(response));
       return;
     }
     const { command, header } = sent;
     // Most commands are puts, whose names do not depend on the result.
     const result =
       isResult && command.type !== 'put'
-        ? decodeResult(answer, { command, node: header.node })
+        ? decodeResult(response, { command, node: header.node })
         : undefined;
     const names = changedNames(command, result, client.auditsReads === true);
     if (names === undefined) return;
-    this.#write(client, requestName(command), names + actionJson(action), answerJson(answer));
+    this.#write(client, requestName(command), names + actionJson(action), resultJson(response));
   }
 
   #write(client: ConnectedClient, request: string, what: string, result: string): void {
@@ -189,14 +191,14 @@ function actionJson(action: string | undefined): string {
 }
 
 /** How a command ended: with its result, or with an error of the node. */
-function answerJson(answer: Uint8Array | ErrorResponse | undefined): string {
-  if (answer === undefined) return '';
-  if (!(answer instanceof Uint8Array)) return failureJson(answer);
+function resultJson(result: Uint8Array | ErrorResponse | undefined): string {
+  if (result === undefined) return '';
+  if (!(result instanceof Uint8Array)) return failureJson(result);
   // There was no room for this result. It comes when the client sends the command again.
-  if (answer.length === 0) return ',"result":"unknown"';
-  if (!isRefusal(answer)) return `,"revision":${revisionIn(answer)},"result":"done"`;
-  const refusal = decodeResult(answer);
-  return refusal.type === 'error' ? `,"result":"${refusal.code}"` : '';
+  if (result.length === 0) return ',"result":"unknown"';
+  if (!isRejection(result)) return `,"revision":${revisionIn(result)},"result":"done"`;
+  const rejection = decodeResult(result);
+  return rejection.type === 'error' ? `,"result":"${rejection.code}"` : '';
 }
 
 function resultOf(response: Response): string {

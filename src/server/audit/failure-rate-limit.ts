@@ -8,7 +8,7 @@ const LINES_IN_ALL = 120;
  * Limits the lines about clients that have not logged in, since anybody who reaches the port can
  * cause them. One address cannot use up the budget of the others.
  */
-export class FailureBudget {
+export class FailureRateLimit {
   readonly #report: (omitted: number) => void;
   /** The lines of this window, by IP address. */
   readonly #lines = new Map<string, number>();

@@ -1,23 +1,23 @@
 import { randomBytes } from 'node:crypto';
 import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
-import type { Answer } from '../../node/index.ts';
-import { encodeLoginAnswer, type LoginAnswer, type LoginStep } from '../../protocol/index.ts';
+import type { CallResult } from '../../node/index.ts';
+import { encodeLoginResponse, type LoginResponse, type LoginStep } from '../../protocol/index.ts';
 import { GUEST, NODE, RIGHTS_LEVEL, type Login, type Rights } from '../../registry/index.ts';
 import {
   hostOf,
   isProof,
   proveNode,
-  strangersHash,
+  unknownUserHash,
   verifierOf,
   type ProofTerms,
 } from '../../wire/index.ts';
-import { refusalOf } from './failed-logins.ts';
+import { rejectionOf } from './failed-logins.ts';
 import type { Logins } from './logins.ts';
 
 type Begin = Extract<LoginStep, { type: 'begin' }>;
 
 /** What a login depends on at the client. */
-export interface Visitor {
+export interface LoginPeer {
   /** Undefined for a client in this process. */
   readonly address: string | undefined;
   readonly certificateNames: readonly string[];
@@ -39,17 +39,17 @@ const NO_PROOF = new Uint8Array(0);
 /** As whom a client acts: by its certificate, or by a password or token that it has proven. */
 export class ClientLogin {
   readonly #logins: Logins;
-  readonly #client: Visitor;
+  readonly #client: LoginPeer;
   /** The login that the client was given or has proven. */
   #proven: number | undefined;
   #challenge: Challenge | undefined = undefined;
   /** The next two follow from these rights. */
-  #judgedBy: Rights | undefined = undefined;
+  #authorizedBy: Rights | undefined = undefined;
   #id = GUEST;
   #hasEnded = false;
 
   /** @param given the login if it needs no proof; undefined to go by the client's certificate */
-  constructor(logins: Logins, client: Visitor, given: number | undefined) {
+  constructor(logins: Logins, client: LoginPeer, given: number | undefined) {
     this.#logins = logins;
     this.#client = client;
     this.#proven = given;
@@ -57,13 +57,13 @@ export class ClientLogin {
 
   /** The id of the login. One that was proven stays, even if it has ended since. */
   get id(): number {
-    this.#judge();
+    this.#reauthorize();
     return this.#id;
   }
 
   /** Why the client has to log in anew before anything else; undefined if it need not. */
-  refusal(): HoldfastError | undefined {
-    this.#judge();
+  rejection(): HoldfastError | undefined {
+    this.#reauthorize();
     if (!this.#hasEnded && !this.#logins.hasExpired(this.#id)) return undefined;
     const message = 'this login has ended, or its user was removed: log in anew';
     return new HoldfastError('not-logged-in', message);
@@ -86,55 +86,55 @@ export class ClientLogin {
 
   /** A client that logs in once more was refused elsewhere: this node is behind. */
   get #mayHaveEnded(): boolean {
-    return this.#proven !== undefined && this.#proven !== GUEST && this.refusal() === undefined;
+    return this.#proven !== undefined && this.#proven !== GUEST && this.rejection() === undefined;
   }
 
-  #judge(): void {
+  #reauthorize(): void {
     const { rights } = this.#logins.registry;
-    if (rights === this.#judgedBy) return;
-    this.#judgedBy = rights;
+    if (rights === this.#authorizedBy) return;
+    this.#authorizedBy = rights;
     this.#id =
       this.#proven ?? this.#logins.byCertificate(this.#client.certificateNames)?.id ?? GUEST;
     this.#hasEnded = rights.userOf(this.#id) === undefined;
   }
 
-  /** Takes a step of the client, and answers with a `LoginAnswer`. */
-  take(step: LoginStep, done: (answer: Answer) => void): void {
+  /** Takes a step of the client, and answers with a `LoginResponse`. */
+  take(step: LoginStep, done: (respond: CallResult) => void): void {
     const host = hostOf(this.#client.address ?? '') ?? '';
-    const answer = (given: LoginAnswer | HoldfastError): void => {
-      this.#logins.answer(host, () => {
+    const result = (given: LoginResponse | HoldfastError): void => {
+      this.#logins.respond(host, () => {
         if (given instanceof HoldfastError) done({ type: 'error', error: given });
-        else done({ type: 'ok', payload: encodeLoginAnswer(given) });
+        else done({ type: 'ok', payload: encodeLoginResponse(given) });
       });
     };
     const { level } = this.#logins.registry;
     if (this.#logins.awaitsUsers) {
       this.#logins.catchUp((error) => {
         if (error === undefined) this.take(step, done);
-        else answer(error);
+        else result(error);
       });
     } else if (level < RIGHTS_LEVEL) {
       const rule = `users need level ${RIGHTS_LEVEL}, and the cluster is at level ${level}`;
-      answer(new HoldfastError('wrong-version', `${rule}: upgrade all members`));
+      result(new HoldfastError('wrong-version', `${rule}: upgrade all members`));
     } else if (step.type === 'begin' && this.#mayHaveEnded) {
-      this.#logins.catchUp(() => answer(this.#begin(step)));
-    } else if (step.type === 'begin') answer(this.#begin(step));
-    else if (step.type === 'actFor') answer(this.#actFor(step.login));
-    else this.#prove(step.proof, answer);
+      this.#logins.catchUp(() => result(this.#begin(step)));
+    } else if (step.type === 'begin') result(this.#begin(step));
+    else if (step.type === 'actFor') result(this.#actFor(step.login));
+    else this.#prove(step.proof, result);
   }
 
   /**
    * A node may give up its own rights for those of the user who asks it. Nobody else may take
    * another login.
    */
-  #actFor(login: number): LoginAnswer | HoldfastError {
+  #actFor(login: number): LoginResponse | HoldfastError {
     const isAllowed = this.id === NODE || this.id === login;
     if (!isAllowed || this.#logins.userOf(login) === undefined) {
       const rule = 'only a node may act for other logins, and only for those that have not ended';
       return new HoldfastError('not-logged-in', rule);
     }
     this.#proven = login;
-    this.#judgedBy = undefined;
+    this.#authorizedBy = undefined;
     return { type: 'accepted', proof: NO_PROOF };
   }
 
@@ -153,7 +153,7 @@ export class ClientLogin {
     return { id: NODE, user: NODE, endsAt: 0, way: { type: 'token', ...verifierOf(keys) } };
   }
 
-  #begin(begin: Begin): LoginAnswer {
+  #begin(begin: Begin): LoginResponse {
     const { rights } = this.#logins.registry;
     const login = this.#find(begin);
     const nonce = randomBytes(NONCE_BYTES);
@@ -162,43 +162,43 @@ export class ClientLogin {
     this.#challenge = { begin, terms, login };
     if (begin.way === 'token') return { type: 'challenge', nonce, hash: undefined };
     const hash =
-      login?.way.type === 'password' ? login.way : strangersHash(rights.records.secret, name);
+      login?.way.type === 'password' ? login.way : unknownUserHash(rights.records.secret, name);
     return { type: 'challenge', nonce, hash };
   }
 
-  #prove(proof: Uint8Array, answer: (given: LoginAnswer | HoldfastError) => void): void {
+  #prove(proof: Uint8Array, result: (given: LoginResponse | HoldfastError) => void): void {
     const challenge = this.#challenge;
     // A challenge is good for one proof.
     this.#challenge = undefined;
     if (challenge === undefined) {
-      answer(new HoldfastError('invalid-argument', 'a proof without a challenge'));
+      result(new HoldfastError('invalid-argument', 'a proof without a challenge'));
       return;
     }
     const accepted = this.#accept(proof, challenge);
     if (accepted !== undefined) {
-      answer(accepted);
+      result(accepted);
       return;
     }
     const { begin, login } = challenge;
-    const reject = (error = refusalOf(begin)): void => {
-      this.#logins.refused(begin, error, this.#client, this.#client.describe());
-      answer(error);
+    const reject = (error = rejectionOf(begin)): void => {
+      this.#logins.rejected(begin, error, this.#client, this.#client.describe());
+      result(error);
     };
     if (isExpiredToken(this.#logins, begin)) return reject();
     this.#logins.catchUp((error) => {
       if (error !== undefined) reject(error);
       // The user, the password or the token may be new.
-      else if (this.#find(begin)?.id !== login?.id) answer(this.#begin(begin));
+      else if (this.#find(begin)?.id !== login?.id) result(this.#begin(begin));
       else reject();
     });
   }
 
-  #accept(proof: Uint8Array, { login, terms }: Challenge): LoginAnswer | undefined {
+  #accept(proof: Uint8Array, { login, terms }: Challenge): LoginResponse | undefined {
     if (login === undefined || login.way.type === 'certificate') return undefined;
     if (!isProof(proof, login.way, terms)) return undefined;
     if (this.#logins.userOf(login.id) === undefined) return undefined;
     this.#proven = login.id;
-    this.#judgedBy = undefined;
+    this.#authorizedBy = undefined;
     return { type: 'accepted', proof: proveNode(login.way, terms) };
   }
 }

@@ -25,7 +25,7 @@ export function shownName({ way, name }: LoginAttempt): string {
 }
 
 /** The error is the same for an unknown user and a wrong password, so it reveals no names. */
-export function refusalOf(attempt: LoginAttempt): HoldfastError {
+export function rejectionOf(attempt: LoginAttempt): HoldfastError {
   const shown = shownName(attempt);
   const text =
     attempt.way === 'token'

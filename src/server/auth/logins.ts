@@ -19,7 +19,7 @@ import {
   type LoginClient,
 } from './failed-logins.ts';
 import { RightsRecovery, type RecoveringNode } from './rights-recovery.ts';
-import { WrongProofs } from './password-throttle.ts';
+import { PasswordThrottle } from './password-throttle.ts';
 
 export interface LoginsOptions {
   readonly node: RecoveringNode & Pick<RaftNode, 'status'>;
@@ -41,7 +41,7 @@ const ENDED = Number.MAX_SAFE_INTEGER;
 export class Logins {
   readonly recovery: RightsRecovery;
   readonly #options: LoginsOptions;
-  readonly #wrong = new WrongProofs();
+  readonly #wrong = new PasswordThrottle();
   /** The logins about which `byCertificate` has warned. */
   readonly #warned = new Set<number>();
   #hasCaughtUp = false;
@@ -151,7 +151,7 @@ export class Logins {
   }
 
   /** Notes a wrong proof, which slows its address down. `who` names the client in the log. */
-  refused(attempt: LoginAttempt, error: HoldfastError, client: LoginClient, who: string): void {
+  rejected(attempt: LoginAttempt, error: HoldfastError, client: LoginClient, who: string): void {
     const { environment } = this.#options;
     const host = hostOf(client.address ?? '') ?? client.address ?? '';
     const now = environment.now();
@@ -167,7 +167,7 @@ export class Logins {
   }
 
   /** Answers at once, unless there were too many wrong proofs from this IP address. */
-  answer(host: string, send: () => void): void {
+  respond(host: string, send: () => void): void {
     const { environment } = this.#options;
     const delayMs = this.#wrong.delayMs(host, environment.now());
     if (delayMs === 0) send();

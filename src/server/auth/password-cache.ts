@@ -13,7 +13,7 @@ export interface Known<Found> {
  * Remembers for ten minutes which passwords were right, since checking one takes 0.1 s. They are
  * kept as codes that only this process can make.
  */
-export class KnownPasswords<Found> {
+export class PasswordCache<Found> {
   readonly #key = randomBytes(32);
   /** The oldest come first. */
   readonly #known = new Map<string, Known<Found> & { readonly at: number }>();

@@ -6,7 +6,7 @@ const WITHIN_MS = 1_000;
 /** How long each answer then waits. */
 const DELAY_MS = 1_000;
 
-export class WrongProofs {
+export class PasswordThrottle {
   /** The times of the last wrong proofs of each address, the address of the last one at the end. */
   readonly #times = new Map<string, readonly number[]>();
 

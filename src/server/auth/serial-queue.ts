@@ -1,7 +1,7 @@
 import { HoldfastError } from '../../base/index.ts';
 
 /** Does one piece of work at a time. Some may wait; further ones are refused. */
-export class Turns {
+export class SerialQueue {
   readonly #mostWaiting: number;
   #last: Promise<unknown> = Promise.resolve();
   #open = 0;

@@ -9,18 +9,18 @@ import {
   keysOfPassword,
   newVerifier,
   readLoginToken,
-  strangersHash,
+  unknownUserHash,
   verifierOf,
   type LoginKeys,
 } from '../../wire/index.ts';
 import { loginNamesOf } from './certificate-logins.ts';
 import { isExpiredToken, passwordOf, tokenOf } from './client-login.ts';
-import { refusalOf, type LoginAttempt, type LoginClient } from './failed-logins.ts';
-import { KnownPasswords } from './password-cache.ts';
+import { rejectionOf, type LoginAttempt, type LoginClient } from './failed-logins.ts';
+import { PasswordCache } from './password-cache.ts';
 import type { Logins } from './logins.ts';
 import { cookieOf, readCookie, tokenIn } from './page-cookies.ts';
 import { endOfPass, isPass, loginInPass, openPass, sealPass } from './auth-tokens.ts';
-import { Turns } from './serial-queue.ts';
+import { SerialQueue } from './serial-queue.ts';
 
 /** Each check keeps one of the threads busy that also write the log. */
 const MOST_WAITING = 8;
@@ -57,8 +57,8 @@ export interface WebAccess {
 export class WebLogins {
   readonly #logins: Logins;
   readonly #isMember: (socket: Socket) => boolean;
-  readonly #turns = new Turns(MOST_WAITING);
-  readonly #passwords = new KnownPasswords<Proven>();
+  readonly #queue = new SerialQueue(MOST_WAITING);
+  readonly #passwords = new PasswordCache<Proven>();
 
   /** @param isMember whether a connection shows the certificate of a member */
   constructor(logins: Logins, isMember: (socket: Socket) => boolean) {
@@ -195,7 +195,7 @@ export class WebLogins {
 
   /** Resolves to what the cluster keeps of a new password. Rejects with `overloaded`. */
   hashPassword(password: string): Promise<LoginWay> {
-    return this.#turns.take(async () => ({ type: 'password', ...(await newVerifier(password)) }));
+    return this.#queue.take(async () => ({ type: 'password', ...(await newVerifier(password)) }));
   }
 
   async #enter({ name, password }: Password, host: string): Promise<Proven> {
@@ -225,10 +225,10 @@ export class WebLogins {
       // The user, the password or the token may be new here.
       if (error !== undefined || this.#find(secret)?.id === known?.id) break;
     }
-    const refusal = error ?? refusalOf(secret);
-    this.#logins.refused(secret, refusal, clientAt(host), `a client at ${host}`);
+    const rejection = error ?? rejectionOf(secret);
+    this.#logins.rejected(secret, rejection, clientAt(host), `a client at ${host}`);
     await this.#pause(host);
-    throw refusal;
+    throw rejection;
   }
 
   async #catchUp(): Promise<void> {
@@ -240,7 +240,7 @@ export class WebLogins {
 
   /** Takes a second after several wrong passwords from this address. */
   #pause(host: string): Promise<void> {
-    return new Promise((resolve) => this.#logins.answer(host, resolve));
+    return new Promise((resolve) => this.#logins.respond(host, resolve));
   }
 
   #find({ way, name }: WebSecret): Login | undefined {
@@ -253,8 +253,8 @@ export class WebLogins {
     const { records } = this.#logins.registry.rights;
     const kept = login?.way;
     // It takes as long for a name that nobody has.
-    const hash = kept?.type === 'password' ? kept : strangersHash(records.secret, secret.name);
-    return await this.#turns.take(() => keysOfPassword(secret.password, hash));
+    const hash = kept?.type === 'password' ? kept : unknownUserHash(records.secret, secret.name);
+    return await this.#queue.take(() => keysOfPassword(secret.password, hash));
   }
 
   #sealPass({ id }: Login, { client: key, server }: LoginKeys): string {

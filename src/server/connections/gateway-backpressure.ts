@@ -1,7 +1,7 @@
 import type { TrackedConnection } from '../../connections/index.ts';
 import { setImmediate } from '../../system/index.ts';
 import type { ServiceLimits } from '../limits.ts';
-import type { Conversation } from '../requests/request-handler.ts';
+import type { RequestHandler } from '../requests/request-handler.ts';
 
 /** So many times `pauseOutputBytes` may wait for a client, which reads some watches later. */
 const EVENT_PAUSES = 4;
@@ -13,10 +13,10 @@ type Limits = Pick<ServiceLimits, 'pauseOutputBytes' | 'maxOutputBytes'>;
  * way, and they can be many. So while much is unread, they fall back to history. Queries wait
  * only at a higher mark, since the client may need their results before it reads its watches.
  */
-export class VisitorBacklog {
+export class GatewayBackpressure {
   readonly connection: TrackedConnection;
   readonly #limits: Limits;
-  readonly #conversations = new Set<Conversation>();
+  readonly #handlers = new Set<RequestHandler>();
   #holdsEvents = false;
   #holdsQueries = false;
 
@@ -35,9 +35,9 @@ export class VisitorBacklog {
   }
 
   /** Wakes this conversation when it may go on, until the returned function is called. */
-  add(conversation: Conversation): () => void {
-    this.#conversations.add(conversation);
-    return () => this.#conversations.delete(conversation);
+  add(handler: RequestHandler): () => void {
+    this.#handlers.add(handler);
+    return () => this.#handlers.delete(handler);
   }
 
   #update(): void {
@@ -55,6 +55,6 @@ export class VisitorBacklog {
   }
 
   #wake(): void {
-    for (const conversation of this.#conversations) conversation.wake();
+    for (const handler of this.#handlers) handler.wake();
   }
 }

@@ -2,9 +2,9 @@ import type { TrackedConnection } from '../../connections/index.ts';
 import { queueMicrotask } from '../../system/index.ts';
 import type { Channel, ChannelEvents, Request, Response } from '../../protocol/index.ts';
 import { CLIENT_IN_PROCESS, type ConnectedClient } from '../requests/connected-client.ts';
-import { Conversation, type ClientEnd } from '../requests/request-handler.ts';
-import type { ConversationContext, Outlet } from '../requests/handler-context.ts';
-import type { VisitorBacklog } from './gateway-backpressure.ts';
+import { RequestHandler, type ClientEnd } from '../requests/request-handler.ts';
+import type { HandlerContext, ResponseSink } from '../requests/handler-context.ts';
+import type { GatewayBackpressure } from './gateway-backpressure.ts';
 
 /** Callbacks for the code that opens a channel. */
 export interface LocalChannelHooks {
@@ -13,7 +13,7 @@ export interface LocalChannelHooks {
   /** The client's code threw while it received a response. That must not harm the node. */
   readonly onFault: (error: unknown) => void;
   /** Of a client that is in another process after all. */
-  readonly backlog?: VisitorBacklog | undefined;
+  readonly backlog?: GatewayBackpressure | undefined;
 }
 
 /**
@@ -21,27 +21,27 @@ export interface LocalChannelHooks {
  * nothing is delivered during `send`, and `closed` is the last event.
  */
 export class LocalChannel implements Channel, ClientEnd {
-  readonly conversation: Conversation;
-  readonly #outlet: LocalOutlet;
+  readonly handler: RequestHandler;
+  readonly #sink: LocalSink;
   readonly #onClosed: (end: ClientEnd) => void;
   readonly #leaveBacklog: (() => void) | undefined;
   #closed = false;
 
   constructor(
-    context: ConversationContext,
+    context: HandlerContext,
     events: ChannelEvents,
     hooks: LocalChannelHooks,
     login: number | undefined,
     client: ConnectedClient = CLIENT_IN_PROCESS,
   ) {
     this.#onClosed = hooks.onClosed;
-    this.#outlet = new LocalOutlet(events, client, hooks, (reason) => this.#end(reason));
-    this.conversation = new Conversation(context, this.#outlet, login);
-    this.#leaveBacklog = hooks.backlog?.add(this.conversation);
+    this.#sink = new LocalSink(events, client, hooks, (reason) => this.#end(reason));
+    this.handler = new RequestHandler(context, this.#sink, login);
+    this.#leaveBacklog = hooks.backlog?.add(this.handler);
   }
 
   send(request: Request): void {
-    this.#outlet.hold(() => this.conversation.handle(request));
+    this.#sink.hold(() => this.handler.handle(request));
   }
 
   /** Called by the client, which receives nothing more. */
@@ -50,11 +50,11 @@ export class LocalChannel implements Channel, ClientEnd {
   }
 
   notify(response: Response): void {
-    if (!this.#closed) this.#outlet.hold(() => this.#outlet.send(response));
+    if (!this.#closed) this.#sink.hold(() => this.#sink.send(response));
   }
 
   finish(reason: string): void {
-    this.conversation.stop();
+    this.handler.stop();
     this.#end(reason);
   }
 
@@ -62,14 +62,14 @@ export class LocalChannel implements Channel, ClientEnd {
     if (this.#closed) return;
     this.#closed = true;
     this.#leaveBacklog?.();
-    this.conversation.close();
-    this.#outlet.end(reason);
+    this.handler.close();
+    this.#sink.end(reason);
     this.#onClosed(this);
   }
 }
 
 /** Delivers responses: at once, or after the `send` that caused them. */
-class LocalOutlet implements Outlet {
+class LocalSink implements ResponseSink {
   readonly client: ConnectedClient;
   readonly #events: ChannelEvents;
   readonly #hooks: LocalChannelHooks;

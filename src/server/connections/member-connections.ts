@@ -1,7 +1,7 @@
 import type { RaftNode } from '../../node/index.ts';
 import type { ClientEnd } from '../requests/request-handler.ts';
 
-interface Judged {
+interface Verified {
   readonly wasMember: boolean;
   readonly isMember: () => boolean;
 }
@@ -12,7 +12,7 @@ interface Judged {
  */
 export class MemberConnections {
   readonly #node: Pick<RaftNode, 'members'>;
-  readonly #judged = new Map<ClientEnd, Judged>();
+  readonly #verified = new Map<ClientEnd, Verified>();
   /** The members by whom all connections were last judged. */
   #members: RaftNode['members'];
 
@@ -22,19 +22,19 @@ export class MemberConnections {
   }
 
   add(client: ClientEnd, wasMember: boolean, isMember: () => boolean): void {
-    this.#judged.set(client, { wasMember, isMember });
+    this.#verified.set(client, { wasMember, isMember });
   }
 
   delete(client: ClientEnd): void {
-    this.#judged.delete(client);
+    this.#verified.delete(client);
   }
 
   /** To be called often: it does something only after a change of members. */
-  judge(): void {
+  reverify(): void {
     const { members } = this.#node;
     if (members === this.#members) return;
     this.#members = members;
-    for (const [client, { wasMember, isMember }] of this.#judged) {
+    for (const [client, { wasMember, isMember }] of this.#verified) {
       if (isMember() !== wasMember) client.finish('the members of the cluster have changed');
     }
   }

@@ -23,7 +23,7 @@ export function isMember(
  * A client that adds a node with the name in its own certificate could join as that node. A client
  * whose certificate names a member is a node already.
  */
-export function refuseOwnMember(
+export function checkOwnMember(
   { change }: MemberRequest,
   socket: Socket,
   rule: PeerCertificates | undefined,
@@ -53,7 +53,7 @@ function namesOf(
  * The warning in `status` when every client's certificate is accepted from a node, too. Where nodes
  * need none, it matters once clients have to log in.
  */
-export function openDoor(
+export function openPortWarning(
   rule: PeerCertificates | undefined,
   isOpenToAll: boolean,
 ): Pick<StatusReport, 'open' | 'plainNodes'> {

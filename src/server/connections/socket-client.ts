@@ -33,8 +33,8 @@ import {
   type FrameFlow,
 } from '../../wire/index.ts';
 import { clientAt, describeClient, type ConnectedClient } from '../requests/connected-client.ts';
-import { Conversation, type ClientEnd } from '../requests/request-handler.ts';
-import type { ConversationContext, Outlet } from '../requests/handler-context.ts';
+import { RequestHandler, type ClientEnd } from '../requests/request-handler.ts';
+import type { HandlerContext, ResponseSink } from '../requests/handler-context.ts';
 import type { ServiceLimits } from '../limits.ts';
 import type { PacedWrites } from './paced-writes.ts';
 
@@ -48,7 +48,7 @@ export interface SocketClientHooks {
   /** Called once. `fault` names what was wrong with the connection, unless the node has cut it. */
   readonly onClosed: (end: ClientEnd, fault: string | undefined) => void;
   /** Why this client may not change the members; undefined when it may. */
-  readonly refuseChange: (request: MemberRequest) => HoldfastError | undefined;
+  readonly checkChange: (request: MemberRequest) => HoldfastError | undefined;
 }
 
 /** TCP checks a silent connection after this time. */
@@ -67,12 +67,12 @@ const SIGN_INTERVAL_MS = 500;
  * not read its answers, nothing is read from it: its watches fall back to history, and its queries
  * and requests wait.
  */
-export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
+export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   readonly protocol = 'native';
   /** The conversation counts its requests and watches itself. */
   readonly heapBytes = 0;
   readonly connection: TrackedConnection;
-  readonly conversation: Conversation;
+  readonly handler: RequestHandler;
   readonly client: ConnectedClient;
   readonly #socket: Socket;
   readonly #decoder: FrameDecoder;
@@ -80,11 +80,11 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
   readonly #limits: ServiceLimits;
   readonly #hooks: SocketClientHooks;
   readonly #helloVersion: number;
-  readonly #context: ConversationContext;
+  readonly #context: HandlerContext;
   /** The version of requests and responses on this connection. */
   readonly #version: number;
   /** The longest frame that this client accepts. */
-  readonly #maxAnswerBytes: number;
+  readonly #maxResponseBytes: number;
   /** Set when `pauseOutputBytes` wait, until the socket has taken all of them. */
   #full = false;
   #willDrain = false;
@@ -101,11 +101,7 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
   #waitsForTurn = false;
   #closed = false;
 
-  constructor(
-    context: ConversationContext,
-    connection: ClientConnection,
-    hooks: SocketClientHooks,
-  ) {
+  constructor(context: HandlerContext, connection: ClientConnection, hooks: SocketClientHooks) {
     const { socket, decoder } = connection;
     this.client = clientAt(connection);
     this.#socket = socket;
@@ -118,12 +114,12 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
     this.#hooks = hooks;
     const { maxFrameBytes, pauseOutputBytes } = context.limits;
     this.#noticeBytes = Math.min(pauseOutputBytes, BACKLOG_FROM_BYTES);
-    this.#maxAnswerBytes = Math.min(maxFrameBytes, maxFrameBytesIn(this.#version));
+    this.#maxResponseBytes = Math.min(maxFrameBytes, maxFrameBytesIn(this.#version));
     this.#frames = new FrameWriter(socket, {
-      maxFrameBytes: this.#maxAnswerBytes,
+      maxFrameBytes: this.#maxResponseBytes,
       defer: hooks.writes.addWrite,
     });
-    this.conversation = new Conversation(context, this, hooks.isMember ? NODE : undefined);
+    this.handler = new RequestHandler(context, this, hooks.isMember ? NODE : undefined);
     decoder.maxFrameBytes = maxFrameBytes;
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
@@ -173,7 +169,7 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
     if (this.#decoder.isInsideFrame) {
       return { phase: 'body', step, progressBytes: this.#socket.bytesRead };
     }
-    return { phase: this.conversation.isIdle ? 'idle' : 'busy', step };
+    return { phase: this.handler.isIdle ? 'idle' : 'busy', step };
   }
 
   describe(): string {
@@ -236,7 +232,7 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
 
   finish(): void {
     if (this.#closed) return;
-    this.conversation.stop();
+    this.handler.stop();
     this.#frames.flush();
     this.#end(undefined);
     // The connection ends once the answers were sent. The service calls `cut` if that takes too
@@ -270,15 +266,15 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
     }
     const request = this.#read(frame);
     if (request === undefined) return;
-    const refusal = request.type === 'member' ? this.#hooks.refuseChange(request) : undefined;
-    if (refusal !== undefined) {
-      const { code, message, outcome } = refusal;
+    const rejection = request.type === 'member' ? this.#hooks.checkChange(request) : undefined;
+    if (rejection !== undefined) {
+      const { code, message, outcome } = rejection;
       this.send({ type: 'error', id: request.id, code, message, outcome, leader: '' });
       return;
     }
     try {
-      if (request.type === 'examine') this.#examine(request);
-      else this.conversation.handle(request);
+      if (request.type === 'examine') this.#diagnose(request);
+      else this.handler.handle(request);
     } catch (error) {
       if (error instanceof InvariantError) throw error;
       this.abandon(`request ${request.type} failed inside the server: ${String(error)}`);
@@ -286,8 +282,8 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
   }
 
   /** Anybody may ask for metrics, which take as long as hundreds of other requests. */
-  #examine(request: Request): void {
-    this.connection.pace.measure(() => this.conversation.handle(request));
+  #diagnose(request: Request): void {
+    this.connection.pace.measure(() => this.handler.handle(request));
     this.#pace(0);
   }
 
@@ -321,7 +317,7 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
   }
 
   #sendTooLarge(id: number): void {
-    const limit = this.#maxAnswerBytes;
+    const limit = this.#maxResponseBytes;
     const message = `the answer is over ${limit} bytes (maxFrameBytes): ask for less at once`;
     const fields = limitFields('maxFrameBytes', limit);
     const error = { type: 'error', id, code: 'too-large', message, fields } as const;
@@ -337,14 +333,14 @@ export class SocketClient implements ClientEnd, Outlet, ProtocolHandler {
     this.connection.measure();
     const wasFull = this.#full;
     this.#full = false;
-    this.conversation.wake();
+    this.handler.wake();
     if (wasFull && !this.#full) this.#flow?.resume();
   }
 
   #end(fault: string | undefined): void {
     if (this.#closed) return;
     this.#closed = true;
-    this.conversation.close();
+    this.handler.close();
     this.#hooks.onClosed(this, fault);
   }
 }

@@ -15,7 +15,7 @@ import {
   encodeClientWelcome,
   FrameWriter,
   receiveFrames,
-  refuseHello,
+  rejectHello,
 } from '../../wire/index.ts';
 import { voterAddresses } from '../monitoring/status-report.ts';
 
@@ -33,7 +33,7 @@ export function serveAsSpare(
   const connection = connectionOf(socket);
   const hello = { streamKind: 'client', version } as const;
   const reason = connection.admit();
-  if (reason !== undefined) return refuseHello(socket, hello, { code: 'overloaded', reason });
+  if (reason !== undefined) return rejectHello(socket, hello, { code: 'overloaded', reason });
   const frames = new FrameWriter(socket, { maxFrameBytes });
   let step = 0;
   connection.serve({

@@ -10,7 +10,7 @@ export interface LimitsNoticeOptions {
   /**
    * The limits in force, as far as this node has applied the log; a new object after each change.
    */
-  readonly inForce: () => RegistryLimits;
+  readonly activeLimits: () => RegistryLimits;
   /** The limits that this node was started with. */
   readonly configured: Partial<RegistryLimits>;
   readonly environment: Pick<Environment, 'setTimer' | 'log'>;
@@ -28,8 +28,8 @@ export class LimitsNotice {
 
   /** Must be called after entries were applied. */
   applied(): void {
-    const { inForce, environment } = this.#options;
-    const limits = inForce();
+    const { activeLimits, environment } = this.#options;
+    const limits = activeLimits();
     if (limits === this.#seen) return;
     this.#seen = limits;
     this.#cancelTimer();
@@ -41,8 +41,8 @@ export class LimitsNotice {
   }
 
   #say(): void {
-    const { inForce, configured, environment } = this.#options;
-    const limits = inForce();
+    const { activeLimits, configured, environment } = this.#options;
+    const limits = activeLimits();
     const names = Object.keys(configured) as (keyof RegistryLimits)[];
     const differing = names.filter((name) => configured[name] !== limits[name]);
     if (differing.length === 0) return;

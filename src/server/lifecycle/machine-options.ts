@@ -1,5 +1,9 @@
 import { HoldfastError } from '../../base/index.ts';
-import { RegistryStateMachine, type Guest, type RegistryLimits } from '../../registry/index.ts';
+import {
+  RegistryStateMachine,
+  type HostedMachine,
+  type RegistryLimits,
+} from '../../registry/index.ts';
 
 /** What a node needs of a state machine's definition. */
 export interface MachineSource {
@@ -29,8 +33,10 @@ export function checkMachines(machines: Machines = {}): readonly MachineSource[]
 }
 
 /** Makes the state machines of one replica, by their names. */
-export function guestsOf(machines: readonly MachineSource[]): ReadonlyMap<string, Guest> {
-  return new Map(machines.map(({ name = '', guest }) => [name, guest() as Guest]));
+export function hostedMachinesOf(
+  machines: readonly MachineSource[],
+): ReadonlyMap<string, HostedMachine> {
+  return new Map(machines.map(({ name = '', guest }) => [name, guest() as HostedMachine]));
 }
 
 /** A registry with the code of these machines, and no data. */
@@ -38,7 +44,10 @@ export function emptyRegistry(options: {
   readonly limits: Partial<RegistryLimits>;
   readonly machines: readonly MachineSource[];
 }): RegistryStateMachine {
-  return new RegistryStateMachine({ limits: options.limits, machines: guestsOf(options.machines) });
+  return new RegistryStateMachine({
+    limits: options.limits,
+    machines: hostedMachinesOf(options.machines),
+  });
 }
 
 function invalid(key: string, rule: string): HoldfastError {

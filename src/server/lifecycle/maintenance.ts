@@ -80,7 +80,7 @@ export class Maintenance {
   async maintain(action: MaintainAction, options: CallOptions): Promise<void> {
     // An operator who repeats the request gets the result of the one that continues.
     if (action === 'reinstall' && this.#resumed !== undefined) return await this.#resumed;
-    if (this.#reinstalling) throw refused('it is being re-installed already');
+    if (this.#reinstalling) throw rejected('it is being re-installed already');
     switch (action) {
       case 'quarantine':
         this.#isInterrupted = false;
@@ -104,7 +104,7 @@ export class Maintenance {
     const { node, service } = this.#server.life;
     const { membership, role } = node.status();
     const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
-    if (others.length === 0) throw refused('no other node votes, so none could serve instead');
+    if (others.length === 0) throw rejected('no other node votes, so none could serve instead');
     service.quarantine(QUARANTINE);
     if (role === 'leader') {
       try {
@@ -129,7 +129,7 @@ export class Maintenance {
     const { membership } = node.status();
     const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
     const why = await whyNotAnew?.(others);
-    if (why !== undefined) throw refused(`it could not come back, since ${why}`);
+    if (why !== undefined) throw rejected(`it could not come back, since ${why}`);
   }
 
   /**
@@ -160,6 +160,6 @@ export class Maintenance {
   }
 }
 
-function refused(why: string): HoldfastError {
+function rejected(why: string): HoldfastError {
   return new HoldfastError('membership-refused', `this node cannot be taken out: ${why}`);
 }

@@ -2,7 +2,7 @@
 import {
   createNode,
   type Environment,
-  type KeptLog,
+  type NodeLogger,
   type NodeId,
   type NodeOptions,
   type RaftNode,
@@ -21,9 +21,9 @@ import {
 import { certificateNames } from '../../wire/index.ts';
 import type { AuditLog } from '../audit/audit-log.ts';
 import { clientOn } from '../requests/connected-client.ts';
-import type { Examine, Maintain } from '../requests/handler-context.ts';
+import type { Diagnose, Maintain } from '../requests/handler-context.ts';
 import { LimitsNotice } from './limits-notice.ts';
-import { guestsOf } from './machine-options.ts';
+import { hostedMachinesOf } from './machine-options.ts';
 import { MachineActivity } from '../monitoring/machine-activity.ts';
 import { UnhandledEffects } from '../monitoring/unhandled-effects.ts';
 import { RegistryService } from '../registry-service.ts';
@@ -36,11 +36,11 @@ import { WallClock } from './wall-clock.ts';
 /** What a server tells its owner, for every life of its node. */
 export interface ServerHooks {
   /** The log of the server; without it the server makes one of its options. */
-  readonly log?: KeptLog;
+  readonly log?: NodeLogger;
   /** Tracks the connections of all ports of the node; without it each life has its own. */
   readonly connections?: ConnectionTracker;
-  /** See `Examine`. */
-  readonly examine?: Examine;
+  /** See `Diagnose`. */
+  readonly diagnose?: Diagnose;
   /** See `NodeOptions`. */
   readonly onLeadership?: NodeOptions['onLeadership'];
   /** Called before a node is started. */
@@ -87,7 +87,7 @@ export interface LifeOptions {
 export function assembleLife(life: LifeOptions): ServerLife {
   const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = life;
   const { id, clusterName, address, settings, limits } = resolved;
-  const machines = guestsOf(resolved.machines);
+  const machines = hostedMachinesOf(resolved.machines);
   const isLeader = (): boolean => registry.leaderSide.isLeading;
   const activity = new MachineActivity(environment, [...machines.keys()], isLeader);
   const registry = new RegistryStateMachine({ limits, machines, observer: activity });
@@ -124,8 +124,8 @@ export function assembleLife(life: LifeOptions): ServerLife {
       fatal(error);
     },
   };
-  const inForce = (): RegistryLimits => registry.limits;
-  const notice = new LimitsNotice({ inForce, configured: limits, environment });
+  const activeLimits = (): RegistryLimits => registry.limits;
+  const notice = new LimitsNotice({ activeLimits, configured: limits, environment });
   const unhandled = new UnhandledEffects({ registry, environment, isLeader });
   const node = createNode(nodeOptions);
   hooks.onStarting?.(node);
@@ -136,9 +136,9 @@ export function assembleLife(life: LifeOptions): ServerLife {
     environment,
     limits: resolved.serviceLimits,
     connections,
-    room: settings,
+    capacity: settings,
     maintain,
-    examine: hooks.examine,
+    diagnose: hooks.diagnose,
     replica: hooks.replica?.status,
     peerRule: ruleOf(secured.tls, id),
     previousLevel: life.previousLevel,

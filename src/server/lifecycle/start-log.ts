@@ -1,7 +1,7 @@
 /** Says why a start takes long, in one line on standard error, when the program takes no log. */
 import { oneLine } from '../../base/index.ts';
 import { clearTimeout, printToStderr, setTimeout } from '../../system/index.ts';
-import type { KeptLog, NodeId } from '../../node/index.ts';
+import type { NodeLogger, NodeId } from '../../node/index.ts';
 import type { ServerOptions } from './server-options.ts';
 
 const PATIENCE_MS = 5_000;
@@ -11,7 +11,7 @@ export class StartLog {
 
   constructor(
     id: NodeId,
-    kept: KeptLog,
+    kept: NodeLogger,
     { log, environment }: Pick<ServerOptions, 'log' | 'environment'>,
   ) {
     if (log !== undefined || environment !== undefined) return;
@@ -25,7 +25,7 @@ export class StartLog {
   }
 }
 
-function complain(id: NodeId, kept: KeptLog): void {
+function complain(id: NodeId, kept: NodeLogger): void {
   const known = [kept.newest('info'), kept.newest('error') ?? kept.newest('warn')];
   const why = known.filter((line) => line !== undefined).join('; ');
   const more = 'give Holdfast.start a function as `log` to read more';

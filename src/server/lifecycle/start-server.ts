@@ -3,7 +3,7 @@ import { createServer } from 'node:net';
 import { HoldfastError, type ErrorCode, messageOf } from '../../base/index.ts';
 import { addAbortListener, dateNow, removeAbortListener } from '../../system/index.ts';
 import {
-  KeptLog,
+  NodeLogger,
   systemEnvironment,
   type Environment,
   type NodeId,
@@ -55,10 +55,10 @@ export async function startServer(
   options: ServerOptions,
   hooks: ServerHooks = {},
 ): Promise<RunningServer> {
-  refuseAborted(options.signal);
+  checkNotAborted(options.signal);
   const resolved = await resolvePort(resolveOptions(options));
-  refuseAborted(options.signal);
-  const log = hooks.log ?? new KeptLog(options);
+  checkNotAborted(options.signal);
+  const log = hooks.log ?? new NodeLogger(options);
   const environment = options.environment ?? systemEnvironment(log);
   const { audit: path } = options;
   const audit = path === undefined ? undefined : await AuditFile.open(path, environment);
@@ -131,8 +131,8 @@ class Server implements RunningServer {
       environment,
       beginAnew: () => {
         // The operator's request is answered first.
-        const answered = new Promise<void>((resolve) => environment.defer(resolve));
-        this.#beginningAnew = answered.then(() => this.#beginAnew());
+        const responded = new Promise<void>((resolve) => environment.defer(resolve));
+        this.#beginningAnew = responded.then(() => this.#beginAnew());
       },
     });
   }
@@ -230,7 +230,7 @@ class Server implements RunningServer {
 }
 
 /** A signal that is aborted already sends no event. */
-export function refuseAborted(signal: AbortSignal | undefined): void {
+export function checkNotAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true) throw startError(undefined, signal);
 }
 

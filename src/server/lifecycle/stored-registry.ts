@@ -1,6 +1,6 @@
 import { replayStore, type Environment, type ReplayedLog } from '../../node/index.ts';
 import { RegistryStateMachine } from '../../registry/index.ts';
-import { checkMachines, guestsOf } from './machine-options.ts';
+import { checkMachines, hostedMachinesOf } from './machine-options.ts';
 import { checkSkipEntries, type ServerOptions } from './server-options.ts';
 import { WallClock } from './wall-clock.ts';
 
@@ -19,7 +19,7 @@ export async function readStoredRegistry(
   { store, machines, skipEntries }: Pick<ServerOptions, 'store' | 'machines' | 'skipEntries'>,
   environment: Environment,
 ): Promise<StoredRegistry> {
-  const machine = new RegistryStateMachine({ machines: guestsOf(checkMachines(machines)) });
+  const machine = new RegistryStateMachine({ machines: hostedMachinesOf(checkMachines(machines)) });
   const dates = new WallClock(() => Date.now(), machine);
   const log = await replayStore(store, machine, environment, dates, checkSkipEntries(skipEntries));
   const { revision, time } = machine;

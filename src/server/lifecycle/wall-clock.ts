@@ -1,7 +1,7 @@
 /** Converts cluster time to dates, by what leaders have noted in the log. */
 import { ByteReader, ByteWriter } from '../../base/index.ts';
 import type { LogNoteKeeper } from '../../node/index.ts';
-import type { ClockStep, NotedDates } from '../../registry/index.ts';
+import type { ClockStep, LeaderDates } from '../../registry/index.ts';
 import { ObservedDates } from './observed-dates.ts';
 
 /** From this difference on, the leader notes its date again. */
@@ -9,7 +9,7 @@ const OUTDATED_MS = 100;
 
 /** Fits `RegistryStateMachine`. A restore gives it other dates. */
 interface DatedRegistry {
-  readonly dates: NotedDates;
+  readonly dates: LeaderDates;
 }
 
 /**

@@ -3,7 +3,7 @@ import { fieldsOf, type ErrorFields } from '../../base/index.ts';
 import { LabelledCounter } from '../../metrics/index.ts';
 import { defaultSettings } from '../../node/index.ts';
 import type { Response } from '../../protocol/index.ts';
-import { decodeResult, defaultLimits, isRefusal, resultsIn } from '../../registry/index.ts';
+import { decodeResult, defaultLimits, isRejection, resultsIn } from '../../registry/index.ts';
 import { DEFAULT_SERVICE_LIMITS } from '../limits.ts';
 import type { OpenRequest } from '../requests/open-request.ts';
 
@@ -16,7 +16,7 @@ const LIMITS: ReadonlySet<string> = new Set([
   'writesPerSecond',
 ]);
 
-export class LimitRefusals {
+export class LimitRejections {
   readonly metric: LabelledCounter = new LabelledCounter(
     'holdfast_limit_refusals_total',
     'Calls that were refused because of a limit, by its name.',
@@ -25,17 +25,17 @@ export class LimitRefusals {
   );
 
   /** Called for every answer, most of which are no refusals. */
-  answered(open: OpenRequest, response: Response): void {
-    if (response.type === 'error') this.#refused(fieldsOf(response));
+  onResponse(open: OpenRequest, response: Response): void {
+    if (response.type === 'error') this.#rejected(fieldsOf(response));
     const isResult = open.type === 'call' && open.request.type === 'propose';
     if (!isResult || response.type !== 'ok') return;
     for (const bytes of resultsIn(response.payload)) {
-      const result = isRefusal(bytes) ? decodeResult(bytes) : undefined;
-      if (result?.type === 'error') this.#refused(fieldsOf(result));
+      const result = isRejection(bytes) ? decodeResult(bytes) : undefined;
+      if (result?.type === 'error') this.#rejected(fieldsOf(result));
     }
   }
 
-  #refused({ limit }: ErrorFields): void {
+  #rejected({ limit }: ErrorFields): void {
     if (limit !== undefined && LIMITS.has(limit)) this.metric.add(limit);
   }
 }

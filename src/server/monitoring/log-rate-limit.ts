@@ -7,7 +7,7 @@ const MAX_LINES = 5;
 const SECOND_MS = 1_000;
 
 /** Lets a few lines of one kind into the log each second, and logs how many others there were. */
-export class LineBudget {
+export class LogRateLimit {
   readonly #environment: LogEnvironment;
   readonly #kind: string;
   /** Lines in the present second. */

@@ -4,8 +4,8 @@ import { gauge, LabelledCounter, type Metric } from '../../metrics/index.ts';
 import type { Environment } from '../../node/index.ts';
 import {
   describeDivergence,
-  type GuestObserver,
-  type GuestSize,
+  type HostedObserver,
+  type MachineSize,
   type TimerHeader,
 } from '../../registry/index.ts';
 import { effectWaitMs } from './status-report.ts';
@@ -22,12 +22,12 @@ interface Logged {
   leftOut: number;
 }
 
-export class MachineActivity implements GuestObserver {
+export class MachineActivity implements HostedObserver {
   readonly #environment: Pick<Environment, 'log' | 'now' | 'date'>;
   /** Other nodes carry out the same commands, and a restarted one carries out old ones again. */
   readonly #isLeader: () => boolean;
   readonly #commands: LabelledCounter;
-  readonly #refusals: LabelledCounter;
+  readonly #rejections: LabelledCounter;
   readonly #failedTimers: LabelledCounter;
   readonly #deadLetters: LabelledCounter;
   readonly #logged = new Map<string, Logged>();
@@ -42,22 +42,22 @@ export class MachineActivity implements GuestObserver {
     const counter = (name: string, help: string): LabelledCounter =>
       new LabelledCounter(`holdfast_machine_${name}_total`, help, 'machine', names);
     this.#commands = counter('commands', 'Commands of a state machine, refused ones included.');
-    this.#refusals = counter('refusals', 'Commands that a state machine refused.');
+    this.#rejections = counter('refusals', 'Commands that a state machine refused.');
     this.#failedTimers = counter('failed_timers', 'Timers whose command was refused.');
     this.#deadLetters = counter('new_dead_letters', 'Timers and effects that became dead letters.');
   }
 
-  ran(machine: string, isRefused: boolean): void {
+  ran(machine: string, isRejected: boolean): void {
     this.#commands.add(machine);
-    if (isRefused) this.#refusals.add(machine);
+    if (isRejected) this.#rejections.add(machine);
   }
 
   /** What callers get names no line of `apply`. Other classes of errors are refusals on purpose. */
   threw(machine: string, error: unknown): void {
     if (!(error instanceof TypeError || error instanceof ReferenceError)) return;
-    const place = (): string | undefined =>
-      callGuarded('a getter of an error', () => placeOf(error));
-    this.#warn(`machine ${machine} threw`, () => place() ?? messageOf(error));
+    const location = (): string | undefined =>
+      callGuarded('a getter of an error', () => locationOf(error));
+    this.#warn(`machine ${machine} threw`, () => location() ?? messageOf(error));
   }
 
   timerLost(machine: string, why: string): void {
@@ -121,8 +121,8 @@ export class MachineActivity implements GuestObserver {
     this.#environment.log('warn', `${event}: ${describe()}${more}`);
   }
 
-  metrics(sizes: readonly GuestSize[]): readonly Metric[] {
-    const of = (name: string, help: string, value: (size: GuestSize) => number): Metric => {
+  metrics(sizes: readonly MachineSize[]): readonly Metric[] {
+    const of = (name: string, help: string, value: (size: MachineSize) => number): Metric => {
       const samples = sizes.map((size) => ({ labels: { machine: size.name }, value: value(size) }));
       return gauge(`holdfast_machine_${name}`, help, samples);
     };
@@ -139,7 +139,7 @@ export class MachineActivity implements GuestObserver {
         return Number(size.divergedAt !== undefined);
       }),
       this.#commands,
-      this.#refusals,
+      this.#rejections,
       this.#failedTimers,
       this.#deadLetters,
     ];
@@ -147,7 +147,7 @@ export class MachineActivity implements GuestObserver {
 }
 
 /** The error and where it was thrown: the stack as far as `apply`, in one line. */
-function placeOf(error: Error): string {
+function locationOf(error: Error): string {
   // A change of a frozen object is explained by an error that has JavaScript's own as its cause.
   const { stack } = error.cause instanceof Error ? error.cause : error;
   // A machine may have assigned any data to the properties of its error.

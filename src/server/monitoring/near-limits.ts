@@ -2,7 +2,7 @@
 import { gauge, type Metric } from '../../metrics/index.ts';
 import { GUEST, type RegistryStateMachine } from '../../registry/index.ts';
 import { shownBytes } from '../requests/log-text.ts';
-import type { UserShares } from '../requests/user-limits.ts';
+import type { UserLimiter } from '../requests/user-limits.ts';
 
 /** From this share on a limit is near. */
 const NEAR = 0.9;
@@ -21,7 +21,7 @@ interface NearLimit {
 type Registry = Pick<RegistryStateMachine, 'rights' | 'use'>;
 
 /** Those that are nearest to their limit come first. */
-export function nearLimits(registry: Registry, shares: UserShares): readonly NearLimit[] {
+export function nearLimits(registry: Registry, shares: UserLimiter): readonly NearLimit[] {
   const { use } = registry;
   const found: NearLimit[] = [];
   const add = (kind: NearLimit['kind'], name: string, used: number, limit: number): void => {
@@ -42,7 +42,7 @@ export function nearLimits(registry: Registry, shares: UserShares): readonly Nea
 /** A user who may see sessions sees all of them. Others see their own limits and quotas. */
 export function visibleLimits(
   registry: Registry,
-  shares: UserShares,
+  shares: UserLimiter,
   login: number,
 ): readonly NearLimit[] {
   const { rights } = registry;

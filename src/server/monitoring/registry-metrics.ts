@@ -11,7 +11,7 @@ interface Measured {
 /** The clients of this node. Registries in its own process are not counted as connected. */
 interface Served {
   readonly connected: number;
-  readonly refused: number;
+  readonly rejected: number;
   readonly watches: number;
   /** When the last backup from this node was complete, in ms since 1970. */
   readonly lastBackupAt: number | undefined;
@@ -19,7 +19,7 @@ interface Served {
 
 export function registryMetrics(
   { revision, compactRevision, counts, limits }: Measured,
-  { connected, refused, watches, lastBackupAt }: Served,
+  { connected, rejected, watches, lastBackupAt }: Served,
 ): readonly Metric[] {
   const { keys, sessions, locksHeld, lockWaiters } = counts;
   return [
@@ -48,7 +48,7 @@ export function registryMetrics(
     counter(
       'holdfast_clients_refused_total',
       'Clients that were refused because of maxClients or maxClientsPerAddress.',
-      refused,
+      rejected,
     ),
   ];
 }

@@ -1,12 +1,12 @@
 import { oneLine } from '../../base/index.ts';
-import type { CallClock, Environment } from '../../node/index.ts';
+import type { CallTiming, Environment } from '../../node/index.ts';
 import type { Request, Response } from '../../protocol/index.ts';
 import { decodeResult } from '../../registry/index.ts';
 import { describeClient, type ConnectedClient } from '../requests/connected-client.ts';
 import type { ServiceLimits } from '../limits.ts';
 import type { OpenCall, OpenRequest } from '../requests/open-request.ts';
 import { readCommand } from '../requests/read-command.ts';
-import { LineBudget } from './log-rate-limit.ts';
+import { LogRateLimit } from './log-rate-limit.ts';
 import { describeStages, describeRequest } from './slow-request.ts';
 
 type LogEnvironment = Pick<Environment, 'log' | 'setTimer'>;
@@ -14,20 +14,20 @@ type LogEnvironment = Pick<Environment, 'log' | 'setTimer'>;
 /** Logs each action of an operator, and some of the slow and of the denied requests. */
 export class RequestLog {
   readonly #environment: LogEnvironment;
-  readonly #clock: CallClock;
+  readonly #clock: CallTiming;
   readonly #slowMs: number;
-  readonly #slow: LineBudget;
-  readonly #denied: LineBudget;
+  readonly #slow: LogRateLimit;
+  readonly #denied: LogRateLimit;
 
   constructor(
     environment: LogEnvironment,
-    clock: CallClock,
+    clock: CallTiming,
     { slowRequestMs }: Pick<ServiceLimits, 'slowRequestMs'>,
   ) {
     this.#environment = environment;
     this.#clock = clock;
-    this.#slow = new LineBudget(environment, 'slow requests');
-    this.#denied = new LineBudget(environment, 'denied requests');
+    this.#slow = new LogRateLimit(environment, 'slow requests');
+    this.#denied = new LogRateLimit(environment, 'denied requests');
     this.#slowMs = slowRequestMs === 0 ? Infinity : slowRequestMs;
   }
 

@@ -1,5 +1,5 @@
 /** Describes slow requests for the log. */
-import type { CallClock } from '../../node/index.ts';
+import type { CallTiming } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
 import type { ByteString, RegistryCommand, RegistryQuery } from '../../registry/index.ts';
 import type { OpenCall } from '../requests/open-request.ts';
@@ -43,7 +43,7 @@ function namedBy(asked: object): ByteString | undefined {
 }
 
 /** For example `2304 ms: queued 1, committed after 2300, applied after 2, answered after 1`. */
-export function describeStages(open: OpenCall, clock: CallClock): string {
+export function describeStages(open: OpenCall, clock: CallTiming): string {
   const { request, begunAt, stages = clock.stages() } = open;
   const { takenAt, decidedAt, doneAt } = stages;
   const ms = (from: number, to: number): number => Math.round(clock.msBetween(from, to));

@@ -2,7 +2,7 @@
 import { RELEASE } from '../../base/index.ts';
 import type { NodeStatus } from '../../node/index.ts';
 import type { MemberStatus, StatusReport } from '../../protocol/index.ts';
-import type { GuestSize } from '../../registry/index.ts';
+import type { MachineSize } from '../../registry/index.ts';
 
 /** What the status of a node does not tell about itself. */
 interface Surroundings {
@@ -12,7 +12,7 @@ interface Surroundings {
   /** See `StatusReport`. */
   readonly certificate: string | undefined;
   /** What the state machines of users hold. */
-  readonly machines?: readonly GuestSize[];
+  readonly machines?: readonly MachineSize[];
   /** The present, in ms since 1970. */
   readonly date?: number | undefined;
   /** Knows machines whose effects nobody handles. */
@@ -20,7 +20,7 @@ interface Surroundings {
 }
 
 /** What a machine holds that is not in force. */
-const EMPTY: Omit<GuestSize, 'name'> = {
+const EMPTY: Omit<MachineSize, 'name'> = {
   bytes: 0,
   timers: 0,
   effects: 0,
@@ -31,7 +31,7 @@ const EMPTY: Omit<GuestSize, 'name'> = {
 
 /** How long the oldest effect of a machine has waited; 0 without one, or without dates. */
 export function effectWaitMs(
-  { oldestEffectDate }: Pick<GuestSize, 'oldestEffectDate'>,
+  { oldestEffectDate }: Pick<MachineSize, 'oldestEffectDate'>,
   date = 0,
 ): number {
   return oldestEffectDate === undefined ? 0 : Math.max(0, Math.floor(date - oldestEffectDate));

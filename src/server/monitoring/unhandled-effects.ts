@@ -20,7 +20,7 @@ export class UnhandledEffects {
   /** The oldest effect of each machine without a handler. */
   #waiting: ReadonlyMap<string, string> = new Map();
   #stuck: ReadonlySet<string> = new Set();
-  readonly #told = new Set<string>();
+  readonly #logged = new Set<string>();
   #cancelTimer: () => void = () => undefined;
 
   constructor(options: UnhandledEffectsOptions) {
@@ -48,7 +48,7 @@ export class UnhandledEffects {
   #look(): void {
     const { registry, environment, isLeader } = this.#options;
     const leads = isLeader();
-    if (!leads) this.#told.clear();
+    if (!leads) this.#logged.clear();
     const names = leads ? Array.from(registry.machines.inForce.keys()) : [];
     const waiting = names.flatMap((name): [string, string][] => {
       const oldest = registry.machineOf(name)?.unhandled;
@@ -58,8 +58,8 @@ export class UnhandledEffects {
     this.#waiting = new Map(waiting);
     this.#stuck = new Set(stuck.map(([name]) => name));
     for (const name of this.#stuck) {
-      if (this.#told.has(name)) continue;
-      this.#told.add(name);
+      if (this.#logged.has(name)) continue;
+      this.#logged.add(name);
       const remedy = 'call `node.machine(definition).effects(handler)` on every node';
       const text = `effects of machine ${name} wait, and this node has no handler for them`;
       environment.log('warn', `${text}: ${remedy}`);

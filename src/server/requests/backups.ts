@@ -26,7 +26,7 @@ export interface BackupTarget {
  * Refuses a backup of this node's own state while it may lack writes that were acknowledged before
  * the node started: a node learns only from a leader which entries of its log are committed.
  */
-export function refuseBackup(
+export function checkBackup(
   consistency: Consistency,
   status: Pick<NodeStatus, 'leader' | 'appliedIndex' | 'inheritedIndex'>,
 ): HoldfastError | undefined {
@@ -56,7 +56,7 @@ export interface Backup {
   next: IteratorResult<Uint8Array, unknown>;
   /** Bytes that may be sent before the client confirms that it has read some. */
   credit: number;
-  readonly changedBytesAtCut: number;
+  readonly changedBytesAtStart: number;
   /** Something was sent since the last check for a stall. */
   moved: boolean;
   cancelTimer: () => void;
@@ -94,7 +94,7 @@ export class Backups {
       );
       return undefined;
     }
-    const changedBytesAtCut = this.#registry.changedBytes;
+    const changedBytesAtStart = this.#registry.changedBytes;
     const chunks = this.#registry.snapshotChunks();
     const backup: Backup = {
       target,
@@ -103,7 +103,7 @@ export class Backups {
       // A generator that has not started yet cannot release the snapshot when it is closed.
       next: chunks.next(),
       credit: watchWindowBytes,
-      changedBytesAtCut,
+      changedBytesAtStart,
       moved: false,
       cancelTimer: () => undefined,
       state: 'idle',
@@ -134,7 +134,7 @@ export class Backups {
     const { maxBackupGrowthBytes } = this.#limits;
     for (const backup of this.#underWay) {
       if (!this.#isAllowed(backup)) continue;
-      const grown = this.#registry.changedBytes - backup.changedBytesAtCut;
+      const grown = this.#registry.changedBytes - backup.changedBytesAtStart;
       if (grown <= maxBackupGrowthBytes) continue;
       const text =
         `the registry changed by ${grown} bytes before the backup was read, more than ` +

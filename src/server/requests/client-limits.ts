@@ -3,7 +3,7 @@ import type { TrackedConnection } from '../../connections/index.ts';
 import type { ServiceLimits } from '../limits.ts';
 import { isWatch, type OpenRequest } from './open-request.ts';
 import { overloaded } from './request-rules.ts';
-import { nothingHeld, type UserShare, type UserShares } from './user-limits.ts';
+import { nothingHeld, type UserShare, type UserLimiter } from './user-limits.ts';
 
 /** With this many requests at the node, further ones are copied out of the buffer they came in. */
 const COPY_FROM_REQUESTS = 1024;
@@ -20,7 +20,7 @@ const WATCH_HEAP_BYTES = 1536;
  * Whether the request takes from the room that users share. Others always may, so that the clients
  * of a busy user still renew their sessions.
  */
-function sharesRoom(open: OpenRequest): boolean {
+function sharesCapacity(open: OpenRequest): boolean {
   if (open.type !== 'call') return false;
   const { type } = open.request;
   return type === 'propose' || type === 'query';
@@ -30,9 +30,9 @@ function sharesRoom(open: OpenRequest): boolean {
  * Counts the open requests and watches of one client, and refuses what exceeds its limits or those
  * of its user.
  */
-export class ClientShare {
+export class ClientLimiter {
   readonly #limits: ServiceLimits;
-  readonly #users: UserShares;
+  readonly #users: UserLimiter;
   readonly #login: { readonly id: number };
   readonly #connection: TrackedConnection | undefined;
   /** The requests are those that the node works on, including cancelled ones. */
@@ -44,7 +44,7 @@ export class ClientShare {
   /** `login` has the client's present login, which may change. */
   constructor(
     limits: ServiceLimits,
-    users: UserShares,
+    users: UserLimiter,
     login: { readonly id: number },
     connection?: TrackedConnection,
   ) {
@@ -111,14 +111,14 @@ export class ClientShare {
   }
 
   /** Why this request exceeds a limit; a watch has been counted already. */
-  refusal(open: OpenRequest): HoldfastError | undefined {
+  check(open: OpenRequest): HoldfastError | undefined {
     const { maxRequestsInFlight, maxRequestBytesInFlight } = this.#limits;
     const { requests, requestBytes } = this.#held;
     this.#follow();
-    let refusal: HoldfastError | undefined;
-    if (isWatch(open)) refusal = this.#watchRefusal() ?? this.#users.watchRefusal(this.#user);
-    else if (sharesRoom(open)) refusal = this.#users.refusal(this.#user, open.bytes);
-    if (refusal !== undefined) return refusal;
+    let rejection: HoldfastError | undefined;
+    if (isWatch(open)) rejection = this.#checkWatch() ?? this.#users.checkWatch(this.#user);
+    else if (sharesCapacity(open)) rejection = this.#users.check(this.#user, open.bytes);
+    if (rejection !== undefined) return rejection;
     if (requests >= maxRequestsInFlight) {
       return overloaded(
         `${maxRequestsInFlight} requests in flight`,
@@ -137,8 +137,8 @@ export class ClientShare {
   }
 
   /** Why this write of the client's user comes too soon. */
-  writeRefusal(command: Uint8Array): HoldfastError | undefined {
-    return this.#users.writeRefusal(this.#user, command);
+  checkWrite(command: Uint8Array): HoldfastError | undefined {
+    return this.#users.checkWrite(this.#user, command);
   }
 
   /**
@@ -151,7 +151,7 @@ export class ClientShare {
     return new Uint8Array(bytes);
   }
 
-  #watchRefusal(): HoldfastError | undefined {
+  #checkWatch(): HoldfastError | undefined {
     const { maxWatchesPerClient, maxWatchBytesPerClient } = this.#limits;
     const { watches, watchBytes } = this.#held;
     if (watches > maxWatchesPerClient) {
@@ -165,7 +165,7 @@ export class ClientShare {
       const most = `watches of keys of ${maxWatchBytesPerClient} bytes together`;
       return overloaded(most, 'maxWatchBytesPerClient', maxWatchBytesPerClient);
     }
-    const full = this.#connection?.heapRefusal();
+    const full = this.#connection?.checkHeap();
     if (full === undefined) return undefined;
     return new HoldfastError('overloaded', `${full}: end some watches, or give the node more heap`);
   }

@@ -8,12 +8,12 @@ import {
   rightsChangeIn,
 } from '../../registry/index.ts';
 import type { RegistryLimits, useOfCommand } from '../../registry/index.ts';
-import type { ConversationContext } from './handler-context.ts';
+import type { HandlerContext } from './handler-context.ts';
 import { readCommand } from './read-command.ts';
 import { errorOfRejection, tooLarge } from './request-rules.ts';
 
 /** `use` is that of `useOfCommand`. */
-export function commandRefusal(
+export function checkCommand(
   bytes: Uint8Array,
   use: ReturnType<typeof useOfCommand>,
   maxCommandBytes: number,
@@ -63,7 +63,7 @@ function changedLimits(bytes: Uint8Array): Partial<RegistryLimits> | undefined {
  * lists of a short command cost little, so they are left to `apply`.
  */
 export function checkForLog(
-  { registry, keepsAccessOpen }: Pick<ConversationContext, 'registry' | 'keepsAccessOpen'>,
+  { registry, keepsAccessOpen }: Pick<HandlerContext, 'registry' | 'keepsAccessOpen'>,
   bytes: Uint8Array,
 ): HoldfastError | undefined {
   if (keepsAccessOpen === true && registry.rights.isOpen && rightsChangeIn(bytes) === 'guests') {

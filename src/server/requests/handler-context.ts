@@ -3,7 +3,7 @@ import type { TrackedConnection } from '../../connections/index.ts';
 import type { CallOptions, RaftNode } from '../../node/index.ts';
 import type {
   BackupOrigin,
-  Examination,
+  Diagnostic,
   MaintainAction,
   LeaderNotice,
   Response,
@@ -17,18 +17,18 @@ import type { Grants } from './lock-grants.ts';
 import type { ServiceLimits } from '../limits.ts';
 import type { LongQueries } from './long-queries.ts';
 import type { OpenRequest } from './open-request.ts';
-import type { UserShares } from './user-limits.ts';
+import type { UserLimiter } from './user-limits.ts';
 import type { WatchHub } from '../watches/watch-hub.ts';
 import type { WatchTarget } from '../watches/watcher.ts';
 
 /** Carries out an operator's request to this node; see `MaintainAction`. */
 export type Maintain = (action: MaintainAction, options: CallOptions) => Promise<void>;
 
-/** Tells an operator how this node does; see `Examination`. */
-export type Examine = (examination: Examination) => Promise<string>;
+/** Tells an operator how this node does; see `Diagnostic`. */
+export type Diagnose = (diagnostic: Diagnostic) => Promise<string>;
 
 /** What all conversations of a node share. */
-export interface ConversationContext {
+export interface HandlerContext {
   readonly node: RaftNode;
   /**
    * As far as this node has applied the log. It cannot be read while a long command is unfinished;
@@ -41,7 +41,7 @@ export interface ConversationContext {
   readonly backups: Backups;
   readonly logins: Logins;
   readonly limits: ServiceLimits;
-  readonly users: UserShares;
+  readonly users: UserLimiter;
   /**
    * Hears about each final response before it leaves. Called for every put, so it must be quick and
    * allocate nothing.
@@ -67,7 +67,7 @@ export interface ConversationContext {
   readonly keepsAccessOpen?: boolean;
   readonly maintain: Maintain;
   /** Absent: nothing can be asked. */
-  readonly examine: Examine | undefined;
+  readonly diagnose: Diagnose | undefined;
   /** Why clients are refused; undefined when they are not. */
   quarantined(): string | undefined;
   backupOrigin(): BackupOrigin;
@@ -78,7 +78,7 @@ export interface ConversationContext {
 }
 
 /** Takes the responses to the client. */
-export interface Outlet extends WatchTarget {
+export interface ResponseSink extends WatchTarget {
   readonly client: ConnectedClient;
   /** Counts the memory of the client's requests; undefined for a client in this process. */
   readonly connection?: TrackedConnection | undefined;

@@ -5,10 +5,10 @@
 import type { FencingToken, LockPlaceRef, RegistryStateMachine } from '../../registry/index.ts';
 
 /**
- * One call of `answerDecided` answers at most this many clients, so that the caller can look at the
- * time. One release may let in thousands.
+ * One call of `respondToDecided` answers at most this many clients, so that the caller can look at
+ * the time. One release may let in thousands.
  */
-const ANSWERED_TOGETHER = 256;
+const RESPONSE_BATCH_SIZE = 256;
 
 /** One client that waits for one place. */
 export interface GrantWait {
@@ -33,7 +33,7 @@ export class Grants {
     });
   }
 
-  /** Whether `answerDecided` is to be called again, since more clients can be answered. */
+  /** Whether `respondToDecided` is to be called again, since more clients can be answered. */
   get isBehind(): boolean {
     return this.#due.size > 0;
   }
@@ -64,8 +64,8 @@ export class Grants {
   }
 
   /** Answers the waits that are decided now, or as many as are answered together. */
-  answerDecided(): void {
-    let left = ANSWERED_TOGETHER;
+  respondToDecided(): void {
+    let left = RESPONSE_BATCH_SIZE;
     // An answer to one client may drop the wait of another.
     for (const wait of this.#due) {
       this.#due.delete(wait);

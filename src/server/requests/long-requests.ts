@@ -5,9 +5,9 @@
 import { FIRST_LEVEL, HoldfastError } from '../../base/index.ts';
 import type { Request, Response } from '../../protocol/index.ts';
 import { encodeQuery } from '../../registry/index.ts';
-import { refuseBackup, type BackupTarget } from './backups.ts';
-import type { ClientShare } from './client-limits.ts';
-import type { ConversationContext, Outlet } from './handler-context.ts';
+import { checkBackup, type BackupTarget } from './backups.ts';
+import type { ClientLimiter } from './client-limits.ts';
+import type { HandlerContext, ResponseSink } from './handler-context.ts';
 import { eventFilter, withBrokenLocks, type WatchSelection } from '../watches/event-filter.ts';
 import type { GrantWait } from './lock-grants.ts';
 import type { OpenRequest } from './open-request.ts';
@@ -16,40 +16,45 @@ import { callOptions, concernsPlaces, errorOfRejection } from './request-rules.t
 import type { WatchTarget } from '../watches/watcher.ts';
 
 /** An error that is not thrown. */
-type Refusal = Parameters<typeof errorOfRejection>[0];
+type Rejection = Parameters<typeof errorOfRejection>[0];
 type RequestOf<Type extends Request['type']> = Extract<Request, { type: Type }>;
 
 /** The conversation, which ends each request with one final response. */
 export interface RequestEnds extends WatchTarget {
-  /** See `Conversation`. */
+  /** See `RequestHandler`. */
   readonly login: number;
   isOpen(id: number, open: OpenRequest): boolean;
   finish(response: Response): void;
   /** Sends a result or an answer of the registry. */
-  answer(id: number, payload: Uint8Array): void;
+  respond(id: number, payload: Uint8Array): void;
   fail(id: number, error: HoldfastError): void;
 }
 
 export class LongRequests {
-  readonly #context: ConversationContext;
-  readonly #outlet: Outlet;
-  readonly #share: ClientShare;
+  readonly #context: HandlerContext;
+  readonly #sink: ResponseSink;
+  readonly #share: ClientLimiter;
   readonly #ends: RequestEnds;
 
-  constructor(context: ConversationContext, outlet: Outlet, share: ClientShare, ends: RequestEnds) {
+  constructor(
+    context: HandlerContext,
+    sink: ResponseSink,
+    share: ClientLimiter,
+    ends: RequestEnds,
+  ) {
     this.#context = context;
-    this.#outlet = outlet;
+    this.#sink = sink;
     this.#share = share;
     this.#ends = ends;
   }
 
   watch(request: RequestOf<'watch'>, open: OpenRequest): void {
     const { registry } = this.#context;
-    const refusal = (): Refusal | undefined =>
-      this.#denial(request, this.#ends.login) ?? registry.refuseRange(request);
+    const rejection = (): Rejection | undefined =>
+      this.#denial(request, this.#ends.login) ?? registry.checkRange(request);
     const start = (): void => this.#openWatch(request, open);
-    if (request.from > 0 && refusal() === undefined) start();
-    else this.#startLater(request.id, open, refusal, start);
+    if (request.from > 0 && rejection() === undefined) start();
+    else this.#startLater(request.id, open, rejection, start);
   }
 
   /** Why a login may not do this, by the rights that this node knows. */
@@ -64,17 +69,17 @@ export class LongRequests {
   #startLater(
     id: number,
     open: OpenRequest,
-    refusal: () => Refusal | undefined,
+    rejection: () => Rejection | undefined,
     start: () => void,
   ): void {
     this.#share.begin(open);
     this.#context.node.readBarrier('linearizable', (error) => {
       this.#share.end(open);
       if (!this.#ends.isOpen(id, open)) return;
-      const refused = error === undefined ? refusal() : undefined;
+      const rejected = error === undefined ? rejection() : undefined;
       if (error !== undefined) this.#ends.fail(id, error);
-      else if (refused === undefined) start();
-      else this.#ends.fail(id, errorOfRejection(refused));
+      else if (rejected === undefined) start();
+      else this.#ends.fail(id, errorOfRejection(rejected));
     });
   }
 
@@ -100,11 +105,11 @@ export class LongRequests {
   }
 
   awaitGrant(place: RequestOf<'awaitGrant'>, open: OpenRequest): void {
-    const refusal = (): Refusal | undefined =>
-      this.#denial(place, this.#ends.login) ?? this.#context.registry.refuseLockName(place.name);
+    const rejection = (): Rejection | undefined =>
+      this.#denial(place, this.#ends.login) ?? this.#context.registry.checkLockName(place.name);
     const start = (): void => this.#openWait(place, open);
-    if (refusal() === undefined && this.#context.registry.isWhole) start();
-    else this.#startLater(place.id, open, refusal, start);
+    if (rejection() === undefined && this.#context.registry.isWhole) start();
+    else this.#startLater(place.id, open, rejection, start);
   }
 
   #openWait(place: RequestOf<'awaitGrant'>, open: OpenRequest): void {
@@ -114,7 +119,7 @@ export class LongRequests {
       decided: () => {
         const query = encodeQuery({ ...place, type: 'lockPlace' });
         const payload = this.#context.registry.query(query, this.#ends.login);
-        this.#ends.answer(id, payload);
+        this.#ends.respond(id, payload);
       },
       stopped: (why) =>
         this.#ends.fail(id, new HoldfastError('stopped', `${why}; use another node`)),
@@ -131,11 +136,11 @@ export class LongRequests {
         this.#share.end(open);
         if (!this.#ends.isOpen(request.id, open) || open.type !== 'backup') return;
         const { login } = this.#ends;
-        const refusal =
+        const rejection =
           error ??
           this.#denial(request, login) ??
-          refuseBackup(request.consistency, this.#context.node.status());
-        if (refusal !== undefined) return this.#ends.fail(request.id, refusal);
+          checkBackup(request.consistency, this.#context.node.status());
+        if (rejection !== undefined) return this.#ends.fail(request.id, rejection);
         const { backups } = this.#context;
         const target = this.#backupTarget(request.id, () => this.#denial(request, login));
         open.backup = backups.open(this.#context.backupOrigin(), target);
@@ -147,14 +152,14 @@ export class LongRequests {
   }
 
   #backupTarget(id: number, denial: BackupTarget['denial']): BackupTarget {
-    const outlet = this.#outlet;
+    const sink = this.#sink;
     return {
       get writable(): boolean {
-        return outlet.writable;
+        return sink.writable;
       },
       denial,
-      started: (origin) => outlet.send({ type: 'backupStarted', id, origin }),
-      chunk: (payload) => outlet.send({ type: 'backupChunk', id, payload }),
+      started: (origin) => sink.send({ type: 'backupStarted', id, origin }),
+      chunk: (payload) => sink.send({ type: 'backupChunk', id, payload }),
       finished: (error) => {
         if (error === undefined) this.#ends.finish({ type: 'ok', id, payload: NOTHING });
         else this.#ends.fail(id, error);

@@ -14,7 +14,7 @@ export interface OpenCall {
   readonly outcome: Outcome;
   readonly bytes: number;
   request: Request;
-  /** When the node took the request, in ticks of `CallClock`. */
+  /** When the node took the request, in ticks of `CallTiming`. */
   begunAt: number;
   /** Set when the answer has to wait until the client takes it. */
   stages: CallStages | undefined;
@@ -36,7 +36,7 @@ export type OpenRequest =
 
 /**
  * `bytes` counts the command, the query, the bounds or the name in the request. `now` is in ticks
- * of `CallClock`.
+ * of `CallTiming`.
  */
 export function openRequest(request: Request, now: number): OpenRequest {
   switch (request.type) {

@@ -1,6 +1,6 @@
 /** Describes what operators ask for, in the words of the log. */
 import { oneLine } from '../../base/index.ts';
-import type { Examination, MaintainAction, MemberChange, Request } from '../../protocol/index.ts';
+import type { Diagnostic, MaintainAction, MemberChange, Request } from '../../protocol/index.ts';
 import {
   decodeSessionMetadata,
   type RegistryCommand,
@@ -47,13 +47,13 @@ export function operatorAction(
 export function nodeAction(request: Request): string | undefined {
   if (request.type === 'member') return memberChange(request.change);
   if (request.type === 'maintain') return MAINTAIN[request.action];
-  if (request.type === 'examine') return examination(request.examination);
+  if (request.type === 'examine') return diagnostic(request.diagnostic);
   if (request.type !== 'transfer') return undefined;
   return request.to === '' ? 'hand leadership over' : `hand leadership to ${request.to}`;
 }
 
 /** Only what others may notice. */
-function examination(asked: Examination): string | undefined {
+function diagnostic(asked: Diagnostic): string | undefined {
   if (asked.type === 'profile') return `profile this node for ${asked.durationMs / 1000} s`;
   if (asked.type !== 'logLevel' || asked.level === undefined) return undefined;
   return `log from level ${asked.level} on`;

@@ -2,8 +2,8 @@
 import type { HoldfastError } from '../../base/index.ts';
 import type { RaftNode } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
-import { judge, NODE, RIGHTS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts';
-import { needsOfRequest } from './request-permissions.ts';
+import { authorize, NODE, RIGHTS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts';
+import { permissionsForRequest } from './request-permissions.ts';
 import { errorOfRejection } from './request-rules.ts';
 
 /** How long an operator waits who asks something of a node that is cut off. */
@@ -15,7 +15,7 @@ const CUT_OFF_MS = 500;
  */
 export function isAuthorizedLocally(request: Request): boolean {
   if (request.type === 'query') return request.consistency === 'local';
-  if (request.type === 'examine') return request.examination.type !== 'metrics';
+  if (request.type === 'examine') return request.diagnostic.type !== 'metrics';
   return request.type !== 'propose' && request.type !== 'leaderQuery' && request.type !== 'status';
 }
 
@@ -27,12 +27,12 @@ export function denialOf(
 ): HoldfastError | undefined {
   const { rights } = registry;
   if (rights.isOpen || login === NODE) return undefined;
-  const needs = needsOfRequest(request, {
+  const required = permissionsForRequest(request, {
     isOpen: (session) => registry.openedWith(session) !== undefined,
     keyOfPlace: (name, from) => registry.keyOfPlace(name, from),
   });
-  const refusal = judge(rights, login, needs);
-  return refusal && errorOfRejection(refusal);
+  const rejection = authorize(rights, login, required);
+  return rejection && errorOfRejection(rejection);
 }
 
 /**
@@ -53,9 +53,9 @@ export function demandLatest(
   const timeoutMs = isOwn ? CUT_OFF_MS : request.timeoutMs;
   return new Promise((resolve, reject) => {
     const learnt = (error: HoldfastError | undefined): void => {
-      const refusal = (isOwn ? undefined : error) ?? denialOf(registry, login, request);
-      if (refusal === undefined) resolve();
-      else reject(refusal);
+      const rejection = (isOwn ? undefined : error) ?? denialOf(registry, login, request);
+      if (rejection === undefined) resolve();
+      else reject(rejection);
     };
     node.readBarrier('linearizable', learnt, timeoutMs === 0 ? {} : { timeoutMs });
   });

@@ -1,6 +1,6 @@
 import { isQuickQuery } from '../../registry/index.ts';
 import { machineClock } from '../../system/index.ts';
-import type { Outlet } from './handler-context.ts';
+import type { ResponseSink } from './handler-context.ts';
 import type { LongQueries, LongQuery } from './long-queries.ts';
 import type { OpenRequest } from './open-request.ts';
 
@@ -18,7 +18,7 @@ export interface HeldQuery {
  * query, so it is made only when the client can take it and this turn of the event loop has time.
  */
 export class HeldQueries {
-  readonly #outlet: Outlet;
+  readonly #sink: ResponseSink;
   readonly #respond: (query: HeldQuery) => void;
   readonly #queries: HeldQuery[] = [];
   readonly #longQueries: LongQueries;
@@ -28,25 +28,25 @@ export class HeldQueries {
   #resultBytes = 0;
   #waitsForTurn = false;
 
-  constructor(outlet: Outlet, longQueries: LongQueries, respond: (query: HeldQuery) => void) {
+  constructor(sink: ResponseSink, longQueries: LongQueries, respond: (query: HeldQuery) => void) {
     this.#longQueries = longQueries;
-    this.#outlet = outlet;
+    this.#sink = sink;
     this.#respond = respond;
   }
 
   get takesResults(): boolean {
-    return this.#outlet.writable && this.#outlet.connection?.pace.takesResults !== false;
+    return this.#sink.writable && this.#sink.connection?.pace.takesResults !== false;
   }
 
   /** Has to be called for the result of every query. */
   count(resultBytes: number): void {
     this.#resultBytes += resultBytes;
-    this.#outlet.connection?.pace.spendResult(resultBytes);
+    this.#sink.connection?.pace.spendResult(resultBytes);
   }
 
   /** Responds to a query at once, and counts its time against the turn. */
   run(query: HeldQuery): void {
-    const pace = this.#outlet.connection?.pace;
+    const pace = this.#sink.connection?.pace;
     if (pace === undefined || isQuickQuery(query.query)) return this.#respond(query);
     const begunAt = machineClock.now();
     this.#respond(query);
@@ -59,7 +59,7 @@ export class HeldQueries {
   }
 
   #releaseLong(): void {
-    if (this.#hasLongUnderWay || !this.#outlet.writable) return;
+    if (this.#hasLongUnderWay || !this.#sink.writable) return;
     const query = this.#long.shift();
     if (query === undefined) return;
     this.#hasLongUnderWay = true;
@@ -80,9 +80,9 @@ export class HeldQueries {
   release(): void {
     this.#releaseLong();
     if (this.#waitsForTurn) return;
-    const pace = this.#outlet.connection?.pace;
+    const pace = this.#sink.connection?.pace;
     const untilBytes = this.#resultBytes + TURN_BYTES;
-    while (this.#queries.length > 0 && this.#outlet.writable) {
+    while (this.#queries.length > 0 && this.#sink.writable) {
       if (pace === undefined) this.#runNext();
       else if (pace.hasCapacity && this.#resultBytes < untilBytes) pace.measure(this.#runNext);
       else break;
@@ -99,7 +99,7 @@ export class HeldQueries {
 
   /** An outlet that is full calls `release` itself once it has drained. */
   #awaitTurn(): void {
-    const { connection, writable } = this.#outlet;
+    const { connection, writable } = this.#sink;
     if (this.#waitsForTurn || !writable || connection === undefined) return;
     this.#waitsForTurn = true;
     connection.pace.wait(() => {

@@ -10,7 +10,7 @@
  * - `closed`: nothing is answered any more. `stop` answers all open requests first.
  */
 import { HoldfastError, IdTable, unreachable, type Consistency } from '../../base/index.ts';
-import type { Answer, NodeId, ReadOptions } from '../../node/index.ts';
+import type { CallResult, NodeId, ReadOptions } from '../../node/index.ts';
 import { checkRequest, type Request, type Response } from '../../protocol/index.ts';
 import {
   denialIn,
@@ -21,12 +21,12 @@ import {
   withLeaseLogin,
   withLogin,
 } from '../../registry/index.ts';
-import { ClientLogin, type Visitor } from '../auth/client-login.ts';
+import { ClientLogin, type LoginPeer } from '../auth/client-login.ts';
 import { checkNewToken } from './new-tokens.ts';
-import { ClientShare } from './client-limits.ts';
-import { checkForLog, commandRefusal, notForClients } from './command-rules.ts';
+import { ClientLimiter } from './client-limits.ts';
+import { checkForLog, checkCommand, notForClients } from './command-rules.ts';
 import { describeClient, type ConnectedClient } from './connected-client.ts';
-import type { ConversationContext, Outlet } from './handler-context.ts';
+import type { HandlerContext, ResponseSink } from './handler-context.ts';
 import { HeldQueries, type HeldQuery } from './query-backpressure.ts';
 import { LongRequests, type RequestEnds } from './long-requests.ts';
 import { withoutErrorFields } from './older-clients.ts';
@@ -40,14 +40,14 @@ import {
   errorOfRejection,
   named,
   queryOptions,
-  refusedInQuarantine,
+  rejectedInQuarantine,
   tooLarge,
 } from './request-rules.ts';
 import { SessionClaims } from './session-claims.ts';
 
 /** One client, as seen by the service. */
 export interface ClientEnd {
-  readonly conversation: Conversation;
+  readonly handler: RequestHandler;
   /** Sends a response that belongs to no request. */
   notify(response: Response): void;
   /** Answers all open requests, then ends the conversation. */
@@ -56,29 +56,29 @@ export interface ClientEnd {
 
 type RequestOf<Type extends Request['type']> = Extract<Request, { type: Type }>;
 
-export class Conversation implements RequestEnds {
+export class RequestHandler implements RequestEnds {
   readonly claims: SessionClaims;
-  readonly #context: ConversationContext;
-  readonly #outlet: Outlet;
+  readonly #context: HandlerContext;
+  readonly #sink: ResponseSink;
   readonly #open = new IdTable<OpenRequest>();
-  readonly #share: ClientShare;
+  readonly #share: ClientLimiter;
   readonly #long: LongRequests;
   readonly #held: HeldQueries;
   readonly #login: ClientLogin;
   #state: 'open' | 'stopping' | 'closed' = 'open';
 
   /** @param login the login of the client; undefined to go by its certificate */
-  constructor(context: ConversationContext, outlet: Outlet, login: number | undefined) {
+  constructor(context: HandlerContext, sink: ResponseSink, login: number | undefined) {
     this.#context = context;
-    this.#outlet = outlet;
-    this.#login = new ClientLogin(context.logins, visitorOf(outlet.client), login);
-    this.#share = new ClientShare(context.limits, context.users, this.#login, outlet.connection);
-    this.#held = new HeldQueries(outlet, context.longQueries, (held) => {
-      if (context.registry.isWhole) this.#answerQuery(held);
+    this.#sink = sink;
+    this.#login = new ClientLogin(context.logins, loginPeerOf(sink.client), login);
+    this.#share = new ClientLimiter(context.limits, context.users, this.#login, sink.connection);
+    this.#held = new HeldQueries(sink, context.longQueries, (held) => {
+      if (context.registry.isWhole) this.#serveQuery(held);
       else this.#awaitBarrier(held, 'local', undefined);
     });
-    this.claims = new SessionClaims(context, this, outlet.client);
-    this.#long = new LongRequests(context, outlet, this.#share, this);
+    this.claims = new SessionClaims(context, this, sink.client);
+    this.#long = new LongRequests(context, sink, this.#share, this);
   }
 
   /** The login of the client; `GUEST` until it logs in. See `Logins.effective`. */
@@ -93,7 +93,7 @@ export class Conversation implements RequestEnds {
 
   /** For watches. */
   get writable(): boolean {
-    return this.#outlet.takesEvents ?? this.#outlet.writable;
+    return this.#sink.takesEvents ?? this.#sink.writable;
   }
 
   handle(request: Request): void {
@@ -106,13 +106,13 @@ export class Conversation implements RequestEnds {
       return this.#long.markAt(this.#open.get(request.id), request.revision);
     }
     if (this.#open.has(request.id)) {
-      return this.#outlet.abandon(`request id ${request.id} is in use already`);
+      return this.#sink.abandon(`request id ${request.id} is in use already`);
     }
     const open = openRequest(request, this.#context.node.clock.ticks);
     if (isWatch(open)) this.#share.addWatch(open);
     this.#open.set(request.id, open);
-    const refusal = this.#unavailable(request) ?? this.#share.refusal(open);
-    if (refusal !== undefined) return this.fail(request.id, refusal);
+    const rejection = this.#unavailable(request) ?? this.#share.check(open);
+    if (rejection !== undefined) return this.fail(request.id, rejection);
     const { recovery } = this.#context.logins;
     const awaited = recovery.isComplete ? undefined : this.#awaitedFor(request);
     if (awaited === undefined) return this.#admit(request, open);
@@ -130,13 +130,13 @@ export class Conversation implements RequestEnds {
   #awaitedFor(request: Request): 'canAuthorize' | 'isComplete' | undefined {
     if (this.login === NODE || request.type === 'status') return undefined;
     // The state may lack the login, or have one that has ended.
-    if (request.type === 'login' || this.#login.refusal() !== undefined) return 'isComplete';
+    if (request.type === 'login' || this.#login.rejection() !== undefined) return 'isComplete';
     return isAuthorizedLocally(request) ? 'canAuthorize' : undefined;
   }
 
   #admit(request: Request, open: OpenRequest): void {
-    const refusal = this.#refusal(request, open);
-    if (refusal !== undefined) return this.fail(request.id, refusal);
+    const rejection = this.#rejection(request, open);
+    if (rejection !== undefined) return this.fail(request.id, rejection);
     this.#start(request, open);
     // The node has just read its clock to set the deadline of the request.
     if (open.type === 'call') open.begunAt = this.#context.node.clock.ticks;
@@ -145,7 +145,7 @@ export class Conversation implements RequestEnds {
   /** Sends a response of a watch, or a final response. The watch hub calls it, too. */
   send(response: Response): void {
     if (response.type === 'watchEnded') this.#settle(response.id);
-    this.#outlet.send(response);
+    this.#sink.send(response);
   }
 
   /** The outlet has room again: queries, watches and backups continue. */
@@ -203,11 +203,11 @@ export class Conversation implements RequestEnds {
       return new HoldfastError('stopped', 'this node is stopping; use another node');
     }
     const why = this.#context.quarantined();
-    if (why !== undefined && refusedInQuarantine(request)) {
+    if (why !== undefined && rejectedInQuarantine(request)) {
       return new HoldfastError('quarantined', `${why}; use another node`);
     }
     // A client in the process of this node has no other node.
-    const isRemote = this.#outlet.client.address !== undefined;
+    const isRemote = this.#sink.client.address !== undefined;
     if (isRemote && this.#context.node.isBehind === true && canMove(request)) {
       return new HoldfastError('timeout', 'this node still applies its log; use another node');
     }
@@ -219,18 +219,18 @@ export class Conversation implements RequestEnds {
     return undefined;
   }
 
-  #refusal(request: Request, open: OpenRequest): HoldfastError | undefined {
+  #rejection(request: Request, open: OpenRequest): HoldfastError | undefined {
     const { limits, registry } = this.#context;
     const needsLogin = request.type !== 'login' && request.type !== 'status';
-    const refusal = needsLogin ? this.#login.refusal() : undefined;
-    if (refusal !== undefined) return refusal;
+    const rejection = needsLogin ? this.#login.rejection() : undefined;
+    if (rejection !== undefined) return rejection;
     if (request.type === 'propose') {
       const use = useOfCommand(request.command);
       if (use === 'logged') this.#nameAction(request, open);
       return (
-        commandRefusal(request.command, use, limits.maxCommandBytes) ??
+        checkCommand(request.command, use, limits.maxCommandBytes) ??
         (use === 'logged' ? checkNewToken(registry, this.login, request.command) : undefined) ??
-        this.#share.writeRefusal(request.command)
+        this.#share.checkWrite(request.command)
       );
     }
     if (request.type === 'leaderQuery' && hasLeaseLogin(request.query)) return notForClients();
@@ -273,12 +273,12 @@ export class Conversation implements RequestEnds {
         return this.#await(request, open, done);
       }
       case 'examine': {
-        const { examine = cannotExamine } = this.#context;
-        return this.#await(request, open, examine(request.examination));
+        const { diagnose = cannotDiagnose } = this.#context;
+        return this.#await(request, open, diagnose(request.diagnostic));
       }
       case 'login':
         this.#share.begin(open);
-        this.#login.take(request.step, (answer) => this.#answered(request.id, open, answer));
+        this.#login.take(request.step, (result) => this.#onResult(request.id, open, result));
         return;
       case 'cancel':
       case 'watchCredit':
@@ -318,9 +318,9 @@ export class Conversation implements RequestEnds {
     if (this.#mayNameLogin) request.command = withLogin(this.login, command);
     this.#context.node.propose(
       request.command,
-      (answer) => {
-        if (answer.type === 'ok') this.claims.proposed(answer.payload);
-        this.#answered(request.id, open, answer);
+      (result) => {
+        if (result.type === 'ok') this.claims.proposed(result.payload);
+        this.#onResult(request.id, open, result);
       },
       timeoutMs === 0 ? { holder: request } : { timeoutMs, holder: request },
     );
@@ -331,7 +331,7 @@ export class Conversation implements RequestEnds {
     this.claims.asks(query);
     this.#context.node.leaderQuery(
       this.#mayNameLogin ? withLeaseLogin(this.login, query) : query,
-      (answer) => this.#answered(id, open, answer),
+      (result) => this.#onResult(id, open, result),
       callOptions(timeoutMs),
     );
   }
@@ -367,7 +367,7 @@ export class Conversation implements RequestEnds {
     this.#context.node.readBarrier(
       consistency,
       (error) => {
-        if (error !== undefined) this.#answered(held.id, held.open, { type: 'error', error });
+        if (error !== undefined) this.#onResult(held.id, held.open, { type: 'error', error });
         else if (this.#held.takesResults) this.#held.run(held);
         else this.#hold(held);
       },
@@ -381,7 +381,7 @@ export class Conversation implements RequestEnds {
     this.#held.hold(query);
   }
 
-  #answerQuery({ id, open, query }: HeldQuery): void {
+  #serveQuery({ id, open, query }: HeldQuery): void {
     if (!this.isOpen(id, open)) return this.#share.end(open);
     const steps = this.#context.query(query, this.login);
     if (steps instanceof Uint8Array) return this.#queried(id, open, steps);
@@ -394,7 +394,7 @@ export class Conversation implements RequestEnds {
     this.#share.end(open);
     if (result === undefined) return;
     this.#held.count(result.length);
-    this.answer(id, result);
+    this.respond(id, result);
   }
 
   #operate(request: RequestOf<'member' | 'transfer' | 'maintain'>): Promise<void> {
@@ -411,15 +411,15 @@ export class Conversation implements RequestEnds {
     this.#nameAction(request, open);
     this.#share.begin(open);
     done.then(
-      (text) => this.#answered(id, open, { type: 'ok', payload: Buffer.from(text ?? '') }),
-      (error: unknown) => this.#answered(id, open, { type: 'error', error: asHoldfast(error) }),
+      (text) => this.#onResult(id, open, { type: 'ok', payload: Buffer.from(text ?? '') }),
+      (error: unknown) => this.#onResult(id, open, { type: 'error', error: asHoldfast(error) }),
     );
   }
 
-  #answered(id: number, open: OpenRequest, answer: Answer): void {
+  #onResult(id: number, open: OpenRequest, result: CallResult): void {
     this.#share.end(open);
     const response =
-      answer.type === 'ok' ? this.#result(id, answer.payload) : this.#error(id, answer.error);
+      result.type === 'ok' ? this.#result(id, result.payload) : this.#error(id, result.error);
     // If the request was cancelled, its id may belong to another one by now.
     if (this.#open.get(id) === open) this.finish(response);
     else this.#context.unheard(open, response, this.#client);
@@ -442,7 +442,7 @@ export class Conversation implements RequestEnds {
     return { type: 'error', id, code, message, outcome, leader, ...(fields && { fields }) };
   }
 
-  answer(id: number, payload: Uint8Array): void {
+  respond(id: number, payload: Uint8Array): void {
     this.finish(this.#result(id, payload));
   }
 
@@ -459,17 +459,17 @@ export class Conversation implements RequestEnds {
   finish(response: Response): void {
     const open = this.#settle(response.id);
     if (open !== undefined) this.#context.ended(open, response, this.#client);
-    const isOlder = this.#outlet.client.lacksErrorFields === true;
-    this.#outlet.send(isOlder ? withoutErrorFields(open, response) : response);
+    const isOlder = this.#sink.client.lacksErrorFields === true;
+    this.#sink.send(isOlder ? withoutErrorFields(open, response) : response);
   }
 
   get #client(): ConnectedClient {
-    return this.#context.named(this.#outlet.client, this.#login.id);
+    return this.#context.named(this.#sink.client, this.#login.id);
   }
 
   #nameAction(request: Request, open: OpenRequest): void {
     if (open.type !== 'call') return;
-    open.action = operatorAction(request, this.#outlet.client, this.#context.registry);
+    open.action = operatorAction(request, this.#sink.client, this.#context.registry);
   }
 
   #settle(id: number): OpenRequest | undefined {
@@ -481,11 +481,11 @@ export class Conversation implements RequestEnds {
   }
 }
 
-function visitorOf(client: ConnectedClient): Visitor {
+function loginPeerOf(client: ConnectedClient): LoginPeer {
   const { address, certificateNames } = client;
   return { address, certificateNames, describe: () => describeClient(client) };
 }
 
-function cannotExamine(): Promise<string> {
+function cannotDiagnose(): Promise<string> {
   return Promise.reject(new HoldfastError('invalid-argument', 'this node tells nothing more'));
 }

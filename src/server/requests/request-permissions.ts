@@ -1,6 +1,6 @@
 /** What a request of a client needs. */
 import { unreachable } from '../../base/index.ts';
-import type { Examination, Request } from '../../protocol/index.ts';
+import type { Diagnostic, Request } from '../../protocol/index.ts';
 import {
   ADMIN,
   BACKUP,
@@ -28,7 +28,7 @@ export interface WatchedState extends OpenSessions {
  * Commands and queries are not judged here but where the registry carries them out, and renewals by
  * the leader.
  */
-export function needsOfRequest(request: Request, now: WatchedState): Requirements {
+export function permissionsForRequest(request: Request, now: WatchedState): Requirements {
   switch (request.type) {
     case 'propose':
     case 'query':
@@ -42,7 +42,7 @@ export function needsOfRequest(request: Request, now: WatchedState): Requirement
     case 'watchProgress':
       return NOTHING;
     case 'watch':
-      return needsOfWatch(request, now);
+      return permissionsForWatch(request, now);
     case 'awaitGrant':
       return [own(request.session)];
     case 'backup':
@@ -54,7 +54,7 @@ export function needsOfRequest(request: Request, now: WatchedState): Requirement
     case 'maintain':
       return request.action === 'reinstall' ? ADMIN : OPERATE;
     case 'examine':
-      return needsOfExamination(request.examination);
+      return permissionsForDiagnostics(request.diagnostic);
     default:
       return unreachable(request);
   }
@@ -64,29 +64,29 @@ export function needsOfRequest(request: Request, now: WatchedState): Requirement
  * A watch for broken locks shows the places in their queues under the keys that `queueKey` makes. A
  * range that begins in the midst of these keys takes the right to see that lock.
  */
-function needsOfWatch(
+function permissionsForWatch(
   request: Extract<Request, { type: 'watch' }>,
   now: WatchedState,
 ): Requirements {
   const { start, from, isPlace, filter } = request;
-  if (isPlace === true) return needsOfPlace(start, now.keyOfPlace(start, from), now);
-  const needs = readRange(request, now);
+  if (isPlace === true) return permissionsForPlace(start, now.keyOfPlace(start, from), now);
+  const required = readRange(request, now);
   const lock = filter.causes.includes('broken') ? PARTS_OF_PLACE.exec(start)?.[1] : undefined;
-  return lock === undefined ? needs : [...needs, seeLock(lock)];
+  return lock === undefined ? required : [...required, seeLock(lock)];
 }
 
 /** In history from before places had keys of their own, a client's key may follow under theirs. */
-function needsOfPlace(name: ByteString, key: ByteString, now: OpenSessions): Requirements {
+function permissionsForPlace(name: ByteString, key: ByteString, now: OpenSessions): Requirements {
   const place = placeInKey(name);
-  const needs = place !== undefined && isReserved(key) ? [] : readKey(key, now);
-  return place === undefined ? needs : [seeLock(place.name), ...needs];
+  const required = place !== undefined && isReserved(key) ? [] : readKey(key, now);
+  return place === undefined ? required : [seeLock(place.name), ...required];
 }
 
 const PARTS_OF_PLACE = /^([^]+)\/[0-9a-f]{0,16}$/;
 
 /** What HTTP tells everybody, this tells everybody, too. */
-function needsOfExamination(examination: Examination): Requirements {
-  switch (examination.type) {
+function permissionsForDiagnostics(diagnostic: Diagnostic): Requirements {
+  switch (diagnostic.type) {
     case 'metrics':
       return NOTHING;
     case 'logLevel':
@@ -96,8 +96,8 @@ function needsOfExamination(examination: Examination): Requirements {
     case 'profile':
       return OPERATE;
     case 'machines':
-      return examination.values ? [...OPERATE, ...READ_ALL] : OPERATE;
+      return diagnostic.values ? [...OPERATE, ...READ_ALL] : OPERATE;
     default:
-      return unreachable(examination);
+      return unreachable(diagnostic);
   }
 }

@@ -18,7 +18,7 @@ export function concernsPlaces({ isPlace, filter }: Extract<Request, { type: 'wa
   return isPlace === true || filter.causes.includes('broken');
 }
 
-const REFUSED_IN_QUARANTINE: ReadonlySet<Request['type']> = new Set([
+const REJECTED_IN_QUARANTINE: ReadonlySet<Request['type']> = new Set([
   'propose',
   'watch',
   'awaitGrant',
@@ -30,9 +30,9 @@ const REFUSED_IN_QUARANTINE: ReadonlySet<Request['type']> = new Set([
  * forwarded, so that sessions stay alive and operators can work. Reading the hash tree stays
  * possible, too, since it shows how this replica differs from the others.
  */
-export function refusedInQuarantine(request: Request): boolean {
+export function rejectedInQuarantine(request: Request): boolean {
   if (request.type === 'query') return !isTreeQuery(request.query);
-  return REFUSED_IN_QUARANTINE.has(request.type);
+  return REJECTED_IN_QUARANTINE.has(request.type);
 }
 
 /**

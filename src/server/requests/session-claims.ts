@@ -18,7 +18,7 @@ import {
   type SessionId,
 } from '../../registry/index.ts';
 import type { ConnectedClient } from './connected-client.ts';
-import type { ConversationContext } from './handler-context.ts';
+import type { HandlerContext } from './handler-context.ts';
 
 /** The most sessions in one command. The rest follow in later commands. */
 const MAX_TOGETHER = 512;
@@ -26,7 +26,7 @@ const MAX_TOGETHER = 512;
 type Reason = 'opened' | 'renewed';
 
 export class SessionClaims {
-  readonly #context: Pick<ConversationContext, 'node' | 'registry'>;
+  readonly #context: Pick<HandlerContext, 'node' | 'registry'>;
   readonly #client: { readonly login: number };
   readonly #hasCertificate: boolean;
   /** Sessions of the client that may belong to guests. Most clients never have one. */
@@ -36,7 +36,7 @@ export class SessionClaims {
   #isClaiming = false;
 
   constructor(
-    context: Pick<ConversationContext, 'node' | 'registry'>,
+    context: Pick<HandlerContext, 'node' | 'registry'>,
     client: { readonly login: number },
     { certificateNames }: ConnectedClient,
   ) {
@@ -81,10 +81,10 @@ export class SessionClaims {
       opened: by('opened'),
       renewed: by('renewed'),
     } as const;
-    node.propose(encodeCommand({ ...BARE_HEADER, login }, command), (answer) => {
+    node.propose(encodeCommand({ ...BARE_HEADER, login }, command), (result) => {
       this.#isClaiming = false;
       // After a failure, the next renewal tries again.
-      if (answer.type === 'error') return;
+      if (result.type === 'error') return;
       for (const [id] of sessions) this.#unclaimed?.delete(id);
       this.claim();
     });

@@ -5,7 +5,7 @@
 import { HoldfastError, limitFields, type ErrorFields } from '../../base/index.ts';
 import {
   GUEST,
-  joinedIn,
+  commandsInBatch,
   NODE,
   type RegistryStateMachine,
   type User,
@@ -27,7 +27,7 @@ export function nothingHeld(): Held {
 }
 
 /** The requests that a node has room for. */
-export interface NodeRoom {
+export interface NodeCapacity {
   readonly maxPendingCommands: number;
   readonly maxPendingBytes: number;
 }
@@ -40,10 +40,10 @@ export interface UserShare extends Held {
   clients: number;
 }
 
-export class UserShares {
+export class UserLimiter {
   readonly #registry: Pick<RegistryStateMachine, 'rights'>;
   readonly #limits: Limits;
-  readonly #room: NodeRoom;
+  readonly #capacity: NodeCapacity;
   readonly #now: () => number;
   readonly #shares = new Map<number, UserShare>();
   /** By users. They stay, so that connecting again gives nobody more writes. */
@@ -55,12 +55,12 @@ export class UserShares {
   constructor(
     registry: Pick<RegistryStateMachine, 'rights'>,
     limits: Limits,
-    room: NodeRoom,
+    capacity: NodeCapacity,
     now: () => number,
   ) {
     this.#registry = registry;
     this.#limits = limits;
-    this.#room = room;
+    this.#capacity = capacity;
     this.#now = now;
   }
 
@@ -117,20 +117,20 @@ export class UserShares {
    * the node's room, or a third each where two are busy. Guests count as one user, and have all the
    * room while nobody has logged in.
    */
-  refusal({ id, requests, requestBytes }: UserShare, bytes: number): HoldfastError | undefined {
+  check({ id, requests, requestBytes }: UserShare, bytes: number): HoldfastError | undefined {
     if (this.#users === 0 || id === NODE || requests === 0) return undefined;
-    const { maxPendingCommands, maxPendingBytes } = this.#room;
-    const hasRoom =
+    const { maxPendingCommands, maxPendingBytes } = this.#capacity;
+    const hasCapacity =
       requests < maxPendingCommands - this.#all.requests &&
       requestBytes + bytes <= maxPendingBytes - this.#all.requestBytes;
-    if (hasRoom) return undefined;
+    if (hasCapacity) return undefined;
     const held = `${requests} requests of ${requestBytes} bytes under way at this node`;
     const rule = 'and may not have more than is left for others';
-    return refuse(`${this.#nameOf(id)} has ${held}, ${rule}: wait until some have ended`);
+    return reject(`${this.#nameOf(id)} has ${held}, ${rule}: wait until some have ended`);
   }
 
   /** Why the user may not open another watch, which is counted already. */
-  watchRefusal({ id, watches, watchBytes }: UserShare): HoldfastError | undefined {
+  checkWatch({ id, watches, watchBytes }: UserShare): HoldfastError | undefined {
     if (id <= NODE) return undefined;
     const { maxWatchesPerUser, maxWatchBytesPerUser } = this.#limits;
     if (watches <= maxWatchesPerUser && watchBytes <= maxWatchBytesPerUser) return undefined;
@@ -145,22 +145,22 @@ export class UserShares {
             limitFields('maxWatchBytesPerUser', maxWatchBytesPerUser),
           ];
     const rule = `${what}, the limit (${fields.limit})`;
-    return refuse(`${this.#nameOf(id)} has ${rule}: end some, or use another node`, fields);
+    return reject(`${this.#nameOf(id)} has ${rule}: end some, or use another node`, fields);
   }
 
   /** Why the writes in a command of the user come too soon. */
-  writeRefusal(share: UserShare, command: Uint8Array): HoldfastError | undefined {
+  checkWrite(share: UserShare, command: Uint8Array): HoldfastError | undefined {
     const { writesPerSecond = 0 } = this.#userOf(share.id) ?? {};
     if (writesPerSecond === 0) return undefined;
     const now = this.#now();
     let rate = this.#rates.get(share.id);
     if (rate === undefined) this.#rates.set(share.id, (rate = new WriteRate(writesPerSecond, now)));
-    const waitMs = rate.at(writesPerSecond, now).take(joinedIn(command)?.length ?? 1);
+    const waitMs = rate.at(writesPerSecond, now).take(commandsInBatch(command)?.length ?? 1);
     if (waitMs === 0) return undefined;
     const most = `${writesPerSecond} writes a second, the limit (writesPerSecond)`;
     const fields = { ...limitFields('writesPerSecond', writesPerSecond), retryAfterMs: waitMs };
     // Clients of release 0.3.0 read the wait from the end of this message.
-    return refuse(`${this.#nameOf(share.id)} has made ${most}: try again in ${waitMs} ms`, fields);
+    return reject(`${this.#nameOf(share.id)} has made ${most}: try again in ${waitMs} ms`, fields);
   }
 
   /** The users whose writes are limited, with those of the last second. */
@@ -191,6 +191,6 @@ export class UserShares {
   }
 }
 
-function refuse(message: string, fields?: ErrorFields): HoldfastError {
+function reject(message: string, fields?: ErrorFields): HoldfastError {
   return new HoldfastError('overloaded', message, { fields });
 }

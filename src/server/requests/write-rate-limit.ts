@@ -7,14 +7,14 @@ const SECOND_MS = 1000;
 export class WriteRate {
   #perSecond: number;
   /** Writes that may come at once; below 0 after a large request. */
-  #room: number;
+  #tokens: number;
   #at: number;
   /** Until then the room is promised to writes that were refused. */
   #promisedAt = 0;
 
   constructor(perSecond: number, now: number) {
     this.#perSecond = perSecond;
-    this.#room = perSecond;
+    this.#tokens = perSecond;
     this.#at = now;
   }
 
@@ -22,14 +22,14 @@ export class WriteRate {
   at(perSecond: number, now: number): this {
     const gained = (Math.max(0, now - this.#at) * perSecond) / SECOND_MS;
     this.#perSecond = perSecond;
-    this.#room = Math.min(perSecond, this.#room + gained);
+    this.#tokens = Math.min(perSecond, this.#tokens + gained);
     this.#at = now;
     return this;
   }
 
   /** Writes of the last second, about. */
   get used(): number {
-    return Math.ceil(this.#perSecond - this.#room);
+    return Math.ceil(this.#perSecond - this.#tokens);
   }
 
   /**
@@ -37,12 +37,12 @@ export class WriteRate {
    * at the same time get different times, so that they do not all come back at once.
    */
   take(writes: number): number {
-    if (this.#room >= 1) {
-      this.#room -= writes;
+    if (this.#tokens >= 1) {
+      this.#tokens -= writes;
       return 0;
     }
     const eachMs = SECOND_MS / this.#perSecond;
-    const earliest = this.#at + (1 - this.#room) * eachMs;
+    const earliest = this.#at + (1 - this.#tokens) * eachMs;
     const promised = Math.max(this.#promisedAt, earliest);
     this.#promisedAt = promised + writes * eachMs;
     return Math.max(1, Math.ceil(promised - this.#at));

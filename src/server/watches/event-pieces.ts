@@ -31,7 +31,7 @@ const EVENT_OVERHEAD_BYTES = 64;
 /**
  * Ends a piece after the revision with which it exceeds `pieceBytes`; a revision is never divided.
  */
-export function cutPieces(
+export function splitPieces(
   revisions: readonly RevisionEvents[],
   withPrevious: boolean,
   pieceBytes: number,

@@ -4,7 +4,7 @@ import type {
   Revision,
   RevisionEvents,
 } from '../../registry/index.ts';
-import { cutPieces, pieceOf, revisionBytes, type EventPiece } from './event-pieces.ts';
+import { splitPieces, pieceOf, revisionBytes, type EventPiece } from './event-pieces.ts';
 import { selectEvents, wantsPrevious, type WatchSelection } from './event-filter.ts';
 
 /** What watches need from the registry. */
@@ -67,7 +67,7 @@ export class HistoryReader {
 
   /** Reads from revision `from` on, which may be compacted. */
   read(selection: WatchSelection, from: number): HistorySlice {
-    const kept = this.#kept.get(placeOf(selection, from));
+    const kept = this.#kept.get(cacheKeyOf(selection, from));
     return kept === undefined || kept.type === 'gathering'
       ? this.#read(selection, from, kept)
       : kept;
@@ -90,9 +90,9 @@ export class HistoryReader {
 
   /** Keeps the changes of one revision, which were selected already. */
   keepChanges(selection: WatchSelection, changes: RevisionEvents): EventPiece {
-    const [piece] = cutPieces([changes], wantsPrevious(selection.filter), this.#sliceBytes);
+    const [piece] = splitPieces([changes], wantsPrevious(selection.filter), this.#sliceBytes);
     const { revision } = changes;
-    this.#keep(placeOf(selection, revision), { type: 'events', piece, next: revision + 1 });
+    this.#keep(cacheKeyOf(selection, revision), { type: 'events', piece, next: revision + 1 });
     return piece!;
   }
 
@@ -113,17 +113,17 @@ export class HistoryReader {
       skipped,
     );
     if (part.type === 'compacted') {
-      this.#drop(placeOf(selection, from));
+      this.#drop(cacheKeyOf(selection, from));
       return { type: 'compacted', firstRevision: part.compactRevision + 1 };
     }
     this.#scanned += part.scanned;
     const revisions = selectEvents(part.events, selection);
     if (before !== undefined || part.resumeAt !== undefined) {
       const slice = gathered(before, revisions[0], wantsPrevious(filter), from, part.resumeAt);
-      this.#keep(placeOf(selection, from), slice);
+      this.#keep(cacheKeyOf(selection, from), slice);
       return slice;
     }
-    const pieces = cutPieces(revisions, wantsPrevious(filter), this.#sliceBytes);
+    const pieces = splitPieces(revisions, wantsPrevious(filter), this.#sliceBytes);
     const slices = pieces.map((piece, i): HistorySlice => {
       const isLast = i === pieces.length - 1;
       return { type: 'events', piece, next: isLast ? part.next : piece.through + 1 };
@@ -132,27 +132,27 @@ export class HistoryReader {
     // In reverse order, so that the slices needed next are kept if there are too many.
     for (let i = slices.length - 1; i > 0; i--) {
       const piece = pieces[i - 1];
-      if (piece !== undefined) this.#keep(placeOf(selection, piece.through + 1), slices[i]!);
+      if (piece !== undefined) this.#keep(cacheKeyOf(selection, piece.through + 1), slices[i]!);
     }
-    this.#keep(placeOf(selection, from), first);
+    this.#keep(cacheKeyOf(selection, from), first);
     return first;
   }
 
-  #keep(place: string, slice: HistorySlice): void {
-    this.#drop(place);
-    this.#kept.set(place, slice);
+  #keep(cacheKey: string, slice: HistorySlice): void {
+    this.#drop(cacheKey);
+    this.#kept.set(cacheKey, slice);
     this.#keptBytes += bytesOf(slice);
     for (const [oldest, kept] of this.#kept) {
       if (this.#kept.size <= MAX_KEPT_SLICES && this.#keptBytes <= this.#maxKeptBytes) return;
       // A large one takes many turns to read and encode, and would begin anew if it were dropped.
-      if (oldest !== place && !isUnderWay(kept)) this.#drop(oldest);
+      if (oldest !== cacheKey && !isUnderWay(kept)) this.#drop(oldest);
     }
   }
 
-  #drop(place: string): void {
-    const slice = this.#kept.get(place);
+  #drop(cacheKey: string): void {
+    const slice = this.#kept.get(cacheKey);
     if (slice === undefined) return;
-    this.#kept.delete(place);
+    this.#kept.delete(cacheKey);
     this.#keptBytes -= bytesOf(slice);
   }
 }
@@ -184,7 +184,7 @@ function bytesOf(slice: HistorySlice): number {
 }
 
 /** A key for one range, filter and revision. */
-function placeOf({ start, end, filter }: WatchSelection, from: number): string {
+function cacheKeyOf({ start, end, filter }: WatchSelection, from: number): string {
   const range = end === undefined ? start : `${start.length}-${start}${end}`;
   return `${from}/${filter}${end === undefined ? '-' : '+'}${range}`;
 }

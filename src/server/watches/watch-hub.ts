@@ -11,7 +11,7 @@
 import type { LargeRevision, RevisionEvents, Rights } from '../../registry/index.ts';
 import { DroppedMachines } from './dropped-machines.ts';
 import { wantsPrevious, type WatchSelection } from './event-filter.ts';
-import { cutPieces, encodePiece, type EventPiece } from './event-pieces.ts';
+import { splitPieces, encodePiece, type EventPiece } from './event-pieces.ts';
 import { GatheredChanges, type GroupEvents } from './gathered-changes.ts';
 import { HistoryReader, type WatchSource } from './history-reader.ts';
 import { LiveWatches, type WatchGroup } from './live-watches.ts';
@@ -183,7 +183,7 @@ export class WatchHub {
    * `isBehind`: a revision with many changes ends a call.
    */
   dispatch(): void {
-    if (this.#rights !== this.#source.rights) this.#judgeAll();
+    if (this.#rights !== this.#source.rights) this.#reauthorizeAll();
     if (this.#live.isEmpty && this.#large === undefined) {
       this.#source.skipEvents();
       this.#passedTo(this.#source.revision);
@@ -283,12 +283,12 @@ export class WatchHub {
   }
 
   #dispatchBatch(applied: readonly RevisionEvents[], first: number, last: number): void {
-    const told = new Set<WatchGroup>();
+    const notified = new Set<WatchGroup>();
     for (const { group, revisions } of this.#live.select(applied)) {
-      told.add(group);
+      notified.add(group);
       this.#deliver(group, revisions, first, last);
     }
-    this.#markProgress(first, last, told);
+    this.#markProgress(first, last, notified);
   }
 
   /** Sends the changes of revisions `first` to `last` to all watchers of the group. */
@@ -298,7 +298,7 @@ export class WatchHub {
     first: number,
     last: number,
   ): void {
-    const pieces = cutPieces(revisions, wantsPrevious(group.filter), this.#options.sliceBytes);
+    const pieces = splitPieces(revisions, wantsPrevious(group.filter), this.#options.sliceBytes);
     for (const watcher of group.watchers) {
       if (watcher.next > last) continue;
       if (watcher.next > first) this.#fallBehind(watcher, watcher.next);
@@ -347,7 +347,7 @@ export class WatchHub {
    * Ends watches whose clients may no longer read the range, also those that receive nothing. This
    * is not enough by itself: watches that are behind read on while a long command is unfinished.
    */
-  #judgeAll(): void {
+  #reauthorizeAll(): void {
     this.#rights = this.#source.rights;
     for (const watcher of this.#watchers) this.#mayGoOn(watcher);
   }
@@ -377,13 +377,13 @@ export class WatchHub {
     watcher.target.send({ type: 'watchEvents', id: watcher.id, payload });
   }
 
-  #markProgress(first: number, last: number, told: ReadonlySet<WatchGroup>): void {
+  #markProgress(first: number, last: number, notified: ReadonlySet<WatchGroup>): void {
     if (!this.#markIsDue(first, last)) return;
     this.#marked = last;
     this.#compactedAtMark = this.#source.compactRevision;
     const mark = markOf(last);
     for (const group of this.#live.groups()) {
-      if (told.has(group)) continue;
+      if (notified.has(group)) continue;
       for (const watcher of group.watchers) {
         if (watcher.next <= first && mayBeSent(watcher)) this.#send(watcher, mark);
       }

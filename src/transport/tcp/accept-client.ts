@@ -1,7 +1,7 @@
 import { MalformedBytesError } from '../../base/index.ts';
-import { decodeClientHello, refuseClient } from '../../wire/index.ts';
-import type { ClientHello, Hello, Refusal } from '../../wire/index.ts';
-import { rejectHello, type Introduction } from './inbound-handshake.ts';
+import { decodeClientHello, checkClient } from '../../wire/index.ts';
+import type { ClientHello, Hello, Rejection } from '../../wire/index.ts';
+import { rejectInbound, type Introduction } from './inbound-handshake.ts';
 import type { ClientConnection } from './options.ts';
 
 const NO_CLIENTS =
@@ -16,7 +16,7 @@ export function acceptClient(
   const { socket, hello, decoder, remote } = introduction;
   const checked = checkHello(hello, clusterName, onClient !== undefined);
   if ('reason' in checked) {
-    rejectHello(introduction, checked, `refused a client from ${remote}: ${checked.reason}`);
+    rejectInbound(introduction, checked, `refused a client from ${remote}: ${checked.reason}`);
   } else {
     onClient?.({ socket, hello: checked, version: hello.version, decoder });
   }
@@ -26,11 +26,11 @@ function checkHello(
   { payload, version }: Hello,
   clusterName: string,
   servesClients: boolean,
-): ClientHello | Refusal {
+): ClientHello | Rejection {
   try {
     const hello = decodeClientHello(payload, version);
     if (!servesClients) return { code: 'invalid-argument', reason: NO_CLIENTS };
-    return refuseClient(hello, clusterName) ?? hello;
+    return checkClient(hello, clusterName) ?? hello;
   } catch (error) {
     if (!(error instanceof MalformedBytesError)) throw error;
     return { code: 'wrong-version', reason: `unreadable hello: ${error.message}` };

@@ -1,6 +1,6 @@
 import type { Socket } from 'node:net';
 import { connectionOf } from '../../connections/index.ts';
-import { refuseHello, type FrameDecoder, type Hello, type Refusal } from '../../wire/index.ts';
+import { rejectHello, type FrameDecoder, type Hello, type Rejection } from '../../wire/index.ts';
 
 /** A connection whose hello was read. Its socket is paused. */
 export interface Introduction {
@@ -21,7 +21,11 @@ export interface Acceptor {
 }
 
 /** Rejects a connection. `line` is for the log. */
-export function rejectHello({ socket, hello }: Introduction, why: Refusal, line?: string): void {
+export function rejectInbound(
+  { socket, hello }: Introduction,
+  why: Rejection,
+  line?: string,
+): void {
   connectionOf(socket).reject(line);
-  refuseHello(socket, hello, why);
+  rejectHello(socket, hello, why);
 }

@@ -7,24 +7,24 @@ import {
   FRAME_HEADER_BYTES,
   FrameKind,
   receiveFrames,
-  refuseHello,
+  rejectHello,
   type Frame,
-  type Refusal,
+  type Rejection,
 } from '../../wire/index.ts';
 import type { NodeId } from '../../raft/index.ts';
-import { refusePeer, recheckPeer } from '../admission.ts';
+import { checkPeer, recheckPeer } from '../admission.ts';
 import type { PeerIdentity, TransportHandlers } from '../contract.ts';
 import type { TransportEnvironment } from '../environment.ts';
 import { decodeIdentity, encodeIdentity } from '../identity-codec.ts';
 import { decodePeerMessage } from '../message-codec.ts';
 import type { Envelope } from '../message-fields.ts';
-import { isSameStore, refuseRival } from '../duplicate-node.ts';
-import { LifeCheck } from './liveness-check.ts';
+import { isSameStore, duplicateNodeRejection } from '../duplicate-node.ts';
+import { LivenessCheck } from './liveness-check.ts';
 import type { Introduction } from './inbound-handshake.ts';
 import type { TcpLimits } from './options.ts';
 import { untilPing } from './ping-time.ts';
-import type { PeerJudge } from './peer-verifier.ts';
-import type { StrangerNotices } from './rejection-log.ts';
+import type { PeerVerifier } from './peer-verifier.ts';
+import type { RejectionLog } from './rejection-log.ts';
 
 const PONG = encodeFrame(FrameKind.pong, new Uint8Array(0));
 
@@ -32,16 +32,16 @@ export interface InboundOptions {
   readonly limits: TcpLimits;
   readonly environment: TransportEnvironment;
   readonly handlers: TransportHandlers;
-  readonly notices: StrangerNotices;
+  readonly notices: RejectionLog;
   /** The last stream of messages from this peer has ended. */
   readonly ended: (id: NodeId) => void;
-  readonly judge: PeerJudge;
+  readonly verifier: PeerVerifier;
 }
 
 interface InboundStream {
   readonly socket: Socket;
   readonly peer: PeerIdentity;
-  readonly life: LifeCheck;
+  readonly life: LivenessCheck;
 }
 
 /** Checks, answers and reads the streams that other nodes have opened to this one. */
@@ -64,15 +64,15 @@ export class InboundStreams {
     } catch (error) {
       if (!(error instanceof MalformedBytesError)) throw error;
       const reason = `unreadable identity: ${error.message}`;
-      this.#refuse(introduction, remote, 'a peer', { code: 'wrong-version', reason });
+      this.#reject(introduction, remote, 'a peer', { code: 'wrong-version', reason });
       return;
     }
     const own = handlers.identity(peer.id);
-    const refusal =
-      this.#options.judge.refuse(peer, introduction.socket) ??
-      refusePeer({ own, peer, expected: undefined, admit: (one) => handlers.admit(one) });
-    if (refusal !== undefined) {
-      this.#refusePeer(introduction, peer, refusal);
+    const rejection =
+      this.#options.verifier.check(peer, introduction.socket) ??
+      checkPeer({ own, peer, expected: undefined, admit: (one) => handlers.admit(one) });
+    if (rejection !== undefined) {
+      this.#rejectPeer(introduction, peer, rejection);
       return;
     }
     const present = this.#streams.get(streamName('peer', peer));
@@ -82,7 +82,7 @@ export class InboundStreams {
     }
     const unsound = handlers.refuseStore(peer);
     if (unsound === undefined) this.#welcome(introduction, peer);
-    else this.#refusePeer(introduction, peer, unsound);
+    else this.#rejectPeer(introduction, peer, unsound);
   }
 
   /** Whether another process on this peer's store is connected. */
@@ -102,15 +102,15 @@ export class InboundStreams {
     if (hello.streamKind === 'peer') handlers.peerSeen(peer);
   }
 
-  #refusePeer(introduction: Introduction, peer: PeerIdentity, refusal: Refusal): void {
-    this.#refuse(introduction, `peer ${peer.id}`, `peer '${peer.id}'`, refusal);
+  #rejectPeer(introduction: Introduction, peer: PeerIdentity, rejection: Rejection): void {
+    this.#reject(introduction, `peer ${peer.id}`, `peer '${peer.id}'`, rejection);
   }
 
-  #refuse(introduction: Introduction, source: string, who: string, refusal: Refusal): void {
+  #reject(introduction: Introduction, source: string, who: string, rejection: Rejection): void {
     const { socket, hello, remote } = introduction;
-    this.#options.notices.say(source, `refused ${who} from ${remote}: ${refusal.reason}`);
+    this.#options.notices.say(source, `refused ${who} from ${remote}: ${rejection.reason}`);
     connectionOf(socket).reject();
-    refuseHello(socket, hello, refusal);
+    rejectHello(socket, hello, rejection);
   }
 
   /**
@@ -124,10 +124,10 @@ export class InboundStreams {
       if (sign !== undefined) {
         const asked = { ...present.peer, start: { ...present.peer.start!, ...sign } };
         if (handlers.staysConnected(asked, peer)) {
-          this.#refusePeer(introduction, peer, refuseRival(peer));
+          this.#rejectPeer(introduction, peer, duplicateNodeRejection(peer));
           return;
         }
-        handlers.notice(refuseRival(present.peer).reason);
+        handlers.notice(duplicateNodeRejection(present.peer).reason);
       }
       this.#streams.delete(streamName('peer', peer));
       present.socket.destroy();
@@ -136,13 +136,13 @@ export class InboundStreams {
   }
 
   /** This node's identity has changed: ends the streams that it would refuse now. */
-  judgeAnew(): void {
+  reverify(): void {
     const { handlers } = this.#options;
     for (const { socket, peer } of this.#streams.values()) {
-      const refusal = recheckPeer(handlers.identity(peer.id), peer);
-      if (refusal === undefined) continue;
+      const rejection = recheckPeer(handlers.identity(peer.id), peer);
+      if (rejection === undefined) continue;
       socket.destroy();
-      handlers.notice(`closed the connection of peer '${peer.id}': ${refusal.reason}`);
+      handlers.notice(`closed the connection of peer '${peer.id}': ${rejection.reason}`);
     }
   }
 
@@ -151,7 +151,7 @@ export class InboundStreams {
     const { version } = hello;
     const { limits, handlers } = this.#options;
     const name = streamName(hello.streamKind, peer);
-    const life = new LifeCheck(
+    const life = new LivenessCheck(
       (frame) => socket.write(frame),
       (delayMs, callback) => this.#options.environment.setTimer(delayMs, callback),
     );
@@ -163,7 +163,7 @@ export class InboundStreams {
     const stopWatching = this.#watch(socket);
     receiveFrames(socket, decoder, {
       frame: (frame) => {
-        if (frame.kind === FrameKind.pong) life.answered(frame.head);
+        if (frame.kind === FrameKind.pong) life.onResponse(frame.head);
         else this.#handle(frame, peer, { from: peer.id, to: own.id, version });
       },
       partial: () => handlers.arriving?.(peer),

@@ -5,7 +5,7 @@ import {
   certificateFault,
   mayBeHttp,
   readHello,
-  refuseHello,
+  rejectHello,
   UNKNOWN_HELLO,
   type WireError,
 } from '../../wire/index.ts';
@@ -33,7 +33,7 @@ const BROWSER_REMEDY =
   'at an address that `serve --http http://127.0.0.1:PORT` opens.';
 
 /** For a browser, which cannot read the refusal of a hello. */
-function httpRefusal(body: string): string {
+function httpRejection(body: string): string {
   const headers = [
     'HTTP/1.1 403 Forbidden',
     'Content-Type: text/plain; charset=utf-8',
@@ -118,9 +118,9 @@ export class Listener implements Acceptor {
     const begun = (chunk?: Uint8Array): void => {
       cancelTimer();
       socket.off('data', begun);
-      if (chunk !== undefined && mayBeHttp(chunk)) socket.end(httpRefusal(page));
+      if (chunk !== undefined && mayBeHttp(chunk)) socket.end(httpRejection(page));
       // Its hello was not read, so its kind is unknown. Every kind can read the refusal.
-      else refuseHello(socket, UNKNOWN_HELLO, { code: 'wrong-certificate', reason });
+      else rejectHello(socket, UNKNOWN_HELLO, { code: 'wrong-certificate', reason });
     };
     const cancelTimer = this.#options.environment.setTimer(FIRST_BYTES_MS, begun);
     socket.on('data', begun).once('close', cancelTimer);
@@ -141,7 +141,7 @@ function failHello(connection: TrackedConnection, error: WireError, isSilent: bo
   const { socket, host } = connection;
   if (error.rule === 'wrong-version') {
     connection.reject(`closed a connection from ${host}: ${error.message}`);
-    refuseHello(socket, UNKNOWN_HELLO, { code: 'wrong-version', reason: error.message });
+    rejectHello(socket, UNKNOWN_HELLO, { code: 'wrong-version', reason: error.message });
   } else if (isSilent) {
     // A health check may connect and close; that is not logged.
     socket.destroy();

@@ -4,7 +4,7 @@ import type { StartIdentity } from '../contract.ts';
 import { readPosition, writePosition } from '../identity-codec.ts';
 
 /** A running process answers within this time, unless it is stalled. */
-const ANSWER_MS = 1_000;
+const RESPONSE_MS = 1_000;
 
 /** How long the process at the other end has run, and how far its store is. */
 export type Sign = Pick<StartIdentity, 'uptimeMs' | 'position'>;
@@ -21,7 +21,7 @@ interface Question {
  * Asks whether the process at the other end of a stream is alive. Arriving bytes do not show that:
  * the system still sends what a process wrote before it ended.
  */
-export class LifeCheck {
+export class LivenessCheck {
   readonly #write: (frame: Uint8Array) => void;
   readonly #setTimer: (delayMs: number, callback: () => void) => () => void;
   readonly #questions = new Map<number, Question>();
@@ -37,13 +37,13 @@ export class LifeCheck {
 
   ask(done: Done): void {
     const number = ++this.#asked;
-    const cancelTimer = this.#setTimer(ANSWER_MS, () => this.#end(number, undefined));
+    const cancelTimer = this.#setTimer(RESPONSE_MS, () => this.#end(number, undefined));
     this.#questions.set(number, { done, cancelTimer });
     this.#write(encodeFrame(FrameKind.ping, new ByteWriter().varint(number).finish()));
   }
 
   /** A `pong` has arrived. */
-  answered(head: Uint8Array): void {
+  onResponse(head: Uint8Array): void {
     const reader = new ByteReader(head);
     const [number, uptimeMs] = [reader.varint(), reader.varint()];
     this.#end(number, { uptimeMs, position: readPosition(reader) });
@@ -63,8 +63,8 @@ export class LifeCheck {
   }
 }
 
-/** Writes the answer to a `ping` of `LifeCheck`. @throws MalformedBytesError */
-export function writeAnswer(writer: ByteWriter, question: Uint8Array, sign: Sign): void {
+/** Writes the answer to a `ping` of `LivenessCheck`. @throws MalformedBytesError */
+export function writeResponse(writer: ByteWriter, question: Uint8Array, sign: Sign): void {
   writer.varint(new ByteReader(question).varint()).varint(Math.floor(sign.uptimeMs));
   writePosition(writer, sign.position);
 }

@@ -14,13 +14,13 @@ import {
   PROTOCOL_VERSION,
   receiveFrames,
   showsSameNames,
-  type Refusal,
+  type Rejection,
 } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
 import { decodeOffer, decodeOfferResponse, encodeOfferMessage } from '../offer-codec.ts';
 import type { Offer, OfferResponse, OfferResult } from '../offer.ts';
 import { dial } from './dial.ts';
-import { rejectHello, type Introduction } from './inbound-handshake.ts';
+import { rejectInbound, type Introduction } from './inbound-handshake.ts';
 import type { TlsOptions } from './options.ts';
 
 const OFFER_FRAME = FIRST_FREE_KIND;
@@ -54,7 +54,11 @@ export class OfferServer {
     const { socket, hello, decoder, remote } = introduction;
     const rejection = this.#check(introduction);
     if (rejection !== undefined) {
-      rejectHello(introduction, rejection, `rejected a replica at ${remote}: ${rejection.reason}`);
+      rejectInbound(
+        introduction,
+        rejection,
+        `rejected a replica at ${remote}: ${rejection.reason}`,
+      );
       return;
     }
     this.#streams += 1;
@@ -73,7 +77,7 @@ export class OfferServer {
     });
   }
 
-  #check({ socket, hello }: Introduction): Refusal | undefined {
+  #check({ socket, hello }: Introduction): Rejection | undefined {
     const { clusterName, tls } = this.#options;
     if (!showsCertificateOfReplica(socket, tls)) {
       const reason = 'all replicas need a certificate with the same names: give them the same one';

@@ -22,7 +22,7 @@ export interface TcpLimits {
   readonly minRetryMs: number;
   readonly maxRetryMs: number;
   /** Pause after a refusal, which only an operator or a membership change can end. */
-  readonly refusedRetryMs: number;
+  readonly rejectedRetryMs: number;
   /** How long `close` waits until queued messages were sent. */
   readonly closeGraceMs: number;
 }
@@ -37,7 +37,7 @@ export const DEFAULT_TCP_LIMITS: TcpLimits = {
   missedPings: 6,
   minRetryMs: 20,
   maxRetryMs: 500,
-  refusedRetryMs: 1000,
+  rejectedRetryMs: 1000,
   closeGraceMs: 500,
 };
 

@@ -12,17 +12,17 @@ import {
   type OfferResult,
   failureText,
 } from '../../wire/index.ts';
-import { refusePeer } from '../admission.ts';
+import { checkPeer } from '../admission.ts';
 import type { PeerIdentity, PeerMessage, TransportHandlers } from '../contract.ts';
 import type { TransportEnvironment } from '../environment.ts';
 import { decodeIdentity, encodeIdentity } from '../identity-codec.ts';
 import { encodePeerMessage } from '../message-codec.ts';
-import { RepeatedNotice } from '../log-once.ts';
+import { LogOnce } from '../log-once.ts';
 import { dial } from './dial.ts';
-import { writeAnswer } from './liveness-check.ts';
+import { writeResponse } from './liveness-check.ts';
 import type { TcpLimits, TlsOptions } from './options.ts';
 import { untilPing } from './ping-time.ts';
-import type { PeerJudge } from './peer-verifier.ts';
+import type { PeerVerifier } from './peer-verifier.ts';
 import { QueueLimit } from './queue-backpressure.ts';
 
 export interface OutboundOptions {
@@ -39,7 +39,7 @@ export interface OutboundOptions {
    * Another process on the store of this peer is connected to this node: see `duplicate-node.ts`.
    */
   readonly hasRival: (peer: PeerIdentity) => boolean;
-  readonly judge: PeerJudge;
+  readonly verifier: PeerVerifier;
   readonly opened: (peer: PeerIdentity) => void;
   /** An open stream was closed, or messages were dropped because its queue was full. */
   readonly lost: (cause: 'closed' | 'overflow') => void;
@@ -72,13 +72,13 @@ type State =
  */
 export class OutboundStream {
   readonly #options: OutboundOptions;
-  readonly #notice: RepeatedNotice;
+  readonly #notice: LogOnce;
   readonly #queue: QueueLimit;
   #state: State = { type: 'stopped' };
   /** Retries since a connection last worked. */
   #retries = 0;
   /** Pings sent since the last frame from the peer. */
-  #unanswered = 0;
+  #pending = 0;
   #cancelPing: () => void = () => undefined;
   /** This node's identity has changed since it sent its hello on the connection being made. */
   #isOutdated = false;
@@ -88,7 +88,7 @@ export class OutboundStream {
   constructor(options: OutboundOptions) {
     const { handlers } = options;
     this.#options = options;
-    this.#notice = new RepeatedNotice((line) => handlers.notice(line));
+    this.#notice = new LogOnce((line) => handlers.notice(line));
     this.#queue = new QueueLimit(options.maxQueueBytes, () => this.#overflowed());
   }
 
@@ -207,7 +207,7 @@ export class OutboundStream {
       });
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
-      this.#retryLater(error.message, limits.refusedRetryMs);
+      this.#retryLater(error.message, limits.rejectedRetryMs);
       return;
     }
     const giveUp = (reason: string): void => {
@@ -249,11 +249,11 @@ export class OutboundStream {
       setTimer: environment.setTimer.bind(environment),
     };
     offerHello(socket, hello, handshake, (result) => {
-      if (this.#isDialing(socket)) this.#answered(socket, result, version);
+      if (this.#isDialing(socket)) this.#onResponse(socket, result, version);
     });
   }
 
-  #answered(socket: Socket, result: OfferResult, offered: number): void {
+  #onResponse(socket: Socket, result: OfferResult, offered: number): void {
     const { limits } = this.#options;
     const other = otherVersion(offered, result);
     if (other !== undefined) {
@@ -265,20 +265,20 @@ export class OutboundStream {
       return;
     }
     if (result.type === 'refused') {
-      this.#retryLater(`refused this node: ${result.reason}`, limits.refusedRetryMs);
+      this.#retryLater(`refused this node: ${result.reason}`, limits.rejectedRetryMs);
       this.#options.handlers.refused(result);
       return;
     }
-    const verdict = this.#judge(socket, result.payload, result.version);
+    const verdict = this.#verify(socket, result.payload, result.version);
     if (verdict.type === 'refused') {
       socket.on('error', () => undefined).destroy();
-      this.#retryLater(`refused by this node: ${verdict.reason}`, limits.refusedRetryMs);
+      this.#retryLater(`refused by this node: ${verdict.reason}`, limits.rejectedRetryMs);
       return;
     }
     this.#open(socket, result, verdict.peer);
   }
 
-  #judge(
+  #verify(
     socket: Socket,
     payload: Uint8Array,
     version: number,
@@ -286,15 +286,15 @@ export class OutboundStream {
     const { id, address, handlers } = this.#options;
     try {
       const peer = decodeIdentity(payload, version);
-      const unproven = this.#options.judge.refuse(peer, socket);
+      const unproven = this.#options.verifier.check(peer, socket);
       if (unproven !== undefined) return { type: 'refused', reason: unproven.reason };
-      const refusal = refusePeer({
+      const rejection = checkPeer({
         own: handlers.identity(id),
         peer,
         expected: { id, address },
         admit: (one) => handlers.admit(one),
       });
-      if (refusal !== undefined) return { type: 'refused', reason: refusal.reason };
+      if (rejection !== undefined) return { type: 'refused', reason: rejection.reason };
       if (this.#options.hasRival(peer)) return { type: 'refused', reason: HAS_RIVAL };
       const unsound = handlers.refuseStore(peer);
       return unsound === undefined ? { type: 'fits', peer } : { ...unsound, type: 'refused' };
@@ -313,13 +313,13 @@ export class OutboundStream {
     const writer = new FrameWriter(socket, { maxFrameBytes });
     this.#state = { type: 'open', socket, writer, version };
     this.#wasOpen = false;
-    this.#unanswered = 0;
+    this.#pending = 0;
     this.#notice.clear();
     this.#schedulePing();
     receiveFrames(socket, decoder, {
       // On this stream the peer only shows that it is alive, and asks whether this node is.
       frame: ({ kind, head }) => {
-        this.#unanswered = 0;
+        this.#pending = 0;
         this.#retries = 0;
         if (kind === FrameKind.ping) this.#showLife(head);
       },
@@ -333,7 +333,7 @@ export class OutboundStream {
     const state = this.#state;
     const { start } = this.#options.handlers.identity();
     if (state.type !== 'open' || start === undefined) return;
-    writeAnswer(state.writer.begin(), question, start);
+    writeResponse(state.writer.begin(), question, start);
     state.writer.end(FrameKind.pong);
   }
 
@@ -346,12 +346,12 @@ export class OutboundStream {
     const state = this.#state;
     if (state.type !== 'open') return;
     const { missedPings, pingIntervalMs } = this.#options.limits;
-    if (this.#unanswered >= missedPings) {
+    if (this.#pending >= missedPings) {
       state.socket.destroy();
       this.#closed(state.socket, `no sign of life for ${missedPings * pingIntervalMs} ms`);
       return;
     }
-    this.#unanswered++;
+    this.#pending++;
     state.writer.begin();
     state.writer.end(FrameKind.ping);
     this.#schedulePing();

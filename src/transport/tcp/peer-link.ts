@@ -5,7 +5,7 @@ import type { TransportEnvironment } from '../environment.ts';
 import { isBulk } from '../message-priority.ts';
 import type { TcpLimits, TlsOptions } from './options.ts';
 import { OutboundStream } from './outbound-stream.ts';
-import type { PeerJudge } from './peer-verifier.ts';
+import type { PeerVerifier } from './peer-verifier.ts';
 
 export interface PeerLinkOptions {
   readonly id: NodeId;
@@ -18,7 +18,7 @@ export interface PeerLinkOptions {
   readonly hasRival: (peer: PeerIdentity) => boolean;
   /** Messages were lost, but the peer remains connected. */
   readonly lostSome: () => void;
-  readonly judge: PeerJudge;
+  readonly verifier: PeerVerifier;
 }
 
 /**

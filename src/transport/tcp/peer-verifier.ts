@@ -16,7 +16,7 @@ import {
   TOKEN_LIFE_MS,
   type NodeCertificate,
   type ReadToken,
-  type Refusal,
+  type Rejection,
 } from '../../wire/index.ts';
 import type { PeerIdentity } from '../contract.ts';
 import type { MembersOnRecord } from '../credentials.ts';
@@ -26,7 +26,7 @@ import type { PeerCertificates } from './options.ts';
 const MAX_SKEW_MS = 300_000;
 
 /** A connection to a peer. */
-interface Judged {
+interface PeerConnection {
   once(event: 'close', listener: () => void): unknown;
   destroy(): unknown;
 }
@@ -43,7 +43,7 @@ export interface CertificateSource<Connection> {
   readonly shownBy: (connection: Connection) => NodeCertificate | undefined;
 }
 
-export interface PeerJudgeOptions<Connection> extends CertificateSource<Connection> {
+export interface PeerVerifierOptions<Connection> extends CertificateSource<Connection> {
   readonly identity: () => PeerIdentity;
   readonly members: () => MembersOnRecord;
   /** An unknown node wants to connect: the members may have added it meanwhile. */
@@ -55,8 +55,8 @@ export interface PeerJudgeOptions<Connection> extends CertificateSource<Connecti
   readonly reliesOnToken: (id: NodeId, madeBy: string) => void;
 }
 
-export class PeerJudge<Connection extends Judged = Socket> {
-  readonly #options: PeerJudgeOptions<Connection>;
+export class PeerVerifier<Connection extends PeerConnection = Socket> {
+  readonly #options: PeerVerifierOptions<Connection>;
   readonly #rule: PeerCertificates | undefined;
   /** This node's certificate, and the one that it had before a renewal. */
   #own: readonly NodeCertificate[];
@@ -67,7 +67,7 @@ export class PeerJudge<Connection extends Judged = Socket> {
   /** Peers accepted while this node had no members on record. */
   readonly #acceptedEarly = new Map<Connection, PeerIdentity>();
 
-  constructor(options: PeerJudgeOptions<Connection>) {
+  constructor(options: PeerVerifierOptions<Connection>) {
     const own = options.own();
     this.#options = options;
     this.#rule = options.rule;
@@ -97,11 +97,11 @@ export class PeerJudge<Connection extends Judged = Socket> {
   /** An accepted peer tells which members it knows. */
   met({ id, members = '' }: PeerIdentity): void {
     if (this.#rule === undefined) return;
-    const told = members.split(',').map((one): [NodeId, string] => {
+    const announced = members.split(',').map((one): [NodeId, string] => {
       const at = one.indexOf('=');
       return [one.slice(0, at) as NodeId, one.slice(at + 1)];
     });
-    this.#heardOf.set(id, new Map(told));
+    this.#heardOf.set(id, new Map(announced));
     const own = this.#options.members();
     for (const other of this.#heardOf.keys()) {
       if (own[other] === undefined && other !== id) this.#heardOf.delete(other);
@@ -109,7 +109,7 @@ export class PeerJudge<Connection extends Judged = Socket> {
   }
 
   /** Why the other side of this connection may not speak as this peer; undefined when it may. */
-  refuse(peer: PeerIdentity, connection: Connection): Refusal | undefined {
+  check(peer: PeerIdentity, connection: Connection): Rejection | undefined {
     if (hostOf(peer.address) === undefined) {
       const reason = 'the address of a node must be host:port';
       return { code: 'configuration-mismatch', reason };
@@ -117,7 +117,7 @@ export class PeerJudge<Connection extends Judged = Socket> {
     if (this.#rule === undefined) return undefined;
     // Clients may be allowed to come without one.
     const certificate = this.#options.shownBy(connection);
-    if (certificate === undefined) return refusal('a node needs a certificate, and shows none');
+    if (certificate === undefined) return rejection('a node needs a certificate, and shows none');
     if (this.#rule === 'any') return undefined;
     if (this.#isOfOurKind(certificate)) return undefined;
     const address = this.#addressOf(peer.id) ?? (this.#mayBelieve(peer) ? peer.address : undefined);
@@ -139,13 +139,13 @@ export class PeerJudge<Connection extends Judged = Socket> {
     if (!isNamed) {
       const wanted =
         this.#rule === 'id' ? `'${peer.id}'` : `the host of ${address ?? peer.address}`;
-      return refusal(`a node's certificate names it, this one does not name ${wanted}; ${token}`);
+      return rejection(`a node's certificate names it, this one does not name ${wanted}; ${token}`);
     }
     if (this.#isJoining) {
-      return refusal(`this node's join token is not for the cluster of '${peer.id}'`);
+      return rejection(`this node's join token is not for the cluster of '${peer.id}'`);
     }
     this.#options.askMembers();
-    return refusal(`this node does not know '${peer.id}' as a member; ${token}`);
+    return rejection(`this node does not know '${peer.id}' as a member; ${token}`);
   }
 
   #acceptEarly(peer: PeerIdentity, connection: Connection): void {
@@ -161,9 +161,9 @@ export class PeerJudge<Connection extends Judged = Socket> {
     if (this.#acceptedEarly.size === 0 || !this.#knowsMembers) return true;
     const early = [...this.#acceptedEarly];
     this.#acceptedEarly.clear();
-    const refused = early.filter(([connection, one]) => this.refuse(one, connection));
-    for (const [connection] of refused) connection.destroy();
-    return !refused.some(([, { id }]) => id === peer.id);
+    const rejected = early.filter(([connection, one]) => this.check(one, connection));
+    for (const [connection] of rejected) connection.destroy();
+    return !rejected.some(([, { id }]) => id === peer.id);
   }
 
   /**
@@ -193,8 +193,8 @@ export class PeerJudge<Connection extends Judged = Socket> {
     const members = this.#options.members();
     const known = members[id]?.address;
     if (known !== undefined) return known;
-    for (const [by, told] of this.#heardOf) {
-      if (members[by] !== undefined && told.has(id)) return told.get(id);
+    for (const [by, announced] of this.#heardOf) {
+      if (members[by] !== undefined && announced.has(id)) return announced.get(id);
     }
     return undefined;
   }
@@ -254,6 +254,6 @@ export class PeerJudge<Connection extends Judged = Socket> {
   }
 }
 
-function refusal(reason: string): Refusal {
+function rejection(reason: string): Rejection {
   return { code: 'wrong-certificate', reason };
 }

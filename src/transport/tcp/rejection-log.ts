@@ -1,4 +1,4 @@
-import { RepeatedNotice } from '../log-once.ts';
+import { LogOnce } from '../log-once.ts';
 
 /** At most this many sources are remembered; then the memory is cleared. */
 const MAX_REMEMBERED = 256;
@@ -7,9 +7,9 @@ const MAX_REMEMBERED = 256;
  * Logs refused connections, which may come again and again: one line for each source until its
  * reason changes.
  */
-export class StrangerNotices {
+export class RejectionLog {
   readonly #notice: (line: string) => void;
-  readonly #bySource = new Map<string, RepeatedNotice>();
+  readonly #bySource = new Map<string, LogOnce>();
 
   constructor(notice: (line: string) => void) {
     this.#notice = notice;
@@ -19,7 +19,7 @@ export class StrangerNotices {
     let notice = this.#bySource.get(source);
     if (notice === undefined) {
       if (this.#bySource.size >= MAX_REMEMBERED) this.#bySource.clear();
-      notice = new RepeatedNotice(this.#notice);
+      notice = new LogOnce(this.#notice);
       this.#bySource.set(source, notice);
     }
     notice.say(line);

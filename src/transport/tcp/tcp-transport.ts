@@ -2,27 +2,27 @@ import type { Socket } from 'node:net';
 import { backoffMs, HoldfastError, unreachable } from '../../base/index.ts';
 import { ConnectionTracker } from '../../connections/index.ts';
 import type { NodeId } from '../../raft/index.ts';
-import { formatAddress, type Refusal } from '../../wire/index.ts';
+import { formatAddress, type Rejection } from '../../wire/index.ts';
 import type { PeerIdentity, PeerMessage, Transport, TransportHandlers } from '../contract.ts';
 import { acceptClient } from './accept-client.ts';
 import { DescriptorWatch } from './descriptor-watch.ts';
 import { ExpiryWatch } from './expiry-watch.ts';
 import { InboundStreams } from './inbound-streams.ts';
-import { rejectHello, type Acceptor, type Introduction } from './inbound-handshake.ts';
+import { rejectInbound, type Acceptor, type Introduction } from './inbound-handshake.ts';
 import { Listener } from './listener.ts';
 import { DEFAULT_TCP_LIMITS, type TcpLimits, type TcpTransportOptions } from './options.ts';
-import { PeerJudge } from './peer-verifier.ts';
+import { PeerVerifier } from './peer-verifier.ts';
 import { PeerLink } from './peer-link.ts';
-import { StrangerNotices } from './rejection-log.ts';
+import { RejectionLog } from './rejection-log.ts';
 import { tlsCertificates } from './tls-certificates.ts';
 import { tryAnew } from './trial-connection.ts';
 
 /** After as many refusals of an unknown peer, this node asks the members whether they know it. */
-const REFUSALS_BEFORE_ASKING = 5;
+const REJECTIONS_BEFORE_ASKING = 5;
 /** The delay before it asks again grows to this many times the first one. */
 const MAX_ASKING_FACTOR = 1024;
-const TOO_EARLY: Refusal = { code: 'no-leader', reason: 'it is still opening its store' };
-const NO_OFFERS: Refusal = {
+const TOO_EARLY: Rejection = { code: 'no-leader', reason: 'it is still opening its store' };
+const NO_OFFERS: Rejection = {
   code: 'configuration-mismatch',
   reason: 'it has fixed peers: restart it with `discover` on its present store',
 };
@@ -44,10 +44,10 @@ export class TcpTransport implements Transport {
   readonly #present = new Map<NodeId, PeerIdentity>();
   #peers: ReadonlyMap<NodeId, string> = new Map();
   #handlers: TransportHandlers | undefined = undefined;
-  #judge: PeerJudge | undefined = undefined;
+  #verifier: PeerVerifier | undefined = undefined;
   #cancelAsking: (() => void) | undefined = undefined;
   #timesAsked = 0;
-  readonly #notices = new StrangerNotices((line) => this.#handlers?.notice(line));
+  readonly #notices = new RejectionLog((line) => this.#handlers?.notice(line));
   #listener: Acceptor | undefined = undefined;
   #listening: Promise<void> | undefined = undefined;
   #closing: Promise<void> | undefined = undefined;
@@ -102,7 +102,7 @@ export class TcpTransport implements Transport {
     if (this.#handlers !== undefined) {
       throw new HoldfastError('invalid-argument', 'transport was started already');
     }
-    const judge = new PeerJudge({
+    const verifier = new PeerVerifier({
       ...tlsCertificates(this.#options.tls, handlers.identity().id),
       identity: () => handlers.identity(),
       members: () => handlers.members?.() ?? {},
@@ -112,7 +112,7 @@ export class TcpTransport implements Transport {
         notices.say(`token ${id}`, `peer '${id}' still needs its join token: ${remedy}`);
       },
     });
-    const guarded = this.#guard(handlers, judge);
+    const guarded = this.#guard(handlers, verifier);
     this.#handlers = guarded;
     const notices = this.#notices;
     const { tls, environment } = this.#options;
@@ -124,7 +124,7 @@ export class TcpTransport implements Transport {
       environment,
       handlers: guarded,
       notices,
-      judge,
+      verifier,
       ended,
     });
     await this.#listen();
@@ -135,11 +135,11 @@ export class TcpTransport implements Transport {
       const expiry = new ExpiryWatch({ environment, tls, notice });
       this.#expiry = expiry;
       this.#forgetTls = tls.onRenewal?.(() => {
-        judge.renewed();
+        verifier.renewed();
         expiry.renewed();
       });
     }
-    this.#judge = judge;
+    this.#verifier = verifier;
     this.setPeers(this.#peers);
   }
 
@@ -150,8 +150,8 @@ export class TcpTransport implements Transport {
 
   setPeers(addresses: ReadonlyMap<NodeId, string>): void {
     this.#peers = this.#routed(addresses);
-    const [handlers, judge] = [this.#handlers, this.#judge];
-    if (handlers === undefined || judge === undefined || this.#closing !== undefined) return;
+    const [handlers, verifier] = [this.#handlers, this.#verifier];
+    if (handlers === undefined || verifier === undefined || this.#closing !== undefined) return;
     for (const [id, link] of this.#links) {
       if (this.#peers.get(id) === link.address) continue;
       link.stop();
@@ -162,7 +162,7 @@ export class TcpTransport implements Transport {
     for (const [id, address] of this.#peers) {
       if (id === ownId || this.#links.has(id)) continue;
       const hasRival = (peer: PeerIdentity): boolean => this.#inbound!.hasRival(peer);
-      const shared = { limits: this.#limits, tls, environment, handlers, judge, hasRival };
+      const shared = { limits: this.#limits, tls, environment, handlers, verifier, hasRival };
       const lostSome = (): void => {
         const peer = this.#present.get(id);
         handlers.peerLost(id);
@@ -174,16 +174,16 @@ export class TcpTransport implements Transport {
 
   identityChanged(): void {
     if (this.#closing !== undefined) return;
-    this.#inbound?.judgeAnew();
+    this.#inbound?.reverify();
     for (const link of this.#links.values()) link.connectAnew();
   }
 
   /** Why one of these peers and this node could not connect now; undefined if all could. */
   async whyNotAnew(ids: readonly NodeId[]): Promise<string | undefined> {
-    const [handlers, judge] = [this.#handlers, this.#judge];
-    if (handlers === undefined || judge === undefined) return undefined;
+    const [handlers, verifier] = [this.#handlers, this.#verifier];
+    if (handlers === undefined || verifier === undefined) return undefined;
     const { tls, environment } = this.#options;
-    const shared = { judge, tls, environment, limits: this.#limits };
+    const shared = { verifier, tls, environment, limits: this.#limits };
     const trials = ids.map(async (id) => {
       const [peer, address] = [this.#present.get(id), this.#links.get(id)?.address];
       if (peer === undefined || address === undefined) return `${id} cannot be reached`;
@@ -199,7 +199,7 @@ export class TcpTransport implements Transport {
    */
   #askMembersSoon(): void {
     if (this.#cancelAsking !== undefined) return;
-    const firstMs = REFUSALS_BEFORE_ASKING * this.#limits.refusedRetryMs;
+    const firstMs = REJECTIONS_BEFORE_ASKING * this.#limits.rejectedRetryMs;
     const delayMs = backoffMs({ firstMs, maxMs: MAX_ASKING_FACTOR * firstMs }, this.#timesAsked);
     this.#cancelAsking = this.#options.environment.setTimer(delayMs, () => {
       this.#cancelAsking = undefined;
@@ -255,7 +255,7 @@ export class TcpTransport implements Transport {
       return;
     }
     if (inbound === undefined || handlers === undefined) {
-      rejectHello(introduction, TOO_EARLY);
+      rejectInbound(introduction, TOO_EARLY);
       return;
     }
     const { streamKind } = introduction.hello;
@@ -268,7 +268,7 @@ export class TcpTransport implements Transport {
         acceptClient(introduction, handlers.identity().clusterName, this.#options.onClient);
         return;
       case 'offer':
-        rejectHello(introduction, NO_OFFERS);
+        rejectInbound(introduction, NO_OFFERS);
         return;
       default:
         unreachable(streamKind);
@@ -276,20 +276,20 @@ export class TcpTransport implements Transport {
   }
 
   /** The node's handlers, which are no longer called once the transport closes. */
-  #guard(handlers: TransportHandlers, judge: PeerJudge): TransportHandlers {
+  #guard(handlers: TransportHandlers, verifier: PeerVerifier): TransportHandlers {
     const open = (): boolean => this.#closing === undefined;
     return {
-      identity: (listener) => judge.introduce(handlers.identity(listener)),
+      identity: (listener) => verifier.introduce(handlers.identity(listener)),
       admit: (peer) => (open() ? handlers.admit(peer) : 'this node is stopping'),
       peerSeen: (peer) => {
         if (!open()) return;
-        judge.met(peer);
+        verifier.met(peer);
         this.#links.get(peer.id)?.hurry();
         this.#present.set(peer.id, peer);
         handlers.peerSeen(peer);
       },
       message: (message, peer) => {
-        if (open() && judge.hears(peer)) handlers.message(message, peer);
+        if (open() && verifier.hears(peer)) handlers.message(message, peer);
       },
       arriving: (peer) => void (open() && handlers.arriving?.(peer)),
       transferred: (way, id, bytes) => handlers.transferred?.(way, id, bytes),
@@ -299,7 +299,7 @@ export class TcpTransport implements Transport {
       },
       staysConnected: (present, newcomer) => handlers.staysConnected(present, newcomer),
       refuseStore: (peer) => handlers.refuseStore(peer),
-      refused: (refusal) => void (open() && handlers.refused(refusal)),
+      refused: (rejection) => void (open() && handlers.refused(rejection)),
       notice: (line) => void (open() && handlers.notice(line)),
     };
   }

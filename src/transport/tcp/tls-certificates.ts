@@ -1,4 +1,4 @@
-/** Reads from the TLS options and sockets of a node what its `PeerJudge` asks for. */
+/** Reads from the TLS options and sockets of a node what its `PeerVerifier` asks for. */
 import { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';

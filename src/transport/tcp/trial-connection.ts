@@ -7,7 +7,7 @@ import type { TransportEnvironment } from '../environment.ts';
 import { encodeIdentity } from '../identity-codec.ts';
 import { dial } from './dial.ts';
 import type { TcpLimits, TlsOptions } from './options.ts';
-import type { PeerJudge } from './peer-verifier.ts';
+import type { PeerVerifier } from './peer-verifier.ts';
 
 /**
  * Peers refuse this name after they have checked the certificate, and before anything else. So a
@@ -22,7 +22,7 @@ export interface Trial {
   readonly address: string;
   readonly own: PeerIdentity;
   readonly tls: TlsOptions | undefined;
-  readonly judge: PeerJudge;
+  readonly verifier: PeerVerifier;
   readonly limits: TcpLimits;
   readonly environment: TransportEnvironment;
 }
@@ -32,7 +32,7 @@ export interface Trial {
  * time. Resolves to the reason why the two nodes could not connect now.
  */
 export function tryAnew(trial: Trial): Promise<string | undefined> {
-  const { peer, address, tls, judge, limits, environment } = trial;
+  const { peer, address, tls, verifier, limits, environment } = trial;
   return new Promise((resolve) => {
     let socket: Socket | undefined;
     const end = (reason: string | undefined): void => {
@@ -45,9 +45,10 @@ export function tryAnew(trial: Trial): Promise<string | undefined> {
       failed(`no connection within ${limits.connectTimeoutMs} ms`);
     });
     const connected = (): void => {
-      const refusal = judge.refuse(peer, socket!);
-      if (refusal === undefined) offer(socket!, trial, (answer) => end(refusalIn(answer, peer)));
-      else end(`this node refuses ${peer.id}: ${refusal.reason}`);
+      const rejection = verifier.check(peer, socket!);
+      if (rejection === undefined)
+        offer(socket!, trial, (response) => end(rejectionIn(response, peer)));
+      else end(`this node refuses ${peer.id}: ${rejection.reason}`);
     };
     try {
       socket = dial(address, tls, connected).on('error', (error) => failed(failureText(error)));
@@ -61,7 +62,7 @@ export function tryAnew(trial: Trial): Promise<string | undefined> {
 function offer(
   socket: Socket,
   { own, limits, environment }: Trial,
-  done: (answer: OfferResult) => void,
+  done: (response: OfferResult) => void,
 ): void {
   // A join token counts for a known store longer than for a new one.
   const shown = { ...own, clusterName: TRIAL_NAME, storeId: '' };
@@ -71,7 +72,7 @@ function offer(
   offerHello(socket, hello, { timeoutMs: limits.handshakeTimeoutMs, setTimer }, done);
 }
 
-function refusalIn(answer: OfferResult, { id }: PeerIdentity): string | undefined {
-  const isOfCertificate = answer.type === 'refused' && answer.code === 'wrong-certificate';
-  return isOfCertificate ? `${id} refuses this node: ${answer.reason}` : undefined;
+function rejectionIn(response: OfferResult, { id }: PeerIdentity): string | undefined {
+  const isOfCertificate = response.type === 'refused' && response.code === 'wrong-certificate';
+  return isOfCertificate ? `${id} refuses this node: ${response.reason}` : undefined;
 }

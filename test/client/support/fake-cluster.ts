@@ -50,7 +50,7 @@ export class FakeCluster {
   /** Number of bytes of events sent to watches so far. */
   sentToWatches = 0;
   /** Number of waits for a lock that were answered so far. */
-  grantsTold = 0;
+  grantsSent = 0;
   #index = 0;
   /**
    * Functions that send the answers of requests whose fate was `held`, in the order of the
@@ -61,7 +61,7 @@ export class FakeCluster {
   fateOf: (request: Request, node: FakeNode) => Fate = () => ({ type: 'served' });
   latencyMs: () => number = () => 1;
   /** Takes the place of the leader's answers to lease queries. */
-  leaseAnswer: Uint8Array | undefined = undefined;
+  leaseResponse: Uint8Array | undefined = undefined;
 
   constructor(time: VirtualTime, addresses: readonly string[]) {
     this.time = time;
@@ -101,14 +101,14 @@ export class FakeCluster {
   raise(): void {
     const context = { index: ++this.#index, term: 1, time: this.time.now() };
     this.registry.levelRaised(NEWEST_LEVEL, context);
-    for (const node of this.nodes.values()) node.tellLeader();
+    for (const node of this.nodes.values()) node.announceLeader();
   }
 
   /** Makes another node the leader, which renews all sessions for their full TTL. */
   elect(address: string): void {
     this.leader = address;
     if (address !== '') this.registry.leaderSide.elected(this.time.now());
-    for (const node of this.nodes.values()) node.tellLeader();
+    for (const node of this.nodes.values()) node.announceLeader();
   }
 
   /** Returns the applied commands of this type. */
@@ -155,8 +155,8 @@ export class FakeNode {
     this.cutAll();
   }
 
-  tellLeader(): void {
-    for (const channel of this.channels) channel.tellLeader();
+  announceLeader(): void {
+    for (const channel of this.channels) channel.announceLeader();
   }
 
   pump(): void {
@@ -193,10 +193,10 @@ export class FakeChannel implements Channel {
     if (this.#over || this.#node === undefined) return;
     this.#node.channels.add(this);
     this.#events.opened(this.#node.address);
-    this.tellLeader();
+    this.announceLeader();
   }
 
-  tellLeader(): void {
+  announceLeader(): void {
     const { leader: address, registry } = this.#cluster;
     const notice = { type: 'leader', id: 0, address } as const;
     const { level } = registry;
@@ -222,17 +222,17 @@ export class FakeChannel implements Channel {
 
   pump(): void {
     for (const [id, watch] of this.#watches) this.#pumpWatch(id, watch);
-    this.#tellOfGrants();
+    this.#notifyGrants();
   }
 
   /** A node that is held back learns of no change. */
-  #tellOfGrants(): void {
+  #notifyGrants(): void {
     const { registry } = this.#cluster;
     if (this.#node === undefined || this.#node.revision < registry.revision) return;
     for (const [id, place] of this.#grants) {
       if (this.#over || registry.standingOf(place) === 'waits') continue;
       this.#grants.delete(id);
-      this.#cluster.grantsTold++;
+      this.#cluster.grantsSent++;
       const payload = registry.query(encodeQuery({ ...place, type: 'lockPlace' }));
       this.#respond({ type: 'ok', id, payload });
     }
@@ -285,10 +285,10 @@ export class FakeChannel implements Channel {
       }
       case 'doubted':
         this.#execute(request);
-        this.#refuse(request, 'timeout', 'unknown');
+        this.#reject(request, 'timeout', 'unknown');
         return;
       case 'refused':
-        this.#refuse(request, fate.code, 'not-applied');
+        this.#reject(request, fate.code, 'not-applied');
         return;
       default:
         unreachable(fate);
@@ -298,7 +298,7 @@ export class FakeChannel implements Channel {
   #serve(request: Request): void {
     const needsLeader = !['status', 'watch', 'awaitGrant'].includes(request.type);
     if (needsLeader && this.#cluster.leader === '') {
-      this.#refuse(request, 'no-leader', 'not-applied');
+      this.#reject(request, 'no-leader', 'not-applied');
       return;
     }
     if (request.type === 'watch') {
@@ -307,7 +307,7 @@ export class FakeChannel implements Channel {
     }
     if (request.type === 'awaitGrant') {
       this.#grants.set(request.id, request);
-      this.#tellOfGrants();
+      this.#notifyGrants();
       return;
     }
     const response = this.#execute(request);
@@ -324,8 +324,8 @@ export class FakeChannel implements Channel {
       case 'query':
         return { type: 'ok', id, payload: registry.query(request.query) };
       case 'leaderQuery': {
-        const answer = registry.leaderSide.query(request.query, time.now());
-        return { type: 'ok', id, payload: this.#cluster.leaseAnswer ?? answer };
+        const response = registry.leaderSide.query(request.query, time.now());
+        return { type: 'ok', id, payload: this.#cluster.leaseResponse ?? response };
       }
       case 'status':
         return { type: 'status', id, status: this.#status() };
@@ -346,7 +346,7 @@ export class FakeChannel implements Channel {
     }
   }
 
-  #refuse(request: Request, code: string, outcome: ErrorResponse['outcome']): void {
+  #reject(request: Request, code: string, outcome: ErrorResponse['outcome']): void {
     const { leader, time, latencyMs } = this.#cluster;
     const { id } = request as { id: number };
     const response = {

@@ -1,5 +1,5 @@
 import { HoldfastError, type RegistryOptions } from '../../../src/client/index.ts';
-import { ClusterLink } from '../../../src/client/link/retrying-link.ts';
+import { RetryingLink } from '../../../src/client/link/retrying-link.ts';
 import type { OpenEndpoint } from '../../../src/client/link/link.ts';
 import { MemberCalls } from '../../../src/client/link/member-calls.ts';
 import { registrySettings, type RegistrySettings } from '../../../src/client/values/settings.ts';
@@ -12,7 +12,7 @@ export const ADDRESSES: readonly string[] = ['a:1', 'b:1', 'c:1'];
 export interface Harness {
   readonly time: VirtualTime;
   readonly cluster: FakeCluster;
-  readonly link: ClusterLink;
+  readonly link: RetryingLink;
   readonly registry: RegistryClient;
   /** Makes another client of the same cluster. */
   readonly another: (options?: RegistryOptions) => RegistryClient;
@@ -32,8 +32,8 @@ export function harness(options: HarnessOptions = {}): Harness {
   const time = new VirtualTime(seed);
   const cluster = new FakeCluster(time, ADDRESSES);
   const open = through?.(cluster.open) ?? cluster.open;
-  const newLink = (settings: { maxInFlight: number }): ClusterLink =>
-    new ClusterLink({
+  const newLink = (settings: { maxInFlight: number }): RetryingLink =>
+    new RetryingLink({
       endpoints,
       open,
       environment: time,
@@ -42,7 +42,7 @@ export function harness(options: HarnessOptions = {}): Harness {
       connectTimeoutMs: 500,
       silenceMs: 500,
     });
-  const newRegistry = (over: ClusterLink, settings: RegistrySettings): RegistryClient => {
+  const newRegistry = (over: RetryingLink, settings: RegistrySettings): RegistryClient => {
     const members = new MemberCalls(over, {
       open: ({ address }, events) => open(address, events),
       environment: time,

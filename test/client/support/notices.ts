@@ -1,6 +1,6 @@
 import type { Connection, Notice, Table } from '../../../src/client/index.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   encodeQuery,
   noticePrefix,
   type Revision,
@@ -59,7 +59,7 @@ export function pendingOn({ cluster }: Harness, session: SessionId): number {
     keysOnly: true,
     revision: 0 as Revision,
   });
-  const answer = decodeAnswer(cluster.registry.query(query));
-  if (answer.type !== 'range') throw new Error(`answered with ${answer.type}`);
-  return answer.views.length;
+  const response = decodeQueryResponse(cluster.registry.query(query));
+  if (response.type !== 'range') throw new Error(`answered with ${response.type}`);
+  return response.views.length;
 }

@@ -15,7 +15,7 @@ export type Tampering = Readonly<Record<string, string>>;
 class TamperingStore extends MemoryLogStore {
   readonly #tampering: Tampering;
   /** A slow node saves its state when it stops, and would not replay the changed commands. */
-  refusesSnapshots = false;
+  rejectsSnapshots = false;
 
   constructor(tampering: Tampering) {
     super();
@@ -32,7 +32,7 @@ class TamperingStore extends MemoryLogStore {
   override saveSnapshot(
     ...given: Parameters<MemoryLogStore['saveSnapshot']>
   ): ReturnType<MemoryLogStore['saveSnapshot']> {
-    if (this.refusesSnapshots) return Promise.reject(new Error('the log is to be replayed'));
+    if (this.rejectsSnapshots) return Promise.reject(new Error('the log is to be replayed'));
     return super.saveSnapshot(...given);
   }
 
@@ -88,9 +88,9 @@ export async function divergingCluster(
       const last = Math.max(...[...nodes.values()].map((one) => one.status().lastIndex));
       await until(`${id} has the whole log`, () => node(id).status().lastIndex >= last);
       const store = options.get(id)!.store as TamperingStore;
-      store.refusesSnapshots = true;
+      store.rejectsSnapshots = true;
       await node(id).stop();
-      store.refusesSnapshots = false;
+      store.rejectsSnapshots = false;
       return await start(id);
     },
     lead: async (id) => {

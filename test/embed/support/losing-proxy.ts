@@ -4,7 +4,7 @@ import type { RegistryNodeOptions } from '../../../src/index.ts';
 
 interface ProxiedCluster extends TestCluster {
   /** Ends a connection of clients to each node in place of its next answer. */
-  loseAnswers(): void;
+  loseResponses(): void;
   readonly lost: number;
 }
 
@@ -21,7 +21,7 @@ export async function startBehindProxies(
   return {
     ...cluster,
     endpoints: shown,
-    loseAnswers: () => {
+    loseResponses: () => {
       for (const proxy of proxies) proxy.toLose = 1;
     },
     get lost() {

@@ -28,7 +28,9 @@ export class StuckCluster<Node extends EmbeddedNode> implements AsyncDisposable 
     this.#start = start;
   }
 
-  static async found<Node extends EmbeddedNode>(start: Start<Node>): Promise<StuckCluster<Node>> {
+  static async bootstrap<Node extends EmbeddedNode>(
+    start: Start<Node>,
+  ): Promise<StuckCluster<Node>> {
     const directory = await mkdtemp(join(tmpdir(), 'holdfast-skip-'));
     const cluster = new StuckCluster(directory, await freeAddresses(IDS.length), start);
     await cluster.restart(IDS);

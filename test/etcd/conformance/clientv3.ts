@@ -2,7 +2,7 @@
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { buildGo, GO_PACKAGES } from './go.ts';
-import { run, type Court, type Judge } from './suite.ts';
+import { run, type SuiteContext, type Suite } from './suite.ts';
 import { withThreeNodes } from './three-nodes.ts';
 
 const DURATION_S = 15;
@@ -11,14 +11,14 @@ const KILL_AFTER_MS = 4_000;
 const DOWN_MS = 4_000;
 const TIMEOUT_MS = 90_000;
 
-export const CLIENTV3: Judge = { name: 'clientv3', packages: GO_PACKAGES, judge };
+export const CLIENTV3: Suite = { name: 'clientv3', packages: GO_PACKAGES, check: runSuite };
 
-async function judge(court: Court): Promise<void> {
-  const program = join(court.directory, 'clientv3');
+async function runSuite(context: SuiteContext): Promise<void> {
+  const program = join(context.directory, 'clientv3');
   await buildGo(resolve('test/etcd/conformance/clientv3'), ['build', '-o', program, '.']);
-  await withThreeNodes(court, async (cluster, leader) => {
+  await withThreeNodes(context, async (cluster, leader) => {
     const options = ['-endpoints', cluster.endpoints.join(','), '-time', `${DURATION_S}s`];
-    const judged = run(program, options, { timeout: TIMEOUT_MS }).then(
+    const checked = run(program, options, { timeout: TIMEOUT_MS }).then(
       ({ stdout }) => stdout,
       // It prints what went wrong, and has an exit code then.
       (error: Error & { readonly stdout?: string }) => error.stdout || error.message,
@@ -27,8 +27,8 @@ async function judge(court: Court): Promise<void> {
     await cluster.signal(leader, 'SIGKILL');
     await sleep(DOWN_MS);
     cluster.startNode(leader);
-    const said = (await judged).trim();
+    const said = (await checked).trim();
     const isGood = said.includes('"faults":[]');
-    court.tell(`clientv3 of Go goes on when the leader is killed: ${said}`, isGood);
+    context.report(`clientv3 of Go goes on when the leader is killed: ${said}`, isGood);
   });
 }

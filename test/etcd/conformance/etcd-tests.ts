@@ -7,7 +7,7 @@ import { EXCEPTIONS, NOT_MEANT } from './etcd-tests/exceptions.ts';
 import { runTests, type OnOutcome } from './etcd-tests/test-run.ts';
 import { buildTests } from './etcd-tests/build.ts';
 import { GO_PACKAGES } from './go.ts';
-import { run, type Court, type Judge } from './suite.ts';
+import { run, type SuiteContext, type Suite } from './suite.ts';
 
 const PACKAGES = ['etcd-client', 'curl', 'iproute2', 'openssl', ...GO_PACKAGES];
 const COMMAND = fileURLToPath(new URL('./etcd-tests/etcd-command.js', import.meta.url));
@@ -18,9 +18,9 @@ const SHOWN_CHARACTERS = 1_000;
 /** So many tests run at the same time. Mostly they wait. */
 const PARTS = cpus().length + 1;
 
-export const ETCD_TESTS: Judge = { name: 'etcd-tests', packages: PACKAGES, judge };
+export const ETCD_TESTS: Suite = { name: 'etcd-tests', packages: PACKAGES, check: runSuite };
 
-async function judge({ directory, guard, tell, only }: Court): Promise<void> {
+async function runSuite({ directory, guard, report, only }: SuiteContext): Promise<void> {
   const program = await buildTests(directory, await programsIn(directory));
   const { stdout } = await run(program.file, ['-test.list', only ?? '.']);
   const names = stdout.split('\n').filter((name) => name.startsWith('Test') && !isNotMeant(name));
@@ -31,15 +31,15 @@ async function judge({ directory, guard, tell, only }: Court): Promise<void> {
     else if (reason === undefined) {
       for (const line of output)
         if (REASON.test(line)) console.log(line.slice(0, SHOWN_CHARACTERS));
-      tell(`${name} of etcd`, false);
-    } else if (isGood) tell(`${name} passes now, though it is an exception: ${reason}`, false);
+      report(`${name} of etcd`, false);
+    } else if (isGood) report(`${name} passes now, though it is an exception: ${reason}`, false);
     else excepted += 1;
   };
   const shares = Array.from({ length: PARTS }, (_, i) =>
     names.filter((_name, n) => n % PARTS === i),
   );
   await Promise.all(shares.map((share) => runTests(program, share, guard, onOutcome)));
-  tell(`${passed} of etcd's own tests pass; ${excepted} are exceptions`, passed > 0);
+  report(`${passed} of etcd's own tests pass; ${excepted} are exceptions`, passed > 0);
 }
 
 /** What the tests call etcd and etcdctl. */

@@ -3,7 +3,7 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '../support/client.ts';
-import { run, runLoudly, type Court, type Judge } from './suite.ts';
+import { run, runLoudly, type SuiteContext, type Suite } from './suite.ts';
 import { withThreeNodes } from './three-nodes.ts';
 
 /** The first key that the program writes. */
@@ -16,24 +16,24 @@ const PROGRAM = 'etcd3-program.mjs';
 
 const ETCD3 = 'etcd3@1.1.2';
 
-export const FAILOVER: Judge = {
+export const FAILOVER: Suite = {
   name: 'failover',
   packages: ['etcd-client', 'python3-etcd3'],
-  judge,
+  check: runSuite,
 };
 
-async function judge(court: Court): Promise<void> {
-  const { directory, tell } = court;
+async function runSuite(context: SuiteContext): Promise<void> {
+  const { directory, report } = context;
   writeFileSync(join(directory, 'package.json'), '{ "private": true }\n');
   runLoudly('npm', 'install', '--silent', '--no-audit', '--no-fund', '--prefix', directory, ETCD3);
-  await withThreeNodes(court, async (cluster, leader) => {
+  await withThreeNodes(context, async (cluster, leader) => {
     const endpoints = cluster.endpoints.join(',');
     const etcdctl = (...options: readonly string[]): Promise<string> =>
       runEtcdctl(endpoints, options);
     const members = await etcdctl('member', 'list');
-    tell('etcdctl lists three members', members.trim().split('\n').length === 3);
+    report('etcdctl lists three members', members.trim().split('\n').length === 3);
     const health = await etcdctl('endpoint', 'health');
-    tell('etcdctl finds all of them healthy', health.match(/is healthy/g)?.length === 3);
+    report('etcdctl finds all of them healthy', health.match(/is healthy/g)?.length === 3);
     const program = runProgram(directory, endpoints);
     await Promise.race([begun(cluster.endpoint(leader)), program]);
     await sleep(DURATION_MS / 3);
@@ -43,21 +43,21 @@ async function judge(court: Court): Promise<void> {
     await etcdctl(...put).catch(() => etcdctl(...put));
     cluster.startNode(leader);
     const counted = await program;
-    tell(
+    report(
       `etcd3 of npm goes on when the leader is killed: ${counted.trim()}`,
       counted.includes('"faults":[]'),
     );
     const locked = await etcdctl('lock', 'judge', 'echo', 'locked');
-    tell('etcdctl holds a lock', locked.includes('locked'));
+    report('etcdctl holds a lock', locked.includes('locked'));
     // It takes one address. Of several versions of Python, only Debian's own has its packages.
     const survivor = cluster.ids.find((id) => id !== leader)!;
     const python = ['test/etcd/conformance/python_program.py', cluster.endpoint(survivor)];
-    const judged = run('/usr/bin/python3', python, { timeout: TIMEOUT_MS });
-    const said = await judged.then(({ stdout }) => stdout.trim(), String);
-    tell(`python-etcd3 works: ${said}`, said === 'fine');
+    const checked = run('/usr/bin/python3', python, { timeout: TIMEOUT_MS });
+    const said = await checked.then(({ stdout }) => stdout.trim(), String);
+    report(`python-etcd3 works: ${said}`, said === 'fine');
     const get = ['get', 'done', '--print-value-only'];
     const values = await Promise.all(cluster.endpoints.map((one) => runEtcdctl(one, get)));
-    tell('all nodes return the same value', new Set(values).size === 1 && values[0] !== '');
+    report('all nodes return the same value', new Set(values).size === 1 && values[0] !== '');
   });
 }
 

@@ -9,27 +9,27 @@ import { join } from 'node:path';
 import { Holdfast, MemoryLogStore } from '../../../src/index.ts';
 import type { Draft } from '../../../src/gateways/etcd/api/index.ts';
 import { EtcdClient, type EtcdStream } from '../support/client.ts';
-import type { Court, Judge } from './suite.ts';
+import type { SuiteContext, Suite } from './suite.ts';
 import { startEtcd } from './random-calls/etcd-server.ts';
 
 const POLL_MS = 50;
 const LEASES = [101n, 102n, -5n] as const;
 const HIDDEN = new Set(['cluster_id', 'member_id', 'raft_term']);
 
-export const LOCKS: Judge = { name: 'locks', packages: [], judge };
+export const LOCKS: Suite = { name: 'locks', packages: [], check: runSuite };
 
-async function judge({ directory, guard, tell }: Court): Promise<void> {
+async function runSuite({ directory, guard, report }: SuiteContext): Promise<void> {
   const etcd = await startEtcd(join(directory, 'etcd'), guard);
   const store = new MemoryLogStore();
   await using node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store, etcd: true });
   const services = { Election: useElections, Lock: useLocks };
   for (const [service, use] of Object.entries(services)) {
     const [expected, found] = await Promise.all([
-      answersOf(etcd, use),
-      answersOf(node.address, use),
+      responsesOf(etcd, use),
+      responsesOf(node.address, use),
     ]);
     assert.deepEqual(found, expected);
-    tell(`${expected.length} calls of the service ${service} have the answers of etcd`, true);
+    report(`${expected.length} calls of the service ${service} have the answers of etcd`, true);
   }
 }
 
@@ -37,22 +37,22 @@ async function judge({ directory, guard, tell }: Court): Promise<void> {
 interface Notes {
   readonly client: EtcdClient;
   /** Resolves to the answer, which is noted without what may differ; or notes the error. */
-  readonly note: <Answer>(answer: Promise<Answer>) => Promise<Answer | undefined>;
+  readonly note: <Result>(response: Promise<Result>) => Promise<Result | undefined>;
 }
 
-async function answersOf(
+async function responsesOf(
   address: string,
   use: (notes: Notes) => Promise<void>,
 ): Promise<readonly unknown[]> {
   const client = new EtcdClient(address);
-  const answers: unknown[] = [];
-  const note = async <Answer>(answer: Promise<Answer>): Promise<Answer | undefined> => {
+  const responses: unknown[] = [];
+  const note = async <Result>(response: Promise<Result>): Promise<Result | undefined> => {
     try {
-      const found = await answer;
-      answers.push(plain(found));
+      const found = await response;
+      responses.push(plain(found));
       return found;
     } catch (error) {
-      answers.push((error as Error).message);
+      responses.push((error as Error).message);
       return undefined;
     }
   };
@@ -65,7 +65,7 @@ async function answersOf(
   for (const ID of LEASES) await client.call('LeaseGrant', { ID, TTL: 60 }).catch(() => undefined);
   await use({ client, note });
   client.close();
-  return answers;
+  return responses;
 }
 
 function plain(value: unknown): unknown {
@@ -115,7 +115,7 @@ async function useElections({ client, note }: Notes): Promise<void> {
   await note(client.call('Leader', { name }));
   await note(client.call('Resign', { leader }));
   // A node tells the revision at which the campaign was won, etcd that at which it began.
-  await note(next.next().then((answer) => answer.leader));
+  await note(next.next().then((response) => response.leader));
   await note(observed.next());
   await note(client.call('Resign', { leader }));
   await note(client.call('Proclaim', { leader, value: bytes('d') }));

@@ -16,12 +16,12 @@ import { CLIENTV3 } from './clientv3.ts';
 import { ETCD_TESTS } from './etcd-tests.ts';
 import { FAILOVER } from './failover.ts';
 import { HTTP2 } from './http2.ts';
-import { runLoudly, type Judge } from './suite.ts';
+import { runLoudly, type Suite } from './suite.ts';
 import { LOCKS } from './locks.ts';
 import { PATRONI } from './patroni.ts';
 import { DISTURBED_CALLS, RANDOM_CALLS } from './random-calls.ts';
 
-const JUDGES: readonly Judge[] = [
+const SUITES: readonly Suite[] = [
   HTTP2,
   RANDOM_CALLS,
   DISTURBED_CALLS,
@@ -34,14 +34,14 @@ const JUDGES: readonly Judge[] = [
 
 const text = { type: 'string' } as const;
 const { values } = parseArgs({ options: { judges: text, calls: text, seed: text, only: text } });
-const names = values.judges?.split(',') ?? JUDGES.map(({ name }) => name);
-const judges = JUDGES.filter(({ name }) => names.includes(name));
-if (judges.length < names.length) {
-  throw new Error(`--judges: choose from ${JUDGES.map(({ name }) => name).join(', ')}`);
+const names = values.judges?.split(',') ?? SUITES.map(({ name }) => name);
+const suites = SUITES.filter(({ name }) => names.includes(name));
+if (suites.length < names.length) {
+  throw new Error(`--judges: choose from ${SUITES.map(({ name }) => name).join(', ')}`);
 }
 let failed = 0;
 
-function tell(what: string, isGood: boolean): void {
+function report(what: string, isGood: boolean): void {
   if (!isGood) failed += 1;
   const at = (performance.now() / 1_000).toFixed(1).padStart(6);
   console.log(`${at} s  ${isGood ? '' : 'FAILED: '}${what}`);
@@ -63,17 +63,17 @@ function install(packages: readonly string[]): void {
 const root = mkdtempSync(join(tmpdir(), 'holdfast-etcd-'));
 const guard = Guard.start(root);
 try {
-  install([...new Set(judges.flatMap(({ packages }) => packages))]);
-  for (const judge of judges) {
-    const { name } = judge;
+  install([...new Set(suites.flatMap(({ packages }) => packages))]);
+  for (const suite of suites) {
+    const { name } = suite;
     const directory = join(root, name);
     mkdirSync(directory);
     const [calls, seed] = [Number(values.calls ?? 100_000), Number(values.seed ?? 1)];
-    await judge
-      .judge({ directory, guard, tell, calls, seed, only: values.only })
+    await suite
+      .check({ directory, guard, report, calls, seed, only: values.only })
       .catch((error: unknown) => {
         console.error(error);
-        tell(`${name} could not judge`, false);
+        report(`${name} could not judge`, false);
       });
   }
 } finally {

@@ -6,7 +6,7 @@ import { chmodSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProcessCluster } from '../../../jepsen-lite/real/process-cluster.ts';
-import type { Court, Judge } from './suite.ts';
+import type { SuiteContext, Suite } from './suite.ts';
 import { PostgresServer } from './postgres-server.ts';
 import { leaderOf, withThreeNodes } from './three-nodes.ts';
 
@@ -15,22 +15,26 @@ const POLL_MS = 200;
 /** So long, PostgreSQL must keep its leader after that of the nodes was killed. */
 const CALM_MS = 5_000;
 
-export const PATRONI: Judge = { name: 'patroni', packages: ['patroni', 'postgresql'], judge };
+export const PATRONI: Suite = {
+  name: 'patroni',
+  packages: ['patroni', 'postgresql'],
+  check: runSuite,
+};
 
-async function judge(court: Court): Promise<void> {
-  const { directory, guard, tell } = court;
+async function runSuite(context: SuiteContext): Promise<void> {
+  const { directory, guard, report } = context;
   // PostgreSQL has a user of its own, who has to get to its files.
   for (const one of [dirname(directory), directory]) chmodSync(one, 0o711);
-  await withThreeNodes(court, async (nodes) => {
+  await withThreeNodes(context, async (nodes) => {
     const common = { directory, endpoints: nodes.endpoints, guard };
     const servers: PostgresServer[] = [];
     try {
       for (const name of ['first', 'second']) {
         servers.push(await PostgresServer.start({ ...common, name }));
       }
-      await failOver(nodes, servers, tell);
+      await failOver(nodes, servers, report);
     } catch (error) {
-      tell(`Patroni: ${String(error)}\n${servers.map(({ log }) => log).join('\n\n')}`, false);
+      report(`Patroni: ${String(error)}\n${servers.map(({ log }) => log).join('\n\n')}`, false);
     } finally {
       await Promise.all(servers.map((server) => server.stop()));
     }
@@ -40,14 +44,14 @@ async function judge(court: Court): Promise<void> {
 async function failOver(
   nodes: ProcessCluster,
   servers: readonly PostgresServer[],
-  tell: Court['tell'],
+  report: SuiteContext['report'],
 ): Promise<void> {
   const first = await leading(servers);
   const second = servers.find((server) => server !== first)!;
   await first.sql('create table rows (id int)');
   await until('the second server follows', async () => (await rows(second)) === 0);
   for (const server of servers) server.watchOver();
-  tell('Patroni starts two servers of PostgreSQL, one of which leads', true);
+  report('Patroni starts two servers of PostgreSQL, one of which leads', true);
 
   const leader = await leaderOf(nodes);
   await nodes.signal(leader, 'SIGKILL');
@@ -56,7 +60,7 @@ async function failOver(
     keepsLeader &&= (await first.isLeader()) && !(await second.isLeader());
   }
   await first.sql('insert into rows values (1)');
-  tell('PostgreSQL keeps its leader when that of the nodes is killed', keepsLeader);
+  report('PostgreSQL keeps its leader when that of the nodes is killed', keepsLeader);
   nodes.startNode(leader);
 
   await until('the row is at both servers', async () => (await rows(second)) === 1);
@@ -69,7 +73,7 @@ async function failOver(
   await until('the other server is promoted', isPromoted);
   await second.sql('insert into rows values (2)');
   const isWhole = (await rows(second)) === 2;
-  tell(
+  report(
     `the other server takes over ${seconds} s after the first was killed, with all rows`,
     isWhole,
   );

@@ -4,7 +4,7 @@ import { chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from '
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Guard } from '../../../jepsen-lite/real/guard.ts';
-import { KeptProcess } from '../../../jepsen-lite/real/managed-process.ts';
+import { ManagedProcess } from '../../../jepsen-lite/real/managed-process.ts';
 import { freePorts } from '../../../jepsen-lite/real/process-cluster.ts';
 
 const run = promisify(execFile);
@@ -27,7 +27,7 @@ export interface PostgresOptions {
 }
 
 export class PostgresServer {
-  readonly #patroni: KeptProcess;
+  readonly #patroni: ManagedProcess;
   readonly #data: string;
   readonly #port: number;
   readonly #api: string;
@@ -66,7 +66,7 @@ export class PostgresServer {
     // Each text of JSON is one of YAML, too.
     writeFileSync(file, JSON.stringify(settings));
     const child = spawn('patroni', [file], { ...owner, cwd: own, detached: true });
-    this.#patroni = new KeptProcess(child, {
+    this.#patroni = new ManagedProcess(child, {
       guard,
       leadsGroup: true,
       onLine: (line) => {
@@ -87,11 +87,11 @@ export class PostgresServer {
   }
 
   async isLeader(): Promise<boolean> {
-    const answer = await fetch(`http://${this.#api}/primary`, {
+    const response = await fetch(`http://${this.#api}/primary`, {
       signal: AbortSignal.timeout(TIMEOUT_MS),
     }).catch(() => undefined);
-    await answer?.arrayBuffer();
-    return answer?.status === 200;
+    await response?.arrayBuffer();
+    return response?.status === 200;
   }
 
   /** Resolves to what the query prints. */

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Court, Judge } from './suite.ts';
+import type { SuiteContext, Suite } from './suite.ts';
 import { startEtcd } from './random-calls/etcd-server.ts';
 import { RAISED_FLAGS } from './random-calls/raised-limits.ts';
 
@@ -12,30 +12,38 @@ const PAIR = fileURLToPath(new URL('./random-calls/pair.js', import.meta.url));
 /** Each pair of servers gets its share of the calls, one after the other. */
 const PAIRS = 4;
 
-export const RANDOM_CALLS: Judge = { name: 'random-calls', packages: [], judge };
+export const RANDOM_CALLS: Suite = { name: 'random-calls', packages: [], check: runSuite };
 
-export const DISTURBED_CALLS: Judge = {
+export const DISTURBED_CALLS: Suite = {
   name: 'disturbed-calls',
   packages: [],
-  async judge({ directory, guard, seed, tell }) {
+  async check({ directory, guard, seed, report }) {
     const etcd = await startEtcd(join(directory, 'etcd'), guard, RAISED_FLAGS);
     const isSame = await succeeds([DISTURBED, etcd, String(seed)], guard);
-    tell(`a follower that stalls and restarts (seed ${seed}) has the responses of etcd`, isSame);
+    report(`a follower that stalls and restarts (seed ${seed}) has the responses of etcd`, isSame);
   },
 };
 
-async function judge(court: Court): Promise<void> {
-  await Promise.all(Array.from({ length: PAIRS }, (_, i) => judgePair(court, court.seed + i)));
+async function runSuite(context: SuiteContext): Promise<void> {
+  await Promise.all(
+    Array.from({ length: PAIRS }, (_, i) => comparePair(context, context.seed + i)),
+  );
 }
 
-async function judgePair({ directory, guard, calls, tell }: Court, seed: number): Promise<void> {
+async function comparePair(
+  { directory, guard, calls, report }: SuiteContext,
+  seed: number,
+): Promise<void> {
   const etcd = await startEtcd(join(directory, `etcd-${seed}`), guard);
   const count = Math.ceil(calls / PAIRS);
   const isSame = await succeeds([PAIR, etcd, String(seed), String(count)], guard);
-  tell(`${count} random calls (seed ${seed}) have the answers of etcd`, isSame);
+  report(`${count} random calls (seed ${seed}) have the answers of etcd`, isSame);
 }
 
-async function succeeds(options: readonly string[], guard: Court['guard']): Promise<boolean> {
+async function succeeds(
+  options: readonly string[],
+  guard: SuiteContext['guard'],
+): Promise<boolean> {
   const pair = spawn(process.execPath, options, { stdio: ['ignore', 'inherit', 'inherit'] });
   guard.begun(pair.pid!);
   const [code] = (await once(pair, 'exit')) as [number | null];

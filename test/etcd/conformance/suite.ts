@@ -3,20 +3,20 @@ import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Guard } from '../../../jepsen-lite/real/guard.ts';
 
-export interface Judge {
+export interface Suite {
   readonly name: string;
   /** What it needs from Debian. */
   readonly packages: readonly string[];
-  judge(court: Court): Promise<void>;
+  check(context: SuiteContext): Promise<void>;
 }
 
-export interface Court {
+export interface SuiteContext {
   /** For this judge alone. It is removed in the end. */
   readonly directory: string;
   /** Ends the processes that are left over. */
   readonly guard: Guard;
   /** Receives each thing that was looked at, and whether it is as it should be. */
-  readonly tell: (what: string, isGood: boolean) => void;
+  readonly report: (what: string, isGood: boolean) => void;
   /** How many random calls are compared with those of etcd. */
   readonly calls: number;
   readonly seed: number;

@@ -3,13 +3,13 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ProcessCluster } from '../../../jepsen-lite/real/process-cluster.ts';
 import { EtcdClient } from '../support/client.ts';
-import type { Court } from './suite.ts';
+import type { SuiteContext } from './suite.ts';
 
 const POLL_MS = 100;
 
 /** Stops them when the work is over. */
 export async function withThreeNodes(
-  { directory, guard }: Court,
+  { directory, guard }: SuiteContext,
   work: (cluster: ProcessCluster, leader: string) => Promise<void>,
 ): Promise<void> {
   const cluster = await ProcessCluster.start({

@@ -1,7 +1,7 @@
 /** A small client of etcd's API in JSON. */
 import { Agent, request, type IncomingMessage } from 'node:http';
 
-interface Answer {
+interface Reply {
   readonly status: number;
   /** A string if it is no JSON. */
   readonly body: object | string;
@@ -16,8 +16,8 @@ export interface JsonStream {
 
 export interface JsonClient {
   /** Sends GET if there is no body. */
-  readonly call: (path: string, body: object | undefined) => Promise<Answer>;
-  readonly callText: (path: string, body: string) => Promise<Answer>;
+  readonly call: (path: string, body: object | undefined) => Promise<Reply>;
+  readonly callText: (path: string, body: string) => Promise<Reply>;
   readonly open: (path: string, body: object | string) => Promise<JsonStream>;
   readonly close: () => void;
 }
@@ -32,7 +32,7 @@ export function jsonClient(address: string, token?: string): JsonClient {
       const sent = request(`http://${address}${path}`, { method, agent, headers }, resolve);
       sent.on('error', reject).end(body);
     });
-  const callText = async (path: string, body: string | undefined): Promise<Answer> => {
+  const callText = async (path: string, body: string | undefined): Promise<Reply> => {
     const response = await send(path, body);
     const text = Buffer.concat(await response.toArray()).toString();
     const isJson = response.headers['content-type']?.startsWith('application/json') === true;

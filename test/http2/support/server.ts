@@ -38,7 +38,7 @@ export function echo(stream: Stream): StreamHandler['data'] {
 
 /** Listens until the tests of the file are over. */
 export async function serve(
-  answer: (stream: Stream) => StreamHandler['data'] = echo,
+  handle: (stream: Stream) => StreamHandler['data'] = echo,
   {
     limits = LIMITS,
     tracked = {},
@@ -51,7 +51,7 @@ export async function serve(
   const handler: ConnectionHandler = {
     stream: (stream) => {
       streams.push(stream);
-      return { data: answer(stream), closed: () => void ended.streams++ };
+      return { data: handle(stream), closed: () => void ended.streams++ };
     },
     closed: () => void ended.connections++,
   };

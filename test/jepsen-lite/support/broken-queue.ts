@@ -16,8 +16,8 @@ interface State {
 }
 type Options = StateMachineOptions<State, unknown, unknown, unknown, unknown, unknown, unknown>;
 
-const { guest } = jobs.create() as unknown as { readonly guest: { readonly options: Options } };
-const { options } = guest;
+const { hosted } = jobs.create() as unknown as { readonly hosted: { readonly options: Options } };
+const { options } = hosted;
 const { apply, query } = options;
 
 const MISTAKES: Readonly<Record<string, () => Partial<Options>>> = {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { DiskShim } from '../../../jepsen-lite/real/disk-shim/shim.ts';
 
-export interface DiskPlace {
+export interface DiskFixture {
   readonly home: string;
   readonly directory: string;
   readonly troubleFile: string;
@@ -14,7 +14,7 @@ export interface DiskPlace {
 }
 
 /** A directory for the test, and the library that intercepts access to it. */
-export function diskPlace(t: TestContext): DiskPlace {
+export function diskFixture(t: TestContext): DiskFixture {
   const home = mkdtempSync(join(tmpdir(), 'holdfast-disk-'));
   t.after(() => rmSync(home, { recursive: true, force: true }));
   const directory = join(home, 'a');

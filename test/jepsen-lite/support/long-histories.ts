@@ -83,7 +83,7 @@ export function afterwards(
   const end = Math.max(...history.map((one) => one.return ?? one.call));
   return calls.map(([f, key, value], i): Operation => {
     const timing = { call: end + 2 * i + 1, return: end + 2 * i + 2, type: 'ok' } as const;
-    const told = f === 'get' ? { output: value } : { value, output: null };
-    return { process: 1e6, f, key, ...timing, ...told };
+    const reported = f === 'get' ? { output: value } : { value, output: null };
+    return { process: 1e6, f, key, ...timing, ...reported };
   });
 }

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Operation } from '../../../jepsen-lite/history/operation.ts';
 import type {
-  Answer,
+  OperationResult,
   Invocation,
   Workload,
   WorkloadContext,
@@ -77,14 +77,14 @@ class Client implements WorkloadContext {
     f: string,
     what: Invocation,
     call: () => Promise<T>,
-    output?: (result: T) => Answer,
+    output?: (result: T) => OperationResult,
   ): Promise<T | undefined> {
     this.#run.calls++;
     const begun = { process: this.#process, f, ...what, output: null, call: nowNs() };
     try {
       const result = await call();
-      const answer = output?.(result) ?? {};
-      this.#run.history.push({ ...begun, return: nowNs(), type: 'ok', ...answer });
+      const response = output?.(result) ?? {};
+      this.#run.history.push({ ...begun, return: nowNs(), type: 'ok', ...response });
       return result;
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
@@ -97,7 +97,7 @@ class Client implements WorkloadContext {
     }
   }
 
-  note(f: string, what: Invocation & Partial<Answer>): void {
+  note(f: string, what: Invocation & Partial<OperationResult>): void {
     const call = nowNs();
     const { process } = { process: this.#process };
     this.#run.history.push({ process, f, output: null, ...what, call, return: call, type: 'ok' });

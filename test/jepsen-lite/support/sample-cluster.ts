@@ -246,10 +246,10 @@ export function sampleMessages(
       const text = `term ${cluster.terms}, 3 entries after ${Math.floor(atMs * ENTRIES_PER_MS)}`;
       messages.push({ from: leader, to, type: 'append', sentMs, receivedMs, text });
       if (receivedMs === null) continue;
-      const answerMs = receivedMs + 0.4;
-      const arrivesMs = answerMs + chance.between(0.8, 6);
+      const responseMs = receivedMs + 0.4;
+      const arrivesMs = responseMs + chance.between(0.8, 6);
       const from = { from: to, to: leader };
-      messages.push({ ...from, type: 'appendReply', sentMs: answerMs, receivedMs: arrivesMs });
+      messages.push({ ...from, type: 'appendReply', sentMs: responseMs, receivedMs: arrivesMs });
     }
   }
   return messages.toSorted((a, b) => a.sentMs - b.sentMs);

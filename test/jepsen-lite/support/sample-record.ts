@@ -120,11 +120,11 @@ function sampleHistory(
   const states = new Map<string, string>();
   const revisions = new Map<string, number>();
   let revision = 100;
-  const answered = drafts.map(({ operation, pointNs }) => {
+  const responded = drafts.map(({ operation, pointNs }) => {
     if (operation.type === 'fail' || pointNs === Infinity) return operation;
     const key = operation.key!;
     const state = states.get(key) ?? '';
-    const written = answer(operation, state);
+    const written = response(operation, state);
     const changes = operation.f !== 'get' && written.output !== false;
     if (changes) revision++;
     const next = registerModel.step(state, written);
@@ -135,10 +135,10 @@ function sampleHistory(
     if (isAbsentRead || written.output === false || operation.f === 'delete') return written;
     return { ...written, revision: revisions.get(key)! };
   });
-  return answered.toSorted((a, b) => a.call - b.call);
+  return responded.toSorted((a, b) => a.call - b.call);
 }
 
-function answer(operation: Operation, state: string): Operation {
+function response(operation: Operation, state: string): Operation {
   const value: unknown = state === '' ? null : JSON.parse(state);
   if (operation.f === 'get') return { ...operation, output: value };
   if (operation.f !== 'cas') return operation;

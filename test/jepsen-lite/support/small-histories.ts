@@ -36,7 +36,7 @@ export interface SmallHistoryOptions {
   /** A wrong answer that a broken object may return. */
   readonly wrong: (random: Random, operation: Operation) => unknown;
   /** Whether the operation creates a revision, if it has this answer. */
-  readonly isWrite: (plan: Plan, answer: unknown) => boolean;
+  readonly isWrite: (plan: Plan, response: unknown) => boolean;
   /** The outcomes of calls, all equally likely; by default most calls are answered. */
   readonly types?: readonly OperationType[];
 }
@@ -72,10 +72,10 @@ export function smallHistory(random: Random, options: SmallHistoryOptions): Smal
   let made = 0;
   const history = all.map(({ plan, timing, happens }, process): Operation => {
     if (!happens) return { process, ...plan, ...timing, output: null };
-    const answer = carryOut(plan) ?? null;
-    const isWrite = options.isWrite(plan, answer);
+    const response = carryOut(plan) ?? null;
+    const isWrite = options.isWrite(plan, response);
     if (isWrite) lastWrite.set(plan.key ?? '', ++made);
-    const output = timing.type === 'ok' ? answer : null;
+    const output = timing.type === 'ok' ? response : null;
     const operation = { process, ...plan, ...timing, output };
     if (!isWrite && timing.type === 'info') return operation;
     return { ...operation, revision: lastWrite.get(plan.key ?? '') ?? 0 };

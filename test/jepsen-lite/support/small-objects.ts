@@ -24,7 +24,7 @@ function planRegister(random: Random): Plan {
 }
 
 /** The answer of a register; changes `cells`. */
-function answerOf(cells: Cells, { f, key = '', value }: Plan): unknown {
+function resultOf(cells: Cells, { f, key = '', value }: Plan): unknown {
   const before = cells[key];
   if (f === 'get') return before;
   if (f === 'put') cells[key] = numberIn(value);
@@ -45,20 +45,20 @@ export const registers: SmallObject = {
   plan: planRegister,
   object: () => {
     const cells: Cells = {};
-    return (plan) => answerOf(cells, plan);
+    return (plan) => resultOf(cells, plan);
   },
   wrong: (random, { f }) =>
     f === 'cas' ? random() < 0.5 : oneOf(random, f === 'put' ? [null] : [null, 1, 2, 3]),
-  isWrite: ({ f }, answer) => f !== 'get' && answer !== false,
+  isWrite: ({ f }, response) => f !== 'get' && response !== false,
   slow: {
     initial: '{}',
     step(state, operation) {
       const cells = JSON.parse(state) as Cells;
-      const answer = answerOf(cells, operation) ?? null;
+      const response = resultOf(cells, operation) ?? null;
       const { f, type, output } = operation;
       // Null as the output of a delete or an increment means that the output is unknown.
-      const isTold = f === 'get' || f === 'cas' || output !== null;
-      const isWrong = f !== 'put' && isTold && output !== answer;
+      const isReported = f === 'get' || f === 'cas' || output !== null;
+      const isWrong = f !== 'put' && isReported && output !== response;
       if (type === 'ok' && isWrong) return undefined;
       const sorted = Object.entries(cells).toSorted(([a], [b]) => (a < b ? -1 : 1));
       return JSON.stringify(Object.fromEntries(sorted));
@@ -89,7 +89,7 @@ export const distinctCells: SmallObject = {
   },
 };
 
-function answerOfText(text: string | null, { f, value }: Plan): string | null {
+function resultOfText(text: string | null, { f, value }: Plan): string | null {
   if (f === 'put') return String(value);
   return f === 'append' ? `${text ?? ''}${String(value)}` : text;
 }
@@ -106,7 +106,7 @@ export const texts: SmallObject = {
   object: () => {
     let text: string | null = null;
     return (plan) => {
-      text = answerOfText(text, plan);
+      text = resultOfText(text, plan);
       return plan.f === 'get' ? text : null;
     };
   },
@@ -118,7 +118,7 @@ export const texts: SmallObject = {
   slow: {
     initial: 'null',
     step(state, operation) {
-      const text = answerOfText(JSON.parse(state) as string | null, operation);
+      const text = resultOfText(JSON.parse(state) as string | null, operation);
       const { f, type, output } = operation;
       return f === 'get' && type === 'ok' && output !== text ? undefined : JSON.stringify(text);
     },
@@ -166,13 +166,13 @@ export const accounts: SmallObject = {
     f === 'read'
       ? oneOf(random, [OPENING, { x: 1, y: 3 }, { x: 0, y: 4 }, { x: 3, y: 1 }, { x: 1, y: 2 }])
       : random() < 0.5,
-  isWrite: ({ f }, answer) => f === 'transfer' && answer !== false,
+  isWrite: ({ f }, response) => f === 'transfer' && response !== false,
   slow: {
     initial: JSON.stringify(OPENING),
     step(state, operation) {
       const balances = JSON.parse(state) as Record<string, number>;
-      const answer = stepBank(balances, operation);
-      const isWrong = JSON.stringify(answer) !== JSON.stringify(operation.output);
+      const response = stepBank(balances, operation);
+      const isWrong = JSON.stringify(response) !== JSON.stringify(operation.output);
       return operation.type === 'ok' && isWrong ? undefined : JSON.stringify(balances);
     },
   },

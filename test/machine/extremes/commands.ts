@@ -21,13 +21,13 @@ type Generators = {
   readonly [One in Type]: (s: Source) => Omit<Extract<RegistryCommand, { type: One }>, 'type'>;
 };
 
-const JOINABLE: readonly Type[] = ['put', 'delete', 'lock', 'unlock', 'txn', 'machine', 'mapPut'];
+const BATCHABLE: readonly Type[] = ['put', 'delete', 'lock', 'unlock', 'txn', 'machine', 'mapPut'];
 const EDGES = ['link', 'forward_link', 'backward_link', 'monitor'] as const;
 
 const at = (s: Source) => s.whole(0, s.known.revision) as Revision;
 const newId = (s: Source) => (s.flag() ? 0 : id(s));
 const newName = (s: Source) => s.text([`n${s.known.sequence}`], 255);
-const place = (s: Source) => ({ table: name(s), key: key(s) });
+const ref = (s: Source) => ({ table: name(s), key: key(s) });
 const edge = (s: Source) => ({ edge: s.pick(EDGES), peer: session(s) });
 const map = (s: Source) => ({ map: name(s), created: at(s) });
 const connection = (s: Source) => s.whole(1 + s.below(500)) as ConnectionId;
@@ -85,7 +85,7 @@ function lowered(s: Source): Partial<RegistryLimits> {
 }
 
 function parts(s: Source): Uint8Array[] {
-  const part = () => encodeCommand(header(s), generate(s, s.pick(JOINABLE)));
+  const part = () => encodeCommand(header(s), generate(s, s.pick(BATCHABLE)));
   const small = s.pick([new Uint8Array(0), encodeCommand(header(s), { type: 'delete', key: 'k' })]);
   return s.flag() ? s.list(1000, 600, part) : s.list(16_384, small.length + 1, part, () => small);
 }
@@ -136,11 +136,11 @@ const GENERATORS: Generators = {
   },
   openTable: (s) => ({ table: name(s), linked: s.flag() }),
   dropTable: (s) => ({ table: name(s) }),
-  tableStore: (s) => ({ ...place(s), value: value(s), connect: s.maybe(() => edge(s)) }),
-  tableErase: place,
-  tableConnect: (s) => ({ ...place(s), ...edge(s) }),
-  tableDisconnect: (s) => ({ ...place(s), peer: session(s), connection: connection(s) }),
-  tableDisconnectAll: (s) => ({ ...place(s), peer: session(s) }),
+  tableStore: (s) => ({ ...ref(s), value: value(s), connect: s.maybe(() => edge(s)) }),
+  tableErase: ref,
+  tableConnect: (s) => ({ ...ref(s), ...edge(s) }),
+  tableDisconnect: (s) => ({ ...ref(s), peer: session(s), connection: connection(s) }),
+  tableDisconnectAll: (s) => ({ ...ref(s), peer: session(s) }),
   acknowledgeNotices: (s) => ({
     session: session(s),
     connections: s.list(s.known.limits.maxSessionEdges, 2, () => connection(s)),

@@ -1,8 +1,8 @@
 /** A machine whose small commands make much of whatever a machine can make. */
-import { DefinedGuest } from '../../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../../src/machine/hosted-machine.ts';
 import { StateMap, type StateMachineOptions } from '../../../src/machine/index.ts';
 import { encodeCommand, encodeMessage } from '../../../src/machine/messages.ts';
-import type { Guest, MachineCommand } from '../../../src/registry/index.ts';
+import type { HostedMachine, MachineCommand } from '../../../src/registry/index.ts';
 
 export const WAYS = [
   'text',
@@ -84,8 +84,8 @@ const hoarder: Definition = {
   query: ({ all }, name) => all.get(name),
 };
 
-export function machines(): ReadonlyMap<string, Guest> {
-  return new Map([['m', new DefinedGuest(hoarder)]]);
+export function machines(): ReadonlyMap<string, HostedMachine> {
+  return new Map([['m', new DefinedHostedMachine(hoarder)]]);
 }
 
 export function hoard(command: Hoard): MachineCommand {

@@ -14,7 +14,7 @@ import {
 import { MAX_BATCH, MAX_ERROR_CHARS } from '../../../src/machine/effects/effect.ts';
 import { CommandKind, decodeApplied } from '../../../src/machine/messages.ts';
 import { deadLettersOf } from '../support/calendar.ts';
-import { NONE, refused, resultOf, type Rig } from '../../registry/rig.ts';
+import { NONE, rejected, resultOf, type Rig } from '../../registry/rig.ts';
 import { hoard, upkeep, type Hoard } from './hoarder.ts';
 import { fill, rigAt, SLACK } from './replicas.ts';
 import { nest } from './transactions.ts';
@@ -176,8 +176,8 @@ test('[REG-121] a full state takes what makes it smaller, and then grows again',
   const text = hoard({ way: 'text', name: 'a', size: SIZE });
   resultOf(rig.do(text), 'machine');
   fillUp(rig);
-  assert.match(refused(rig.do(put('more', new Uint8Array(5000))), 'state-full'), /4\.0 MiB/);
-  refused(rig.do(hoard({ way: 'text', name: 'b', size: 10 })), 'state-full');
+  assert.match(rejected(rig.do(put('more', new Uint8Array(5000))), 'state-full'), /4\.0 MiB/);
+  rejected(rig.do(hoard({ way: 'text', name: 'b', size: 10 })), 'state-full');
   resultOf(rig.do(text), 'machine');
   resultOf(rig.do(hoard({ way: 'clear', name: '', size: 0 })), 'machine');
   const all = nest([{ type: 'deleteRange', start: 'full/', end: 'full0' }], 1);
@@ -190,9 +190,9 @@ test('[REG-121] a command that found the state full is not carried out by a retr
   const rig = limited();
   const header = { session: rig.open(), sequence: 1 };
   fillUp(rig);
-  refused(rig.do(put('late', new Uint8Array(9000)), header), 'state-full');
+  rejected(rig.do(put('late', new Uint8Array(9000)), header), 'state-full');
   rig.do({ type: 'setMemoryLimit', limit: undefined });
-  refused(rig.do(put('late', new Uint8Array(9000)), header), 'state-full');
+  rejected(rig.do(put('late', new Uint8Array(9000)), header), 'state-full');
 });
 
 test('[REG-122] a timer that finds the state full fires once there is room', () => {
@@ -241,7 +241,7 @@ test("[REG-121] while kept results fill their reserve, a session's writes go sin
   let sequence = 1;
   while (write(sequence, 0).type === 'key') assert.ok(sequence++ < 200, 'the reserve is used up');
   const rejection = write(sequence, 0);
-  assert.match(refused(rejection, 'overloaded'), /\(maxWindowBytes\)$/);
+  assert.match(rejected(rejection, 'overloaded'), /\(maxWindowBytes\)$/);
   assert.deepEqual(resultOf(rejection, 'error').fields, {
     limit: 'maxStateBytes',
     limitValue: LIMIT,

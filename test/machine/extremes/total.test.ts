@@ -8,13 +8,13 @@ import { MIB, NEWEST_LEVEL } from '../../../src/base/index.ts';
 import { effectId } from '../../../src/machine/effects/effect.ts';
 import { decodeApplied } from '../../../src/machine/messages.ts';
 import {
-  decodeAnswer,
+  decodeQueryResponse,
   decodeCommand,
   decodeResult,
   defaultLimits,
   encodeCommand,
   EXCLUSIVE,
-  isRefusal,
+  isRejection,
   useOfCommand,
   withLeaseLogin,
   withLogin,
@@ -171,7 +171,7 @@ class Trial {
   }
 
   #learn(type: string, bytes: Uint8Array): void {
-    if (!isRefusal(bytes)) this.done.add(type);
+    if (!isRejection(bytes)) this.done.add(type);
     if (bytes.length === 0 || type === 'put' || type === 'joined' || bytes.length > 10_000) return;
     const result = decodeResult(bytes);
     if (result.type === 'error') this.known.messages.push(result.message);
@@ -187,7 +187,7 @@ class Trial {
     source.begin(MIB);
     const ofLeader = withLeaseLogin(login, anyLeaseQuery(source));
     return Math.max(
-      quickest(() => decodeAnswer(machine.query(query, login).slice())),
+      quickest(() => decodeQueryResponse(machine.query(query, login).slice())),
       quickest(() => machine.leaderSide.query(ofLeader, time)),
     );
   }

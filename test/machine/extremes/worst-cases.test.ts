@@ -6,7 +6,7 @@ import {
   decodeResult,
   defaultLimits,
   encodeCommand,
-  encodeJoined,
+  encodeBatch,
   type RangeQuery,
   type RegistryCommand,
   type Revision,
@@ -42,7 +42,7 @@ function full(make: (i: number) => TxnOp): RegistryCommand {
 }
 
 function batch(count: number, command: RegistryCommand): Uint8Array {
-  return encodeJoined(Array<Uint8Array>(count).fill(encodeCommand(BARE_HEADER, command)));
+  return encodeBatch(Array<Uint8Array>(count).fill(encodeCommand(BARE_HEADER, command)));
 }
 
 const put = (key: string, value = new Uint8Array(0)) =>

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { decodeApplied, encodeMessage } from '../../../src/machine/messages.ts';
 import { decodeCommand, decodeTimer, type TimerHeader } from '../../../src/registry/index.ts';
-import { answerOf, resultOf, type Rig } from '../../registry/rig.ts';
+import { responseOf, resultOf, type Rig } from '../../registry/rig.ts';
 import { notesOf, scriptedRig } from './scripted.ts';
 
 export function calendarRig(date: string): Rig {
@@ -63,7 +63,7 @@ export function callsOf(rig: Rig): readonly Record<string, string>[] {
 
 export function deadLettersOf(rig: Rig): readonly (TimerHeader & { readonly id: string })[] {
   const query = { start: '\0dm\0', end: '\0dm\x01', limit: 0, keysOnly: false, revision: 0 };
-  const { views } = answerOf(rig.ask({ type: 'range', ...query } as never), 'range');
+  const { views } = responseOf(rig.ask({ type: 'range', ...query } as never), 'range');
   return views.map(({ record }) => {
     return { id: record!.key.slice(4), ...decodeTimer(record!.value).header };
   });

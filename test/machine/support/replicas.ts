@@ -29,8 +29,8 @@ export class Replicas implements MachineHost {
     // Indexes have gaps.
     const entry = { command, index: 10 + 2 * this.log.length, version: this.version };
     this.log.push(entry);
-    const answers = this.machines.map((machine, i) => attempt(() => replay(machine, entry, i > 0)));
-    return answers[0]!();
+    const results = this.machines.map((machine, i) => attempt(() => replay(machine, entry, i > 0)));
+    return results[0]!();
   }
 
   async query(request: Uint8Array): Promise<Uint8Array> {
@@ -55,8 +55,8 @@ function replay(machine: StateMachine, entry: Entry, isFollower: boolean): Uint8
 /** Like a node: an exception refuses the command, and the replica goes on. */
 function attempt(apply: () => Uint8Array): () => Uint8Array {
   try {
-    const answer = apply();
-    return () => answer;
+    const result = apply();
+    return () => result;
   } catch (error) {
     return () => {
       throw error;

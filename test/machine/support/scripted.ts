@@ -2,11 +2,11 @@
 import { NEWEST_LEVEL } from '../../../src/base/index.ts';
 import {
   encodeCommand,
-  type Guest,
+  type HostedMachine,
   type MachineCommand,
   type SessionId,
 } from '../../../src/registry/index.ts';
-import { DefinedGuest } from '../../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../../src/machine/hosted-machine.ts';
 import { ofType, type ScheduleOptions } from '../../../src/machine/index.ts';
 import {
   decodeApplied,
@@ -14,7 +14,7 @@ import {
   encodeMessage,
   QueryKind,
 } from '../../../src/machine/messages.ts';
-import { answerOf, resultOf, Rig } from '../../registry/rig.ts';
+import { responseOf, resultOf, Rig } from '../../registry/rig.ts';
 
 /** What a command does, in this order. */
 export interface Script {
@@ -41,8 +41,8 @@ export interface Done {
   readonly cancelled: readonly boolean[];
 }
 
-function scriptedGuest(): Guest {
-  return new DefinedGuest({
+function scriptedMachine(): HostedMachine {
+  return new DefinedHostedMachine({
     writes: [''],
     event: ofType<unknown>(),
     effect: ofType<string>(),
@@ -69,10 +69,10 @@ function scriptedGuest(): Guest {
   });
 }
 
-const bothMachines = (): ReadonlyMap<string, Guest> =>
+const bothMachines = (): ReadonlyMap<string, HostedMachine> =>
   new Map([
-    ['m', scriptedGuest()],
-    ['n', scriptedGuest()],
+    ['m', scriptedMachine()],
+    ['n', scriptedMachine()],
   ]);
 
 /** Each replica has the machines `m` and `n`. */
@@ -103,6 +103,6 @@ export function doneIn(payload: Uint8Array): Done {
 /** Notes in the state: each with the cluster time at which it was made. */
 export function notesOf(rig: Rig, machine = 'm'): readonly string[] {
   const body = encodeMessage(QueryKind.own, undefined);
-  const { payload } = answerOf(rig.ask({ type: 'machine', machine, body }), 'machine');
+  const { payload } = responseOf(rig.ask({ type: 'machine', machine, body }), 'machine');
   return JSON.parse(Buffer.from(payload).toString());
 }

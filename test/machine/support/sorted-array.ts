@@ -29,9 +29,9 @@ export class SortedArray {
   set(key: SortedKey, value: number): void {
     const rank = rankOf(key);
     const at = this.#entries.findIndex((one) => order(one.rank, rank) >= 0);
-    const place = at === -1 ? this.size : at;
+    const position = at === -1 ? this.size : at;
     const removed = at !== -1 && order(this.#entries[at]!.rank, rank) === 0 ? 1 : 0;
-    this.#entries = this.#entries.toSpliced(place, removed, { rank, pair: [key, value] });
+    this.#entries = this.#entries.toSpliced(position, removed, { rank, pair: [key, value] });
   }
 
   get(key: SortedKey): number | undefined {

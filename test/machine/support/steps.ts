@@ -1,8 +1,8 @@
 /** A state machine without a node, whose commands are functions of the test. */
 import { SortedMap, StateMap, type CommandContext } from '../../../src/machine/index.ts';
-import { DefinedGuest } from '../../../src/machine/hosted-machine.ts';
+import { DefinedHostedMachine } from '../../../src/machine/hosted-machine.ts';
 import { decodeApplied, encodeCommand } from '../../../src/machine/messages.ts';
-import type { Guest, GuestCall } from '../../../src/registry/index.ts';
+import type { HostedMachine, MachineCall } from '../../../src/registry/index.ts';
 
 export interface StepState {
   readonly map: StateMap<string | number, unknown>;
@@ -13,7 +13,7 @@ export interface StepState {
 /** `text` is the command in the log. */
 export type Step = (state: StepState, context: CommandContext<unknown>, text: string) => unknown;
 
-export type StepGuest = DefinedGuest<
+export type StepMachine = DefinedHostedMachine<
   StepState,
   string,
   string,
@@ -25,11 +25,11 @@ export type StepGuest = DefinedGuest<
 >;
 
 let present: Step;
-const indexes = new WeakMap<Guest, number>();
+const indexes = new WeakMap<HostedMachine, number>();
 
 /** Its query counts the values of `map` that keep their identity between two reads. */
-export function stepGuest(): StepGuest {
-  return new DefinedGuest({
+export function stepMachine(): StepMachine {
+  return new DefinedHostedMachine({
     state: (): StepState => ({ map: new StateMap(), sorted: new SortedMap(), value: null }),
     apply: (state, text, context) => present(state, context, text),
     query: ({ map }) =>
@@ -38,27 +38,30 @@ export function stepGuest(): StepGuest {
 }
 
 /** Commits the step, or rolls it back and throws. */
-export function run(guest: Guest, step: Step, text = ''): unknown {
+export function run(hosted: HostedMachine, step: Step, text = ''): unknown {
   present = step;
-  const index = (indexes.get(guest) ?? 0) + 1;
-  indexes.set(guest, index);
+  const index = (indexes.get(hosted) ?? 0) + 1;
+  indexes.set(hosted, index);
   try {
-    const answer = guest.run(encodeCommand(text, undefined), {
+    const result = hosted.run(encodeCommand(text, undefined), {
       index,
       term: 1,
       time: 0,
       level: 4,
-    } as GuestCall);
-    guest.commit();
-    return decodeApplied(answer).result;
+    } as MachineCall);
+    hosted.commit();
+    return decodeApplied(result).result;
   } finally {
-    guest.takeBack();
+    hosted.rollBack();
   }
 }
 
-export function restored(snapshot: Iterable<Uint8Array>, guest: Guest = stepGuest()): Guest {
-  const reader = guest.reader();
+export function restored(
+  snapshot: Iterable<Uint8Array>,
+  hosted: HostedMachine = stepMachine(),
+): HostedMachine {
+  const reader = hosted.reader();
   for (const piece of snapshot) reader.push(piece);
   reader.finish()();
-  return guest;
+  return hosted;
 }

@@ -46,7 +46,7 @@ export class ChangingCluster extends Cluster {
     await this.world.until('another leads', () => successor() !== undefined);
     await this.write(successor()!, 'x');
     const read = this.read(old, 'x', 'lease', 100);
-    await this.answered(read);
+    await this.settled(read);
     return resultOf(read);
   }
 }

@@ -2,7 +2,7 @@
 import type { HoldfastError } from '../../../src/base/index.ts';
 import { createNode, defaultSettings } from '../../../src/node/index.ts';
 import type {
-  Answer,
+  CallResult,
   Consistency,
   Environment,
   LeaderSide,
@@ -54,9 +54,9 @@ export interface Instance {
 
 /** A call that a test waits for. */
 export interface Call {
-  answer: Answer | undefined;
+  result: CallResult | undefined;
   /** How often it was answered: never more than once. */
-  answers: number;
+  results: number;
 }
 
 export interface StartOverrides extends Pick<NodeOptions, 'newestLevel' | 'holdLevel'> {
@@ -271,12 +271,12 @@ export class Cluster {
   }
 
   propose(instance: Instance, command: string, timeoutMs?: number): Call {
-    const call: Call = { answer: undefined, answers: 0 };
+    const call: Call = { result: undefined, results: 0 };
     instance.node.propose(
       bytes(command),
-      (answer) => {
-        call.answer = answer;
-        call.answers += 1;
+      (result) => {
+        call.result = result;
+        call.results += 1;
       },
       timeoutMs === undefined ? {} : { timeoutMs },
     );
@@ -285,18 +285,18 @@ export class Cluster {
 
   async write(instance: Instance, command: string): Promise<string> {
     const call = this.propose(instance, command);
-    await this.world.until(`${command} is answered`, () => call.answer !== undefined);
+    await this.world.until(`${command} is answered`, () => call.result !== undefined);
     return resultOf(call);
   }
 
   /** Reads how often a command was applied, at the consistency asked for. */
   read(instance: Instance, command: string, consistency: Consistency, timeoutMs?: number): Call {
-    const call: Call = { answer: undefined, answers: 0 };
+    const call: Call = { result: undefined, results: 0 };
     instance.node.readBarrier(
       consistency,
       (error) => {
-        call.answers += 1;
-        call.answer =
+        call.results += 1;
+        call.result =
           error === undefined
             ? { type: 'ok', payload: instance.machine.query(bytes(command)) }
             : { type: 'error', error };
@@ -306,8 +306,8 @@ export class Cluster {
     return call;
   }
 
-  async answered(...calls: Call[]): Promise<void> {
-    await this.world.until('calls are answered', () => calls.every((one) => one.answers > 0));
+  async settled(...calls: Call[]): Promise<void> {
+    await this.world.until('calls are answered', () => calls.every((one) => one.results > 0));
   }
 
   cut(a: string, b: string): void {
@@ -341,10 +341,10 @@ export class Cluster {
 }
 
 export function resultOf(call: Call): string {
-  const { answer } = call;
-  if (answer === undefined) return 'pending';
-  if (answer.type === 'ok') return text(answer.payload);
-  return `${answer.error.code} ${answer.error.outcome}`;
+  const { result } = call;
+  if (result === undefined) return 'pending';
+  if (result.type === 'ok') return text(result.payload);
+  return `${result.error.code} ${result.error.outcome}`;
 }
 
 function levelOptions({ newestLevel, holdLevel = false }: StartOverrides): Partial<NodeOptions> {

@@ -36,7 +36,7 @@ export class CountingMachine implements StateMachine {
   /** The levels it was told of, each with the index that it was told at. */
   readonly levels: string[] = [];
   /** Commands applied here for which nobody here waited. */
-  readonly unanswered: string[] = [];
+  readonly unawaited: string[] = [];
   readonly leaderSide: LeaderSide | undefined;
   readonly version: number | undefined;
   /** The versions in force at commands and snapshots, as `version@index` where it changed. */
@@ -66,7 +66,7 @@ export class CountingMachine implements StateMachine {
   }
 
   applyUnanswered(command: Uint8Array, context: ApplyContext): void {
-    this.unanswered.push(text(command));
+    this.unawaited.push(text(command));
     this.apply(command, context);
   }
 

@@ -1,7 +1,7 @@
 /** The runtime of the node `a`, for parts that are tested without a turn loop. */
 import { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
 import type { World } from '../../../jepsen-lite/simulation/world.ts';
-import { CallClock, defaultSettings } from '../../../src/node/index.ts';
+import { CallTiming, defaultSettings } from '../../../src/node/index.ts';
 import { Instruments } from '../../../src/node/runtime/instruments.ts';
 import type { Runtime } from '../../../src/node/runtime/runtime.ts';
 import type { NodeId } from '../../../src/raft/index.ts';
@@ -12,7 +12,7 @@ export function runtimeOf(world: World): Runtime {
     settings: defaultSettings,
     environment: new Life(world, 'a'),
     instruments: new Instruments(),
-    clock: new CallClock(),
+    clock: new CallTiming(),
     post: (completion) => completion(),
     schedule: () => {},
   };

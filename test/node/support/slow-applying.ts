@@ -13,7 +13,7 @@ export const LONG_LOG: { readonly settings: Readonly<Record<string, number>> } =
 
 export async function fillLog(cluster: Cluster, leader: Instance): Promise<void> {
   const calls = Array.from({ length: ENTRIES }, (_, i) => cluster.propose(leader, `c${i}`));
-  await cluster.answered(...calls);
+  await cluster.settled(...calls);
   await cluster.converged();
 }
 

@@ -6,7 +6,7 @@ import type {
   Transport,
   TransportHandlers,
 } from '../../../src/transport/index.ts';
-import type { Refusal } from '../../../src/wire/index.ts';
+import type { Rejection } from '../../../src/wire/index.ts';
 import type { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
 import type { World } from '../../../jepsen-lite/simulation/world.ts';
 
@@ -49,7 +49,7 @@ export class FaultyTransport implements Transport {
       peerLost: lives((id: NodeId) => handlers.peerLost(id)),
       staysConnected: (present, newcomer) => handlers.staysConnected(present, newcomer),
       refuseStore: (peer) => handlers.refuseStore(peer),
-      refused: lives((refusal: Refusal) => handlers.refused(refusal)),
+      refused: lives((rejection: Rejection) => handlers.refused(rejection)),
       notice: (line) => handlers.notice(line),
     });
   }

@@ -23,9 +23,13 @@ const THREE = clusterOf('a', 'b', 'c');
 
 /** Gives the follower an append of `a`, and returns its responses. */
 function append(raft: Raft, prev: number, commit: number, ...entries: Entry[]): Message[] {
-  const places = { prevIndex: at(prev), prevTerm: inTerm(Math.min(prev, 1)), commit: at(commit) };
+  const positions = {
+    prevIndex: at(prev),
+    prevTerm: inTerm(Math.min(prev, 1)),
+    commit: at(commit),
+  };
   const envelope = { from: A, to: B, term: inTerm(1), round: 1 };
-  raft.step({ type: 'appendRequest', ...envelope, ...places, entries });
+  raft.step({ type: 'appendRequest', ...envelope, ...positions, entries });
   return sentBy(drain(raft));
 }
 

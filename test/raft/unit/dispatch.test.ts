@@ -47,10 +47,10 @@ function elected(role: 'candidate' | 'leader'): Raft {
   const recovered = { ...fresh(ABC), metadata: { term: inTerm(TERM - 1), votedFor: undefined } };
   const raft = new Raft(optionsOf(A), recovered);
   tickTimes(raft, ELECTION_TICKS);
-  const answer = { from: B, to: A, term: inTerm(TERM), granted: true } as const;
-  raft.step({ type: 'preVoteResponse', ...answer });
+  const response = { from: B, to: A, term: inTerm(TERM), granted: true } as const;
+  raft.step({ type: 'preVoteResponse', ...response });
   drain(raft);
-  if (role === 'leader') raft.step({ type: 'voteResponse', ...answer });
+  if (role === 'leader') raft.step({ type: 'voteResponse', ...response });
   drain(raft);
   assert.deepEqual([raft.role, raft.term], [role, TERM]);
   return raft;
@@ -157,7 +157,7 @@ for (const type of types) {
   });
 }
 
-const ANSWERED_WHEN_OLD: Partial<Record<Message['type'], Message['type']>> = {
+const RESPONSE_WHEN_OLD: Partial<Record<Message['type'], Message['type']>> = {
   preVoteRequest: 'preVoteResponse',
   voteRequest: 'voteResponse',
   appendRequest: 'appendResponse',
@@ -172,10 +172,10 @@ for (const type of types) {
       const raft = inRole(role);
       raft.step({ ...messages[type], term: inTerm(TERM - 1) });
       const sent = sentBy(drain(raft));
-      const answer = ANSWERED_WHEN_OLD[type];
+      const response = RESPONSE_WHEN_OLD[type];
       assert.deepEqual(
         sent.map((message) => message.type),
-        answer === undefined ? [] : [answer],
+        response === undefined ? [] : [response],
       );
       for (const message of sent) assert.equal(message.term, TERM);
       assert.deepEqual([raft.role, raft.term], [role, TERM]);

@@ -1,5 +1,5 @@
 /** Short ways to name things in the unit tests of the core's parts. */
-import { Raft, foundingMembership, foundingSnapshot, makeEntry } from '../../../src/raft/index.ts';
+import { Raft, initialMembership, bootstrapSnapshot, makeEntry } from '../../../src/raft/index.ts';
 import type {
   Entry,
   LogIndex,
@@ -26,7 +26,7 @@ export function membersOf(names: readonly string[]): Record<NodeId, Member> {
 }
 
 export function clusterOf(...names: string[]): Membership {
-  return foundingMembership('test', membersOf(names));
+  return initialMembership('test', membersOf(names));
 }
 
 export function command(index: number, term: number, bytes = 1): Entry {
@@ -41,7 +41,7 @@ export function snapshotAt(index: number, term: number, membership: Membership):
 export function fresh(membership: Membership): RecoveredState {
   return {
     metadata: { term: inTerm(0), votedFor: undefined },
-    snapshot: foundingSnapshot(membership),
+    snapshot: bootstrapSnapshot(membership),
     termRuns: [],
     lastIndex: at(0),
     lastTime: 0,
@@ -111,10 +111,10 @@ export function newLeader(
   const raft = new Raft(optionsOf(A, changed), fresh(membership));
   tickTimes(raft, ELECTION_TICKS);
   drain(raft);
-  const answer = { to: A, term: inTerm(1), granted: true } as const;
-  for (const from of voters) raft.step({ type: 'preVoteResponse', from, ...answer });
+  const response = { to: A, term: inTerm(1), granted: true } as const;
+  for (const from of voters) raft.step({ type: 'preVoteResponse', from, ...response });
   drain(raft);
-  for (const from of voters) raft.step({ type: 'voteResponse', from, ...answer });
+  for (const from of voters) raft.step({ type: 'voteResponse', from, ...response });
   drain(raft);
   return raft;
 }

@@ -131,9 +131,9 @@ test('[RAFT-23] after a chunk that could not be stored, the rest is requested ag
   raft.step(chunk(true));
   assert.equal(chunksOf(drain(raft)), 1);
   raft.snapshotChunkStaged(chunk(true), { nextOffset: 0, complete: false });
-  const [answer] = sentBy(drain(raft));
-  assert.ok(answer?.type === 'snapshotChunkResponse');
-  assert.deepEqual([answer.installed, answer.nextOffset], [false, 0]);
+  const [response] = sentBy(drain(raft));
+  assert.ok(response?.type === 'snapshotChunkResponse');
+  assert.deepEqual([response.installed, response.nextOffset], [false, 0]);
   raft.step(append(0, 1));
   assert.equal(sentBy(drain(raft))[0]?.type, 'appendResponse');
 });
@@ -164,9 +164,9 @@ test('[RAFT-81] a forwarded read is answered once', () => {
       [B, 'readIndexRequest'],
     ],
   );
-  const answer = { type: 'readIndexResponse', ...fromB, context: 1, index: at(3) } as const;
-  raft.step(answer);
-  raft.step(answer);
+  const response = { type: 'readIndexResponse', ...fromB, context: 1, index: at(3) } as const;
+  raft.step(response);
+  raft.step(response);
   assert.deepEqual(
     drain(raft).flatMap(({ reads }) => reads),
     [{ type: 'ready', context: 1, index: 3 }],
@@ -246,10 +246,10 @@ test('[RAFT-23] a snapshot that is stored after a short leadership keeps the log
   drain(raft);
   tickTimes(raft, ELECTION_TICKS);
   drain(raft);
-  const answer = { from: C, to: A, term: inTerm(2), granted: true } as const;
-  raft.step({ type: 'preVoteResponse', ...answer });
+  const response = { from: C, to: A, term: inTerm(2), granted: true } as const;
+  raft.step({ type: 'preVoteResponse', ...response });
   drain(raft);
-  raft.step({ type: 'voteResponse', ...answer });
+  raft.step({ type: 'voteResponse', ...response });
   assert.equal(raft.role, 'leader');
   // Its no-op is being written when the next leader speaks, and then the snapshot is durable.
   const { persist } = raft.takeOutput();

@@ -171,9 +171,9 @@ test('[RAFT-19] a leader that may not campaign hands over to the best follower',
   accept(raft, C, 2);
   raft.setCampaignAllowed(false);
   assert.equal(raft.role, 'follower');
-  const told = sentBy(drain(raft)).filter(({ type }) => type === 'timeoutNowRequest');
+  const message = sentBy(drain(raft)).filter(({ type }) => type === 'timeoutNowRequest');
   assert.deepEqual(
-    told.map(({ to }) => to),
+    message.map(({ to }) => to),
     [C],
   );
   tickTimes(raft, 5 * ELECTION_TICKS);

@@ -6,8 +6,8 @@ import {
   decodeMembership,
   emptyMembership,
   encodeMembership,
-  foundingMembership,
-  foundingSnapshot,
+  initialMembership,
+  bootstrapSnapshot,
   makeEntry,
   sameMembership,
   TIMEOUT_LEVEL,
@@ -78,7 +78,7 @@ test('[RAFT-10] a target must give each node one role, and no other node a membe
 });
 
 test('[RAFT-10] ids such as __proto__ and constructor are ordinary ids', () => {
-  const odd = foundingMembership('odd', membersOf(['__proto__', 'constructor', 'toString']));
+  const odd = initialMembership('odd', membersOf(['__proto__', 'constructor', 'toString']));
   assert.equal(odd.voters.length, 3);
   assert.deepEqual(Object.keys(odd.members).length, 3);
   assert.equal(sameMembership(decodeMembership(encodeMembership(odd)), odd), true);
@@ -165,7 +165,7 @@ test('[RAFT-11] bytes that contradict themselves are rejected', () => {
 });
 
 test('[RAFT-11] the encoding is the one that earlier releases wrote', () => {
-  const bytes = encodeMembership(foundingMembership('k', membersOf(['a'])));
+  const bytes = encodeMembership(initialMembership('k', membersOf(['a'])));
   assert.deepEqual(
     [...bytes],
     [2, 1, 107, 1, 1, 97, 0, 0, 0, 1, 1, 97, 3, 97, 58, 49, 6, 100, 105, 115, 107, 45, 97, 0],
@@ -199,10 +199,10 @@ test('[RAFT-71] [RAFT-72] a membership is in force from its index until it is tr
       membershipEntry(7, AB),
     ],
   });
-  const inForce = [0, 3, 4, 6, 7, 9].map((index) => history.at(at(index)).voters.length);
+  const active = [0, 3, 4, 6, 7, 9].map((index) => history.at(at(index)).voters.length);
   const outgoing = [0, 3, 4, 6, 7, 9].map((index) => history.at(at(index)).outgoing.length);
   assert.deepEqual(
-    [inForce, outgoing],
+    [active, outgoing],
     [
       [3, 3, 2, 2, 2, 2],
       [0, 0, 3, 3, 0, 0],
@@ -234,7 +234,7 @@ test('[RAFT-71] compaction keeps the membership in force; a snapshot brings its 
 test('[RAFT-71] a node without a snapshot has an empty membership', () => {
   const history = new MembershipHistory({ ...fresh(ABC), snapshot: undefined });
   assert.equal(history.current, emptyMembership);
-  assert.equal(foundingSnapshot(ABC).index, 0);
+  assert.equal(bootstrapSnapshot(ABC).index, 0);
 });
 
 test('memberships differ if any one of their lists or members does', () => {

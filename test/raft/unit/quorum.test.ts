@@ -73,36 +73,37 @@ test('[RAFT-70] a joint quorum is a majority of each set, not of the union', () 
 test('[RAFT-3] the outcome of an election, for every set of answers of up to nine voters', () => {
   for (let size = 1; size <= 9; size++) {
     for (let granted = 0; granted <= size; granted++) {
-      for (let refused = 0; granted + refused <= size; refused++) {
+      for (let rejected = 0; granted + rejected <= size; rejected++) {
         const voters = NINE.slice(0, size);
         const votes = {
           granted: new Set(voters.slice(0, granted)),
-          refused: new Set(voters.slice(size - refused)),
+          rejected: new Set(voters.slice(size - rejected)),
         };
         const won = granted * 2 > size;
-        const lost = (size - refused) * 2 <= size;
+        const lost = (size - rejected) * 2 <= size;
         const expected = won ? 'won' : lost ? 'lost' : 'pending';
-        assert.equal(voteOutcome(voters, [], votes), expected, `${granted} ${refused} ${size}`);
+        assert.equal(voteOutcome(voters, [], votes), expected, `${granted} ${rejected} ${size}`);
       }
     }
   }
 });
 
-function checkJointVote(voters: NodeId[], outgoing: NodeId[], answered: string[]): void {
-  const those = (what: string): Set<NodeId> => new Set(NINE.filter((_, i) => answered[i] === what));
-  const votes = { granted: those('yes'), refused: those('no') };
+function checkJointVote(voters: NodeId[], outgoing: NodeId[], responded: string[]): void {
+  const those = (what: string): Set<NodeId> =>
+    new Set(NINE.filter((_, i) => responded[i] === what));
+  const votes = { granted: those('yes'), rejected: those('no') };
   const both = [voteOutcome(voters, [], votes), voteOutcome(outgoing, [], votes)];
   const expected = both.includes('lost') ? 'lost' : both.includes('pending') ? 'pending' : 'won';
   assert.equal(voteOutcome(voters, outgoing, votes), expected);
 }
 
 test('[RAFT-3] a joint election is won in both sets and lost in either', () => {
-  const answers = fc.array(fc.constantFrom('yes', 'no', 'none'), { minLength: 9, maxLength: 9 });
-  fc.assert(fc.property(someVoters, someVoters, answers, checkJointVote));
+  const responses = fc.array(fc.constantFrom('yes', 'no', 'none'), { minLength: 9, maxLength: 9 });
+  fc.assert(fc.property(someVoters, someVoters, responses, checkJointVote));
 });
 
 test("[RAFT-3] an election without voters is lost, and only voters' answers count", () => {
-  assert.equal(voteOutcome([], [], { granted: new Set(), refused: new Set() }), 'lost');
-  const strangers = { granted: new Set(ids('x', 'y', 'z')), refused: new Set<NodeId>() };
-  assert.equal(voteOutcome(ids('a', 'b', 'c'), [], strangers), 'pending');
+  assert.equal(voteOutcome([], [], { granted: new Set(), rejected: new Set() }), 'lost');
+  const outsiders = { granted: new Set(ids('x', 'y', 'z')), rejected: new Set<NodeId>() };
+  assert.equal(voteOutcome(ids('a', 'b', 'c'), [], outsiders), 'pending');
 });

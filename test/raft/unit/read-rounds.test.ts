@@ -36,12 +36,12 @@ function reply(raft: Raft, { to, round, term }: Beat): void {
 }
 
 /** Sends a heartbeat to all, which these followers answer in this order. */
-function heartbeat(raft: Raft, ...answering: string[]): void {
+function heartbeat(raft: Raft, ...responding: string[]): void {
   tickTimes(raft, 2);
   const sent = beats(raft);
   assert.equal(sent.length, 4);
   assert.ok(sent.every(({ mayWait }) => mayWait === undefined));
-  for (const name of answering)
+  for (const name of responding)
     reply(
       raft,
       sent.find(({ to }) => to === name)!,

@@ -58,10 +58,10 @@ function preVote(changed: Partial<PreVoteRequest> = {}): PreVoteRequest {
 
 function grants(raft: Raft, request: PreVoteRequest): boolean | undefined {
   raft.step(request);
-  const answers = sentBy(drain(raft)).flatMap((m) =>
+  const responses = sentBy(drain(raft)).flatMap((m) =>
     m.type === 'preVoteResponse' ? [m.granted] : [],
   );
-  return answers[0];
+  return responses[0];
 }
 
 test('[RAFT-98] a node that still applies its log lets the others campaign first', () => {
@@ -134,13 +134,13 @@ test('[RAFT-99] only a leader that knows who is behind can make such a node lead
 });
 
 /** The round trips of a leader, in which its followers have applied this much. */
-function answered(raft: Raft, applied: Readonly<Record<string, number | undefined>>): void {
+function responded(raft: Raft, applied: Readonly<Record<string, number | undefined>>): void {
   for (let i = 0; i < 2 * ELECTION_TICKS; i++) {
     raft.tick();
     for (const [from, index] of Object.entries(applied)) {
-      const told = index === undefined ? {} : { applied: at(index) };
-      const answer = { to: A, term: raft.term, round: 1, ...told };
-      raft.step({ type: 'heartbeatResponse', from: from as NodeId, ...answer });
+      const reported = index === undefined ? {} : { applied: at(index) };
+      const response = { to: A, term: raft.term, round: 1, ...reported };
+      raft.step({ type: 'heartbeatResponse', from: from as NodeId, ...response });
     }
   }
   drain(raft);
@@ -151,7 +151,7 @@ function leaderOf(applied: Readonly<Record<string, number | undefined>>): Raft {
   raft.propose([new Uint8Array(1), new Uint8Array(1)], 0);
   drain(raft);
   for (const from of [B, C]) accept(raft, from, 3);
-  answered(raft, applied);
+  responded(raft, applied);
   return raft;
 }
 
@@ -180,31 +180,31 @@ function busyLeader(): Raft {
 
 test('[RAFT-99] a leader that still applies its log hands over to one that has', () => {
   const raft = busyLeader();
-  const refused = { type: 'refused', reason: 'transferring' };
-  assert.deepEqual(raft.propose([new Uint8Array(1)], 0), refused, 'it could not answer');
-  answered(raft, { c: LAST });
+  const rejected = { type: 'refused', reason: 'transferring' };
+  assert.deepEqual(raft.propose([new Uint8Array(1)], 0), rejected, 'it could not answer');
+  responded(raft, { c: LAST });
   assert.equal(raft.transferTo, undefined, 'c has not applied everything either');
-  const told: unknown[] = [];
+  const reported: unknown[] = [];
   for (let i = 0; i < 3; i++) {
-    answered(raft, { c: LAST + 1 });
-    told.push(raft.transferTo);
+    responded(raft, { c: LAST + 1 });
+    reported.push(raft.transferTo);
   }
-  assert.ok(told.includes(C));
+  assert.ok(reported.includes(C));
 });
 
 test('[RAFT-99] a leader that still applies its log hands over to a node of release 0.2.0', () => {
   const raft = busyLeader();
-  const told: unknown[] = [];
+  const reported: unknown[] = [];
   for (let i = 0; i < 3; i++) {
-    answered(raft, { c: undefined });
-    told.push(raft.transferTo);
+    responded(raft, { c: undefined });
+    reported.push(raft.transferTo);
   }
-  assert.ok(told.includes(C), 'such a node does not tell how far it is');
+  assert.ok(reported.includes(C), 'such a node does not tell how far it is');
 });
 
 test('[RAFT-99] a leader that still applies its log takes commands if no other can lead', () => {
   const raft = busyLeader();
-  answered(raft, { b: 0, c: 0 });
+  responded(raft, { b: 0, c: 0 });
   assert.equal(raft.transferTo, undefined);
   assert.equal(raft.propose([new Uint8Array(1)], 0).type, 'appended');
 });

@@ -81,7 +81,7 @@ export const anyRequest: fc.Arbitrary<Request> = fc.oneof(
   fc.record({
     type: kind('examine'),
     id,
-    examination: fc.oneof(
+    diagnostic: fc.oneof(
       fc.record({
         type: kind('logLevel'),
         level: fc.constantFrom(undefined, 'debug', 'info', 'warn', 'error'),

@@ -1,7 +1,7 @@
 import { HoldfastError } from '../../../src/base/index.ts';
 import {
-  CallClock,
-  type Answer,
+  CallTiming,
+  type CallResult,
   type CallOptions,
   type Consistency,
   type MembershipChange,
@@ -19,7 +19,7 @@ import { registryWith } from './registry.ts';
 export class FakeNode implements RaftNode {
   readonly id = 'a' as NodeId;
   /** The test sets the time. */
-  readonly clock: CallClock = new CallClock();
+  readonly clock: CallTiming = new CallTiming();
   readonly registry: RegistryStateMachine;
   /** Called after each turn that applied something. */
   onApplied: () => void = () => undefined;
@@ -37,7 +37,7 @@ export class FakeNode implements RaftNode {
   level: number | undefined = undefined;
   #time = 0;
   readonly #waiting: (() => void)[] = [];
-  readonly #unanswered = new Set<(answer: Answer) => void>();
+  readonly #pending = new Set<(response: CallResult) => void>();
 
   constructor(limits: Partial<RegistryLimits> = {}) {
     this.registry = registryWith(limits);
@@ -76,11 +76,11 @@ export class FakeNode implements RaftNode {
     this.onLeaderChanged();
   }
 
-  propose(command: Uint8Array, done: (answer: Answer) => void, options?: CallOptions): void {
+  propose(command: Uint8Array, done: (response: CallResult) => void, options?: CallOptions): void {
     this.patience.push(options?.timeoutMs);
-    this.#unanswered.add(done);
+    this.#pending.add(done);
     this.#waiting.push(() => {
-      if (!this.#unanswered.delete(done)) return;
+      if (!this.#pending.delete(done)) return;
       done({ type: 'ok', payload: this.apply(command) });
     });
   }
@@ -90,7 +90,7 @@ export class FakeNode implements RaftNode {
     this.#waiting.push(() => done(this.barrierError));
   }
 
-  leaderQuery(request: Uint8Array, done: (answer: Answer) => void): void {
+  leaderQuery(request: Uint8Array, done: (response: CallResult) => void): void {
     this.#waiting.push(() => {
       const payload = this.registry.leaderSide.query(request, this.#time);
       done({ type: 'ok', payload });
@@ -99,9 +99,9 @@ export class FakeNode implements RaftNode {
 
   changeMembership(change: MembershipChange): Promise<void> {
     this.membershipChanges.push(change);
-    const refused = new HoldfastError('membership-refused', 'a change is under way');
-    const isRefused = 'id' in change && change.id === ('refused' as NodeId);
-    return isRefused ? Promise.reject(refused) : Promise.resolve();
+    const rejected = new HoldfastError('membership-refused', 'a change is under way');
+    const isRejected = 'id' in change && change.id === ('refused' as NodeId);
+    return isRejected ? Promise.reject(rejected) : Promise.resolve();
   }
 
   transfer(to: NodeId | undefined): Promise<void> {
@@ -119,8 +119,8 @@ export class FakeNode implements RaftNode {
 
   stop(): Promise<void> {
     const error = new HoldfastError('stopped', 'the node stopped', { outcome: 'unknown' });
-    for (const done of this.#unanswered) done({ type: 'error', error });
-    this.#unanswered.clear();
+    for (const done of this.#pending) done({ type: 'error', error });
+    this.#pending.clear();
     return Promise.resolve();
   }
 

@@ -15,7 +15,7 @@ export interface ServiceSetup {
   readonly logsDebug?: boolean;
   readonly audit?: AuditLog;
   /** Requests that the node has room for. */
-  readonly room?: number;
+  readonly capacity?: number;
 }
 
 /** A service over a fake node, whose turns and deferred work the test runs. */
@@ -50,8 +50,8 @@ export class TestService {
         setTimer: (_delayMs, callback) => {
           this.timers.push(callback);
           return () => {
-            const place = this.timers.indexOf(callback);
-            if (place >= 0) this.timers.splice(place, 1);
+            const position = this.timers.indexOf(callback);
+            if (position >= 0) this.timers.splice(position, 1);
           };
         },
         logsDebug: setup.logsDebug === true,
@@ -59,9 +59,9 @@ export class TestService {
       },
       limits: setup.service ?? {},
       audit: setup.audit,
-      ...(setup.room === undefined
+      ...(setup.capacity === undefined
         ? {}
-        : { room: { maxPendingCommands: setup.room, maxPendingBytes: 1e6 } }),
+        : { capacity: { maxPendingCommands: setup.capacity, maxPendingBytes: 1e6 } }),
       maintain: (action) => {
         this.maintained.push(action);
         return Promise.resolve();

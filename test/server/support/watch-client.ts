@@ -8,7 +8,7 @@ export class RecordingTarget implements WatchTarget {
   writable = true;
   readonly revisions: RevisionEvents[] = [];
   /** What was told when a mark came. */
-  readonly marks: { readonly revision: number; readonly told: number }[] = [];
+  readonly marks: { readonly revision: number; readonly received: number }[] = [];
   readonly payloads: Uint8Array[] = [];
   started: number | undefined = undefined;
   ended: Extract<Response, { type: 'watchEnded' }> | undefined = undefined;
@@ -51,7 +51,7 @@ export class RecordingTarget implements WatchTarget {
         revision.revision > this.newest || (isMark && revision.revision === this.newest);
       assert.ok(grows, 'revisions grow; only a mark may repeat one');
       this.newest = revision.revision;
-      if (isMark) this.marks.push({ revision: revision.revision, told: this.revisions.length });
+      if (isMark) this.marks.push({ revision: revision.revision, received: this.revisions.length });
       else this.revisions.push(revision);
     }
   }

@@ -121,12 +121,12 @@ export class WatchModel {
   check(run: WatchRun): void {
     const { target } = run;
     for (const mark of target.marks) {
-      const before = describeEvents(target.revisions.slice(0, mark.told), run.filter.previous);
+      const before = describeEvents(target.revisions.slice(0, mark.received), run.filter.previous);
       assert.deepEqual(before, this.expected(run, mark.revision), 'a mark tells the truth');
     }
-    const told = describeEvents(target.revisions, run.filter.previous);
+    const received = describeEvents(target.revisions, run.filter.previous);
     if (target.ended === undefined) {
-      assert.deepEqual(told, this.expected(run, this.registry.revision));
+      assert.deepEqual(received, this.expected(run, this.registry.revision));
       const due = run.markAsked > 0 && run.markAsked <= this.registry.revision;
       assert.ok(!due || target.newest >= run.markAsked, 'a mark that was asked for comes');
       return;
@@ -136,9 +136,9 @@ export class WatchModel {
     if (code === 'compacted') {
       // What is given up is exactly what history had given up by then.
       assert.ok(resumeFrom > asked + 1 && resumeFrom <= this.registry.compactRevision + 1);
-      assert.deepEqual(told, this.expected(run, asked));
+      assert.deepEqual(received, this.expected(run, asked));
     } else {
-      assert.deepEqual(told, this.expected(run, resumeFrom - 1));
+      assert.deepEqual(received, this.expected(run, resumeFrom - 1));
     }
   }
 

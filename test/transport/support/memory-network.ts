@@ -2,7 +2,7 @@
 import { HoldfastError } from '../../../src/base/index.ts';
 import type { NodeId } from '../../../src/raft/index.ts';
 import { FrameDecoder, OutgoingBatch, PROTOCOL_VERSION } from '../../../src/wire/index.ts';
-import { refusePeer, recheckPeer } from '../../../src/transport/admission.ts';
+import { checkPeer, recheckPeer } from '../../../src/transport/admission.ts';
 import type {
   PeerIdentity,
   PeerMessage,
@@ -11,8 +11,8 @@ import type {
 } from '../../../src/transport/index.ts';
 import type { TransportEnvironment } from '../../../src/transport/environment.ts';
 import { decodePeerMessage, encodePeerMessage } from '../../../src/transport/message-codec.ts';
-import { RepeatedNotice } from '../../../src/transport/log-once.ts';
-import { isSameStore, refuseRival } from '../../../src/transport/duplicate-node.ts';
+import { LogOnce } from '../../../src/transport/log-once.ts';
+import { isSameStore, duplicateNodeRejection } from '../../../src/transport/duplicate-node.ts';
 
 const DEFAULT_RETRY_MS = 20;
 
@@ -154,7 +154,7 @@ export class MemoryTransport implements Transport {
   #closed = false;
   #peers: ReadonlyMap<NodeId, string> = new Map();
   readonly #links = new Map<NodeId, MemoryLink>();
-  readonly #refusals = new Map<NodeId, RepeatedNotice>();
+  readonly #rejections = new Map<NodeId, LogOnce>();
 
   constructor(options: MemoryTransportOptions) {
     this.network = options.network;
@@ -233,7 +233,7 @@ export class MemoryTransport implements Transport {
 
   /** Called by the network when the identity of another node has changed. */
   targetChanged(target: MemoryTransport): void {
-    for (const link of this.#links.values()) link.judgeAnew(target);
+    for (const link of this.#links.values()) link.reverify(target);
   }
 
   /** Called by the link of a node that has closed its connection to this one. */
@@ -242,18 +242,18 @@ export class MemoryTransport implements Transport {
   }
 
   /** Called by a link whose handshake this node refused. */
-  refused(peer: NodeId, line: string): void {
-    let notice = this.#refusals.get(peer);
+  rejected(peer: NodeId, line: string): void {
+    let notice = this.#rejections.get(peer);
     if (notice === undefined) {
-      notice = new RepeatedNotice((text) => this.#handlers?.notice(text));
-      this.#refusals.set(peer, notice);
+      notice = new LogOnce((text) => this.#handlers?.notice(text));
+      this.#rejections.set(peer, notice);
     }
     notice.say(line);
   }
 
   /** Called by a link whose handshake this node accepted. */
   admitted(peer: NodeId): void {
-    this.#refusals.delete(peer);
+    this.#rejections.delete(peer);
   }
 }
 
@@ -266,7 +266,7 @@ class MemoryLink {
   readonly address: string;
   readonly #network: MemoryNetwork;
   readonly #handlers: TransportHandlers;
-  readonly #notice: RepeatedNotice;
+  readonly #notice: LogOnce;
   #closed = false;
   #cancelTimer: () => void = () => undefined;
 
@@ -275,7 +275,7 @@ class MemoryLink {
     this.address = address;
     this.#network = network;
     this.#handlers = handlers;
-    this.#notice = new RepeatedNotice((line) => handlers.notice(line));
+    this.#notice = new LogOnce((line) => handlers.notice(line));
     this.#network.environment.defer(() => this.#connect());
   }
 
@@ -306,7 +306,7 @@ class MemoryLink {
   }
 
   /** The other side's identity has changed: it ends the connection if it would refuse it now. */
-  judgeAnew(target: MemoryTransport): void {
+  reverify(target: MemoryTransport): void {
     const { session } = this;
     if (session?.target !== target) return;
     const own = session.targetHandlers.identity(session.sender.id);
@@ -333,9 +333,9 @@ class MemoryLink {
       this.#fail(`peer '${this.id}' at ${this.address}: no answer`);
       return;
     }
-    const refusal = this.#judge(target, theirs, own, peer);
-    if (refusal !== undefined) {
-      this.#fail(`peer '${this.id}' at ${this.address}: ${refusal}`);
+    const rejection = this.#verify(target, theirs, own, peer);
+    if (rejection !== undefined) {
+      this.#fail(`peer '${this.id}' at ${this.address}: ${rejection}`);
       return;
     }
     this.#notice.clear();
@@ -346,40 +346,40 @@ class MemoryLink {
     this.#handlers.peerSeen(peer);
   }
 
-  #judge(
+  #verify(
     target: MemoryTransport,
     theirs: TransportHandlers,
     own: PeerIdentity,
     peer: PeerIdentity,
   ): string | undefined {
     const theirView = { own: peer, peer: own, expected: undefined };
-    const theirRefusal = refusePeer({ ...theirView, admit: (one) => theirs.admit(one) });
-    if (theirRefusal !== undefined) {
-      target.refused(own.id, `refused '${own.id}': ${theirRefusal.reason}`);
-      return `refused this node: ${theirRefusal.reason}`;
+    const theirRejection = checkPeer({ ...theirView, admit: (one) => theirs.admit(one) });
+    if (theirRejection !== undefined) {
+      target.rejected(own.id, `refused '${own.id}': ${theirRejection.reason}`);
+      return `refused this node: ${theirRejection.reason}`;
     }
     const rival = this.#network.rivalOf(own, target);
     if (rival !== undefined) {
       const present = rival.identity!;
       if (theirs.staysConnected(present, own)) {
-        const { reason, code } = refuseRival(own);
-        target.refused(own.id, `refused '${own.id}': ${reason}`);
+        const { reason, code } = duplicateNodeRejection(own);
+        target.rejected(own.id, `refused '${own.id}': ${reason}`);
         this.#handlers.refused({ reason, code });
         return `refused this node: ${reason}`;
       }
-      theirs.notice(refuseRival(present).reason);
+      theirs.notice(duplicateNodeRejection(present).reason);
       rival.lost();
     }
     const unsound = theirs.refuseStore(own);
     if (unsound !== undefined) {
-      target.refused(own.id, `refused '${own.id}': ${unsound.reason}`);
+      target.rejected(own.id, `refused '${own.id}': ${unsound.reason}`);
       this.#handlers.refused(unsound);
       return `refused this node: ${unsound.reason}`;
     }
     target.admitted(own.id);
     const ownView = { own, peer, expected: { id: this.id, address: this.address } };
-    const refusal = refusePeer({ ...ownView, admit: (one) => this.#handlers.admit(one) });
-    if (refusal !== undefined) return `refused by this node: ${refusal.reason}`;
+    const rejection = checkPeer({ ...ownView, admit: (one) => this.#handlers.admit(one) });
+    if (rejection !== undefined) return `refused by this node: ${rejection.reason}`;
     const self = this.#network.at(own.address);
     const hasRival = self !== undefined && this.#network.rivalOf(peer, self) !== undefined;
     if (hasRival) return 'another process on its store is connected';

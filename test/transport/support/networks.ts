@@ -13,7 +13,7 @@ import { identityOf, Recorder, systemEnvironment } from './recorder.ts';
 export const QUICK_LIMITS = {
   minRetryMs: 2,
   maxRetryMs: 20,
-  refusedRetryMs: 10,
+  rejectedRetryMs: 10,
   closeGraceMs: 200,
 };
 

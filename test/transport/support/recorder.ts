@@ -6,7 +6,7 @@ import type {
   TransportEnvironment,
   TransportHandlers,
 } from '../../../src/transport/index.ts';
-import type { Refusal } from '../../../src/wire/index.ts';
+import type { Rejection } from '../../../src/wire/index.ts';
 
 export function nodeId(name: string): NodeId {
   return name as NodeId;
@@ -28,13 +28,13 @@ export function identityOf(name: string, changes: Partial<PeerIdentity> = {}): P
 
 export class Recorder implements TransportHandlers {
   own: PeerIdentity;
-  refusal: string | undefined = undefined;
+  rejection: string | undefined = undefined;
   readonly seen: PeerIdentity[] = [];
   readonly received: { readonly message: PeerMessage; readonly peer: PeerIdentity }[] = [];
   /** The sender of each part of a message. */
   readonly parts: NodeId[] = [];
   readonly lost: NodeId[] = [];
-  readonly refusals: Refusal[] = [];
+  readonly rejections: Rejection[] = [];
   /** The start of a member that may take the place of another; undefined: none may. */
   preferred: string | undefined = undefined;
   readonly notices: string[] = [];
@@ -48,7 +48,7 @@ export class Recorder implements TransportHandlers {
     return this.own;
   }
   admit(): string | undefined {
-    return this.refusal;
+    return this.rejection;
   }
   peerSeen(peer: PeerIdentity): void {
     this.seen.push(peer);
@@ -66,8 +66,8 @@ export class Recorder implements TransportHandlers {
     return this.preferred === undefined || present.start?.startId === this.preferred;
   }
   refuseStore(): undefined {}
-  refused(refusal: Refusal): void {
-    this.refusals.push(refusal);
+  refused(rejection: Rejection): void {
+    this.rejections.push(rejection);
   }
   notice(line: string): void {
     this.notices.push(line);
@@ -129,9 +129,14 @@ export function snapshotChunk(from: string, to: string, data: Uint8Array): PeerM
 export function append(from: string, to: string, data: Uint8Array): PeerMessage {
   const [index, term] = [1 as LogIndex, 1 as Term];
   const entry = { index, term, time: 0, type: 'command', data, recorded: undefined } as const;
-  const place = { round: 1, prevIndex: 0 as LogIndex, prevTerm: 0 as Term, commit: 0 as LogIndex };
+  const position = {
+    round: 1,
+    prevIndex: 0 as LogIndex,
+    prevTerm: 0 as Term,
+    commit: 0 as LogIndex,
+  };
   const base = { from: nodeId(from), to: nodeId(to), term };
-  return { type: 'appendRequest', ...base, ...place, entries: [entry] };
+  return { type: 'appendRequest', ...base, ...position, entries: [entry] };
 }
 
 export function forward(from: string, to: string, payload: Uint8Array): PeerMessage {

@@ -52,7 +52,7 @@ export class Rogue {
   }
 
   /** The head of the node's answer to the hello, once it is there. */
-  answer(): Uint8Array | undefined {
+  response(): Uint8Array | undefined {
     return new HelloReader('helloReply').push(this.received)?.frame.head;
   }
 

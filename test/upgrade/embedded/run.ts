@@ -32,7 +32,7 @@ export async function upgradeEmbedded(
   report: (finding: Finding) => void,
 ): Promise<void> {
   const guard = Guard.start(directory);
-  const options = { guard, directory, main: MAIN, founders: IDS, later: [] };
+  const options = { guard, directory, main: MAIN, initialMembers: IDS, later: [] };
   const cluster = new Cluster(await ProgramNodes.prepare<string>(options));
   try {
     await runSteps(stepsOf(cluster, from, to), report);
@@ -52,7 +52,10 @@ function stepsOf(cluster: Cluster, older: Build, newer: Build): readonly NamedSt
     () => cluster.lead(id),
   ];
   return [
-    [`three nodes of ${older.name} found a cluster, and close access`, () => cluster.found(older)],
+    [
+      `three nodes of ${older.name} found a cluster, and close access`,
+      () => cluster.bootstrap(older),
+    ],
     ['clients of both releases begin', () => cluster.begin([older, newer])],
     restart('a', 'SIGTERM', newer),
     lead('a', newer),
@@ -82,7 +85,7 @@ class Cluster {
     this.#endpoints = IDS.map((id) => nodes.addressOf(id));
   }
 
-  async found(build: Build): Promise<void> {
+  async bootstrap(build: Build): Promise<void> {
     for (const id of IDS) this.#nodes.start(id, entryOf(build));
     for (const id of IDS) await this.#nodes.ready(id);
     const options = { endpoints: this.#endpoints, requestTimeout: '20s' };

@@ -7,7 +7,7 @@ import { ProgramNodes } from '../program-nodes.ts';
 import { Work } from './work.ts';
 
 const MAIN = new URL('./node-main.js', import.meta.url);
-const FOUNDERS = ['a', 'b', 'c'];
+const INITIAL_MEMBERS = ['a', 'b', 'c'];
 /** A learner. */
 const LEARNER = 'd';
 /** It joins while the machine is in force. */
@@ -17,22 +17,22 @@ const LONG_ENOUGH_MS = 4_000;
 
 export async function upgradeMachines(
   directory: string,
-  tell: (finding: Finding) => void,
+  report: (finding: Finding) => void,
 ): Promise<void> {
   const guard = Guard.start(directory);
   const nodes = await ProgramNodes.prepare<number>({
     guard,
     directory,
     main: MAIN,
-    founders: FOUNDERS,
+    initialMembers: INITIAL_MEMBERS,
     later: [LEARNER, LATE],
   });
   let work: Work | undefined;
   try {
-    for (const id of FOUNDERS) nodes.start(id, 0);
-    for (const id of FOUNDERS) await nodes.ready(id);
-    work = await Work.begin(FOUNDERS.map((id) => nodes.addressOf(id)));
-    await runSteps(stepsOf(nodes, work), tell);
+    for (const id of INITIAL_MEMBERS) nodes.start(id, 0);
+    for (const id of INITIAL_MEMBERS) await nodes.ready(id);
+    work = await Work.begin(INITIAL_MEMBERS.map((id) => nodes.addressOf(id)));
+    await runSteps(stepsOf(nodes, work), report);
   } finally {
     await work?.client.close();
     await nodes.stop();
@@ -48,7 +48,7 @@ function stepsOf(nodes: ProgramNodes<number>, work: Work): readonly NamedStep[] 
   const replace = async (ids: readonly string[], version: number): Promise<void> => {
     for (const id of ids) await nodes.restart(id, version, id === 'b' ? 'SIGKILL' : 'SIGTERM');
   };
-  const inForce = async (version: number): Promise<void> => {
+  const active = async (version: number): Promise<void> => {
     await nodes.until(
       `version ${version}`,
       async () => (await machineAt(nodes)).version === version,
@@ -65,15 +65,15 @@ function stepsOf(nodes: ProgramNodes<number>, work: Work): readonly NamedStep[] 
         await nodes.ready(LEARNER);
       },
     ],
-    ['all voters get it', () => replace(FOUNDERS, 1)],
+    ['all voters get it', () => replace(INITIAL_MEMBERS, 1)],
     ['the learner holds it up', () => holdsUp(nodes, `${LEARNER} does not have it`, 0)],
-    ['the learner gets it, and it is in force', () => replace([LEARNER], 1).then(() => inForce(1))],
+    ['the learner gets it, and it is in force', () => replace([LEARNER], 1).then(() => active(1))],
     [
       'a node without it joins, and stops with the reason',
       async () => {
         await add(LATE);
-        await refuses(nodes, LATE, 0, 'version 1; this program does not have it');
-        await inForce(1);
+        await rejects(nodes, LATE, 0, 'version 1; this program does not have it');
+        await active(1);
       },
     ],
     [
@@ -83,19 +83,19 @@ function stepsOf(nodes: ProgramNodes<number>, work: Work): readonly NamedStep[] 
         await nodes.ready(LATE);
       },
     ],
-    ['all but one get version 2', () => replace([...FOUNDERS, LATE], 2)],
+    ['all but one get version 2', () => replace([...INITIAL_MEMBERS, LATE], 2)],
     ['the last one holds version 2 up', () => holdsUp(nodes, `${LEARNER} has version 1`, 1)],
-    ['it gets version 2, which is in force', () => replace([LEARNER], 2).then(() => inForce(2))],
+    ['it gets version 2, which is in force', () => replace([LEARNER], 2).then(() => active(2))],
     [
       'a node that goes back to version 1 stops with the reason, and returns',
       async () => {
         await nodes.end('c');
-        await refuses(nodes, 'c', 1, 'version 2; this program has version 1');
+        await rejects(nodes, 'c', 1, 'version 2; this program has version 1');
         nodes.start('c', 2);
         await nodes.ready('c');
       },
     ],
-    ['each command counted once, by the rules of its place in the log', () => work.judge()],
+    ['each command counted once, by the rules of its place in the log', () => work.check()],
     [
       'all nodes hold the same',
       async () => {
@@ -128,7 +128,7 @@ async function holdsUp(
   throw new Error(`version ${seen.version} is in force, and the next waits for ${seen.waitsFor}`);
 }
 
-async function refuses(
+async function rejects(
   nodes: ProgramNodes<number>,
   id: string,
   version: number,

@@ -6,13 +6,13 @@ import { counterOf, type Counted } from './counter.ts';
 const WORKERS = 4;
 const PACE_MS = 5;
 
-interface Answer extends Counted {
+interface Result extends Counted {
   readonly index: number;
 }
 
 export class Work {
   readonly client: HoldfastClient;
-  readonly #answers: Answer[][] = Array.from({ length: WORKERS }, () => []);
+  readonly #results: Result[][] = Array.from({ length: WORKERS }, () => []);
   #puts = 0;
   /** Commands refused before the machine was in force. */
   early = 0;
@@ -22,7 +22,7 @@ export class Work {
 
   private constructor(client: HoldfastClient) {
     this.client = client;
-    this.#running = Promise.all(this.#answers.map((_, worker) => this.#run(worker)));
+    this.#running = Promise.all(this.#results.map((_, worker) => this.#run(worker)));
   }
 
   static async begin(endpoints: readonly string[]): Promise<Work> {
@@ -31,7 +31,7 @@ export class Work {
 
   /** How many commands were carried out. */
   get counted(): number {
-    return this.#answers.reduce((sum, answers) => sum + answers.length, 0);
+    return this.#results.reduce((sum, responses) => sum + responses.length, 0);
   }
 
   async #run(worker: number): Promise<void> {
@@ -41,7 +41,7 @@ export class Work {
         await this.client.registry.put(`work/${worker}`, String(this.#puts));
         this.#puts += 1;
         const { result, index } = await machine.propose({ worker, by: 1 });
-        this.#answers[worker]!.push({ ...result, index });
+        this.#results[worker]!.push({ ...result, index });
       } catch (error) {
         this.#failed(error);
       }
@@ -56,15 +56,15 @@ export class Work {
   }
 
   /** Ends the work; throws when an answer is wrong or a command counted twice or not at all. */
-  async judge(): Promise<void> {
+  async check(): Promise<void> {
     this.#isOver = true;
     await this.#running;
     if (this.#faults.length > 0) throw new Error(`calls failed: ${this.#faults.join('; ')}`);
-    for (const [worker, answers] of this.#answers.entries()) {
+    for (const [worker, responses] of this.#results.entries()) {
       let sum = 0;
-      for (const answer of answers) {
-        sum += answer.added;
-        if (answer.sum !== sum) throw new Error(`worker ${worker}: ${answer.sum}, not ${sum}`);
+      for (const response of responses) {
+        sum += response.added;
+        if (response.sum !== sum) throw new Error(`worker ${worker}: ${response.sum}, not ${sum}`);
       }
       const stored = await this.client.machine(counterOf(1)).query(worker);
       if (stored !== sum) throw new Error(`worker ${worker} has ${stored}, not ${sum}`);
@@ -74,7 +74,7 @@ export class Work {
 
   /** From one log index on, all commands are carried out by the rules of version 2. */
   #checkRules(): void {
-    const all = this.#answers.flat().toSorted((a, b) => a.index - b.index);
+    const all = this.#results.flat().toSorted((a, b) => a.index - b.index);
     const first = all.findIndex(({ added }) => added === 10);
     if (first < 1) throw new Error('commands of both versions were expected');
     const late = all.slice(first).find(({ added }) => added !== 10);

@@ -35,7 +35,7 @@ export async function startStuck(
 ): Promise<void> {
   const guard = Guard.start(directory);
   const execArgv = [`--max-old-space-size=${HEAP_MIB}`];
-  const options = { guard, directory, main: MAIN, founders: IDS, later: [], execArgv };
+  const options = { guard, directory, main: MAIN, initialMembers: IDS, later: [], execArgv };
   const nodes = await ProgramNodes.prepare<string>({ ...options, patienceMs: PATIENCE_MS });
   const cluster = new StuckCluster(nodes, cause);
   const beyondLimit: readonly NamedStep[] = [

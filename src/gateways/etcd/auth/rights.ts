@@ -4,7 +4,7 @@ import {
   findNamed,
   ROOT,
   type Revision,
-  type RightsAnswer,
+  type RightsResponse,
   type RightsCommand,
   type RightsRecords,
   type RightsResult,
@@ -26,7 +26,7 @@ export function readRights(
   { calls }: Client,
   all: boolean,
   timeoutMs: number,
-): Promise<RightsAnswer> {
+): Promise<RightsResponse> {
   return calls.query('rights', { type: 'rights', all }, 'linearizable', timeoutMs);
 }
 

@@ -65,13 +65,13 @@ async function memberPromote(
 
 /** Clients of etcd do not name a member before it starts. Nodes have their names from then on. */
 function memberAdd(): Promise<never> {
-  return refuse('a new member needs a name: use `holdfast member add NAME=HOST:PORT`');
+  return reject('a new member needs a name: use `holdfast member add NAME=HOST:PORT`');
 }
 
 function memberUpdate(): Promise<never> {
-  return refuse('a member announces its address itself: restart it with another `--listen`');
+  return reject('a member announces its address itself: restart it with another `--listen`');
 }
 
-function refuse(text: string): Promise<never> {
+function reject(text: string): Promise<never> {
   return Promise.reject(new StatusError(StatusCode.failedPrecondition, `etcdserver: ${text}`));
 }

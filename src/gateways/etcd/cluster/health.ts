@@ -3,14 +3,14 @@ import { alarms } from '../../../system/index.ts';
 import type { Draft, Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import type { Client } from '../node/index.ts';
-import { answering, unary, type Send, type Service } from '../services/index.ts';
+import { serverStreaming, unary, type Send, type Service } from '../services/index.ts';
 
 const STATUS = { serving: 1, notServing: 2, unknownService: 3 } as const;
 const CHECK_MS = 1_000;
 
 export const HEALTH: Service = {
   Check: unary('HealthCheckRequest', 'HealthCheckResponse', check),
-  Watch: answering('HealthCheckRequest', 'HealthCheckResponse', watch),
+  Watch: serverStreaming('HealthCheckRequest', 'HealthCheckResponse', watch),
 };
 
 /** The whole node is asked for by no name. Its services have no health of their own. */
@@ -36,11 +36,11 @@ async function watch(
   send: Send<Draft<'HealthCheckResponse'>>,
   gone: AbortSignal,
 ): Promise<void> {
-  let told: number | undefined;
+  let reported: number | undefined;
   while (!gone.aborted) {
     const status = statusOf(client, request);
-    if (status !== told) await send({ status });
-    told = status;
+    if (status !== reported) await send({ status });
+    reported = status;
     await pause(gone);
   }
 }

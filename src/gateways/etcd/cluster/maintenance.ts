@@ -3,7 +3,7 @@ import type { StatusReport } from '../../../protocol/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import { idOf, type Client, type EtcdNode } from '../node/index.ts';
-import { answering, unary, type Service } from '../services/index.ts';
+import { serverStreaming, unary, type Service } from '../services/index.ts';
 import { hash, hashKv } from './hashes.ts';
 import { snapshot } from './snapshot.ts';
 
@@ -16,7 +16,7 @@ export const MAINTENANCE: Service = {
   Defragment: unary('EmptyRequest', 'HeaderResponse', defragment),
   Hash: unary('EmptyRequest', 'HashResponse', hash),
   HashKV: unary('HashKVRequest', 'HashKVResponse', hashKv),
-  Snapshot: answering('EmptyRequest', 'SnapshotResponse', snapshot),
+  Snapshot: serverStreaming('EmptyRequest', 'SnapshotResponse', snapshot),
   MoveLeader: unary('MoveLeaderRequest', 'HeaderResponse', moveLeader),
   Downgrade: unary('DowngradeRequest', 'DowngradeResponse', downgrade),
 };
@@ -88,7 +88,7 @@ async function defragment(client: Client): Promise<Draft<'HeaderResponse'>> {
 
 /** Only those may read the level of the log who may operate the node. */
 function demandOperator({ calls }: Client): Promise<void> {
-  return calls.operate({ type: 'examine', examination: { type: 'logLevel', level: undefined } });
+  return calls.operate({ type: 'examine', diagnostic: { type: 'logLevel', level: undefined } });
 }
 
 async function moveLeader(

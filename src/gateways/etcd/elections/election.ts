@@ -4,15 +4,15 @@ import { StatusCode, StatusError } from '../grpc/index.ts';
 import { changed } from '../locks/changes.ts';
 import { readRange } from '../locks/kv-client.ts';
 import { changePlace, leavePlace, oldest, queueRange, type Place } from '../locks/wait-queue.ts';
-import { awaitTurn } from '../locks/acquire.ts';
+import { acquire } from '../locks/acquire.ts';
 import type { Client } from '../node/index.ts';
-import { answering, unary, waiting, type Send, type Service } from '../services/index.ts';
+import { serverStreaming, unary, waiting, type Send, type Service } from '../services/index.ts';
 
 export const ELECTION: Service = {
   Campaign: waiting('CampaignRequest', 'CampaignResponse', campaign),
   Proclaim: unary('ProclaimRequest', 'HeaderResponse', proclaim),
   Leader: unary('LeaderRequest', 'LeaderResponse', leader),
-  Observe: answering('LeaderRequest', 'LeaderResponse', observe),
+  Observe: serverStreaming('LeaderRequest', 'LeaderResponse', observe),
   Resign: unary('ResignRequest', 'HeaderResponse', resign),
 };
 
@@ -28,8 +28,8 @@ async function campaign(
   wanted: Message<'CampaignRequest'>,
   gone: AbortSignal,
 ): Promise<Draft<'CampaignResponse'>> {
-  const turn = await awaitTurn(client, wanted, notLeader(), gone);
-  const { key, created: rev, lease, header } = turn;
+  const acquired = await acquire(client, wanted, notLeader(), gone);
+  const { key, created: rev, lease, header } = acquired;
   return { header, leader: { name: wanted.name, key, rev, lease } };
 }
 
@@ -70,13 +70,13 @@ async function observe(
   send: Send<Draft<'LeaderResponse'>>,
   gone: AbortSignal,
 ): Promise<void> {
-  let told = 0;
+  let sentRevision = 0;
   // After a change, this node has what the watch has told.
   for (let serializable = false; !gone.aborted; serializable = true) {
     const { kvs, header } = await readRange(client, { ...oldest(name), serializable });
     const [kv] = kvs;
-    if (kv !== undefined && kv.mod_revision !== told) {
-      told = kv.mod_revision;
+    if (kv !== undefined && kv.mod_revision !== sentRevision) {
+      sentRevision = kv.mod_revision;
       await send({ header, kv });
     }
     const keys = kv === undefined ? queueRange(name) : { key: kv.key };

@@ -49,7 +49,7 @@ export interface CallHandler {
 /** Answers the calls of one connection. */
 export interface Peer {
   /** All calls of this connection are refused, so it is closed after the first. */
-  readonly isRefused?: boolean;
+  readonly isRejected?: boolean;
   begin(call: Call): CallHandler;
   /** The connection is gone. All its calls have ended before. */
   closed(): void;

@@ -57,7 +57,7 @@ type Kind = 'silent' | 'client' | 'other';
 type File = (calls: Calls, kind: Kind) => void;
 
 /** All connections of one node. */
-export class Http2Door {
+export class GrpcServer {
   readonly #server: CallServer;
   readonly #connections = new Connections(LIMITS);
   readonly #silent = new Set<Calls>();
@@ -153,7 +153,7 @@ class Calls implements ConnectionHandler, CallOwner {
     this.connection.protocol = 'grpc';
     this.connection.greet();
     this.#peer = this.#server.welcome(this.tracked.socket);
-    if (this.#peer.isRefused === true) this.tracked.reject();
+    if (this.#peer.isRejected === true) this.tracked.reject();
     return this.#peer;
   }
 
@@ -171,7 +171,7 @@ class Calls implements ConnectionHandler, CallOwner {
     }
     const peer = this.admit();
     const call = new StreamCall(stream, this, peer);
-    if (peer.isRefused === true) this.connection.close();
+    if (peer.isRejected === true) this.connection.close();
     return call;
   }
 

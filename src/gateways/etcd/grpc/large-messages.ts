@@ -1,7 +1,7 @@
 /** Large messages of one connection that may be on their way at once, in bytes. */
 const MAX_BYTES = 16 * 1024 * 1024;
 
-interface Turn {
+interface Admission {
   readonly bytes: number;
   readonly begin: () => void;
 }
@@ -11,29 +11,29 @@ interface Turn {
  * much memory together. Every message that has its turn can arrive whole, so none waits for ever.
  */
 export class LargeMessages {
-  readonly #waiting = new Set<Turn>();
-  readonly #coming = new Set<Turn>();
+  readonly #waiting = new Set<Admission>();
+  readonly #coming = new Set<Admission>();
   #bytes = 0;
 
   /** Calls `begin` when the message may come. Call what is returned when it has, or will not. */
   ask(bytes: number, begin: () => void): () => void {
-    const turn: Turn = { bytes, begin };
-    this.#waiting.add(turn);
+    const admission: Admission = { bytes, begin };
+    this.#waiting.add(admission);
     this.#next();
     return () => {
-      this.#waiting.delete(turn);
-      if (this.#coming.delete(turn)) this.#bytes -= bytes;
+      this.#waiting.delete(admission);
+      if (this.#coming.delete(admission)) this.#bytes -= bytes;
       this.#next();
     };
   }
 
   #next(): void {
-    for (const turn of this.#waiting) {
-      if (this.#coming.size > 0 && this.#bytes + turn.bytes > MAX_BYTES) return;
-      this.#waiting.delete(turn);
-      this.#coming.add(turn);
-      this.#bytes += turn.bytes;
-      turn.begin();
+    for (const admission of this.#waiting) {
+      if (this.#coming.size > 0 && this.#bytes + admission.bytes > MAX_BYTES) return;
+      this.#waiting.delete(admission);
+      this.#coming.add(admission);
+      this.#bytes += admission.bytes;
+      admission.begin();
     }
   }
 }

@@ -2,7 +2,7 @@
 import { StatusCode, StatusError } from './status.ts';
 
 const HEADER_BYTES = 5;
-const MIN_ROOM_BYTES = 1024;
+const MIN_SPARE_BYTES = 1024;
 const NOTHING = new Uint8Array(0);
 
 /** The longest message whose length fits into its header. */
@@ -121,8 +121,11 @@ export class MessageReader {
   #move(added: number): void {
     const length = this.waitingBytes;
     // Never much more than was sent, whatever length the message has told.
-    const room = Math.max(added, Math.min(this.missingBytes, Math.max(length, MIN_ROOM_BYTES)));
-    const larger = new Uint8Array(length + room);
+    const spareBytes = Math.max(
+      added,
+      Math.min(this.missingBytes, Math.max(length, MIN_SPARE_BYTES)),
+    );
+    const larger = new Uint8Array(length + spareBytes);
     larger.set(this.#bytes.subarray(this.#start, this.#end));
     this.#bytes = larger;
     this.#start = 0;

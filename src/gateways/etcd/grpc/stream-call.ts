@@ -38,7 +38,7 @@ export class StreamCall implements Call, StreamHandler {
   #needsMessage = true;
   #retainedBytes = 0;
   /** Ends the turn of a large message. */
-  #endTurn: (() => void) | undefined = undefined;
+  #endAdmission: (() => void) | undefined = undefined;
 
   constructor(stream: Stream, owner: CallOwner, peer: Peer) {
     const { path, headers } = stream.request;
@@ -108,7 +108,7 @@ export class StreamCall implements Call, StreamHandler {
   }
 
   closed(): void {
-    this.#endTurn?.();
+    this.#endAdmission?.();
     this.#isOrphan = this.#isBusy && !this.#hasEnded;
     if (this.#isOrphan) this.#owner.orphans(1);
     this.#hasEnded = true;
@@ -120,8 +120,8 @@ export class StreamCall implements Call, StreamHandler {
     while (!this.#isBusy && !this.#hasEnded) {
       const message = this.#next();
       if (message === undefined) break;
-      this.#endTurn?.();
-      this.#endTurn = undefined;
+      this.#endAdmission?.();
+      this.#endAdmission = undefined;
       this.#needsMessage = false;
       const done = this.#handler.message(message);
       if (done === undefined) continue;
@@ -151,7 +151,9 @@ export class StreamCall implements Call, StreamHandler {
     }
     const lacking = missingBytes - window;
     if (lacking <= 0) return;
-    this.#endTurn ??= this.#owner.largeMessages.ask(lacking, () => this.#stream.allow(lacking));
+    this.#endAdmission ??= this.#owner.largeMessages.ask(lacking, () =>
+      this.#stream.allow(lacking),
+    );
   }
 
   #next(): Uint8Array | undefined {

@@ -23,16 +23,16 @@ export class JsonGateway {
   }
 
   /** Rejects, before any response, if the beginning of the body is too long or breaks off. */
-  async answer(path: string, exchange: HttpExchange): Promise<void> {
+  async handle(path: string, exchange: HttpExchange): Promise<void> {
     const { request, body, response } = exchange;
     const method = jsonMethodAt(path);
-    if (method === undefined || request.method !== 'POST') return refuse(method, exchange);
+    if (method === undefined || request.method !== 'POST') return reject(method, exchange);
     const first = method.isStream
       ? await body.next(0)
       : { bytes: await body.bytes(), isLast: true };
     if (request.socket.destroyed || response.hasEnded) return;
     const connection = this.#connectionOf(request.socket);
-    if (connection.peer.isRefused === true) response.closeConnection();
+    if (connection.peer.isRejected === true) response.closeConnection();
     const call = new JsonCall(method, exchange);
     const handler = connection.peer.begin(call);
     if (response.hasEnded) return handler.closed();
@@ -46,9 +46,9 @@ export class JsonGateway {
   #connectionOf(socket: Socket): JsonConnection {
     const known = this.#connections.get(socket);
     // A connection outlives the node that admitted it, if that was the node of a replica.
-    if (known !== undefined && known.peer.isRefused !== true) return known;
+    if (known !== undefined && known.peer.isRejected !== true) return known;
     const connection = new JsonConnection(this.#welcome(socket));
-    if (connection.peer.isRefused === true) return connection;
+    if (connection.peer.isRejected === true) return connection;
     this.#connections.set(socket, connection);
     socket.once('close', () => {
       this.#connections.delete(socket);
@@ -79,7 +79,7 @@ async function deliver(
   }
 }
 
-function refuse(method: JsonMethod | undefined, { request, response }: HttpExchange): void {
+function reject(method: JsonMethod | undefined, { request, response }: HttpExchange): void {
   const code = StatusCode.unimplemented;
   if (method === undefined) {
     const message = 'the API of etcd has no such path';

@@ -3,7 +3,7 @@ import { bytesToByteString, finish, HoldfastError } from '../../../base/index.ts
 import { indexTxnResult, TAKEOVER_LEVEL, type Revision } from '../../../registry/schema/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
 import type { CallScope, Client } from '../node/index.ts';
-import { answering, unary, type Service } from '../services/index.ts';
+import { serverStreaming, unary, type Service } from '../services/index.ts';
 import { hasChanged, mayHaveUnknownLease, translateTxn, type Reading } from './operations.ts';
 import { rangeStream } from './range-stream.ts';
 import { range } from './read-range.ts';
@@ -22,7 +22,7 @@ const NO_OP = {
 
 export const KV: Service = {
   Range: unary('RangeRequest', 'RangeResponse', range),
-  RangeStream: answering('RangeRequest', 'RangeStreamResponse', rangeStream),
+  RangeStream: serverStreaming('RangeRequest', 'RangeStreamResponse', rangeStream),
   Put: unary('PutRequest', 'PutResponse', put),
   DeleteRange: unary('DeleteRangeRequest', 'DeleteRangeResponse', deleteRange),
   Txn: unary('TxnRequest', 'TxnResponse', transact),
@@ -73,7 +73,7 @@ export async function transact(
   timeoutMs: number,
   scope: CallScope,
 ): Promise<Draft<'TxnResponse'>> {
-  const { command, answer } = translateTxn(request);
+  const { command, toResponse: response } = translateTxn(request);
   const ranges = onlyRanges(request);
   if (ranges !== undefined) {
     if (ranges.length > client.node.limits().maxTxnOps) throw etcdError('tooManyOps');
@@ -102,7 +102,7 @@ export async function transact(
       revision = result.revision;
     },
   };
-  return { ...answer(result, reading), header: client.headers.at(result.revision) };
+  return { ...response(result, reading), header: client.headers.at(result.revision) };
 }
 
 /** An invalid transaction is too long, changes a key twice, or reads a future revision. */

@@ -38,7 +38,7 @@ export async function readLargeRanges(
     heapBytes += RECORD_HEAP_BYTES * kept;
   }
   if (heapBytes > client.connection.maxResponseHeapBytes) throw etcdError('tooManyRequests');
-  await scope.awaitTurn(heapBytes);
+  await scope.awaitAdmission(heapBytes);
   const reader = await openReader(client, queries, timeoutMs, scope);
   const responses: Draft<'RangeResponse'>[] = [];
   for (const [i, query] of queries.entries()) {

@@ -29,12 +29,15 @@ export interface Reading {
 interface Translated {
   readonly ops: readonly TxnOp[];
   /** Makes the answer from the results of `ops`. */
-  readonly answer: (results: readonly IndexedOpResult[], reading: Reading) => Draft<'ResponseOp'>;
+  readonly toResponse: (
+    results: readonly IndexedOpResult[],
+    reading: Reading,
+  ) => Draft<'ResponseOp'>;
 }
 
 export interface TranslatedTxn {
   readonly command: TxnCommand;
-  readonly answer: (result: IndexedBranch, reading: Reading) => Draft<'TxnResponse'>;
+  readonly toResponse: (result: IndexedBranch, reading: Reading) => Draft<'TxnResponse'>;
 }
 
 /** @throws StatusError */
@@ -49,12 +52,12 @@ export function translateTxn(txn: Message<'TxnRequest'>): TranslatedTxn {
       success: success.flatMap(({ ops }) => ops),
       failure: failure.flatMap(({ ops }) => ops),
     },
-    answer: ({ succeeded, results }, reading) => {
+    toResponse: ({ succeeded, results }, reading) => {
       let at = 0;
-      const responses = (succeeded ? success : failure).map(({ ops, answer }) => {
+      const responses = (succeeded ? success : failure).map(({ ops, toResponse: response }) => {
         const own = results.slice(at, at + ops.length);
         at += ops.length;
-        return answer(own, reading);
+        return response(own, reading);
       });
       // Nested transactions have an empty header.
       return { header: {}, succeeded, responses };
@@ -69,10 +72,12 @@ function translate(op: Message<'RequestOp'>): Translated {
   if (put !== undefined) return translatePut(put);
   if (deletion !== undefined) return translateDeletion(deletion);
   if (txn === undefined) throw etcdError('keyNotFound');
-  const { command, answer } = translateTxn(txn);
+  const { command, toResponse: response } = translateTxn(txn);
   return {
     ops: [command],
-    answer: ([result], reading) => ({ response_txn: answer(resultOf('txn', result), reading) }),
+    toResponse: ([result], reading) => ({
+      response_txn: response(resultOf('txn', result), reading),
+    }),
   };
 }
 
@@ -82,7 +87,7 @@ function translateRange(request: Message<'RangeRequest'>): Translated {
   if (request.count_only) {
     return {
       ops: [count],
-      answer: ([counted], { header }) => ({
+      toResponse: ([counted], { header }) => ({
         response_range: { header: header(), count: resultOf('count', counted).count },
       }),
     };
@@ -91,7 +96,7 @@ function translateRange(request: Message<'RangeRequest'>): Translated {
   const countsForFree = request.range_end.length > 0 && query.revision === 0;
   return {
     ops: leavesOut(query) || countsForFree ? [query, count] : [query],
-    answer: ([found, counted], { leases, header }) => {
+    toResponse: ([found, counted], { leases, header }) => {
       const { records, more } = resultOf('range', found);
       const kvs = keyValues(records, leases);
       const all = counted === undefined ? kvs.length : resultOf('count', counted).count;
@@ -116,7 +121,7 @@ function translatePut(request: Message<'PutRequest'>): Translated {
   };
   return {
     ops: request.prev_kv ? [{ type: 'get', key }, put] : [put],
-    answer: ([first], { leases, header, changed }) => {
+    toResponse: ([first], { leases, header, changed }) => {
       const before = request.prev_kv ? viewIn(first).record : undefined;
       changed();
       const previous = before === undefined ? {} : { prev_kv: keyValue(before, leases) };
@@ -132,7 +137,7 @@ function translateDeletion(request: Message<'DeleteRangeRequest'>): Translated {
   const before = { type: 'range', ...range, limit: 0, keysOnly: false, revision: 0 } as TxnOp;
   return {
     ops: request.prev_kv ? [before, deletion] : [deletion],
-    answer: (results, { leases, header, changed }) => {
+    toResponse: (results, { leases, header, changed }) => {
       const { deleted } = resultOf('deleteRange', results.at(-1));
       const found = request.prev_kv ? resultOf('range', results[0]).records : [];
       if (deleted > 0) changed();

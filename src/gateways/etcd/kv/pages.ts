@@ -2,7 +2,7 @@
 import type {
   KeyRecord,
   RangeQuery,
-  RegistryAnswer,
+  QueryResponse,
   Revision,
 } from '../../../registry/schema/index.ts';
 import type { Client } from '../node/index.ts';
@@ -34,15 +34,15 @@ export function readPage(
 ): Promise<Page> {
   return calls
     .query('range', query, consistency, timeoutMs)
-    .then((answer) => pageOf(query, answer));
+    .then((response) => pageOf(query, response));
 }
 
-function pageOf(query: RangeQuery, answer: RegistryAnswer & { type: 'range' }): Page {
-  const { views, more, revision: latest } = answer;
+function pageOf(query: RangeQuery, response: QueryResponse & { type: 'range' }): Page {
+  const { views, more, revision: latest } = response;
   const records = recordsIn(views);
   const revision = query.revision === 0 ? latest : query.revision;
   if (!more) return { records, more, revision, latest, rest: undefined };
-  const start = answer.next ?? `${records.at(-1)!.key}\0`;
+  const start = response.next ?? `${records.at(-1)!.key}\0`;
   return { records, more, revision, latest, rest: { ...query, start, revision } };
 }
 
@@ -56,9 +56,9 @@ export async function countAt(
   const revision = query.revision === 0 ? first.revision : query.revision;
   while (next !== undefined) {
     const rest = { ...query, start: next, revision };
-    const answer = await calls.query('count', rest, 'local', timeoutMs);
-    count += answer.count;
-    next = answer.next;
+    const response = await calls.query('count', rest, 'local', timeoutMs);
+    count += response.count;
+    next = response.next;
   }
   return { count, latest: first.revision };
 }

@@ -16,7 +16,7 @@ export const LEASE: Service = {
   LeaseKeepAlive: stream(
     'LeaseKeepAliveRequest',
     'LeaseKeepAliveResponse',
-    (client, outlet) => new Renewals(client, outlet),
+    (client, sink) => new Renewals(client, sink),
   ),
   LeaseTimeToLive: unary('LeaseTimeToLiveRequest', 'LeaseTimeToLiveResponse', timeToLive),
   LeaseLeases: unary('EmptyRequest', 'LeaseLeasesResponse', list),
@@ -85,9 +85,9 @@ async function keysOf({ calls }: Client, id: bigint, timeoutMs: number): Promise
   for (let more = true; more;) {
     const after = names.at(-1) ?? '';
     const page = { type: 'session', session: 0 as SessionId, lease, after, limit: 0 } as const;
-    const answer = await calls.query('session', page, 'linearizable', timeoutMs);
-    names.push(...answer.names);
-    more = answer.more;
+    const response = await calls.query('session', page, 'linearizable', timeoutMs);
+    names.push(...response.names);
+    more = response.more;
   }
   return names.map(byteStringToBytes);
 }

@@ -2,7 +2,7 @@ import { alarms } from '../../../system/index.ts';
 import { leaseIdOf, statusOf, type Draft, type Message } from '../api/index.ts';
 import { OK } from '../grpc/index.ts';
 import type { Client } from '../node/index.ts';
-import type { StreamInlet, StreamOutlet } from '../services/index.ts';
+import type { StreamInlet, StreamSink } from '../services/index.ts';
 
 const TIMEOUT_MS = 5_000;
 const SECOND_MS = 1_000;
@@ -14,13 +14,13 @@ const MAX_WAITING = 1_000;
 /** A stream of renewals. Those that arrive while the leader is asked go to it together. */
 export class Renewals implements StreamInlet<Message<'LeaseKeepAliveRequest'>> {
   readonly #client: Client;
-  readonly #outlet: StreamOutlet<Draft<'LeaseKeepAliveResponse'>>;
+  readonly #sink: StreamSink<Draft<'LeaseKeepAliveResponse'>>;
   #waiting: bigint[] = [];
   #asking: Promise<void> | undefined = undefined;
 
-  constructor(client: Client, outlet: StreamOutlet<Draft<'LeaseKeepAliveResponse'>>) {
+  constructor(client: Client, sink: StreamSink<Draft<'LeaseKeepAliveResponse'>>) {
     this.#client = client;
-    this.#outlet = outlet;
+    this.#sink = sink;
   }
 
   message({ ID }: Message<'LeaseKeepAliveRequest'>): Promise<void> | undefined {
@@ -30,8 +30,8 @@ export class Renewals implements StreamInlet<Message<'LeaseKeepAliveRequest'>> {
   }
 
   halfClosed(): void {
-    if (this.#asking === undefined) this.#outlet.end(OK);
-    else void this.#asking.then(() => this.#outlet.end(OK));
+    if (this.#asking === undefined) this.#sink.end(OK);
+    else void this.#asking.then(() => this.#sink.end(OK));
   }
 
   closed(): void {
@@ -46,7 +46,7 @@ export class Renewals implements StreamInlet<Message<'LeaseKeepAliveRequest'>> {
         await this.#renew(ids);
       }
     } catch (error) {
-      this.#outlet.end(statusOf(error));
+      this.#sink.end(statusOf(error));
     }
     this.#asking = undefined;
   }
@@ -56,10 +56,10 @@ export class Renewals implements StreamInlet<Message<'LeaseKeepAliveRequest'>> {
     // The answers must not seem newer than the leases that they are about.
     const header = headers.at();
     const query = { type: 'leases', renew: true, areSessions: false } as const;
-    const answer = await calls.leaderQuery({ ...query, leases: ids.map(leaseIdOf) }, TIMEOUT_MS);
+    const response = await calls.leaderQuery({ ...query, leases: ids.map(leaseIdOf) }, TIMEOUT_MS);
     ids.forEach((ID, i) => {
-      const ttlMs = answer.leases[i]?.ttlMs ?? 0;
-      this.#outlet.send({ header, ID, TTL: Math.floor(ttlMs / SECOND_MS) });
+      const ttlMs = response.leases[i]?.ttlMs ?? 0;
+      this.#sink.send({ header, ID, TTL: Math.floor(ttlMs / SECOND_MS) });
     });
   }
 }

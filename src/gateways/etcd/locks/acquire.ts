@@ -27,7 +27,7 @@ export interface Wanted {
 }
 
 /** The client's place is the first of the queue. */
-export interface Turn extends Place {
+export interface Acquired extends Place {
   readonly lease: bigint;
   readonly header: Draft<'ResponseHeader'> | undefined;
 }
@@ -37,12 +37,12 @@ export interface Turn extends Place {
  *
  * @param lost what is thrown if the place vanishes meanwhile, as it does with its lease
  */
-export async function awaitTurn(
+export async function acquire(
   client: Client,
   wanted: Wanted,
   lost: Error,
   gone: AbortSignal,
-): Promise<Turn> {
+): Promise<Acquired> {
   if (wanted.lease !== 0n) return awaitWith(client, wanted, lost, gone);
   const { ID: lease = 0n } = await grant(client, { ID: 0n, TTL: TTL_S }, STEP_MS);
   const stop = keepAlive(client, lease);
@@ -66,7 +66,7 @@ async function awaitWith(
   { name, lease, value }: Wanted,
   lost: Error,
   gone: AbortSignal,
-): Promise<Turn> {
+): Promise<Acquired> {
   const sharing = sharePlace(client.node, placeKey(name, lease));
   try {
     while (!gone.aborted) {

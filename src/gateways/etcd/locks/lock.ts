@@ -4,7 +4,7 @@ import { StatusCode, StatusError } from '../grpc/index.ts';
 import { deleteRange } from '../kv/kv.ts';
 import type { CallScope, Client } from '../node/index.ts';
 import { unary, waiting, type Service } from '../services/index.ts';
-import { awaitTurn } from './acquire.ts';
+import { acquire } from './acquire.ts';
 
 const ONE_KEY = new Uint8Array(0);
 const NO_VALUE = new Uint8Array(0);
@@ -20,7 +20,7 @@ async function lock(
   gone: AbortSignal,
 ): Promise<Draft<'LockResponse'>> {
   const lost = new StatusError(StatusCode.unknown, 'mutex: session is expired');
-  const { key, header } = await awaitTurn(client, { name, lease, value: NO_VALUE }, lost, gone);
+  const { key, header } = await acquire(client, { name, lease, value: NO_VALUE }, lost, gone);
   return { header, key };
 }
 

@@ -113,7 +113,7 @@ export class CallMetrics {
 }
 
 function typeOf(method: UnaryMethod | StreamMethod): string {
-  if (method.type === 'unary' || method.answersOnce === true) return 'unary';
+  if (method.type === 'unary' || method.respondsOnce === true) return 'unary';
   return method.takesOneRequest === true ? 'server_stream' : 'bidi_stream';
 }
 

@@ -9,7 +9,7 @@ const PATIENCE_MS = 4_000;
  * Lets calls wait while a new cluster elects its first leader and raises its level. etcd takes no
  * connections before that, so scripts begin to call at once.
  */
-export class Founding {
+export class BootstrapWait {
   readonly #node: EtcdNode;
   readonly #lateAtMs = machineClock.now() + PATIENCE_MS;
   #over: Promise<void> | undefined = undefined;

@@ -18,10 +18,10 @@ export class CallScope {
   }
 
   /** Resolves once the budget for connections has capacity for a large response. */
-  awaitTurn(heapBytes: number): Promise<void> {
+  awaitAdmission(heapBytes: number): Promise<void> {
     return this.until((begin) => {
       const response = { heapBytes, begin: () => begin(), abort: () => this.close() };
-      this.#keep(this.#connection.awaitTurn(response));
+      this.#keep(this.#connection.awaitAdmission(response));
     });
   }
 

@@ -69,7 +69,7 @@ export class Callers {
       this.#logins.set(token, login);
       return this.#clientFor(login, headers);
     } catch (error) {
-      if (!isRefused(error) && !node.logins.isOpen) throw error;
+      if (!isRejected(error) && !node.logins.isOpen) throw error;
       return this.#clientFor(ENDED, headers);
     }
   }
@@ -145,7 +145,7 @@ function textOf(header: Texts[string]): string | undefined {
   return typeof header === 'string' ? header : header?.[0];
 }
 
-function isRefused(error: unknown): boolean {
+function isRejected(error: unknown): boolean {
   if (!(error instanceof HoldfastError)) return false;
   return error.code === 'not-logged-in' || error.code === 'invalid-argument';
 }

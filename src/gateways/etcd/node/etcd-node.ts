@@ -92,7 +92,7 @@ export interface EtcdLogins {
 /** The time and the memory that a node gives to the connection of a client. */
 export interface ClientConnection extends Pick<
   TrackedConnection,
-  'awaitTurn' | 'count' | 'maxResponseHeapBytes'
+  'awaitAdmission' | 'count' | 'maxResponseHeapBytes'
 > {
   readonly work: Pick<TrackedConnection['work'], 'run'>;
 }

@@ -11,7 +11,7 @@ export {
   type RangeReader,
   type Visit,
 } from './etcd-node.ts';
-export { Founding } from './bootstrap-wait.ts';
+export { BootstrapWait } from './bootstrap-wait.ts';
 export { LeaderWatch } from './leader-watch.ts';
 export { LeaseNames } from './lease-names.ts';
 export {

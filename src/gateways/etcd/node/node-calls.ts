@@ -9,19 +9,19 @@ import {
   type Consistency,
 } from '../../../base/index.ts';
 import {
-  decodeAnswer,
-  decodeLeaseAnswer,
+  decodeQueryResponse,
+  decodeLeaseResponse,
   decodeResult,
   encodeCommand,
   encodeLeaseQuery,
   encodeQuery,
-  isRefusal as isEncodedRefusal,
-  type LeaseAnswer,
+  isRejection as isEncodedError,
+  type LeaseResponse,
   type LeaseQuery,
-  type RegistryAnswer,
+  type QueryResponse,
   type RegistryCommand,
   type RegistryQuery,
-  type RegistryRefusal,
+  type RegistryError,
   type RegistryResult,
   type SessionId,
   type TxnCommand,
@@ -46,7 +46,7 @@ type Asked = WithoutId<Request>;
 type Operation = Extract<Request, { type: 'member' | 'transfer' | 'examine' }>;
 type ResultOf<Type extends RegistryResult['type']> = Extract<RegistryResult, { type: Type }>;
 type Read<Result> = (payload: Uint8Array) => Result;
-type AnswerOf<Type extends RegistryAnswer['type']> = Extract<RegistryAnswer, { type: Type }>;
+type ResponseOf<Type extends QueryResponse['type']> = Extract<QueryResponse, { type: Type }>;
 
 /** What the node sends on a watch. */
 export type WatchNews = Extract<Response, { type: 'watchStarted' | 'watchEvents' | 'watchEnded' }>;
@@ -133,7 +133,7 @@ export class NodeCalls {
   /** Like `propose`, but the result stays encoded, since it may have very many records. */
   transact(command: TxnCommand, timeoutMs: number): Promise<Uint8Array> {
     const read = (payload: Uint8Array): Uint8Array => {
-      if (isEncodedRefusal(payload)) this.#decoded('txn', command, payload);
+      if (isEncodedError(payload)) this.#decoded('txn', command, payload);
       return payload;
     };
     return this.#write(read, command, timeoutMs);
@@ -197,24 +197,24 @@ export class NodeCalls {
     return write();
   }
 
-  query<Type extends RegistryAnswer['type']>(
+  query<Type extends QueryResponse['type']>(
     type: Type,
     query: RegistryQuery,
     consistency: Consistency,
     timeoutMs: number,
-  ): Promise<AnswerOf<Type>> {
+  ): Promise<ResponseOf<Type>> {
     const request = { type: 'query', query: encodeQuery(query), consistency, timeoutMs } as const;
-    return this.#call(request, (payload) => expected(type, decodeAnswer(payload)));
+    return this.#call(request, (payload) => expected(type, decodeQueryResponse(payload)));
   }
 
   /** Asks the leader, which alone knows how long leases have left. */
-  async leaderQuery<Type extends LeaseAnswer['type']>(
+  async leaderQuery<Type extends LeaseResponse['type']>(
     query: LeaseQuery & { readonly type: Type },
     timeoutMs: number,
-  ): Promise<Extract<LeaseAnswer, { type: Type }>> {
+  ): Promise<Extract<LeaseResponse, { type: Type }>> {
     const bytes = encodeLeaseQuery(query);
     return await this.#call({ type: 'leaderQuery', query: bytes, timeoutMs }, (payload) =>
-      expected(query.type, decodeLeaseAnswer(payload)),
+      expected(query.type, decodeLeaseResponse(payload)),
     );
   }
 
@@ -344,13 +344,13 @@ export class NodeCalls {
 /** Throws the refusal if there is one. */
 function expected<Found extends { readonly type: string }, Type extends string>(
   type: Type,
-  found: Found | RegistryRefusal,
+  found: Found | RegistryError,
 ): Extract<Found, { readonly type: Type }> {
   if (found.type === type) return found as Extract<Found, { readonly type: Type }>;
-  if (!isRefusal(found)) throw new HoldfastError('internal', `unexpected ${found.type}`);
+  if (!isRejection(found)) throw new HoldfastError('internal', `unexpected ${found.type}`);
   throw new HoldfastError(found.code, byteStringToUtf8(found.message), { fields: fieldsOf(found) });
 }
 
-function isRefusal(found: { readonly type: string }): found is RegistryRefusal {
+function isRejection(found: { readonly type: string }): found is RegistryError {
   return found.type === 'error';
 }

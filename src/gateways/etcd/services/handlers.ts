@@ -23,7 +23,7 @@ const DEAF: CallHandler = {
   closed: () => undefined,
 };
 
-export function refuse(call: Call, status: Status): CallHandler {
+export function reject(call: Call, status: Status): CallHandler {
   call.end(status);
   return DEAF;
 }
@@ -43,7 +43,7 @@ export function later<T>(
   let isGivenUp = false;
   const begun = ready
     .then((value) => (isGivenUp ? DEAF : begin(value)))
-    .catch((error: unknown) => refuse(call, statusOf(error)));
+    .catch((error: unknown) => reject(call, statusOf(error)));
   return {
     message: async (message) => (await begun).message(message),
     halfClosed: () => void begun.then((handler) => handler.halfClosed()),
@@ -60,12 +60,12 @@ export function handlerFor(
   any: AnyCall,
 ): CallHandler {
   return method.type === 'unary'
-    ? new SingleAnswer(client, method, any)
+    ? new UnaryHandler(client, method, any)
     : streaming(client, method, any);
 }
 
 /** Answers a call of one message with one. */
-class SingleAnswer implements CallHandler {
+class UnaryHandler implements CallHandler {
   readonly #client: Client;
   readonly #method: UnaryMethod;
   readonly #any: AnyCall;
@@ -87,13 +87,13 @@ class SingleAnswer implements CallHandler {
     const { response } = this.#method;
     try {
       // The connection paces its requests by their number, which is enough for small ones.
-      const answer = await (bytes.length < SMALL_MESSAGE_BYTES
-        ? this.#answer(bytes)
-        : Promise.resolve(call.pace(bytes.length, () => this.#answer(bytes))));
-      if (isLong(codec.plans.get(response)!, answer)) {
-        await sendInPieces(this.#any, response, answer, this.#scope);
+      const result = await (bytes.length < SMALL_MESSAGE_BYTES
+        ? this.#respond(bytes)
+        : Promise.resolve(call.pace(bytes.length, () => this.#respond(bytes))));
+      if (isLong(codec.plans.get(response)!, result)) {
+        await sendInPieces(this.#any, response, result, this.#scope);
       } else {
-        call.send(format.encode(response, answer));
+        call.send(format.encode(response, result));
       }
       call.end(OK);
     } catch (error) {
@@ -103,12 +103,12 @@ class SingleAnswer implements CallHandler {
     }
   }
 
-  #answer(bytes: Uint8Array): Promise<object> {
+  #respond(bytes: Uint8Array): Promise<object> {
     const { call, format } = this.#any;
     const timeoutMs = Math.min(call.timeoutMs ?? TIMEOUT_MS, TIMEOUT_MS);
     const maxItems = maxRequestItems(this.#client.node.limits().maxTxnOps);
     const request = format.decode(this.#method.request, bytes, maxItems);
-    return this.#method.answer(this.#client, request, timeoutMs, this.#scope);
+    return this.#method.handle(this.#client, request, timeoutMs, this.#scope);
   }
 
   halfClosed(): void {

@@ -9,24 +9,24 @@ export interface UnaryMethod {
   readonly request: MessageName;
   readonly response: MessageName;
   /** Rejects with what `statusOf` understands. The scope stays open until the response is sent. */
-  answer(client: Client, request: unknown, timeoutMs: number, scope: CallScope): Promise<object>;
+  handle(client: Client, request: unknown, timeoutMs: number, scope: CallScope): Promise<object>;
 }
 
 export function unary<Request extends MessageName, Response extends MessageName>(
   request: Request,
   response: Response,
-  answer: (
+  handler: (
     client: Client,
     request: Message<Request>,
     timeoutMs: number,
     scope: CallScope,
   ) => Promise<Draft<Response>>,
 ): UnaryMethod {
-  return { type: 'unary', request, response, answer };
+  return { type: 'unary', request, response, handle: handler };
 }
 
 /** What goes to the client of a stream. */
-export interface StreamOutlet<Response> {
+export interface StreamSink<Response> {
   readonly format: MessageFormat;
   /** `sent` is called once the client's windows have let the message pass. */
   send(response: Response, sent?: () => void): void;
@@ -57,14 +57,14 @@ export interface StreamMethod {
   /** Further messages are ignored, and the first may be kept until the call ends. */
   readonly takesOneRequest?: true;
   /** There is one request and one answer, which may take as long as the client waits. */
-  readonly answersOnce?: true;
-  open(client: Client, outlet: StreamOutlet<object>): StreamInlet<unknown>;
+  readonly respondsOnce?: true;
+  open(client: Client, sink: StreamSink<object>): StreamInlet<unknown>;
 }
 
 export function stream<Request extends MessageName, Response extends MessageName>(
   request: Request,
   response: Response,
-  open: (client: Client, outlet: StreamOutlet<Draft<Response>>) => StreamInlet<Message<Request>>,
+  open: (client: Client, sink: StreamSink<Draft<Response>>) => StreamInlet<Message<Request>>,
 ): StreamMethod {
   return { type: 'stream', request, response, open };
 }

@@ -13,7 +13,7 @@ import {
   type ImportedUser,
   type LoginWay,
 } from '../../../registry/schema/index.ts';
-import { keysOfPassword, strangersHash, verifierOf } from '../../../wire/index.ts';
+import { keysOfPassword, unknownUserHash, verifierOf } from '../../../wire/index.ts';
 import { rangeOf, verbsOf } from '../auth/permissions.ts';
 import type { BoltDatabase } from './bolt.ts';
 import { records } from './records.ts';
@@ -86,7 +86,7 @@ export async function withLogins(
     const logins: LoginWay[] = [{ type: 'certificate', name: COMMON_NAME_PREFIX + name }];
     const password = passwords.get(byteStringToUtf8(name));
     if (password !== undefined) {
-      const hash = strangersHash(derived('salts'), name);
+      const hash = unknownUserHash(derived('salts'), name);
       const verifier = verifierOf(await keysOfPassword(password, hash));
       logins.push({ type: 'password', ...hash, ...verifier });
     }

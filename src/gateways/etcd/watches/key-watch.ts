@@ -4,7 +4,7 @@ import { reasonOf, statusOf, type Draft, type Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import { keyRange } from '../kv/key-ranges.ts';
 import type { Client, NodeWatch, WatchNews, WatchReceiver } from '../node/index.ts';
-import type { StreamOutlet } from '../services/index.ts';
+import type { StreamSink } from '../services/index.ts';
 import { wishOf, withBatch, type Batch, type Wish } from './batches.ts';
 import { resumptionOf } from './resumption.ts';
 
@@ -16,7 +16,7 @@ const RESERVED: KeyRange = { start: '\0', end: '\0\0' };
 /** The stream that carries a watch, and others. */
 export interface WatchOwner {
   readonly client: Client;
-  readonly outlet: StreamOutlet<Draft<'WatchResponse'>>;
+  readonly sink: StreamSink<Draft<'WatchResponse'>>;
   /** `sentUpTo` of a watch has grown. */
   advanced(): void;
   /** The client was told that this watch is over. */
@@ -49,7 +49,7 @@ export class KeyWatch implements WatchReceiver {
   /** The client was sent everything up to this revision. */
   sentUpTo = 0;
   /** The client's position: the revision in the latest message, or the one before its start. */
-  toldUpTo: number;
+  reportedUpTo: number;
   /** A mark was asked for up to here. */
   #asked = 0;
 
@@ -61,11 +61,11 @@ export class KeyWatch implements WatchReceiver {
   ) {
     this.#owner = owner;
     this.#id = id;
-    this.#idPart = owner.outlet.part({ watch_id: id });
+    this.#idPart = owner.sink.part({ watch_id: id });
     this.#range = range;
-    this.#wish = wishOf(request, owner.outlet.format);
+    this.#wish = wishOf(request, owner.sink.format);
     this.#from = Math.max(0, request.start_revision);
-    this.toldUpTo = this.#from - 1;
+    this.reportedUpTo = this.#from - 1;
     this.#wantsProgress = request.progress_notify;
   }
 
@@ -111,7 +111,7 @@ export class KeyWatch implements WatchReceiver {
   }
 
   /** Called regularly: tells the client the latest revision if there was no event since. */
-  tellIfQuiet(revision: number): void {
+  markIfQuiet(revision: number): void {
     if (this.#wantsProgress && this.#wasQuiet) this.#watch?.markAt(revision);
     this.#wasQuiet = true;
   }
@@ -184,25 +184,25 @@ export class KeyWatch implements WatchReceiver {
   }
 
   #events(payload: Uint8Array): Promise<void> | undefined {
-    const { client, outlet } = this.#owner;
+    const { client, sink } = this.#owner;
     const sent = withBatch(client, payload, this.#wish, this);
-    return sent?.catch((error: unknown) => outlet.end(statusOf(error)));
+    return sent?.catch((error: unknown) => sink.end(statusOf(error)));
   }
 
   sendBatch({ messages, revision }: Batch, bytes: number): void {
     if (this.#isOver) return;
-    const { client, outlet } = this.#owner;
+    const { client, sink } = this.#owner;
     const sent = this.#confirmation(bytes);
     const last = messages.length - 1;
     // A watch from a revision that is yet to come has everything before it, as the node sees it.
     const reached = Math.min(revision, client.node.revision());
     // A progress notice from a node that lags would lead the client back.
-    const sendsProgress = this.#wantsProgress && reached >= this.toldUpTo;
-    if (last >= 0 || sendsProgress) this.toldUpTo = reached;
+    const sendsProgress = this.#wantsProgress && reached >= this.reportedUpTo;
+    if (last >= 0 || sendsProgress) this.reportedUpTo = reached;
     if (last >= 0) {
       this.#wasQuiet = false;
       for (let i = 0; i <= last; i++) {
-        outlet.share(messages[i]!, this.#idPart, i === last ? sent : undefined);
+        sink.share(messages[i]!, this.#idPart, i === last ? sent : undefined);
       }
     } else {
       if (sendsProgress) this.#send({ header: client.headers.at(reached) });
@@ -221,7 +221,7 @@ export class KeyWatch implements WatchReceiver {
   }
 
   #send(response: Draft<'WatchResponse'>): void {
-    this.#owner.outlet.send({ ...response, watch_id: this.#id });
+    this.#owner.sink.send({ ...response, watch_id: this.#id });
   }
 
   /**
@@ -246,7 +246,7 @@ export class KeyWatch implements WatchReceiver {
     if (status.code === StatusCode.unavailable) {
       this.#isOver = true;
       // Clients then go on at another node, or later.
-      this.#owner.outlet.end(status);
+      this.#owner.sink.end(status);
       this.#begun();
       return;
     }

@@ -2,7 +2,7 @@
 import { alarms } from '../../../system/index.ts';
 import type { Draft, Message } from '../api/index.ts';
 import type { Client } from '../node/index.ts';
-import { stream, type Service, type StreamInlet, type StreamOutlet } from '../services/index.ts';
+import { stream, type Service, type StreamInlet, type StreamSink } from '../services/index.ts';
 import { KeyWatch, type WatchOwner } from './key-watch.ts';
 
 /** How often watches without events that want it are told the latest revision. */
@@ -11,12 +11,12 @@ const PROGRESS_MS = 5_000;
 const ALL = -1n;
 
 export const WATCH: Service = {
-  Watch: stream('WatchRequest', 'WatchResponse', (client, outlet) => new Watches(client, outlet)),
+  Watch: stream('WatchRequest', 'WatchResponse', (client, sink) => new Watches(client, sink)),
 };
 
 class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
   readonly client: Client;
-  readonly outlet: StreamOutlet<Draft<'WatchResponse'>>;
+  readonly sink: StreamSink<Draft<'WatchResponse'>>;
   readonly #watches = new Map<bigint, KeyWatch>();
   #nextId = 0n;
   /** Progress requests that wait for an answer, which tells this revision or a later one. */
@@ -24,9 +24,9 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
   #wanted = 0;
   #cancelTimer: (() => void) | undefined = undefined;
 
-  constructor(client: Client, outlet: StreamOutlet<Draft<'WatchResponse'>>) {
+  constructor(client: Client, sink: StreamSink<Draft<'WatchResponse'>>) {
     this.client = client;
-    this.outlet = outlet;
+    this.sink = sink;
   }
 
   message(request: Message<'WatchRequest'>): Promise<void> | void {
@@ -46,12 +46,12 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
   }
 
   advanced(): void {
-    this.#tellProgress();
+    this.#sendProgress();
   }
 
   ended(id: bigint): void {
     this.#watches.delete(id);
-    this.#tellProgress();
+    this.#sendProgress();
   }
 
   /** Resolves once the watch has begun or was refused, so that answers keep their order. */
@@ -59,13 +59,13 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
     const isChosen = request.watch_id !== 0n;
     const id = isChosen ? request.watch_id : this.#freeId();
     if (this.#watches.has(id)) {
-      return this.#refuse('mvcc: duplicate watch ID provided on the WatchStream');
+      return this.#reject('mvcc: duplicate watch ID provided on the WatchStream');
     }
     const watch = KeyWatch.of(this, id, request);
-    if (watch === undefined) return this.#refuse('mvcc: watcher range is empty');
+    if (watch === undefined) return this.#reject('mvcc: watcher range is empty');
     this.#watches.set(id, watch);
     if (!isChosen) this.#nextId++;
-    if (request.progress_notify) this.#cancelTimer ??= this.#tellRegularly();
+    if (request.progress_notify) this.#cancelTimer ??= this.#scheduleProgress();
     await watch.begin();
   }
 
@@ -75,8 +75,8 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
     return this.#nextId;
   }
 
-  #refuse(reason: string): void {
-    this.outlet.send({
+  #reject(reason: string): void {
+    this.sink.send({
       header: this.client.headers.at(),
       watch_id: ALL,
       created: true,
@@ -89,42 +89,45 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
     const watch = this.#watches.get(id);
     if (watch === undefined) return;
     watch.cancel();
-    this.outlet.send({ header: this.client.headers.at(), watch_id: id, canceled: true });
+    this.sink.send({ header: this.client.headers.at(), watch_id: id, canceled: true });
     this.ended(id);
   }
 
   #askProgress(): void {
     this.#requests += 1;
     this.#wanted = Math.max(this.#wanted, this.client.node.revision());
-    this.#tellProgress();
+    this.#sendProgress();
   }
 
   /**
    * Answers once all watches are as far as the one that is ahead. Clients take the revision for
    * their place in all of them, so none may have been sent later events, or begin later.
    */
-  #tellProgress(): void {
+  #sendProgress(): void {
     if (this.#requests === 0) return;
     const watches = [...this.#watches.values()];
-    const ahead = watches.reduce((most, { toldUpTo }) => Math.max(most, toldUpTo), this.#wanted);
+    const ahead = watches.reduce(
+      (most, { reportedUpTo }) => Math.max(most, reportedUpTo),
+      this.#wanted,
+    );
     if (ahead > this.client.node.revision()) {
       // A watch has resumed beyond this node. Its next mark shows that the node has caught up.
-      watches.find(({ toldUpTo }) => toldUpTo === ahead)?.askProgress(ahead + 1);
+      watches.find(({ reportedUpTo }) => reportedUpTo === ahead)?.askProgress(ahead + 1);
       return;
     }
     const behind = watches.filter(({ sentUpTo }) => sentUpTo < ahead);
     for (const watch of behind) watch.askProgress(ahead);
     if (behind.length > 0) return;
     for (; this.#requests > 0; this.#requests--) {
-      this.outlet.send({ header: this.client.headers.at(ahead), watch_id: ALL });
+      this.sink.send({ header: this.client.headers.at(ahead), watch_id: ALL });
     }
   }
 
-  #tellRegularly(): () => void {
+  #scheduleProgress(): () => void {
     return alarms.set(PROGRESS_MS, () => {
       const revision = this.client.node.revision();
-      for (const watch of this.#watches.values()) watch.tellIfQuiet(revision);
-      this.#cancelTimer = this.#tellRegularly();
+      for (const watch of this.#watches.values()) watch.markIfQuiet(revision);
+      this.#cancelTimer = this.#scheduleProgress();
     });
   }
 }

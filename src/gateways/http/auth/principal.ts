@@ -5,13 +5,13 @@ import type { Registry } from '../../../client/index.ts';
 import { namesShownBy, readLoginToken } from '../../../wire/index.ts';
 import type { HttpLogins, HttpNode, LoginAccess, PageUser } from '../http-node.ts';
 import { HttpError, json, type Reply } from '../reply.ts';
-import { spareError, strangerError, type Trust } from '../rights.ts';
+import { spareError, unauthenticatedError, type Trust } from '../rights.ts';
 import { isLocalCookie, LOCAL_SECONDS, LocalLogins } from './local-logins.ts';
 import { PageTokens } from './page-tokens.ts';
 import { cookieFor, cookieIn, cookieName, loginBy, secretIn } from './secrets.ts';
 
 /** As whom a request acts, and what to show. */
-export interface Visitor extends PageUser, LoginAccess {
+export interface Principal extends PageUser, LoginAccess {
   /** Two answers may differ only if this does. */
   readonly key: string;
   /** Whether it has proven who it is, or nobody has to. */
@@ -29,7 +29,7 @@ const CLUSTER_TIMEOUT_MS = 2_000;
 const ALL = [{ start: '', end: undefined }];
 const NO_USERS: LoginAccess = { user: undefined, seesSessions: true, reads: ALL, seesLocks: ALL };
 
-export class Visitors {
+export class Principals {
   readonly #node: HttpNode;
   readonly #tokens = new PageTokens();
   readonly #local = new LocalLogins();
@@ -43,27 +43,27 @@ export class Visitors {
   }
 
   /** @throws HttpError, HoldfastError `not-logged-in`, `overloaded` */
-  async of(request: HttpRequest, trust: Trust): Promise<Visitor> {
+  async of(request: HttpRequest, trust: Trust): Promise<Principal> {
     const { logins, spare } = this.#node;
     if (spare?.mayBeClosed === true) throw spareError();
     const { socket, headers } = request;
     if (logins === undefined) {
-      if (trust === 'stranger') throw strangerError();
-      return visitorAt(request, GUEST, NO_USERS, { key: '', isKnown: true, hasCookie: false });
+      if (trust === 'stranger') throw unauthenticatedError();
+      return principalAt(request, GUEST, NO_USERS, { key: '', isKnown: true, hasCookie: false });
     }
     await logins.whenReady();
     const proven = await this.#proven(request, trust, logins);
-    if (proven === undefined && trust === 'stranger') throw refusalFor(logins);
+    if (proven === undefined && trust === 'stranger') throw rejectionFor(logins);
     const { login, token } = proven ?? { login: logins.byCertificate(socket) };
     const access = logins.accessOf(login);
-    if (access === undefined) throw refusalFor(logins);
+    if (access === undefined) throw rejectionFor(logins);
     const hasCookie = proven !== undefined && headers.authorization === undefined;
-    const visitor = visitorAt(request, login, access, {
+    const principal = principalAt(request, login, access, {
       key: `${login} ${logins.changedAt} ${hasCookie}`,
       isKnown: login !== GUEST || logins.isOpen,
       hasCookie,
     });
-    return { ...visitor, token };
+    return { ...principal, token };
   }
 
   /** Undefined for a request that proves nothing, and need not. */
@@ -160,20 +160,20 @@ export class Visitors {
   }
 
   #registryOf(login: number, request: HttpRequest): Registry {
-    return this.#node.registryOf!({ login, ...placeOf(request) });
+    return this.#node.registryOf!({ login, ...originOf(request) });
   }
 }
 
-function visitorAt(
+function principalAt(
   request: HttpRequest,
   login: number,
   access: LoginAccess,
-  more: Pick<Visitor, 'key' | 'isKnown' | 'hasCookie'>,
-): Visitor {
-  return { login, ...placeOf(request), ...access, ...more };
+  more: Pick<Principal, 'key' | 'isKnown' | 'hasCookie'>,
+): Principal {
+  return { login, ...originOf(request), ...access, ...more };
 }
 
-function placeOf(request: HttpRequest): Pick<PageUser, 'host' | 'certificateNames'> {
+function originOf(request: HttpRequest): Pick<PageUser, 'host' | 'certificateNames'> {
   return { host: hostOf(request), certificateNames: namesShownBy(request.socket) };
 }
 
@@ -181,8 +181,8 @@ function hostOf({ socket }: HttpRequest): string {
   return socket.remoteAddress ?? 'unknown';
 }
 
-function refusalFor({ isOpen }: HttpLogins): HttpError {
-  return isOpen ? strangerError() : loginError();
+function rejectionFor({ isOpen }: HttpLogins): HttpError {
+  return isOpen ? unauthenticatedError() : loginError();
 }
 
 export function loginError(): HttpError {

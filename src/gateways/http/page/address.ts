@@ -4,7 +4,7 @@ import type { Text } from './data.ts';
 export const TABS = ['locks', 'sessions', 'keys', 'changes', 'machines'] as const;
 export type Tab = (typeof TABS)[number];
 
-export interface Place {
+export interface Route {
   readonly tab: Tab;
   /** The moment of the past that is shown; undefined: the present. */
   readonly at: number | undefined;
@@ -17,7 +17,7 @@ export interface Place {
   readonly chosen: Text | undefined;
 }
 
-export function readAddress(hash: string): Place {
+export function readAddress(hash: string): Route {
   const [name = '', ...rest] = hash.replace(/^#/, '').split('?');
   const fields = new URLSearchParams(rest.join('?'));
   const textOf = (field: string): Text | undefined => {
@@ -37,7 +37,7 @@ export function readAddress(hash: string): Place {
   };
 }
 
-export function addressOf({ tab, at, search, prefix, isWaited, chosen }: Place): string {
+export function addressOf({ tab, at, search, prefix, isWaited, chosen }: Route): string {
   const fields = new URLSearchParams();
   if (at !== undefined) fields.set('at', new Date(at).toISOString().replace('.000Z', 'Z'));
   if (search !== '') fields.set('search', search);

@@ -291,7 +291,7 @@ export interface KeyView {
  * `GET /ui/key?key=&at=`: without `record` the key does not exist. `revision` in place of `at`
  * names the moment exactly, since several revisions may have been made in one millisecond.
  */
-export interface KeyAnswer {
+export interface KeyResponse {
   readonly revision: number;
   readonly record?: KeyView & { readonly value: Text };
 }
@@ -308,7 +308,7 @@ export interface KeyWrite {
 }
 
 /** The answer to `PUT` and `DELETE`. */
-export interface WriteAnswer {
+export interface WriteResponse {
   readonly revision: number;
 }
 

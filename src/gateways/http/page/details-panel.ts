@@ -5,7 +5,7 @@ import { KeyDetails } from './key-details.ts';
 import { changeId, changeText, subjectOf } from './lists.ts';
 import { MachineDetails } from './machine-details.ts';
 import type { Model } from './model.ts';
-import { NoAnswer, Refusal } from './server.ts';
+import { NoResponse, Rejection } from './server.ts';
 import { lineText, momentText } from './text.ts';
 import { button, draw, find, h, type Child } from './tree.ts';
 
@@ -17,19 +17,19 @@ export class DetailsPanel {
   constructor(model: Model) {
     this.#model = model;
     this.#details = this.#open();
-    model.onPlace((before) => {
-      const { place } = model;
-      const isOther = before.tab !== place.tab || !isSame(before.chosen, place.chosen);
-      if (!isOther && before.at === place.at) return;
+    model.onRoute((before) => {
+      const { route } = model;
+      const isOther = before.tab !== route.tab || !isSame(before.chosen, route.chosen);
+      if (!isOther && before.at === route.at) return;
       this.#problem = '';
       this.#details = this.#open();
       this.draw();
-      if (isOther && place.chosen !== undefined) find('details').scrollTop = 0;
+      if (isOther && route.chosen !== undefined) find('details').scrollTop = 0;
     });
   }
 
   #open(): Details | undefined {
-    const { chosen, tab } = this.#model.place;
+    const { chosen, tab } = this.#model.route;
     // No entry has an empty name, but a link may.
     if (chosen === undefined || chosen === '') return undefined;
     if (tab === 'locks') return new LockDetails(this.#model, chosen);
@@ -45,8 +45,8 @@ export class DetailsPanel {
     try {
       await details?.load();
     } catch (error) {
-      if (error instanceof NoAnswer) return;
-      if (!(error instanceof Refusal)) throw error;
+      if (error instanceof NoResponse) return;
+      if (!(error instanceof Rejection)) throw error;
       problem = error.message;
     }
     if (details !== this.#details) return;
@@ -69,9 +69,9 @@ export class DetailsPanel {
 }
 
 /** The latest changes, or the latest before the shown moment. */
-function recentChanges({ changes, deniedChanges, place, now }: Model): Child[] {
+function recentChanges({ changes, deniedChanges, route, now }: Model): Child[] {
   const items = changes.map((change, i) => {
-    const address = addressOfEntry('changes', changeId(changes, i), place.at);
+    const address = addressOfEntry('changes', changeId(changes, i), route.at);
     const by = change.client === undefined ? '' : `, ${lineText(change.client.name)}`;
     return h(
       'li',
@@ -81,14 +81,14 @@ function recentChanges({ changes, deniedChanges, place, now }: Model): Child[] {
       h('span', { class: 'more' }, `${changeText(change)}${by}`),
     );
   });
-  if (place.tab === 'changes') {
+  if (route.tab === 'changes') {
     return [h('p', { class: 'more' }, 'Choose a change to see the value before and after it.')];
   }
-  if (place.tab === 'machines') {
+  if (route.tab === 'machines') {
     return [h('p', { class: 'more' }, 'Choose a machine to see its state and its work.')];
   }
   const title =
-    place.at === undefined ? 'Last changes' : `Changes until ${momentText(place.at, now)}`;
+    route.at === undefined ? 'Last changes' : `Changes until ${momentText(route.at, now)}`;
   const none = h('p', { class: 'more' }, deniedChanges || 'None yet.');
   return [h('h2', {}, title), items.length === 0 ? none : h('ol', { class: 'recent' }, ...items)];
 }

@@ -3,7 +3,7 @@ import { addressOfEntry } from './address.ts';
 import type {
   ChangesView,
   ChangeView,
-  KeyAnswer,
+  KeyResponse,
   LocksView,
   LockView,
   PlaceView,
@@ -14,7 +14,7 @@ import type {
 import { changedBy, changeId, changeText, subjectOf } from './lists.ts';
 import type { Model } from './model.ts';
 import { holderText, isLate, placeText, renewalText, waitText } from './reasons.ts';
-import { ask, Refusal, type Fields } from './server.ts';
+import { ask, Rejection, type Fields } from './server.ts';
 import { clientText, countText, durationText, lineText, momentText, nameText } from './text.ts';
 import { h, type Child } from './tree.ts';
 
@@ -38,7 +38,7 @@ export class LockDetails implements Details {
   }
 
   async load(): Promise<void> {
-    const { at } = this.#model.place;
+    const { at } = this.#model.route;
     const { locks } = await ask<LocksView>('locks', { at, name: this.#name });
     [this.#lock] = locks;
     this.#isLoaded = true;
@@ -47,8 +47,8 @@ export class LockDetails implements Details {
   content(): readonly Child[] {
     const title = h('h2', { class: 'name' }, nameText(this.#name));
     const lock = this.#lock;
-    const { place, now } = this.#model;
-    const at = place.at ?? now;
+    const { route, now } = this.#model;
+    const at = route.at ?? now;
     if (lock === undefined) return [title, h('p', {}, this.#isLoaded ? 'This lock is free.' : '')];
     const rest = lock.waitingCount - lock.waiting.length;
     const queue = lock.waiting.map((waiting, i) => {
@@ -78,7 +78,7 @@ export class LockDetails implements Details {
 
   #placeItem(place: PlaceView, text: string, holder?: PlaceView): Child {
     const { remainingMs = 0, ttlMs } = place;
-    const address = addressOfEntry('sessions', `${place.session}`, this.#model.place.at);
+    const address = addressOfEntry('sessions', `${place.session}`, this.#model.route.at);
     const isTimed = holder !== undefined && ttlMs !== undefined && !place.delayed;
     const share = isTimed ? Math.max(0, Math.min(1, remainingMs / ttlMs)) : 0;
     const bar = h('i', { style: `width: ${(share * 100).toFixed(1)}%` });
@@ -105,7 +105,7 @@ export class SessionDetails implements Details {
   }
 
   async load(): Promise<void> {
-    const fields = { at: this.#model.place.at, session: this.#id, limit: PAGE };
+    const fields = { at: this.#model.route.at, session: this.#id, limit: PAGE };
     const [{ sessions }, { locks }] = await Promise.all([
       ask<SessionsView>('sessions', fields),
       ask<LocksView>('locks', fields),
@@ -120,16 +120,16 @@ export class SessionDetails implements Details {
   }
 
   content(): readonly Child[] {
-    const { place, now } = this.#model;
+    const { route, now } = this.#model;
     const title = h('h2', {}, `Session ${this.#id}`);
     const session = this.#session;
     const ended =
-      place.at === undefined ? 'This session has ended.' : 'It was not open at that time.';
+      route.at === undefined ? 'This session has ended.' : 'It was not open at that time.';
     if (session === undefined) return [title, h('p', {}, this.#isLoaded ? ended : '')];
     const { client, label, openedAt, ttlMs, keys } = session;
-    const at = place.at ?? now;
+    const at = route.at ?? now;
     const locks = this.#locks.map((lock) => {
-      const address = addressOfEntry('locks', lock.name, place.at);
+      const address = addressOfEntry('locks', lock.name, route.at);
       const verb = this.#has(lock.holders) ? 'holds' : 'waits for';
       return h('li', {}, `${verb} `, h('a', { href: address }, nameText(lock.name)));
     });
@@ -210,12 +210,12 @@ function isOfKey({ type, home }: ChangeView): boolean {
 
 async function valueText(fields: Fields): Promise<Child> {
   try {
-    const { record } = await ask<KeyAnswer>('key', fields);
+    const { record } = await ask<KeyResponse>('key', fields);
     if (record === undefined) return h('p', { class: 'more' }, 'There was no such key.');
     if (record.value === '') return h('p', { class: 'more' }, 'The value was empty.');
     return h('pre', {}, typeof record.value === 'string' ? record.value : `0x${record.value.hex}`);
   } catch (error) {
-    if (!(error instanceof Refusal)) throw error;
+    if (!(error instanceof Rejection)) throw error;
     return h('p', { class: 'more' }, error.message);
   }
 }

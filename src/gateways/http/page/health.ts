@@ -46,7 +46,7 @@ export function headlineOf(view: ClusterView): Headline {
 function nodesHeadline(view: ClusterView): Headline {
   const voters = view.nodes.filter(({ role }) => role !== 'learner');
   const lost = view.nodes.filter(({ reachable }) => !reachable);
-  const answering = voters.filter(({ reachable }) => reachable).length;
+  const responding = voters.filter(({ reachable }) => reachable).length;
   const majority = Math.floor(voters.length / 2) + 1;
   const leader = view.nodes.find(({ id }) => id === view.leader);
   if (view.removed === true) {
@@ -55,15 +55,15 @@ function nodesHeadline(view: ClusterView): Headline {
   }
   if (leader === undefined) {
     const why =
-      answering < majority
-        ? `Of ${plural(voters.length, 'node')} ${answering} can be reached; it takes ${majority}.`
+      responding < majority
+        ? `Of ${plural(voters.length, 'node')} ${responding} can be reached; it takes ${majority}.`
         : 'An election is under way.';
     return { lamp: 'bad', title: 'No leader', sentence: `Nothing can be written. ${why}` };
   }
   const leads = `${lineText(leader.id)} leads in term ${countText(leader.term)}.`;
   if (lost.length > 0) {
     const title = `${namesOf(lost)} ${lost.length === 1 ? 'does' : 'do'} not answer`;
-    const spare = answering - majority;
+    const spare = responding - majority;
     const rest =
       spare > 0
         ? `${plural(spare, 'more node')} may fail.`

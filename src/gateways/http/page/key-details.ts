@@ -1,11 +1,11 @@
 /** The panel of a key: its value to read and edit. Writes never replace what nobody has seen. */
-import type { KeyAnswer, KeysView, KeyWrite, Text, WriteAnswer } from './data.ts';
+import type { KeyResponse, KeysView, KeyWrite, Text, WriteResponse } from './data.ts';
 import { isSame } from './address.ts';
 import { confirmDeletion } from './dialogs.ts';
 import { editable, valueOf, type Form } from './editing.ts';
 import { facts, type Details } from './entry-details.ts';
 import type { Model } from './model.ts';
-import { ask, NoAnswer, Refusal, send } from './server.ts';
+import { ask, NoResponse, Rejection, send } from './server.ts';
 import {
   agoText,
   bytesText,
@@ -23,7 +23,7 @@ const MOST_ROWS = 20;
 /** Characters that fit into a line of the editor. */
 const ROW_LENGTH = 44;
 
-type KeyRecord = NonNullable<KeyAnswer['record']>;
+type KeyRecord = NonNullable<KeyResponse['record']>;
 
 export class KeyDetails implements Details {
   readonly #model: Model;
@@ -58,7 +58,7 @@ export class KeyDetails implements Details {
 
   async load(): Promise<void> {
     if (this.#isBusy || !(await this.#hasChanged())) return;
-    const { record } = await ask<KeyAnswer>('key', { key: this.#key, at: this.#model.place.at });
+    const { record } = await ask<KeyResponse>('key', { key: this.#key, at: this.#model.route.at });
     this.#record = record;
     const isFirst = !this.#isLoaded;
     this.#isLoaded = true;
@@ -68,7 +68,7 @@ export class KeyDetails implements Details {
   /** Asks for the revision alone, since the value may be long. */
   async #hasChanged(): Promise<boolean> {
     if (!this.#isLoaded) return true;
-    const { at } = this.#model.place;
+    const { at } = this.#model.route;
     const { keys } = await ask<KeysView>('keys', { prefix: this.#key, at, limit: 1 });
     const present = keys.find(({ key }) => isSame(key, this.#key));
     return present?.modRevision !== this.#record?.modRevision;
@@ -84,8 +84,8 @@ export class KeyDetails implements Details {
   }
 
   content(): readonly Child[] {
-    const { place } = this.#model;
-    const isPast = place.at !== undefined;
+    const { route } = this.#model;
+    const isPast = route.at !== undefined;
     const record = this.#record;
     this.#editor.readOnly = isPast || !this.#isLoaded;
     this.#editor.rows = Math.min(MOST_ROWS, Math.max(LEAST_ROWS, rowsOf(this.#editor.value)));
@@ -104,8 +104,8 @@ export class KeyDetails implements Details {
 
   #facts(record: KeyRecord): Child {
     const { client, node, session, expiresAt, changedAt, modRevision } = record;
-    const { now, place } = this.#model;
-    const at = place.at ?? now;
+    const { now, route } = this.#model;
+    const at = route.at ?? now;
     const by = client === undefined ? `a client of node ${lineText(node)}` : clientText(client);
     const ends = expiresAt === undefined ? '' : `in ${durationText(expiresAt - at)}`;
     const owner = session === undefined ? '' : `session ${session}, whose end deletes the key`;
@@ -166,7 +166,7 @@ export class KeyDetails implements Details {
     }
     const write: KeyWrite = { key: this.#key, value, modRevision: this.#base };
     await this.#change(async () => {
-      const { revision } = await send<WriteAnswer>('PUT', 'key', {}, write);
+      const { revision } = await send<WriteResponse>('PUT', 'key', {}, write);
       this.#original = this.#editor.value;
       return `Saved as revision ${countText(revision)}.`;
     });
@@ -178,7 +178,7 @@ export class KeyDetails implements Details {
 
   async #delete(): Promise<void> {
     await this.#change(async () => {
-      await send<WriteAnswer>('DELETE', 'key', { key: this.#key, modRevision: this.#base });
+      await send<WriteResponse>('DELETE', 'key', { key: this.#key, modRevision: this.#base });
       this.#editor.value = this.#original;
       return 'Deleted.';
     });
@@ -191,13 +191,13 @@ export class KeyDetails implements Details {
     try {
       notice = await work();
     } catch (error) {
-      notice = refusalText(error);
+      notice = rejectionText(error);
     }
     this.#isBusy = false;
     try {
       await this.load();
     } catch (error) {
-      notice ||= refusalText(error);
+      notice ||= rejectionText(error);
     }
     this.#say(notice);
   }
@@ -216,10 +216,10 @@ function rowsOf(text: string): number {
 
 const HEX = 'The value is no plain text. It is shown as bytes in hexadecimal.';
 
-function refusalText(error: unknown): string {
-  if (error instanceof NoAnswer) {
+function rejectionText(error: unknown): string {
+  if (error instanceof NoResponse) {
     return 'The node did not answer, so the change may have been made or not. Look at the value.';
   }
-  if (!(error instanceof Refusal)) throw error;
+  if (!(error instanceof Rejection)) throw error;
   return `Not saved: ${error.message}`;
 }

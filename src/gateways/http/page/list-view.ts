@@ -2,11 +2,11 @@
  * The list in the middle of the page. However long it is, only the rows in view are in the
  * document; they are placed by their position in the whole list.
  */
-import { isSame, type Place } from './address.ts';
+import { isSame, type Route } from './address.ts';
 import { LISTS, type Entry, type List } from './lists.ts';
 import type { Model } from './model.ts';
 import { itemsIn, Pages } from './pages.ts';
-import { DENIED_MS, NoAnswer, Refusal } from './server.ts';
+import { DENIED_MS, NoResponse, Rejection } from './server.ts';
 import { countText, momentText } from './text.ts';
 import { draw, find, h, type Tree } from './tree.ts';
 
@@ -18,7 +18,7 @@ const SEARCH_MS = 20_000;
 
 /** A list as of one time and search. */
 interface Shown {
-  readonly place: Place;
+  readonly route: Route;
   readonly pages: Pages<Entry>;
   /** Later lists have higher numbers. */
   readonly order: number;
@@ -44,18 +44,18 @@ export class ListView {
 
   constructor(model: Model) {
     this.#model = model;
-    this.#shown = opened(model.place, 0);
+    this.#shown = opened(model.route, 0);
     this.#grid.addEventListener('keydown', (event) => this.#onKey(event));
     this.#rows.addEventListener('click', (event) => this.#onClick(event));
     addEventListener('scroll', () => this.#onScroll(), { passive: true });
     addEventListener('resize', () => this.draw());
-    model.onPlace((before) => {
-      if (isSameList(before, model.place)) {
+    model.onRoute((before) => {
+      if (isSameList(before, model.route)) {
         this.draw();
         return;
       }
-      this.#coming = opened(model.place, (this.#coming ?? this.#shown).order + 1);
-      if (isSameFolder(before, model.place)) return;
+      this.#coming = opened(model.route, (this.#coming ?? this.#shown).order + 1);
+      if (isSameFolder(before, model.route)) return;
       this.#shown = this.#coming;
       this.#isDenied = false;
       this.#active = 0;
@@ -65,17 +65,17 @@ export class ListView {
   }
 
   get #list(): List {
-    return LISTS[this.#model.place.tab];
+    return LISTS[this.#model.route.tab];
   }
 
   /** Loads what is in view again, and more where it comes near the end. */
   async refresh(): Promise<void> {
     const shown = this.#coming ?? this.#shown;
-    const { place } = shown;
+    const { route } = shown;
     const { from, to } = shown === this.#shown ? this.#inView(0) : { from: 0, to: 0 };
     if (this.#list.isFeed && from > 0) return;
     // A search reads many keys, so it is not repeated all the time.
-    const isSearch = place.tab === 'keys' && place.search !== '';
+    const isSearch = route.tab === 'keys' && route.search !== '';
     const pauseMs = isSearch ? SEARCH_MS : this.#isDenied ? DENIED_MS : 0;
     if (shown === this.#shown && Date.now() < this.#loadedAt + pauseMs) return;
     if (await this.#load(shown, async () => await shown.pages.refresh(from, to))) {
@@ -91,13 +91,13 @@ export class ListView {
     try {
       await work();
     } catch (error) {
-      if (error instanceof NoAnswer) return false;
-      if (!(error instanceof Refusal)) throw error;
+      if (error instanceof NoResponse) return false;
+      if (!(error instanceof Rejection)) throw error;
       ({ message, isDenied } = error);
     }
     // While the slider moves, lists are shown that are older than its place, but never a step back.
     const isLate = shown.order < this.#shown.order;
-    if (isLate || !isSameFolder(shown.place, this.#model.place)) return false;
+    if (isLate || !isSameFolder(shown.route, this.#model.route)) return false;
     if (shown !== this.#shown) this.#active = 0;
     if (shown === this.#coming) this.#coming = undefined;
     this.#shown = shown;
@@ -142,12 +142,12 @@ export class ListView {
 
   draw(): void {
     const { now } = this.#model;
-    const { place, pages } = this.#shown;
+    const { route, pages } = this.#shown;
     const { items, count } = pages;
     const height = this.#rowHeight;
     const { from, to } = this.#inView(SPARE_ROWS);
     this.#active = Math.min(this.#active, Math.max(0, items.length - 1));
-    this.#grid.className = `grid ${place.tab}`;
+    this.#grid.className = `grid ${route.tab}`;
     this.#grid.setAttribute('aria-label', this.#list.label);
     this.#grid.setAttribute('aria-rowcount', String(count === undefined ? -1 : count + 1));
     const isThere = this.#active >= from && this.#active < to;
@@ -156,15 +156,15 @@ export class ListView {
     const titles = this.#list.columns.map((title) => h('span', { role: 'columnheader' }, title));
     draw(this.#head, ...titles);
     this.#rows.style.height = `${items.length * height}px`;
-    const at = place.at ?? now;
+    const at = route.at ?? now;
     const rows: Tree[] = [];
     for (let i = from; i < to; i++) rows.push(this.#row(items[i]!, i, i * height, at));
     this.#shift(from, to);
     draw(this.#rows, ...rows);
-    const none = pages.hasMore ? 'Searching …' : this.#list.emptyText(place);
+    const none = pages.hasMore ? 'Searching …' : this.#list.emptyText(route);
     const empty = items.length === 0 && this.#message === '' ? none : '';
     draw(find('list-message'), this.#message || empty);
-    const shown = place.at === undefined ? '' : ` as of ${momentText(place.at, now)}`;
+    const shown = route.at === undefined ? '' : ` as of ${momentText(route.at, now)}`;
     draw(find('list-count'), `${countedText(items.length, count)}${shown}`);
   }
 
@@ -185,7 +185,7 @@ export class ListView {
   }
 
   #row(entry: Entry, i: number, top: number, now: number): Tree {
-    const isChosen = isSame(entry.id, this.#model.place.chosen) && entry.folder === undefined;
+    const isChosen = isSame(entry.id, this.#model.route.chosen) && entry.folder === undefined;
     const cells = entry
       .cells(now)
       .map((text) => h('span', { role: 'gridcell', title: text }, text));
@@ -262,8 +262,8 @@ export class ListView {
   }
 }
 
-function opened(place: Place, order: number): Shown {
-  return { place, order, pages: new Pages((after) => LISTS[place.tab].load(place, after)) };
+function opened(route: Route, order: number): Shown {
+  return { route, order, pages: new Pages((after) => LISTS[route.tab].load(route, after)) };
 }
 
 function countedText(loaded: number, count: number | undefined): string {
@@ -271,11 +271,11 @@ function countedText(loaded: number, count: number | undefined): string {
   return loaded === 0 ? '' : `${countText(loaded)}+`;
 }
 
-function isSameFolder(one: Place, other: Place): boolean {
+function isSameFolder(one: Route, other: Route): boolean {
   return one.tab === other.tab && isSame(one.prefix, other.prefix);
 }
 
-function isSameList(one: Place, other: Place): boolean {
+function isSameList(one: Route, other: Route): boolean {
   const isSameTime = one.at === other.at;
   const isSameSearch = one.search === other.search && one.isWaited === other.isWaited;
   return isSameFolder(one, other) && isSameTime && isSameSearch;

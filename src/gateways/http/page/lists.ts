@@ -1,5 +1,5 @@
 /** What the lists show: where their entries come from, and the text of their rows. */
-import type { Place, Tab } from './address.ts';
+import type { Route, Tab } from './address.ts';
 import type {
   ChangesView,
   ChangeView,
@@ -46,8 +46,8 @@ export interface List {
   readonly placeholder: string;
   /** Its newest entries are at the top, so that it must stand still while it is read. */
   readonly isFeed: boolean;
-  readonly load: (place: Place, after: string | undefined) => Promise<ListPage<Entry>>;
-  readonly emptyText: (place: Place) => string;
+  readonly load: (route: Route, after: string | undefined) => Promise<ListPage<Entry>>;
+  readonly emptyText: (route: Route) => string;
 }
 
 export const LISTS: Readonly<Record<Tab, List>> = {
@@ -95,8 +95,8 @@ export const LISTS: Readonly<Record<Tab, List>> = {
   },
 };
 
-async function loadLocks(place: Place, after?: string): Promise<ListPage<Entry>> {
-  const { at, search, isWaited } = place;
+async function loadLocks(route: Route, after?: string): Promise<ListPage<Entry>> {
+  const { at, search, isWaited } = route;
   const waited = isWaited ? 1 : undefined;
   const fields = { at, search: search || undefined, waited, after, limit: PAGE };
   const { locks, next } = await ask<LocksView>('locks', fields);
@@ -114,8 +114,8 @@ function lockEntry(lock: LockView): Entry {
   };
 }
 
-async function loadSessions(place: Place, after?: string): Promise<ListPage<Entry>> {
-  const fields = { at: place.at, search: place.search || undefined, after, limit: PAGE };
+async function loadSessions(route: Route, after?: string): Promise<ListPage<Entry>> {
+  const fields = { at: route.at, search: route.search || undefined, after, limit: PAGE };
   const { sessions, next } = await ask<SessionsView>('sessions', fields);
   return { items: sessions.map(sessionEntry), next };
 }
@@ -136,8 +136,8 @@ function sessionEntry(session: SessionView): Entry {
   };
 }
 
-async function loadKeys(place: Place, after?: string): Promise<ListPage<Entry>> {
-  const { at, prefix, search } = place;
+async function loadKeys(route: Route, after?: string): Promise<ListPage<Entry>> {
+  const { at, prefix, search } = route;
   const prefixes = prefix === '' ? undefined : prefix;
   const fold = search === '' ? '/' : undefined;
   const fields = { at, prefix: prefixes, search: search || undefined, fold, after, limit: PAGE };
@@ -220,7 +220,7 @@ export function changedBy({ client, session, node }: ChangeView): string {
   return node === undefined ? 'unknown' : `a client of node ${lineText(node)}`;
 }
 
-async function loadChanges({ at }: Place, after?: string): Promise<ListPage<Entry>> {
+async function loadChanges({ at }: Route, after?: string): Promise<ListPage<Entry>> {
   const from = after === undefined ? { at } : { before: Number(after) };
   const { changes, next } = await ask<ChangesView>('changes', { ...from, limit: PAGE });
   const minute = at === undefined ? undefined : Math.floor(at / 60_000);
@@ -232,9 +232,9 @@ async function loadChanges({ at }: Place, after?: string): Promise<ListPage<Entr
 }
 
 /** Revision and position within it, such as `1204.0`. */
-export function changeId(changes: readonly ChangeView[], place: number): string {
-  const { revision } = changes[place]!;
-  return `${revision}.${place - changes.findIndex((change) => change.revision === revision)}`;
+export function changeId(changes: readonly ChangeView[], route: number): string {
+  const { revision } = changes[route]!;
+  return `${revision}.${route - changes.findIndex((change) => change.revision === revision)}`;
 }
 
 function changeEntry(change: ChangeView, id: string, isNear: boolean): Entry {

@@ -1,7 +1,7 @@
 /** Logs the browser in and out, and shows who is logged in. */
 import type { LoginBody, Text, UserView } from './data.ts';
 import type { Model } from './model.ts';
-import { NoAnswer, post, Refusal } from './server.ts';
+import { NoResponse, post, Rejection } from './server.ts';
 import { lineText, nameText } from './text.ts';
 import { button, draw, find, findAs, h, type Child } from './tree.ts';
 
@@ -68,13 +68,13 @@ function startAnew(): void {
 }
 
 /** Why a request failed; '' if it did not. */
-async function problemOf(answer: Promise<void>): Promise<string> {
+async function problemOf(response: Promise<void>): Promise<string> {
   try {
-    await answer;
+    await response;
     return '';
   } catch (error) {
-    if (error instanceof Refusal) return error.message;
-    if (error instanceof NoAnswer) return 'The node did not answer. Try again.';
+    if (error instanceof Rejection) return error.message;
+    if (error instanceof NoResponse) return 'The node did not answer. Try again.';
     throw error;
   }
 }

@@ -10,7 +10,7 @@ import type {
   Settlement,
 } from './machine-data.ts';
 import type { Model } from './model.ts';
-import { ask, DENIED_MS, NoAnswer, Refusal, send } from './server.ts';
+import { ask, DENIED_MS, NoResponse, Rejection, send } from './server.ts';
 import { bytesText, lineText, momentText, nameText, plural } from './text.ts';
 import { button, h, type Child } from './tree.ts';
 
@@ -61,8 +61,8 @@ export class MachineDetails implements Details {
       const view = await ask<MachineItemsView>('machine', fields);
       if (choice === this.#choice) [this.#view, this.#problem] = [view, ''];
     } catch (error) {
-      if (error instanceof NoAnswer) return;
-      if (!(error instanceof Refusal)) throw error;
+      if (error instanceof NoResponse) return;
+      if (!(error instanceof Rejection)) throw error;
       if (choice !== this.#choice) return;
       [this.#view, this.#problem] = [undefined, error.message];
       if (error.isDenied || error.isGuest) this.#pausedUntil = Date.now() + DENIED_MS;
@@ -78,7 +78,7 @@ export class MachineDetails implements Details {
     );
     const items = this.#view?.items.map((item) => this.#item(item));
     const notes = [
-      this.#model.place.at === undefined ? '' : 'Machines have no history: this is the present.',
+      this.#model.route.at === undefined ? '' : 'Machines have no history: this is the present.',
       property === undefined ? '' : `state.${lineText(property)}`,
       this.#outcome,
       items?.length === 0 ? 'There are none.' : '',
@@ -130,11 +130,11 @@ export class MachineDetails implements Details {
     const { cursors } = this.#choice;
     const next = this.#view?.next;
     if (cursors.length === 0 && next === undefined) return [];
-    const turn = (to: readonly string[]): void =>
+    const turnPage = (to: readonly string[]): void =>
       void this.#choose({ ...this.#choice, cursors: to });
     return [
-      button('Previous', () => turn(cursors.slice(0, -1)), { disabled: cursors.length === 0 }),
-      button('Next', () => turn([...cursors, next ?? '']), { disabled: next === undefined }),
+      button('Previous', () => turnPage(cursors.slice(0, -1)), { disabled: cursors.length === 0 }),
+      button('Next', () => turnPage([...cursors, next ?? '']), { disabled: next === undefined }),
     ];
   }
 
@@ -153,8 +153,8 @@ export class MachineDetails implements Details {
       const done = action === 'retry' ? 'runs again' : 'is discarded';
       this.#outcome = `${lineText(id)} ${found === 0 ? 'is no dead letter any more' : done}.`;
     } catch (error) {
-      if (error instanceof Refusal) this.#outcome = error.message;
-      else if (error instanceof NoAnswer) this.#outcome = 'The node did not respond.';
+      if (error instanceof Rejection) this.#outcome = error.message;
+      else if (error instanceof NoResponse) this.#outcome = 'The node did not respond.';
       else throw error;
     }
     await this.load();

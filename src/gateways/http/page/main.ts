@@ -15,7 +15,7 @@ import { button, draw, find, findAs, h, type Child } from './tree.ts';
 const EACH_SECOND_MS = 1000;
 const SLOWLY_MS = 2000;
 /** The pause while the node does not answer, or refuses. */
-const CUT_MS = 3000;
+const OFFLINE_MS = 3000;
 
 const model = new Model();
 const time = new TimeBar(model);
@@ -24,7 +24,7 @@ const details = new DetailsPanel(model);
 const login = new Login();
 
 function pause(ms: number): () => number {
-  return () => (model.isCut || model.refusal !== '' ? CUT_MS : ms);
+  return () => (model.isCut || model.rejection !== '' ? OFFLINE_MS : ms);
 }
 
 function hasRegistry(): boolean {
@@ -57,7 +57,7 @@ const followList = repeat(
 );
 const followDetails = repeat(
   ofRegistry(async () => {
-    await Promise.all([details.refresh(), model.place.chosen ?? model.followChanges()]);
+    await Promise.all([details.refresh(), model.route.chosen ?? model.followChanges()]);
     details.draw();
   }),
   pause(EACH_SECOND_MS),
@@ -65,7 +65,7 @@ const followDetails = repeat(
 
 const search = findAs(HTMLInputElement, 'search');
 search.addEventListener('input', () => model.go({ search: search.value }, 'slide'));
-find('waited').addEventListener('click', () => model.go({ isWaited: !model.place.isWaited }));
+find('waited').addEventListener('click', () => model.go({ isWaited: !model.route.isWaited }));
 find('show-keys').addEventListener('click', () => findAs(HTMLDialogElement, 'keys').showModal());
 for (const id of ['keys', 'confirm', 'new-key']) {
   const dialog = findAs(HTMLDialogElement, id);
@@ -76,7 +76,7 @@ for (const id of ['keys', 'confirm', 'new-key']) {
 }
 const name = findAs(HTMLInputElement, 'new-name');
 find('new').addEventListener('click', () => {
-  name.value = typeof model.place.prefix === 'string' ? model.place.prefix : '';
+  name.value = typeof model.route.prefix === 'string' ? model.route.prefix : '';
   findAs(HTMLDialogElement, 'new-key').showModal();
 });
 find('new-form').addEventListener('submit', (event) => {
@@ -89,7 +89,7 @@ addEventListener('input', ({ target }) => {
 });
 
 function drawTools(): void {
-  const { tab, isWaited, prefix } = model.place;
+  const { tab, isWaited, prefix } = model.route;
   for (const one of TABS) {
     const element = find(`tab-${one}`);
     element.setAttribute('aria-selected', String(one === tab));
@@ -100,7 +100,7 @@ function drawTools(): void {
   drawMachinesTab();
   document.body.classList.toggle('at-machines', tab === 'machines');
   search.hidden = tab === 'changes' || tab === 'machines';
-  if (search.value !== model.place.search) search.value = model.place.search;
+  if (search.value !== model.route.search) search.value = model.route.search;
   find('waited').hidden = tab !== 'locks';
   find('waited').setAttribute('aria-pressed', String(isWaited));
   find('new').hidden = tab !== 'keys';
@@ -110,7 +110,7 @@ function drawTools(): void {
 /** Most clusters have no machines. */
 function drawMachinesTab(): void {
   const hasMachines = (model.cluster?.machines?.length ?? 0) > 0;
-  find('tab-machines').hidden = !hasMachines && model.place.tab !== 'machines';
+  find('tab-machines').hidden = !hasMachines && model.route.tab !== 'machines';
 }
 
 /** The way to the folder that is shown, as buttons. */
@@ -134,16 +134,16 @@ find('tabs').addEventListener('keydown', ({ key }) => {
   const by = { ArrowRight: 1, ArrowLeft: -1 }[key];
   if (by === undefined) return;
   const shown = TABS.filter((one) => !find(`tab-${one}`).hidden);
-  const tab = shown.at((shown.indexOf(model.place.tab) + by) % shown.length)!;
+  const tab = shown.at((shown.indexOf(model.route.tab) + by) % shown.length)!;
   model.openTab(tab);
   find(`tab-${tab}`).focus();
 });
 followKeys(model, { time, list, details });
-model.onPlace((before) => {
+model.onRoute((before) => {
   drawTools();
   followList();
   followDetails();
-  const { tab, chosen } = model.place;
+  const { tab, chosen } = model.route;
   if (before.tab !== tab && chosen === undefined) list.showTop();
   // The button that closed the details is gone, and the focus with it.
   if (before.chosen !== undefined && document.activeElement === document.body) list.focus();

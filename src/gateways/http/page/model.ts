@@ -1,5 +1,5 @@
 /** What the page shows: the chosen view, the latest answers, and whether the node still answers. */
-import { addressOf, readAddress, type Place, type Tab } from './address.ts';
+import { addressOf, readAddress, type Route, type Tab } from './address.ts';
 import type {
   ChangeView,
   ChangesView,
@@ -10,7 +10,7 @@ import type {
   PulseView,
   TimelineView,
 } from './data.ts';
-import { ask, DENIED_MS, NoAnswer, Refusal } from './server.ts';
+import { ask, DENIED_MS, NoResponse, Rejection } from './server.ts';
 
 const PULSE_MS = 10 * 60_000;
 /** Locks with a queue that are looked through for holders that may be dead. */
@@ -21,7 +21,7 @@ const MOST_PAUSE_MS = 10_000;
 const MOST_CHANGES = 30;
 
 export class Model {
-  place: Place = readAddress(location.hash);
+  route: Route = readAddress(location.hash);
   cluster: ClusterView | undefined;
   points: readonly PulsePoint[] = [];
   timeline: TimelineView | undefined;
@@ -31,31 +31,31 @@ export class Model {
   /** Why the user may not see the changes; '' otherwise. */
   deniedChanges = '';
   /** When the node last answered, by this computer's clock; undefined: never. */
-  answeredAt: number | undefined;
+  respondedAt: number | undefined;
   /** Whether the last request remained without an answer. */
   isCut = false;
   /** Why the node does not show its cluster; undefined when it does. */
-  #refused: Refusal | undefined;
+  #rejected: Rejection | undefined;
   #aheadMs = 0;
   readonly #askQueues = patient(queuesOf);
   readonly #askChanges = patient((at: number | undefined) =>
     ask<ChangesView>('changes', { at, limit: MOST_CHANGES }),
   );
-  readonly #listeners: ((before: Place) => void)[] = [];
+  readonly #listeners: ((before: Route) => void)[] = [];
   #onChanged = (): void => undefined;
 
   constructor() {
-    addEventListener('hashchange', () => this.#setPlace(readAddress(location.hash)));
+    addEventListener('hashchange', () => this.#setRoute(readAddress(location.hash)));
   }
 
   /** Why the node does not show its cluster, in its own words; '' when it does. */
-  get refusal(): string {
-    return this.#refused?.message ?? '';
+  get rejection(): string {
+    return this.#rejected?.message ?? '';
   }
 
   /** Whether the node shows its cluster to users only. */
   get needsLogin(): boolean {
-    return this.#refused?.isGuest === true;
+    return this.#rejected?.isGuest === true;
   }
 
   /** The time at the node. */
@@ -64,7 +64,7 @@ export class Model {
   }
 
   /** Calls `listener` after each change of the chosen view. */
-  onPlace(listener: (before: Place) => void): void {
+  onRoute(listener: (before: Route) => void): void {
     this.#listeners.push(listener);
   }
 
@@ -78,13 +78,13 @@ export class Model {
   }
 
   /** Changes the view. The browser's back button returns from a step, but not from a slide. */
-  go(change: Partial<Place>, how: 'step' | 'slide' = 'step'): void {
-    const place = { ...this.place, ...change };
-    const address = addressOf(place);
-    if (address === addressOf(this.place)) return;
+  go(change: Partial<Route>, how: 'step' | 'slide' = 'step'): void {
+    const route = { ...this.route, ...change };
+    const address = addressOf(route);
+    if (address === addressOf(this.route)) return;
     if (how === 'step') history.pushState(null, '', address);
     else history.replaceState(null, '', address);
-    this.#setPlace(place);
+    this.#setRoute(route);
   }
 
   /** Shows another list, as a whole. */
@@ -92,15 +92,15 @@ export class Model {
     this.go({ tab, chosen: undefined, search: '' });
   }
 
-  #setPlace(place: Place): void {
-    const before = this.place;
-    this.place = place;
+  #setRoute(route: Route): void {
+    const before = this.route;
+    this.route = route;
     for (const listener of this.#listeners) listener(before);
   }
 
   /** Asks for the state of nodes and figures, which change all the time. */
   async followCluster(): Promise<void> {
-    this.#refused = await this.#watched(async () => {
+    this.#rejected = await this.#watched(async () => {
       const after = this.points.at(-1)?.at;
       const [cluster, pulse] = await Promise.all([
         ask<ClusterView>('cluster'),
@@ -116,41 +116,41 @@ export class Model {
   }
 
   async followRegistry(): Promise<void> {
-    const refused = await this.#watched(async () => {
+    const rejected = await this.#watched(async () => {
       this.timeline = await ask<TimelineView>('timeline');
       // Looking for queues goes through all locks.
       const isWaited = this.points.at(-1)?.locksWaiting !== 0;
       this.queues = isWaited ? await this.#askQueues() : [];
     });
-    if (refused?.isDenied === true) this.queues = [];
+    if (rejected?.isDenied === true) this.queues = [];
   }
 
   async followChanges(): Promise<void> {
-    const refused = await this.#watched(async () => {
-      const { at } = this.place;
+    const rejected = await this.#watched(async () => {
+      const { at } = this.route;
       const { changes } = await this.#askChanges(at);
-      if (at === this.place.at) this.changes = changes.slice(0, MOST_CHANGES);
+      if (at === this.route.at) this.changes = changes.slice(0, MOST_CHANGES);
     });
-    this.deniedChanges = refused?.isDenied === true ? refused.message : '';
+    this.deniedChanges = rejected?.isDenied === true ? rejected.message : '';
     if (this.deniedChanges !== '') this.changes = [];
   }
 
   /** Returns why the node refused; undefined when it did not. */
-  async #watched(work: () => Promise<void>): Promise<Refusal | undefined> {
-    let refusal: Refusal | undefined;
+  async #watched(work: () => Promise<void>): Promise<Rejection | undefined> {
+    let rejection: Rejection | undefined;
     try {
       await work();
     } catch (error) {
-      if (error instanceof NoAnswer) {
+      if (error instanceof NoResponse) {
         this.isCut = true;
         return undefined;
       }
-      if (!(error instanceof Refusal)) throw error;
-      refusal = error;
+      if (!(error instanceof Rejection)) throw error;
+      rejection = error;
     }
     this.isCut = false;
-    this.answeredAt = Date.now();
-    return refusal;
+    this.respondedAt = Date.now();
+    return rejection;
   }
 }
 
@@ -162,14 +162,14 @@ function patient<Args extends readonly unknown[], T>(
   work: (...args: Args) => Promise<T>,
 ): (...args: Args) => Promise<T> {
   let waitsUntil = 0;
-  let denied: Refusal | undefined;
+  let denied: Rejection | undefined;
   return async (...args) => {
     if (denied !== undefined && Date.now() < waitsUntil) throw denied;
     denied = undefined;
     try {
       return await work(...args);
     } catch (error) {
-      if (error instanceof Refusal && error.isDenied) {
+      if (error instanceof Rejection && error.isDenied) {
         denied = error;
         waitsUntil = Date.now() + DENIED_MS;
       }

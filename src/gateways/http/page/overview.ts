@@ -37,7 +37,7 @@ export function drawOverview(model: Model): void {
   draw(find('title'), title);
   draw(find('sentence'), sentence, ...otherPages(model));
   document.body.classList.toggle('cut', model.isCut);
-  document.body.classList.toggle('refused', model.refusal !== '');
+  document.body.classList.toggle('refused', model.rejection !== '');
   if (cluster === undefined) return;
   draw(
     find('eyebrow'),
@@ -54,30 +54,30 @@ export function drawOverview(model: Model): void {
 }
 
 function currentHeadline(model: Model): Headline {
-  const { cluster, isCut, refusal, answeredAt } = model;
+  const { cluster, isCut, rejection, respondedAt } = model;
   if (isCut) {
     const node = cluster === undefined ? 'The node' : `Node ${lineText(cluster.node)}`;
     const stale =
-      answeredAt === undefined ? '' : ` You see its last answers, of ${clockText(answeredAt)}.`;
+      respondedAt === undefined ? '' : ` You see its last answers, of ${clockText(respondedAt)}.`;
     const sentence = `This page tries again every few seconds.${stale}`;
     return { lamp: 'bad', title: `${node} does not answer`, sentence };
   }
-  if (model.needsLogin) return { lamp: 'warn', title: 'Log in', sentence: refusal };
-  if (refusal !== '') {
-    return { lamp: 'bad', title: 'This cluster may not be shown here', sentence: refusal };
+  if (model.needsLogin) return { lamp: 'warn', title: 'Log in', sentence: rejection };
+  if (rejection !== '') {
+    return { lamp: 'bad', title: 'This cluster may not be shown here', sentence: rejection };
   }
   if (cluster === undefined) return { lamp: 'warn', title: 'Connecting …', sentence: '' };
   return headlineOf(cluster);
 }
 
 /** Links to the same view on other nodes, for when this one does not answer. */
-function otherPages({ cluster, isCut, place }: Model): Child[] {
+function otherPages({ cluster, isCut, route }: Model): Child[] {
   if (!isCut || cluster === undefined) return [];
   return (cluster.replicas?.all ?? cluster.nodes)
     .filter(({ id, pageUrl }) => id !== cluster.node && /^https?:\/\//.test(pageUrl ?? ''))
     .flatMap(({ id, pageUrl }, i) => [
       i === 0 ? ' The same view from ' : ', ',
-      h('a', { href: `${pageUrl}${addressOf(place)}` }, `node ${lineText(id)}`),
+      h('a', { href: `${pageUrl}${addressOf(route)}` }, `node ${lineText(id)}`),
     ]);
 }
 
@@ -108,7 +108,7 @@ function blockedText(lock: LockView): string {
 }
 
 function nodeRow(model: Model, node: NodeView): Tree {
-  const { nodes, node: answering } = model.cluster!;
+  const { nodes, node: responding } = model.cluster!;
   const behind = entriesBehind(node, nodes);
   const state = node.stateBytes === undefined ? '–' : bytesText(node.stateBytes);
   const limit = node.stateLimitBytes === undefined ? '' : ` of ${bytesText(node.stateLimitBytes)}`;
@@ -130,7 +130,7 @@ function nodeRow(model: Model, node: NodeView): Tree {
       'td',
       { class: `role ${tone}` },
       role,
-      h('span', { class: 'more' }, node.id === answering ? 'this page' : ''),
+      h('span', { class: 'more' }, node.id === responding ? 'this page' : ''),
     ),
     h('td', { class: 'number wide' }, isUnknown ? '–' : positionText(node.term)),
     h('td', { class: 'number' }, isUnknown ? '–' : positionText(node.appliedIndex)),
@@ -146,12 +146,12 @@ function nodeRow(model: Model, node: NodeView): Tree {
 }
 
 /** The name of another member leads to the same view on its page. */
-function replicaRow({ cluster, place }: Model, replica: ReplicaView): Tree {
+function replicaRow({ cluster, route }: Model, replica: ReplicaView): Tree {
   const { id, address, role, zone, state, pageUrl = '' } = replica;
   const isOwn = id === cluster?.node;
   const name = h('b', {}, lineText(id));
   const isLinked = !isOwn && role !== 'spare' && /^https?:\/\//.test(pageUrl);
-  const title = isLinked ? h('a', { href: `${pageUrl}${addressOf(place)}` }, name) : name;
+  const title = isLinked ? h('a', { href: `${pageUrl}${addressOf(route)}` }, name) : name;
   return h(
     'tr',
     { class: state === 'unreachable' ? 'ill' : '' },
@@ -184,7 +184,7 @@ interface Figure {
 type Value = (point: PulsePoint) => number | null;
 
 function drawFigures(model: Model): void {
-  const { points, now, place } = model;
+  const { points, now, route } = model;
   const from = now - SPAN_MS;
   const last = points.at(-1);
   if (last === undefined) return;
@@ -200,7 +200,7 @@ function drawFigures(model: Model): void {
       h('dt', {}, name),
       h('dd', {}, value),
       h('dd', { class: 'more' }, more),
-      h('dd', { class: 'plot' }, plot(series, from, now, place.at, least)),
+      h('dd', { class: 'plot' }, plot(series, from, now, route.at, least)),
     ),
   );
   draw(find('figures'), ...items);

@@ -7,7 +7,7 @@ const TIMEOUT_MS = 8_000;
 export const DENIED_MS = 5_000;
 
 /** The node answered, but refused the request. The message is the node's own. */
-export class Refusal extends Error {
+export class Rejection extends Error {
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -27,16 +27,16 @@ export class Refusal extends Error {
 }
 
 /** No answer came: the node has stopped, or the network is cut. */
-export class NoAnswer extends Error {}
+export class NoResponse extends Error {}
 
 export type Fields = Readonly<Record<string, Text | number | undefined>>;
 
-/** @throws Refusal, NoAnswer */
+/** @throws Refusal, NoResponse */
 export async function ask<T>(route: string, fields: Fields = {}): Promise<T> {
   return await send('GET', route, fields);
 }
 
-/** @throws Refusal, NoAnswer */
+/** @throws Refusal, NoResponse */
 export async function send<T>(
   method: 'GET' | 'PUT' | 'DELETE',
   route: string,
@@ -48,16 +48,16 @@ export async function send<T>(
     if (value !== undefined) setText(query, name, typeof value === 'number' ? `${value}` : value);
   }
   const text = query.toString();
-  const response = await answered(method, `ui/${route}${text === '' ? '' : `?${text}`}`, body);
+  const response = await responseTo(method, `ui/${route}${text === '' ? '' : `?${text}`}`, body);
   return (await response.json()) as T;
 }
 
-/** @throws Refusal, NoAnswer */
+/** @throws Refusal, NoResponse */
 export async function post(route: 'login' | 'logout', body: unknown): Promise<void> {
-  await answered('POST', route, body);
+  await responseTo('POST', route, body);
 }
 
-async function answered(method: string, url: string, body: unknown): Promise<Response> {
+async function responseTo(method: string, url: string, body: unknown): Promise<Response> {
   const response = await fetched(url, {
     method,
     signal: AbortSignal.timeout(TIMEOUT_MS),
@@ -67,14 +67,14 @@ async function answered(method: string, url: string, body: unknown): Promise<Res
     }),
   });
   if (response.ok) return response;
-  throw new Refusal(response.status, await reasonOf(response));
+  throw new Rejection(response.status, await reasonOf(response));
 }
 
 async function fetched(url: string, options: RequestInit): Promise<Response> {
   try {
     return await fetch(url, options);
   } catch (error) {
-    throw new NoAnswer(error instanceof Error ? error.message : String(error));
+    throw new NoResponse(error instanceof Error ? error.message : String(error));
   }
 }
 

@@ -27,16 +27,16 @@ export class TimeBar {
       this.#read();
     });
     find('live').addEventListener('click', () => this.#go(undefined));
-    model.onPlace((before) => {
-      if (before.at !== model.place.at) this.#show();
+    model.onRoute((before) => {
+      if (before.at !== model.route.at) this.#show();
     });
     this.#show();
   }
 
   /** Moves the shown time; from the present it goes back from now. */
   step(byMs: number): void {
-    const { place, now, timeline } = this.#model;
-    const at = Math.max((place.at ?? now) + byMs, timeline?.oldest.at ?? 0);
+    const { route, now, timeline } = this.#model;
+    const at = Math.max((route.at ?? now) + byMs, timeline?.oldest.at ?? 0);
     this.#go(at > now - PRESENT_MS ? undefined : at);
   }
 
@@ -71,7 +71,7 @@ export class TimeBar {
   }
 
   #show(): void {
-    const { at } = this.#model.place;
+    const { at } = this.#model.route;
     document.body.classList.toggle('past', at !== undefined);
     this.#field.value = at === undefined ? '' : momentText(at, this.#model.now);
     this.draw();
@@ -79,14 +79,14 @@ export class TimeBar {
 
   /** Moves the scale on, as time passes. */
   draw(): void {
-    const { timeline, place, now, points } = this.#model;
+    const { timeline, route, now, points } = this.#model;
     const oldest = Math.min(timeline?.oldest.at ?? now - STEP_MS, now - STEP_MS);
     // Without a length the slider would stand at its left end.
     this.#slider.min = String(Math.floor(oldest / STEP_MS) * STEP_MS);
     this.#slider.max = String(Math.floor(now / STEP_MS) * STEP_MS);
-    this.#slider.value = String(place.at ?? now);
+    this.#slider.value = String(route.at ?? now);
     const text =
-      place.at === undefined ? 'now' : `${clockText(place.at)}, ${agoText(place.at, now)}`;
+      route.at === undefined ? 'now' : `${clockText(route.at)}, ${agoText(route.at, now)}`;
     this.#slider.setAttribute('aria-valuetext', text);
     find('oldest').textContent = momentText(oldest, now);
     const writes = points

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { HttpNode, MemberReport } from '../http-node.ts';
-import type { Visitor } from '../auth/principal.ts';
+import type { Principal } from '../auth/principal.ts';
 import { partsOf } from './readable-ranges.ts';
 import { NearlyFull } from './session-limit-warning.ts';
 import { textOf } from './parameters.ts';
@@ -23,7 +23,7 @@ export class ClusterWatch {
   }
 
   /** `socket` is the connection of the page that asks. */
-  async view(socket: Socket, visitor: Visitor): Promise<ClusterView> {
+  async view(socket: Socket, principal: Principal): Promise<ClusterView> {
     const own = this.#node.status();
     const reports = await this.#node.members();
     for (const id of this.#known.keys()) {
@@ -32,7 +32,7 @@ export class ClusterWatch {
     const isSpare = this.#node.spare !== undefined;
     const use = await this.#nearlyFull.sessions();
     const sessionUse =
-      use === undefined || visitor.seesSessions ? use : { open: use.open, limit: use.limit };
+      use === undefined || principal.seesSessions ? use : { open: use.open, limit: use.limit };
     // Raft knows learners as followers.
     const learners = new Set(own.members.flatMap(({ id, role }) => (role === 'learner' ? id : [])));
     return {
@@ -40,14 +40,14 @@ export class ClusterWatch {
       node: own.id,
       clusterName: own.clusterName,
       clusterId: own.clusterId,
-      ...userOf(visitor),
+      ...userOf(principal),
       ...(this.#node.registry === undefined && !isSpare ? { hasOwnMachine: true } : {}),
       ...(isSpare && { isSpare }),
       ...replicasOf(own, reports, socket),
       ...(own.leader === '' ? {} : { leader: own.leader }),
       ...(own.removed === true ? { removed: true } : {}),
       ...(sessionUse === undefined ? {} : { sessionUse }),
-      ...(own.nearLimits === undefined || !visitor.seesSessions
+      ...(own.nearLimits === undefined || !principal.seesSessions
         ? {}
         : { nearLimits: own.nearLimits }),
       ...this.#machines(own),
@@ -128,7 +128,7 @@ function replicasOf(
   return { replicas: { all, wantedVoters: leader.wantedVoters, waitsFor, otherCluster } };
 }
 
-function userOf({ user, reads, hasCookie }: Visitor): Pick<ClusterView, 'user'> {
+function userOf({ user, reads, hasCookie }: Principal): Pick<ClusterView, 'user'> {
   if (user === undefined) return {};
   const isAll = reads.some(({ start, end }) => start === '' && end === undefined);
   const sees = isAll || reads.length === 0 ? undefined : partsOf(reads).slice(0, MOST_PARTS);

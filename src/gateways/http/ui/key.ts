@@ -1,6 +1,6 @@
 /** Reads, writes and deletes one key. */
 import { compare, op, type Key, type Operation, type Registry } from '../../../client/index.ts';
-import type { KeyAnswer, WriteAnswer } from '../page/data.ts';
+import type { KeyResponse, WriteResponse } from '../page/data.ts';
 import type { LoginAccess } from '../http-node.ts';
 import { HttpError } from '../reply.ts';
 import { keyViewOf } from './keys.ts';
@@ -10,12 +10,12 @@ import { bytesOf, keyIn, numberIn, textOf } from './parameters.ts';
 /** How long a change may wait for the cluster before the page is told. */
 const TIMEOUT = '5s';
 
-export async function keyAnswer(
+export async function keyResponse(
   registry: Registry,
   moment: Moment,
   query: URLSearchParams,
   { seesSessions }: Pick<LoginAccess, 'seesSessions'>,
-): Promise<KeyAnswer> {
+): Promise<KeyResponse> {
   const key = demandKey(query);
   const revision = moment.revision ?? moment.timeline.newest.revision;
   // Before the first revision there were no keys. The registry takes 0 for the latest.
@@ -29,7 +29,7 @@ export async function keyAnswer(
 }
 
 /** Keeps the time to live and the session of the key. `body` is a `KeyWrite`, unchecked. */
-export async function putKey(registry: Registry, body: unknown): Promise<WriteAnswer> {
+export async function putKey(registry: Registry, body: unknown): Promise<WriteResponse> {
   const { key: name, value, modRevision } = Object(body) as Record<string, unknown>;
   const [key, bytes] = [bytesOf(name, 'key'), bytesOf(value, 'value')];
   if (modRevision !== undefined && typeof modRevision !== 'number') {
@@ -41,7 +41,7 @@ export async function putKey(registry: Registry, body: unknown): Promise<WriteAn
   return change(registry, key, put, modRevision, session);
 }
 
-export function deleteKey(registry: Registry, query: URLSearchParams): Promise<WriteAnswer> {
+export function deleteKey(registry: Registry, query: URLSearchParams): Promise<WriteResponse> {
   const key = demandKey(query);
   return change(registry, key, op.delete(key), numberIn(query, 'modRevision'));
 }
@@ -53,7 +53,7 @@ async function change(
   operation: Operation<unknown>,
   modRevision: number | undefined,
   session?: number,
-): Promise<WriteAnswer> {
+): Promise<WriteResponse> {
   const unchanged = modRevision === undefined ? [] : [compare.modRevision(key).equals(modRevision)];
   const { succeeded, revision } = await registry
     .txn()

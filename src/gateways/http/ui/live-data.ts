@@ -1,25 +1,25 @@
 import type { Registry } from '../../../client/index.ts';
 import type { HttpNode, PageRegistry } from '../http-node.ts';
-import { Visitors, type Visitor } from '../auth/principal.ts';
+import { Principals, type Principal } from '../auth/principal.ts';
 import { HttpError } from '../reply.ts';
 import { spareError } from '../rights.ts';
 import { ClusterWatch } from './cluster.ts';
 import { momentIn, type Moment } from './moment.ts';
-import { Pulse } from './rate-history.ts';
+import { RateHistory } from './rate-history.ts';
 import { SharedReplies } from './shared-replies.ts';
 
 /** What the live page shows of one node and its cluster. */
 export class LiveData {
   readonly cluster: ClusterWatch;
-  readonly pulse: Pulse;
-  readonly visitors: Visitors;
+  readonly pulse: RateHistory;
+  readonly principals: Principals;
   readonly replies: SharedReplies = new SharedReplies();
   readonly #node: HttpNode;
 
   constructor(node: HttpNode) {
     this.cluster = new ClusterWatch(node);
-    this.pulse = new Pulse(() => node.metrics());
-    this.visitors = new Visitors(node);
+    this.pulse = new RateHistory(() => node.metrics());
+    this.principals = new Principals(node);
     this.#node = node;
     this.pulse.start();
   }
@@ -29,8 +29,8 @@ export class LiveData {
    *
    * @throws HttpError on a spare, and on a node with a state machine of its own
    */
-  registryOf(visitor: Visitor): PageRegistry {
-    const registry = this.#node.registryOf?.(visitor);
+  registryOf(principal: Principal): PageRegistry {
+    const registry = this.#node.registryOf?.(principal);
     if (registry !== undefined) return registry;
     if (this.#node.spare !== undefined) throw spareError();
     const text = 'this node has a state machine of its own: no keys, locks or sessions';
@@ -42,12 +42,12 @@ export class LiveData {
    * answers about earlier moments, and while the leader does not.
    */
   async ask<T>(
-    visitor: Visitor,
+    principal: Principal,
     query: URLSearchParams,
     read: (registry: Registry, moment: Moment) => Promise<T>,
   ): Promise<T> {
-    const registry = this.registryOf(visitor);
-    const leader = query.has('at') ? registry : (this.#node.throughLeader?.(visitor) ?? registry);
+    const registry = this.registryOf(principal);
+    const leader = query.has('at') ? registry : (this.#node.throughLeader?.(principal) ?? registry);
     try {
       return await read(leader, await momentIn(query, leader));
     } catch (error) {

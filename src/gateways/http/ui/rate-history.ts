@@ -6,7 +6,7 @@ const EVERY_MS = 1_000;
 const KEPT_POINTS = 600;
 
 /** Rates and latencies of the last ten minutes, one point a second. */
-export class Pulse {
+export class RateHistory {
   readonly #read: () => readonly Metric[];
   readonly #points: PulsePoint[] = [];
   #last: Reading | undefined = undefined;

@@ -1,10 +1,10 @@
 /** The routes that feed the live page. Their answers are described in `page/data.ts`. */
 import { HttpError, json, type Reply } from '../reply.ts';
-import type { Visitor } from '../auth/principal.ts';
+import type { Principal } from '../auth/principal.ts';
 import type { Right } from '../rights.ts';
 import type { Call, Route } from '../route.ts';
 import { changesView } from './changes.ts';
-import { deleteKey, keyAnswer, putKey } from './key.ts';
+import { deleteKey, keyResponse, putKey } from './key.ts';
 import { keysView } from './keys.ts';
 import type { LiveData } from './live-data.ts';
 import { locksView } from './locks.ts';
@@ -17,84 +17,89 @@ import { timelineView } from './timeline.ts';
 export const UI_ROUTES: readonly (readonly [string, Route])[] = [
   [
     'GET /ui/cluster',
-    view(({ cluster }, { request, visitor }) => cluster.view(request.socket, visitor), 'cluster'),
+    view(
+      ({ cluster }, { request, principal }) => cluster.view(request.socket, principal),
+      'cluster',
+    ),
   ],
   [
     'GET /ui/pulse',
     view(({ pulse }, { query }) => pulse.view(numberIn(query, 'after') ?? 0), 'cluster'),
   ],
-  ['GET /ui/timeline', view((data, { visitor }) => timelineView(data.registryOf(visitor)))],
+  ['GET /ui/timeline', view((data, { principal }) => timelineView(data.registryOf(principal)))],
   [
     'GET /ui/changes',
-    view((data, { query, visitor }) => changesView(data.registryOf(visitor), query, visitor.reads)),
+    view((data, { query, principal }) =>
+      changesView(data.registryOf(principal), query, principal.reads),
+    ),
   ],
   [
     'GET /ui/locks',
-    view((data, { query, visitor }) =>
-      data.ask(visitor, query, (registry, at) => locksView(registry, at, query, visitor)),
+    view((data, { query, principal }) =>
+      data.ask(principal, query, (registry, at) => locksView(registry, at, query, principal)),
     ),
   ],
   [
     'GET /ui/sessions',
-    view((data, { query, visitor }) =>
-      data.ask(visitor, query, (registry, at) => sessionsView(registry, at, query)),
+    view((data, { query, principal }) =>
+      data.ask(principal, query, (registry, at) => sessionsView(registry, at, query)),
     ),
   ],
   [
     'GET /ui/keys',
-    view(async (data, { query, visitor }) => {
-      const registry = data.registryOf(visitor);
-      return keysView(registry, await momentIn(query, registry), query, visitor.reads);
+    view(async (data, { query, principal }) => {
+      const registry = data.registryOf(principal);
+      return keysView(registry, await momentIn(query, registry), query, principal.reads);
     }),
   ],
   [
     'GET /ui/key',
-    view(async (data, { query, visitor }) => {
-      const registry = data.registryOf(visitor);
-      return keyAnswer(registry, await momentIn(query, registry), query, visitor);
+    view(async (data, { query, principal }) => {
+      const registry = data.registryOf(principal);
+      return keyResponse(registry, await momentIn(query, registry), query, principal);
     }),
   ],
   [
     'GET /ui/machine',
-    view((data, { query, visitor }) => machineView(data.registryOf(visitor), query)),
+    view((data, { query, principal }) => machineView(data.registryOf(principal), query)),
   ],
   [
     'PUT /ui/dead-letter',
-    change(async (data, call) => settle(data.registryOf(call.visitor), await call.body.json())),
+    change(async (data, call) => settle(data.registryOf(call.principal), await call.body.json())),
   ],
   [
     'PUT /ui/key',
-    change(async (data, call) => putKey(data.registryOf(call.visitor), await call.body.json())),
+    change(async (data, call) => putKey(data.registryOf(call.principal), await call.body.json())),
   ],
   [
     'DELETE /ui/key',
-    change((data, { query, visitor }) => deleteKey(data.registryOf(visitor), query)),
+    change((data, { query, principal }) => deleteKey(data.registryOf(principal), query)),
   ],
 ];
 
-type VisitorsCall = Call & { readonly visitor: Visitor };
-type Answer = (data: LiveData, call: VisitorsCall) => unknown;
+type PrincipalCall = Call & { readonly principal: Principal };
+type Handler = (data: LiveData, call: PrincipalCall) => unknown;
 
-function view(answer: Answer, right: Right = 'view'): Route {
+function view(handler: Handler, right: Right = 'view'): Route {
   return {
     right,
-    answer: (call) => {
+    handle: (call) => {
       const live = liveIn(call);
-      const visitor = call.visitor!;
+      const principal = call.principal!;
       // One visitor must not get the answer of another.
-      const key = `${visitor.key} ${call.request.url}`;
-      return live.replies.get(key, () => reply(answer, live, { ...call, visitor }));
+      const key = `${principal.key} ${call.request.url}`;
+      return live.replies.get(key, () => reply(handler, live, { ...call, principal }));
     },
   };
 }
 
-function change(answer: Answer): Route {
+function change(handler: Handler): Route {
   return {
     right: 'change',
-    answer: async (call) => {
+    handle: async (call) => {
       const live = liveIn(call);
       try {
-        return await reply(answer, live, { ...call, visitor: call.visitor! });
+        return await reply(handler, live, { ...call, principal: call.principal! });
       } finally {
         // Also after a failure: the key may have changed meanwhile, or still change.
         live.replies.clear();
@@ -103,8 +108,8 @@ function change(answer: Answer): Route {
   };
 }
 
-async function reply(answer: Answer, live: LiveData, call: VisitorsCall): Promise<Reply> {
-  return json(await answer(live, call));
+async function reply(handler: Handler, live: LiveData, call: PrincipalCall): Promise<Reply> {
+  return json(await handler(live, call));
 }
 
 /** @throws HttpError while the node starts */

@@ -11,7 +11,7 @@ export class SharedReplies {
   readonly #known = new Map<string, { readonly at: number; readonly reply: Promise<Reply> }>();
 
   /** Only for those who may have the same answer may `key` be the same. */
-  get(key: string, answer: () => Promise<Reply>): Promise<Reply> {
+  get(key: string, handler: () => Promise<Reply>): Promise<Reply> {
     const now = Date.now();
     for (const [old, { at }] of this.#known) {
       // The oldest come first.
@@ -20,7 +20,7 @@ export class SharedReplies {
     }
     const known = this.#known.get(key);
     if (known !== undefined) return known.reply;
-    const reply = answer();
+    const reply = handler();
     this.#known.set(key, { at: now, reply });
     return reply;
   }

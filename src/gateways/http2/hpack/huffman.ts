@@ -96,9 +96,9 @@ function readLong(
     code = code * 2 + ((bytes[at >> 3]! >> (7 - (at & 7))) & 1);
     at++;
     const length = at - from;
-    const place = begin[length]! + code - first[length]!;
-    if (place >= begin[length + 1]!) continue;
-    const symbol = symbols[place]!;
+    const position = begin[length]! + code - first[length]!;
+    if (position >= begin[length + 1]!) continue;
+    const symbol = symbols[position]!;
     if (symbol === END) throw new ConnectionError('compression', 'a string holds its end');
     return { symbol, at };
   }

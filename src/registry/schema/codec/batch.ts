@@ -7,10 +7,10 @@ import type { RegistryCommand } from '../types.ts';
 import type { CommandForm } from './command-form.ts';
 import { FIRST_VERSION, openReader, readCount, writeVersion } from './format.ts';
 
-type JoinedCommand = Extract<RegistryCommand, { type: 'joined' }>;
+type BatchCommand = Extract<RegistryCommand, { type: 'joined' }>;
 
 /** The level from which on the log may hold joined commands. */
-export const JOINING_LEVEL = 3;
+export const BATCHING_LEVEL = 3;
 /** Commands above this length are not batched, and nodes reject a batch that has one. */
 export const MAX_PART_BYTES: number = 4 * KIB;
 /** Nodes reject longer batches. Clients put at most 60 KiB of commands into one. */
@@ -20,9 +20,9 @@ const MIN_PART_BYTES = 1;
 /** The tag of an answer to joined commands. A refusal of all of them has that of an error. */
 const RESULTS = 31;
 
-export const joinedForm: CommandForm<JoinedCommand> = {
+export const batchForm: CommandForm<BatchCommand> = {
   number: 43,
-  level: JOINING_LEVEL,
+  level: BATCHING_LEVEL,
   bytesOf: ({ commands }) => lengthOf(commands),
   write: (writer, { commands }) => writeParts(writer, commands),
   read: (reader) => ({ type: 'joined', commands: readParts(reader) }),

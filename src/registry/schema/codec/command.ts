@@ -31,10 +31,10 @@ import {
   writeSomeLimits,
 } from './limits.ts';
 import { readTerms, writeTerms } from './lock.ts';
-import { joinedForm, JOINING_LEVEL, MAX_BATCH_BYTES, MAX_PART_BYTES, readParts } from './batch.ts';
+import { batchForm, BATCHING_LEVEL, MAX_BATCH_BYTES, MAX_PART_BYTES, readParts } from './batch.ts';
 import { machineForms } from './machine.ts';
 import { mapForms } from './map.ts';
-import { machineUpkeepForms } from './machine-maintenance.ts';
+import { machineMaintenanceForms } from './machine-maintenance.ts';
 import { memoryLimitForm } from './memory-limit.ts';
 import { behindLogin, LOGIN_TAG, loginBefore, withLogin } from './login.ts';
 import { RIGHTS_LEVEL, rightsForms } from './rights.ts';
@@ -222,8 +222,8 @@ const forms: CommandForms<RegistryCommand> = {
   claimSessions: claimSessionsForm,
   ...rightsForms,
   ...machineForms,
-  ...machineUpkeepForms,
-  joined: joinedForm,
+  ...machineMaintenanceForms,
+  joined: batchForm,
 };
 
 /** The forms, each at the index of its number. */
@@ -256,7 +256,7 @@ export function encodeCommand(header: CommandHeader, command: RegistryCommand): 
 }
 
 /** Encodes commands that are sent together; their answer is for `splitResults`. */
-export function encodeJoined(commands: readonly Uint8Array[]): Uint8Array {
+export function encodeBatch(commands: readonly Uint8Array[]): Uint8Array {
   return encodeCommand(BARE_HEADER, { type: 'joined', commands });
 }
 
@@ -382,7 +382,7 @@ function isSoundBatch(bytes: Uint8Array): boolean {
     part.length <= MAX_PART_BYTES &&
     formsByNumber[ownTagOf(part) ?? 0]?.mayJoin === true &&
     part[0]! <= bytes[0]!;
-  return bytes.length <= MAX_BATCH_BYTES && joinedIn(bytes)?.every(mayJoin) === true;
+  return bytes.length <= MAX_BATCH_BYTES && commandsInBatch(bytes)?.every(mayJoin) === true;
 }
 
 /** Whether a command of the log changes the roles of guests, other permissions, or neither. */
@@ -393,7 +393,7 @@ export function rightsChangeIn(bytes: Uint8Array): 'guests' | 'users' | undefine
 }
 
 /** Whether a command may be a part of a joined one. */
-export function isJoinable({ type }: RegistryCommand): boolean {
+export function isBatchable({ type }: RegistryCommand): boolean {
   return forms[type].mayJoin === true;
 }
 
@@ -403,9 +403,9 @@ export function isReservedForLeader({ type }: RegistryCommand): boolean {
 }
 
 /** The parts of a joined command; undefined for other commands, and for unreadable bytes. */
-export function joinedIn(bytes: Uint8Array): readonly Uint8Array[] | undefined {
+export function commandsInBatch(bytes: Uint8Array): readonly Uint8Array[] | undefined {
   const start = behindLogin(bytes);
-  if (levelOfVersion(bytes[start] ?? 0) < JOINING_LEVEL) return undefined;
+  if (levelOfVersion(bytes[start] ?? 0) < BATCHING_LEVEL) return undefined;
   return afterHeader(bytes, start, (reader) =>
     reader.u8() === forms.joined.number ? readParts(reader) : undefined,
   );

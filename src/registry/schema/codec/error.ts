@@ -5,7 +5,7 @@ import {
   writeErrorFields,
   type ByteWriter,
 } from '../../../base/index.ts';
-import type { RegistryErrorCode, RegistryRefusal } from '../types.ts';
+import type { RegistryErrorCode, RegistryError } from '../types.ts';
 
 /** A code's number is its index here: add new ones at the end. */
 const CODES: readonly (RegistryErrorCode | undefined)[] = [
@@ -36,7 +36,10 @@ const CODES: readonly (RegistryErrorCode | undefined)[] = [
 /** Added to the number of the code if fields follow the message. */
 const HAS_FIELDS = 0x80;
 
-export function writeRefusal(writer: ByteWriter, { code, message, fields }: RegistryRefusal): void {
+export function writeRegistryError(
+  writer: ByteWriter,
+  { code, message, fields }: RegistryError,
+): void {
   writer.u8(CODES.indexOf(code) + (fields === undefined ? 0 : HAS_FIELDS)).byteString(message);
   if (fields !== undefined) writeErrorFields(writer, fields);
 }
@@ -45,17 +48,17 @@ export function writeRefusal(writer: ByteWriter, { code, message, fields }: Regi
  * The refusal in an encoded result or answer, if rights are its reason. Clients of earlier releases
  * cannot read the codes of these.
  */
-export function denialIn(payload: Uint8Array): RegistryRefusal | undefined {
+export function denialIn(payload: Uint8Array): RegistryError | undefined {
   const isError = payload[1] === 0;
   const code = isError ? CODES[(payload[2] ?? CODES.length) % HAS_FIELDS] : undefined;
   if (code !== 'denied' && code !== 'not-logged-in') return undefined;
-  return readRefusal(new ByteReader(payload.subarray(2)));
+  return readRegistryError(new ByteReader(payload.subarray(2)));
 }
 
-export function readRefusal(reader: ByteReader): RegistryRefusal {
+export function readRegistryError(reader: ByteReader): RegistryError {
   const number = reader.u8();
   const code = CODES[number % HAS_FIELDS];
   if (code === undefined) throw new MalformedBytesError(`no error code has the number ${number}`);
-  const refusal = { type: 'error', code, message: reader.byteString() } as const;
-  return number < HAS_FIELDS ? refusal : { ...refusal, fields: readErrorFields(reader) };
+  const rejection = { type: 'error', code, message: reader.byteString() } as const;
+  return number < HAS_FIELDS ? rejection : { ...rejection, fields: readErrorFields(reader) };
 }

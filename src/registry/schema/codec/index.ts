@@ -1,13 +1,13 @@
-export { decodeAnswer, encodeAnswer } from './query-response.ts';
+export { decodeQueryResponse, encodeQueryResponse } from './query-response.ts';
 export { CLAIMS_LEVEL } from './claims.ts';
 export {
   BARE_HEADER,
   decodeCommand,
   decodeWithin,
   encodeCommand,
-  encodeJoined,
-  isJoinable,
-  joinedIn,
+  encodeBatch,
+  isBatchable,
+  commandsInBatch,
   levelForCommand,
   rightsChangeIn,
   useOfCommand,
@@ -24,9 +24,9 @@ export {
   encodeEventsInSteps,
 } from './events.ts';
 export {
-  decodeLeaseAnswer,
+  decodeLeaseResponse,
   decodeLeaseQuery,
-  encodeLeaseAnswer,
+  encodeLeaseResponse,
   encodeLeaseQuery,
   hasLeaseLogin,
   withLeaseLogin,
@@ -35,7 +35,7 @@ export { denialIn } from './error.ts';
 export { encodedWithoutFields, resultsWithoutFields } from './error-fields.ts';
 export { decodeQuery, encodeQuery, isQuickQuery, isTreeQuery } from './query.ts';
 export { indexTxnResult, type IndexedBranch, type IndexedOpResult } from './indexed-txn.ts';
-export { JOINING_LEVEL, resultsIn, splitResults } from './batch.ts';
+export { BATCHING_LEVEL, resultsIn, splitResults } from './batch.ts';
 export { RIGHTS_LEVEL } from './rights.ts';
 export { withLogin, withoutLogin } from './login.ts';
 export { decodeNotice } from './notice.ts';
@@ -43,7 +43,7 @@ export { EDGE_TYPES } from './table.ts';
 export {
   decodeResult,
   encodeResult,
-  isRefusal,
+  isRejection,
   openedIn,
   revisionIn,
   type SentCommand,

@@ -1,6 +1,6 @@
 import { ByteWriter, MalformedBytesError, type ByteReader } from '../../../base/index.ts';
 import { LEASE_BYTES, readLease, writeLease } from '../lease-id.ts';
-import type { LeaseAnswer, LeaseQuery, LeaseState } from '../types.ts';
+import type { LeaseResponse, LeaseQuery, LeaseState } from '../types.ts';
 import type { LeaseId, SessionId } from '../basics.ts';
 import { openReader, readCount, readNumbers, writeNumbers, writeVersion } from './format.ts';
 
@@ -75,21 +75,21 @@ export function decodeLeaseQuery(bytes: Uint8Array, maxIds?: number): LeaseQuery
 }
 
 /** Encodes an answer of the leader's side of the registry. */
-export function encodeLeaseAnswer(answer: LeaseAnswer): Uint8Array {
+export function encodeLeaseResponse(response: LeaseResponse): Uint8Array {
   const writer = new ByteWriter();
   writeVersion(writer);
-  writer.u8(Tag[answer.type]);
-  if (answer.type === 'keepAlive') {
-    writeNumbers(writer, answer.ttlMs);
+  writer.u8(Tag[response.type]);
+  if (response.type === 'keepAlive') {
+    writeNumbers(writer, response.ttlMs);
   } else {
-    writer.varint(answer.leases.length);
-    for (const { ttlMs, remainingMs } of answer.leases) writer.varint(ttlMs).varint(remainingMs);
+    writer.varint(response.leases.length);
+    for (const { ttlMs, remainingMs } of response.leases) writer.varint(ttlMs).varint(remainingMs);
   }
   return writer.finish();
 }
 
-/** Throws `MalformedBytesError` for bytes that `encodeLeaseAnswer` cannot have made. */
-export function decodeLeaseAnswer(bytes: Uint8Array): LeaseAnswer {
+/** Throws `MalformedBytesError` for bytes that `encodeLeaseResponse` cannot have made. */
+export function decodeLeaseResponse(bytes: Uint8Array): LeaseResponse {
   return decode(bytes, 'lease answer', (reader, tag) => {
     if (tag === Tag.keepAlive) return { type: 'keepAlive', ttlMs: readNumbers(reader) };
     const leases: LeaseState[] = [];

@@ -75,9 +75,9 @@ export function writeSomeLimits(writer: ByteWriter, limits: Partial<RegistryLimi
 export function readSomeLimits(reader: ByteReader): Partial<RegistryLimits> {
   const limits: Partial<Record<keyof RegistryLimits, number>> = {};
   for (let left = readCount(reader, 2); left > 0; left--) {
-    const place = reader.varint();
-    const name = LIMIT_NAMES[place];
-    if (name === undefined) throw new MalformedBytesError(`no limit has the number ${place}`);
+    const position = reader.varint();
+    const name = LIMIT_NAMES[position];
+    if (name === undefined) throw new MalformedBytesError(`no limit has the number ${position}`);
     limits[name] = reader.varint();
   }
   return limits;

@@ -1,11 +1,11 @@
 import type { ByteReader, ByteWriter } from '../../../base/index.ts';
 import type { Revision } from '../basics.ts';
-import type { EntryDigests, MachineUpkeepCommand, SchedulePlan } from '../machine-types.ts';
+import type { EntryDigests, MachineMaintenanceCommand, SchedulePlan } from '../machine-types.ts';
 import { CALENDAR_LEVEL } from '../timer-record.ts';
 import type { CommandForms } from './command-form.ts';
 import { readCount } from './format.ts';
 
-export const machineUpkeepForms: CommandForms<MachineUpkeepCommand> = {
+export const machineMaintenanceForms: CommandForms<MachineMaintenanceCommand> = {
   planSchedules: {
     number: 56,
     level: CALENDAR_LEVEL,

@@ -3,7 +3,7 @@ import type { Revision, SessionId } from '../basics.ts';
 import type { ClockStep } from '../clock-steps.ts';
 import type {
   ChangeType,
-  PastAnswer,
+  PastResponse,
   PastChange,
   PastQuery,
   PastRevision,
@@ -28,7 +28,7 @@ export const PastQueryTag: { readonly [Type in PastQuery['type']]: number } = {
 };
 
 /** These numbers go between server and client: add new ones, never change one. */
-export const PastAnswerTag: { readonly [Type in PastAnswer['type']]: number } = {
+export const PastResponseTag: { readonly [Type in PastResponse['type']]: number } = {
   pastLocks: 30,
   pastSessions: 32,
   timeline: 33,
@@ -126,57 +126,57 @@ export function readPastQuery(reader: ByteReader, tag: number): PastQuery | unde
 }
 
 /** Writes what follows the answer's number. */
-export function writePastAnswer(writer: ByteWriter, answer: PastAnswer): void {
-  writer.varint(answer.revision);
-  switch (answer.type) {
+export function writePastResponse(writer: ByteWriter, response: PastResponse): void {
+  writer.varint(response.revision);
+  switch (response.type) {
     case 'pastLocks':
-      writeOptional(writer.varint(answer.time), answer.next);
-      writeLocks(writer, answer.locks);
+      writeOptional(writer.varint(response.time), response.next);
+      writeLocks(writer, response.locks);
       return;
     case 'pastSessions':
-      writePastSessions(writer.boolean(answer.more), answer.sessions);
+      writePastSessions(writer.boolean(response.more), response.sessions);
       return;
     case 'timeline':
-      writer.varint(answer.knownAfter);
-      writeSteps(writer, answer.clock);
-      writer.varint(answer.now).varint(answer.found);
-      writer.varint(answer.oldest.revision).varint(answer.oldest.time);
-      writer.varint(answer.newest.revision).varint(answer.newest.time);
+      writer.varint(response.knownAfter);
+      writeSteps(writer, response.clock);
+      writer.varint(response.now).varint(response.found);
+      writer.varint(response.oldest.revision).varint(response.oldest.time);
+      writer.varint(response.newest.revision).varint(response.newest.time);
       return;
     case 'changes':
-      writer.varint(answer.knownAfter);
-      writeSteps(writer, answer.clock);
-      writer.varint(answer.next).varint(answer.revisions.length);
-      for (const revision of answer.revisions) writeRevision(writer, revision);
-      writePastSessions(writer, answer.sessions);
+      writer.varint(response.knownAfter);
+      writeSteps(writer, response.clock);
+      writer.varint(response.next).varint(response.revisions.length);
+      for (const revision of response.revisions) writeRevision(writer, revision);
+      writePastSessions(writer, response.sessions);
       return;
     case 'authors':
-      writeNumbers(writer, answer.authors);
-      writePastSessions(writer, answer.sessions);
+      writeNumbers(writer, response.authors);
+      writePastSessions(writer, response.sessions);
       return;
     case 'owners':
-      writer.varint(answer.owners.length);
-      for (const { id, name } of answer.owners) writer.varint(id).byteString(name);
+      writer.varint(response.owners.length);
+      for (const { id, name } of response.owners) writer.varint(id).byteString(name);
   }
 }
 
 /** Returns undefined when the number is not that of an answer about the past. */
-export function readPastAnswer(
+export function readPastResponse(
   reader: ByteReader,
   tag: number,
   revision: Revision,
-): PastAnswer | undefined {
+): PastResponse | undefined {
   switch (tag) {
-    case PastAnswerTag.pastLocks: {
+    case PastResponseTag.pastLocks: {
       const time = reader.varint();
       const next = readOptional(reader);
       return { type: 'pastLocks', revision, time, next, locks: readLocks(reader) };
     }
-    case PastAnswerTag.pastSessions: {
+    case PastResponseTag.pastSessions: {
       const more = reader.boolean();
       return { type: 'pastSessions', revision, more, sessions: readPastSessions(reader) };
     }
-    case PastAnswerTag.timeline: {
+    case PastResponseTag.timeline: {
       const knownAfter = reader.varint() as Revision;
       const clock = readSteps(reader);
       const now = reader.varint();
@@ -185,7 +185,7 @@ export function readPastAnswer(
       const newest = readRevisionTime(reader);
       return { type: 'timeline', revision, knownAfter, clock, now, found, oldest, newest };
     }
-    case PastAnswerTag.changes: {
+    case PastResponseTag.changes: {
       const knownAfter = reader.varint() as Revision;
       const clock = readSteps(reader);
       const next = reader.varint() as Revision;
@@ -196,11 +196,11 @@ export function readPastAnswer(
       const sessions = readPastSessions(reader);
       return { type: 'changes', revision, knownAfter, clock, next, revisions, sessions };
     }
-    case PastAnswerTag.authors: {
+    case PastResponseTag.authors: {
       const authors = readNumbers(reader) as SessionId[];
       return { type: 'authors', revision, authors, sessions: readPastSessions(reader) };
     }
-    case PastAnswerTag.owners: {
+    case PastResponseTag.owners: {
       const owners: SessionOwner[] = [];
       for (let left = readCount(reader, 2); left > 0; left--) {
         owners.push({ id: reader.varint(), name: reader.byteString() });

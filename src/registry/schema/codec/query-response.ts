@@ -4,20 +4,20 @@ import {
   unreachable,
   type ByteReader,
 } from '../../../base/index.ts';
-import type { RegistryAnswer } from '../query-types.ts';
+import type { QueryResponse } from '../query-types.ts';
 import type { KeyView, RegistryStats } from '../types.ts';
 import type { ByteString, Revision } from '../basics.ts';
 import { readLease, writeLease } from '../lease-id.ts';
-import { readRefusal, writeRefusal } from './error.ts';
+import { readRegistryError, writeRegistryError } from './error.ts';
 import { openReader, readCount, readOptional, writeOptional, writeVersion } from './format.ts';
 import { readShownLimits, writeLimits } from './limits.ts';
 import { readLocks, readQueue, writeLocks, writeQueue } from './lock.ts';
 import { MachineQueryTag, readMachineReply, writeMachineReply } from './machine.ts';
-import { PastAnswerTag, readPastAnswer, writePastAnswer } from './past.ts';
+import { PastResponseTag, readPastResponse, writePastResponse } from './past.ts';
 import { readView, writeView } from './record.ts';
-import { readRightsAnswer, RightsQueryTag, writeRightsAnswer } from './rights.ts';
+import { readRightsResponse, RightsQueryTag, writeRightsResponse } from './rights.ts';
 import { readSession, readSessions, writeSession } from './session.ts';
-import { readTreeAnswer, TreeAnswerTag, writeTreeAnswer } from './tree.ts';
+import { readTreeResponse, TreeResponseTag, writeTreeResponse } from './tree.ts';
 
 /** These numbers go between server and client: add new ones, never change one. */
 const Tag = {
@@ -32,76 +32,76 @@ const Tag = {
   lockPlace: 8,
   limits: 9,
   session: 10,
-  ...PastAnswerTag,
-  ...TreeAnswerTag,
+  ...PastResponseTag,
+  ...TreeResponseTag,
   ...RightsQueryTag,
   ...MachineQueryTag,
-} as const satisfies Record<RegistryAnswer['type'], number>;
+} as const satisfies Record<QueryResponse['type'], number>;
 
 /** Encodes what `query` returns. */
-export function encodeAnswer(answer: RegistryAnswer): Uint8Array {
+export function encodeQueryResponse(response: QueryResponse): Uint8Array {
   const writer = new ByteWriter();
-  writeAnswer(writer, answer);
+  writeQueryResponse(writer, response);
   return writer.finish();
 }
 
-export function writeAnswer(writer: ByteWriter, answer: RegistryAnswer): void {
+export function writeQueryResponse(writer: ByteWriter, response: QueryResponse): void {
   writeVersion(writer);
-  writer.u8(Tag[answer.type]);
-  switch (answer.type) {
+  writer.u8(Tag[response.type]);
+  switch (response.type) {
     case 'error':
-      writeRefusal(writer, answer);
+      writeRegistryError(writer, response);
       return;
     case 'get':
-      writer.varint(answer.revision).varint(answer.time);
-      writeView(writer, answer.view);
+      writer.varint(response.revision).varint(response.time);
+      writeView(writer, response.view);
       return;
     case 'range':
-      writer.varint(answer.revision).varint(answer.time).boolean(answer.more);
-      writer.varint(answer.views.length);
-      for (const view of answer.views) writeView(writer, view);
-      writeOptional(writer, answer.next);
+      writer.varint(response.revision).varint(response.time).boolean(response.more);
+      writer.varint(response.views.length);
+      for (const view of response.views) writeView(writer, view);
+      writeOptional(writer, response.next);
       return;
     case 'lockQueue':
-      writer.varint(answer.revision).varint(answer.time).boolean(answer.more);
-      writeQueue(writer, answer.queue);
+      writer.varint(response.revision).varint(response.time).boolean(response.more);
+      writeQueue(writer, response.queue);
       return;
     case 'lockPlace':
-      writer.varint(answer.revision).boolean(answer.held);
+      writer.varint(response.revision).boolean(response.held);
       return;
     case 'locks':
-      writer.varint(answer.revision).varint(answer.time).boolean(answer.more);
-      writeLocks(writer, answer.locks);
+      writer.varint(response.revision).varint(response.time).boolean(response.more);
+      writeLocks(writer, response.locks);
       return;
     case 'sessions':
-      writer.varint(answer.revision).boolean(answer.more).varint(answer.sessions.length);
-      for (const session of answer.sessions) writeSession(writer, session);
+      writer.varint(response.revision).boolean(response.more).varint(response.sessions.length);
+      for (const session of response.sessions) writeSession(writer, session);
       return;
     case 'session':
-      writer.varint(answer.revision).boolean(answer.more);
-      writeSession(writer, answer.session);
-      writeLease(writer, answer.lease);
-      writer.varint(answer.names.length);
-      for (const name of answer.names) writer.byteString(name);
+      writer.varint(response.revision).boolean(response.more);
+      writeSession(writer, response.session);
+      writeLease(writer, response.lease);
+      writer.varint(response.names.length);
+      for (const name of response.names) writer.byteString(name);
       return;
     case 'count':
-      writeOptional(writer.varint(answer.revision).varint(answer.count), answer.next);
+      writeOptional(writer.varint(response.revision).varint(response.count), response.next);
       return;
     case 'stats':
-      writeStats(writer, answer.stats);
+      writeStats(writer, response.stats);
       return;
     case 'limits':
-      writer.varint(answer.revision);
-      writeLimits(writer, answer.limits);
+      writer.varint(response.revision);
+      writeLimits(writer, response.limits);
       return;
     case 'machine':
-      writeMachineReply(writer, answer);
+      writeMachineReply(writer, response);
       return;
     case 'rights':
-      writeRightsAnswer(writer, answer);
+      writeRightsResponse(writer, response);
       return;
     case 'tree':
-      writeTreeAnswer(writer, answer);
+      writeTreeResponse(writer, response);
       return;
     case 'pastLocks':
     case 'pastSessions':
@@ -109,10 +109,10 @@ export function writeAnswer(writer: ByteWriter, answer: RegistryAnswer): void {
     case 'changes':
     case 'authors':
     case 'owners':
-      writePastAnswer(writer, answer);
+      writePastResponse(writer, response);
       return;
     default:
-      unreachable(answer);
+      unreachable(response);
   }
 }
 
@@ -121,16 +121,19 @@ function writeStats(writer: ByteWriter, stats: RegistryStats): void {
   writer.varint(stats.keys).varint(stats.sessions).varint(stats.time);
 }
 
-/** Throws `MalformedBytesError` for anything `encodeAnswer` cannot have made. Values are views. */
-export function decodeAnswer(bytes: Uint8Array): RegistryAnswer {
+/**
+ * Throws `MalformedBytesError` for anything `encodeQueryResponse` cannot have made. Values are
+ * views.
+ */
+export function decodeQueryResponse(bytes: Uint8Array): QueryResponse {
   const reader = openReader(bytes, 'answer');
-  const answer = readBody(reader, reader.u8());
+  const response = readBody(reader, reader.u8());
   reader.end();
-  return answer;
+  return response;
 }
 
-function readBody(reader: ByteReader, tag: number): RegistryAnswer {
-  if (tag === Tag.error) return readRefusal(reader);
+function readBody(reader: ByteReader, tag: number): QueryResponse {
+  if (tag === Tag.error) return readRegistryError(reader);
   const revision = reader.varint() as Revision;
   switch (tag) {
     case Tag.get:
@@ -169,9 +172,9 @@ function readBody(reader: ByteReader, tag: number): RegistryAnswer {
     case Tag.count:
       return { type: 'count', revision, count: reader.varint(), next: readOptional(reader) };
     case Tag.tree:
-      return readTreeAnswer(reader, revision);
+      return readTreeResponse(reader, revision);
     case Tag.rights:
-      return readRightsAnswer(reader, revision);
+      return readRightsResponse(reader, revision);
     case Tag.machine:
       return readMachineReply(reader, revision);
     case Tag.stats:
@@ -179,7 +182,7 @@ function readBody(reader: ByteReader, tag: number): RegistryAnswer {
     case Tag.limits:
       return { type: 'limits', revision, limits: readShownLimits(reader) };
     default:
-      return readPastAnswer(reader, tag, revision) ?? unknown(tag);
+      return readPastResponse(reader, tag, revision) ?? unknown(tag);
   }
 }
 

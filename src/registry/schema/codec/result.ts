@@ -6,7 +6,7 @@ import {
 } from '../../../base/index.ts';
 import type { FencingToken, KeyView, RegistryCommand, RegistryResult } from '../types.ts';
 import type { ByteString, Revision, SessionId } from '../basics.ts';
-import { readRefusal, writeRefusal } from './error.ts';
+import { readRegistryError, writeRegistryError } from './error.ts';
 import { openReader, writeVersion } from './format.ts';
 import { expiryNumber, expiryOf, readHolder, readView, writeHolder, writeView } from './record.ts';
 import { MachineResultTag, readMachineReply, writeMachineReply } from './machine.ts';
@@ -62,7 +62,7 @@ export function* encodeTxnResult(
 }
 
 /** Whether an encoded result is an error, without decoding it. */
-export function isRefusal(result: Uint8Array): boolean {
+export function isRejection(result: Uint8Array): boolean {
   return result[VERSION_BYTES] === Tag.error;
 }
 
@@ -84,7 +84,7 @@ export function writeResult(writer: ByteWriter, result: RegistryResult): void {
   writer.u8(Tag[result.type]);
   switch (result.type) {
     case 'error':
-      writeRefusal(writer, result);
+      writeRegistryError(writer, result);
       return;
     case 'key':
       writer.varint(result.revision);
@@ -180,7 +180,7 @@ export function decodeResult(bytes: Uint8Array, sent?: SentCommand): RegistryRes
 }
 
 function readBody(reader: ByteReader, tag: number, sent?: SentCommand): RegistryResult {
-  if (tag === Tag.error) return readRefusal(reader);
+  if (tag === Tag.error) return readRegistryError(reader);
   const revision = reader.varint() as Revision;
   switch (tag) {
     case Tag.key:

@@ -7,7 +7,7 @@ import type {
   NameKind,
   Power,
   Quota,
-  RightsAnswer,
+  RightsResponse,
   RightsCommand,
   RightsRecords,
   RightsResult,
@@ -294,15 +294,19 @@ export function writeRightsResult(writer: ByteWriter, { revision, id }: RightsRe
 }
 
 /** Writes what follows the number of an answer. */
-export function writeRightsAnswer(writer: ByteWriter, answer: RightsAnswer): void {
-  writer.varint(answer.revision).varint(answer.time).varint(answer.login).varint(answer.user);
-  writeRights(writer, answer.rights);
-  for (const { keys, bytes } of answer.taken) writer.varint(keys).varint(bytes);
-  for (const count of answer.sessions) writer.varint(count);
+export function writeRightsResponse(writer: ByteWriter, response: RightsResponse): void {
+  writer
+    .varint(response.revision)
+    .varint(response.time)
+    .varint(response.login)
+    .varint(response.user);
+  writeRights(writer, response.rights);
+  for (const { keys, bytes } of response.taken) writer.varint(keys).varint(bytes);
+  for (const count of response.sessions) writer.varint(count);
 }
 
 /** Reads what follows the number and the revision. */
-export function readRightsAnswer(reader: ByteReader, revision: Revision): RightsAnswer {
+export function readRightsResponse(reader: ByteReader, revision: Revision): RightsResponse {
   const time = reader.varint();
   const login = reader.varint();
   const user = reader.varint();

@@ -60,57 +60,57 @@ export const tableForms: CommandForms<TableCommand> = {
   },
   tableStore: {
     number: 15,
-    bytesOf: (command) => bytesOfPlace(command) + command.value.length,
+    bytesOf: (command) => bytesOfRef(command) + command.value.length,
     write(writer, command) {
-      writePlace(writer, command);
+      writeRef(writer, command);
       writer.bytes(command.value).boolean(command.connect !== undefined);
       if (command.connect !== undefined) writeEdge(writer, command.connect);
     },
     read(reader) {
-      const place = readPlace(reader);
+      const ref = readRef(reader);
       const value = reader.bytes();
       const connect = reader.boolean() ? readEdge(reader) : undefined;
-      return { type: 'tableStore', ...place, value, connect };
+      return { type: 'tableStore', ...ref, value, connect };
     },
   },
   tableErase: {
     number: 16,
-    bytesOf: bytesOfPlace,
-    write: writePlace,
-    read: (reader) => ({ type: 'tableErase', ...readPlace(reader) }),
+    bytesOf: bytesOfRef,
+    write: writeRef,
+    read: (reader) => ({ type: 'tableErase', ...readRef(reader) }),
   },
   tableConnect: {
     number: 17,
-    bytesOf: bytesOfPlace,
+    bytesOf: bytesOfRef,
     write(writer, command) {
-      writePlace(writer, command);
+      writeRef(writer, command);
       writeEdge(writer, command);
     },
-    read: (reader) => ({ type: 'tableConnect', ...readPlace(reader), ...readEdge(reader) }),
+    read: (reader) => ({ type: 'tableConnect', ...readRef(reader), ...readEdge(reader) }),
   },
   tableDisconnect: {
     number: 18,
-    bytesOf: bytesOfPlace,
+    bytesOf: bytesOfRef,
     write(writer, command) {
-      writePlace(writer, command);
+      writeRef(writer, command);
       writer.varint(command.peer).varint(command.connection);
     },
     read(reader) {
-      const place = readPlace(reader);
+      const ref = readRef(reader);
       const peer = reader.varint() as SessionId;
-      return { type: 'tableDisconnect', ...place, peer, connection: readConnection(reader) };
+      return { type: 'tableDisconnect', ...ref, peer, connection: readConnection(reader) };
     },
   },
   tableDisconnectAll: {
     number: 19,
-    bytesOf: bytesOfPlace,
+    bytesOf: bytesOfRef,
     write(writer, command) {
-      writePlace(writer, command);
+      writeRef(writer, command);
       writer.varint(command.peer);
     },
     read(reader) {
-      const place = readPlace(reader);
-      return { type: 'tableDisconnectAll', ...place, peer: reader.varint() as SessionId };
+      const ref = readRef(reader);
+      return { type: 'tableDisconnectAll', ...ref, peer: reader.varint() as SessionId };
     },
   },
   acknowledgeNotices: {
@@ -129,20 +129,20 @@ export const tableForms: CommandForms<TableCommand> = {
 };
 
 /** Names an entry of a table. */
-interface Place {
+interface EntryRef {
   readonly table: ByteString;
   readonly key: ByteString;
 }
 
-function bytesOfPlace({ table, key }: Place): number {
+function bytesOfRef({ table, key }: EntryRef): number {
   return table.length + key.length;
 }
 
-function writePlace(writer: ByteWriter, { table, key }: Place): void {
+function writeRef(writer: ByteWriter, { table, key }: EntryRef): void {
   writer.byteString(table).byteString(key);
 }
 
-function readPlace(reader: ByteReader): Place {
+function readRef(reader: ByteReader): EntryRef {
   const table = reader.byteString();
   return { table, key: reader.byteString() };
 }

@@ -6,7 +6,7 @@ import {
 } from '../../../base/index.ts';
 import type {
   NamedHash,
-  TreeAnswer,
+  TreeResponse,
   TreeCommand,
   TreePath,
   TreeQuery,
@@ -39,10 +39,10 @@ export const TreeQueryTag: { readonly [Type in TreeQuery['type']]: number } = {
 };
 
 /** These numbers go between server and client: add new ones, never change one. */
-export const TreeAnswerTag: { readonly [Type in TreeAnswer['type']]: number } = { tree: 26 };
+export const TreeResponseTag: { readonly [Type in TreeResponse['type']]: number } = { tree: 26 };
 
 /** An item's number is its index in its list: add new ones at the end. */
-const REFUSALS = ['locked', 'not_locked', 'not_allowed'] as const;
+const REJECTIONS = ['locked', 'not_locked', 'not_allowed'] as const;
 const STATES = ['ready', 'not_built', 'ongoing_update', 'not_locked'] as const;
 
 const MAX_PATH = 2;
@@ -53,7 +53,7 @@ const HASH_BYTES = 8;
 export function writeTreeResult(writer: ByteWriter, result: TreeResult): void {
   writer.varint(result.revision);
   if (result.type === 'treeLocked') writer.varint(result.index);
-  else writer.u8(REFUSALS.indexOf(result.why)).varint(result.holder);
+  else writer.u8(REJECTIONS.indexOf(result.why)).varint(result.holder);
 }
 
 /**
@@ -69,7 +69,7 @@ export function readTreeResult(
     case TreeResultTag.treeLocked:
       return { type: 'treeLocked', revision, index: reader.varint() };
     case TreeResultTag.treeRefused: {
-      const why = oneOf(REFUSALS, reader.u8(), 'refusal');
+      const why = oneOf(REJECTIONS, reader.u8(), 'refusal');
       return { type: 'treeRefused', revision, why, holder: reader.varint() as SessionId };
     }
     default:
@@ -124,8 +124,8 @@ export function readTreeQuery(reader: ByteReader, tag: number): TreeQuery | unde
 }
 
 /** Writes what follows the answer's number. */
-export function writeTreeAnswer(writer: ByteWriter, answer: TreeAnswer): void {
-  const { revision, state, hashes, more } = answer;
+export function writeTreeResponse(writer: ByteWriter, response: TreeResponse): void {
+  const { revision, state, hashes, more } = response;
   writer.varint(revision).u8(STATES.indexOf(state.type));
   if (state.type === 'ready') {
     writer.varint(state.index).varint(state.revision).varint(state.keys).boolean(state.locked);
@@ -135,7 +135,7 @@ export function writeTreeAnswer(writer: ByteWriter, answer: TreeAnswer): void {
 }
 
 /** Reads what follows the answer's number and revision. */
-export function readTreeAnswer(reader: ByteReader, revision: Revision): TreeAnswer {
+export function readTreeResponse(reader: ByteReader, revision: Revision): TreeResponse {
   const state = readState(reader);
   const more = reader.boolean();
   const hashes: NamedHash[] = [];

@@ -1,7 +1,7 @@
 /** Runs tests of a compiled Go test program, apart from everything else on this machine. */
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import type { Court } from '../suite.ts';
+import type { SuiteContext } from '../suite.ts';
 
 export interface TestProgram {
   readonly file: string;
@@ -30,7 +30,7 @@ const RESULT = /--- (PASS|FAIL|SKIP): (\S+) \(/;
 export async function runTests(
   program: TestProgram,
   names: readonly string[],
-  guard: Court['guard'],
+  guard: SuiteContext['guard'],
   onOutcome: OnOutcome,
 ): Promise<void> {
   const left = new Set(names);
@@ -47,7 +47,7 @@ export async function runTests(
 async function runOnce(
   { file, cwd, options }: TestProgram,
   names: readonly string[],
-  guard: Court['guard'],
+  guard: SuiteContext['guard'],
   onOutcome: OnOutcome,
 ): Promise<void> {
   const chosen = ['-test.v', '-test.run', `^(${names.join('|')})$`];

@@ -64,7 +64,7 @@ export class Comparison {
     // A watch begins at the revision of its node, and some lease calls report that revision.
     if (this.mayLag && LOCAL.has(call.name)) await this.#clients[1].call('Range', { key: ALL });
     if (call.name === 'Watch') return this.watches.open(call.request.create_request!);
-    const [etcd, node] = await Promise.all(this.#clients.map((client) => answerOf(client, call)));
+    const [etcd, node] = await Promise.all(this.#clients.map((client) => resultOf(client, call)));
     // Of several faults in one transaction, etcd may find another one first.
     if (call.name === 'Txn' && typeof etcd === 'string' && typeof node === 'string') return;
     const what = (): string =>
@@ -92,11 +92,11 @@ function demandSame(what: () => string, etcd: unknown, node: unknown): void {
 }
 
 /** What one server answered, without what may differ; or its error. */
-async function answerOf(client: EtcdClient, { name, request }: AnyCall): Promise<unknown> {
+async function resultOf(client: EtcdClient, { name, request }: AnyCall): Promise<unknown> {
   try {
-    const answer = await client.call(name, request);
+    const response = await client.call(name, request);
     // The time left differs by a moment.
-    return plain(name === 'LeaseTimeToLive' ? { ...answer, TTL: undefined } : answer);
+    return plain(name === 'LeaseTimeToLive' ? { ...response, TTL: undefined } : response);
   } catch (error) {
     return String(error);
   }
@@ -124,7 +124,7 @@ function sorted(list: readonly unknown[]): readonly unknown[] {
   return list.toSorted((one, other) => (JSON.stringify(one) < JSON.stringify(other) ? -1 : 1));
 }
 
-function revisionIn(answer: unknown): number {
-  const { header } = Object(answer) as { readonly header?: { readonly revision: number } };
+function revisionIn(response: unknown): number {
+  const { header } = Object(response) as { readonly header?: { readonly revision: number } };
   return header?.revision ?? 0;
 }

@@ -14,15 +14,15 @@ const NONE = -1;
 
 type Create = Draft<'WatchCreateRequest'>;
 /** What one server has told one watch, as plain values, without what may differ. */
-type Told = readonly unknown[];
+type Reported = readonly unknown[];
 export type Plain = (value: unknown) => unknown;
 
 /** One stream of one server. */
 class Listener {
   readonly #stream: EtcdStream<'Watch'>;
   readonly #plain: Plain;
-  readonly #told = new Map<number, unknown[]>();
-  #answers = 0;
+  readonly #received = new Map<number, unknown[]>();
+  #results = 0;
   #fault: unknown = undefined;
   /** The revisions in the responses to progress requests. */
   readonly progress: number[] = [];
@@ -36,9 +36,9 @@ class Listener {
   }
 
   /** Answers to requests for watches until now. */
-  get answers(): number {
+  get responses(): number {
     if (this.#fault !== undefined) throw this.#fault;
-    return this.#answers;
+    return this.#results;
   }
 
   send(request: Draft<'WatchRequest'>): void {
@@ -46,13 +46,13 @@ class Listener {
   }
 
   /** What the watch was told since the last call. */
-  take(id: number, count: number): Told {
-    return this.#told.get(id)?.splice(0, count) ?? [];
+  take(id: number, count: number): Reported {
+    return this.#received.get(id)?.splice(0, count) ?? [];
   }
 
   count(id: number): number {
     if (this.#fault !== undefined) throw this.#fault;
-    return this.#told.get(id)?.length ?? 0;
+    return this.#received.get(id)?.length ?? 0;
   }
 
   close(): void {
@@ -66,12 +66,12 @@ class Listener {
   #take(message: Message<'WatchResponse'>): void {
     const { created, canceled, compact_revision, cancel_reason, events } = message;
     const id = Number(message.watch_id);
-    const told = this.#told.get(id) ?? [];
-    this.#told.set(id, told);
-    if (created) this.#answers += 1;
+    const received = this.#received.get(id) ?? [];
+    this.#received.set(id, received);
+    if (created) this.#results += 1;
     else if (id === NONE) this.progress.push(message.header!.revision);
-    if (created || canceled) told.push({ created, canceled, compact_revision, cancel_reason });
-    told.push(...events.map(this.#plain));
+    if (created || canceled) received.push({ created, canceled, compact_revision, cancel_reason });
+    received.push(...events.map(this.#plain));
   }
 }
 
@@ -102,7 +102,7 @@ export class ComparedWatches {
     await nextTurn();
     this.#send({ create_request: { ...create, watch_id: BigInt(id) } });
     this.#asked += 1;
-    await this.#until(() => this.#listeners.every(({ answers }) => answers === this.#asked));
+    await this.#until(() => this.#listeners.every(({ responses }) => responses === this.#asked));
     this.#open.push({ id, create });
     if (create.start_revision) this.#caughtUpAt = performance.now() + CATCH_UP_MS;
   }

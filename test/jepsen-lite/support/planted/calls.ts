@@ -17,8 +17,8 @@ export function testOf<R>(machine: Machine<R>): MachineTest {
       for (; !client.stopped(); await client.pause(10)) {
         const id = `j${Math.floor(6 * client.random())}`;
         const command = { id, by: 1 + Math.floor(9 * client.random()) };
-        const answered = ({ result }: { readonly result: R }) => ({ output: result });
-        await client.invoke('add', { value: command }, () => calls.propose(command), answered);
+        const responded = ({ result }: { readonly result: R }) => ({ output: result });
+        await client.invoke('add', { value: command }, () => calls.propose(command), responded);
       }
     },
   };

@@ -33,7 +33,7 @@ class Queue implements StateMachine {
   }
 }
 
-const answered = (result: Uint8Array) => ({ output: valueOf(result) });
+const responded = (result: Uint8Array) => ({ output: valueOf(result) });
 
 const test: MachineTest = {
   stateMachine: () => new Queue(),
@@ -42,7 +42,7 @@ const test: MachineTest = {
       const id = `j${Math.floor(6 * client.random())}`;
       const command = { id, by: 1 + Math.floor(9 * client.random()) };
       const call = (): Promise<Uint8Array> => client.propose(bytesOf(command));
-      await client.invoke('work', { value: command }, call, answered);
+      await client.invoke('work', { value: command }, call, responded);
     }
   },
 };
