@@ -1,0 +1,28 @@
+/** Finds the identifiers in a source file. */
+
+const COMMENT = String.raw`\/\/.*|\/\*[^]*?\*\/`;
+const STRING = String.raw`'(?:\\[^]|[^'\\\n])*'|"(?:\\[^]|[^"\\\n])*"`;
+/** A slash begins a regular expression only where no value precedes it. */
+const REGEX_START = String.raw`\/(?<=(?:[(,=:[!&|?>{;]|return)\s*\/)`;
+const REGEX = String.raw`${REGEX_START}(?:\\.|\[(?:\\.|[^\]\\\n])*\]|[^/\\\n])+\/`;
+const TOKEN = new RegExp(`${COMMENT}|${STRING}|${REGEX}|[\\w$]+|[\`{}]`, 'g');
+/** The text of a template, up to its end or its next placeholder. */
+const TEMPLATE_TEXT = /(?:\\[^]|[^`\\])*?(?:`|\$\{)/y;
+
+/** Returns the distinct identifiers and keywords, without those in comments and literals. */
+export function identifiersIn(text: string): Set<string> {
+  const names = new Set<string>();
+  const open: ('block' | 'placeholder')[] = [];
+  TOKEN.lastIndex = 0;
+  for (let match = TOKEN.exec(text); match !== null; match = TOKEN.exec(text)) {
+    const [token] = match;
+    if (token === '{') open.push('block');
+    else if (token === '`' || (token === '}' && open.pop() === 'placeholder')) {
+      TEMPLATE_TEXT.lastIndex = TOKEN.lastIndex;
+      const part = TEMPLATE_TEXT.exec(text)?.[0] ?? '';
+      TOKEN.lastIndex += part.length;
+      if (part.endsWith('{')) open.push('placeholder');
+    } else if (/^[A-Za-z_$]/.test(token)) names.add(token);
+  }
+  return names;
+}
