@@ -9,27 +9,33 @@ import {
 } from '../base/index.ts';
 import { MAX_FRAME_BYTES, WATCH_WINDOW_BYTES } from '../protocol/index.ts';
 
-/** What the clients of one node may use at once. */
+/** Limits on the resources that the clients of one node may use. */
 export interface ServiceLimits {
   /**
-   * The number of clients that are connected over the network. A stalled client is disconnected in
-   * favour of a new one. Otherwise the new one gets `overloaded` and tries other nodes.
+   * The maximum number of clients connected over the network. At the limit, a stalled client is
+   * disconnected in favour of a new one. If there is none, the new client gets `overloaded` and
+   * tries other nodes.
    */
   readonly maxClients: number;
   /** The same as `maxClients`, for the clients from one IP address. */
   readonly maxClientsPerAddress: number;
   /**
-   * The number of open requests of one client, not counting watches. Further ones fail with
-   * `overloaded`.
+   * The maximum number of open requests of one client, not counting watches. Further requests fail
+   * with `overloaded`.
    */
   readonly maxRequestsInFlight: number;
-  /** The size of the open requests of one client. Further ones fail with `overloaded`. */
+  /**
+   * The maximum total size of one client's open requests. Further requests fail with `overloaded`.
+   */
   readonly maxRequestBytesInFlight: number;
-  /** The number of watches and lock waits of one client. Further ones fail with `overloaded`. */
+  /**
+   * The maximum number of watches and lock waits of one client. Further ones fail with
+   * `overloaded`.
+   */
   readonly maxWatchesPerClient: number;
   /**
-   * The size of the keys and lock names in the watches and lock waits of one client. Further ones
-   * fail with `overloaded`.
+   * The maximum total size of the keys and lock names in one client's watches and lock waits.
+   * Further ones fail with `overloaded`.
    */
   readonly maxWatchBytesPerClient: number;
   /** The same as `maxWatchesPerClient`, for all clients that are logged in as one user. */
@@ -37,24 +43,27 @@ export interface ServiceLimits {
   /** The same as `maxWatchBytesPerClient`, for all clients that are logged in as one user. */
   readonly maxWatchBytesPerUser: number;
   /**
-   * The size of one write with its header. A longer one fails with `too-large`. By default it is
-   * the node's setting of the same name.
+   * The maximum size of one write, including its header. A larger write fails with `too-large`. The
+   * default is the node's setting of the same name.
    */
   readonly maxCommandBytes: number;
-  /** The size of one read request. A longer one fails with `too-large`. */
+  /** The maximum size of one read request. A larger request fails with `too-large`. */
   readonly maxQueryBytes: number;
   /**
-   * The size of one message to or from a client. A longer response is replaced by `too-large`, and
-   * a client that sends more is disconnected. By default it is at least twice the node's setting
-   * `maxCommandBytes`.
+   * The maximum size of one message to or from a client. A larger response is replaced by
+   * `too-large`, and a client that sends a larger message is disconnected. The default is at least
+   * twice the node's setting `maxCommandBytes`.
    */
   readonly maxFrameBytes: number;
   /**
-   * While a client has this much of unread responses, the node reads no requests from it. With
-   * clients of etcd, watches wait at four times as much, and reads at `maxOutputBytes`.
+   * While a client has this many bytes of unread responses, the node stops reading its requests.
+   * For etcd clients, watches pause at four times this size, and reads at `maxOutputBytes`.
    */
   readonly pauseOutputBytes: number;
-  /** A client with more unread responses is disconnected unless it reads some within 5 s. */
+  /**
+   * A client with more than this many bytes of unread responses is disconnected, unless it reads
+   * some within 5 s.
+   */
   readonly maxOutputBytes: number;
   /**
    * A client is disconnected if it reads none of its responses for this long, or leaves a request
@@ -62,43 +71,51 @@ export interface ServiceLimits {
    */
   readonly clientStallMs: number;
   /**
-   * A connection without a request or watch is closed after this long, and the client connects
-   * again. With HTTP/1.1 the limit is 65 s at most. With HTTP/2 a client stays while it replies to
-   * pings, and has 50 s at most for that.
+   * A connection without a request or watch is closed after this long, and the client reconnects
+   * when needed. With HTTP/1.1 the limit is 65 s at most. An HTTP/2 client stays connected as long
+   * as it replies to pings, within 50 s at most.
    */
   readonly clientIdleMs: number;
   /**
-   * The size of the unread responses and incomplete requests of all connections, on all ports.
-   * Above it, the node disconnects the large holders that have made no progress for longest. Large
-   * ranges for clients of etcd wait instead.
+   * The maximum total size of unread responses and incomplete requests, for all connections on all
+   * ports. Above it, the node disconnects the clients that hold much of it and have stalled
+   * longest. Large range reads of etcd clients wait instead.
    */
   readonly maxBacklogBytes: number;
   /**
-   * The size of the events of one watch, or the parts of a backup, that the client has not consumed
-   * yet. Further events wait in the registry's history.
+   * The flow control window of one watch or backup: the maximum size of sent events or chunks that
+   * the client has not consumed yet. Further events wait in the registry's history.
    */
   readonly watchWindowBytes: number;
-  /** The approximate size of one message of events, and of one step through history. */
+  /**
+   * The approximate size of one message of watch events, and of one read from history when a watch
+   * catches up.
+   */
   readonly watchSliceBytes: number;
   /**
-   * The node sends the latest revision to a watch that had no event for this many revisions. By
-   * default it is a tenth of `historyRevisions`.
+   * The node sends a progress notification with the latest revision to a watch that had no event
+   * for this many revisions. The default is a tenth of `historyRevisions`.
    */
   readonly watchMarkRevisions: number;
-  /** The number of backups that are read from the node at once. More fail with `overloaded`. */
+  /**
+   * The maximum number of concurrent backups from the node. Further backups fail with `overloaded`.
+   */
   readonly maxBackups: number;
-  /** A backup that is not read for one to two times this long ends with `overrun`. */
+  /**
+   * A backup fails with `overrun` if its client reads nothing for this long. Detection can take up
+   * to twice as long.
+   */
   readonly backupStallMs: number;
   /**
-   * A backup ends with `overrun` when about this much has changed while it is read, since the node
-   * keeps the replaced data until then.
+   * A backup fails with `overrun` once about this many bytes have changed since it began, because
+   * the node keeps the replaced data until the backup ends.
    */
   readonly maxBackupGrowthBytes: number;
   /** The node logs each request that takes at least this long. 0 turns that off. */
   readonly slowRequestMs: number;
 }
 
-/** `resolveOptions` replaces the three defaults that follow from other settings. */
+/** `resolveOptions` replaces the three defaults that are derived from other settings. */
 export const SERVICE_LIMIT_TABLE: SettingTable<ServiceLimits> = {
   maxClients: { default: 10_000, range: POSITIVE },
   maxClientsPerAddress: { default: 2_500, range: POSITIVE },

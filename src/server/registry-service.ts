@@ -58,7 +58,7 @@ export interface RegistryServiceOptions {
   readonly limits?: Partial<ServiceLimits>;
   /** For metrics; undefined without a network. */
   readonly connections?: Pick<ConnectionTracker, 'clients' | 'rejectedCount'>;
-  /** What the node has room for; its defaults if it is left out. */
+  /** The node's capacity for pending commands; the default settings if omitted. */
   readonly capacity?: NodeCapacity;
   readonly maintain: Maintain;
   readonly diagnose?: Diagnose | undefined;
@@ -67,21 +67,21 @@ export interface RegistryServiceOptions {
   /** The level that the node had applied before it was reinstalled; undefined if it was not. */
   readonly previousLevel?: number | undefined;
   readonly tls?: Pick<RenewableTls, 'warning' | 'cert'> | undefined;
-  /** Undefined unless the node is that of a replica. */
+  /** Undefined unless the node belongs to a replica. */
   readonly replica?: (() => ReplicaStatus) | undefined;
-  /** Receives who did what; undefined: nobody asked for it. */
+  /** Undefined without the option `audit`. */
   readonly audit?: AuditLog | undefined;
-  /** Counts what state machines of users do; undefined where there are none. */
+  /** Metrics of users' state machines; undefined if there are none. */
   readonly activity?: MachineActivity;
-  /** Knows machines whose effects nobody handles. */
+  /** Knows the machines whose effects have no handler. */
   readonly unhandled?: Pick<UnhandledEffects, 'has'>;
 }
 
-/** How long clients have to read their last answers when the service closes. */
+/** How long clients have to read their last responses when the service closes. */
 const CLOSE_TIMEOUT_MS = 1000;
-/** Clients are told of changes for about so long in a turn. */
+/** The time budget for notifying clients in one event loop iteration. */
 const NOTIFY_MS = 5;
-/** Room for what surrounds the payload in a message of events. */
+/** Space for the envelope around the payload in a message of events. */
 const MESSAGE_OVERHEAD_BYTES = 1024;
 
 /**
@@ -90,7 +90,7 @@ const MESSAGE_OVERHEAD_BYTES = 1024;
  */
 export class RegistryService {
   readonly limits: ServiceLimits;
-  /** Logs in those who send their secrets: clients of HTTP and of etcd. */
+  /** Authenticates HTTP and etcd clients, which send their secrets. */
   readonly webLogins: WebLogins;
   readonly #options: RegistryServiceOptions;
   readonly #context: HandlerContext;
@@ -108,9 +108,9 @@ export class RegistryService {
   #quarantined: string | undefined = undefined;
   /** The registry's level at the last check. */
   #level: number;
-  /** Its permissions at the last check. */
+  /** The registry's permissions at the last check. */
   #rights: Rights | undefined = undefined;
-  /** Some changes are still to be told. */
+  /** A deferred dispatch of watch events and lock grants is pending. */
   #notifiesLater = false;
   #state: 'open' | 'stopping' | 'closed' = 'open';
 
@@ -174,8 +174,8 @@ export class RegistryService {
   }
 
   /**
-   * Opens a channel in this process; see `OpenChannel`. The program around the node may do
-   * everything, but can act for somebody else.
+   * Opens an in-process channel; see `OpenChannel`. The embedding program has all permissions, but
+   * can act for another login.
    */
   readonly openChannel = (
     events: ChannelEvents,
@@ -204,10 +204,10 @@ export class RegistryService {
   }
 
   /**
-   * Opens a channel for a client that came over the network with another protocol.
+   * Opens a channel for a gateway client.
    *
-   * @param backlog counts what the client has not read yet
-   * @param login undefined for the login of its certificate, or that of guests
+   * @param backlog applies backpressure by the client's unread output
+   * @param login undefined to use the login of its certificate, or the guest's
    */
   openGatewayChannel(
     events: ChannelEvents,
@@ -218,7 +218,7 @@ export class RegistryService {
     return this.#openLocal(events, login, client, backlog);
   }
 
-  /** Answers a client's hello and serves the client until either side closes. */
+  /** Responds to a client's hello, and serves the client until either side closes. */
   serveClient(client: ClientConnection): void {
     if (this.#state === 'closed') {
       client.socket.on('error', () => undefined).destroy();
@@ -262,7 +262,7 @@ export class RegistryService {
     return this.#context.logins.nodeKeys;
   }
 
-  /** Whether the connection shows the certificate of a member, or the one that replicas share. */
+  /** Whether the connection presents a member's certificate, or the one that replicas share. */
   #isMember(socket: Socket): boolean {
     const { node, peerRule, replica, tls } = this.#options;
     if (replica !== undefined && peerRule !== undefined && showsSameNames(socket, tls!.cert))
@@ -284,7 +284,7 @@ export class RegistryService {
     return rejection;
   }
 
-  /** `fault` names what was wrong with the connection. The tracker logs clients that it cuts. */
+  /** `fault` describes the connection's error. The tracker logs the clients that it disconnects. */
   #logEnd({ client }: SocketClient, fault: string | undefined): void {
     const { environment } = this.#options;
     if (fault !== undefined) {
@@ -294,12 +294,12 @@ export class RegistryService {
     }
   }
 
-  /** Why clients are refused; undefined when they are not. */
+  /** The reason for the quarantine; undefined if the node is not quarantined. */
   get quarantined(): string | undefined {
     return this.#quarantined;
   }
 
-  /** Refuses clients with this reason and ends their watches, until called with undefined. */
+  /** Rejects clients with this reason and ends their watches, until called with undefined. */
   quarantine(reason: string | undefined): void {
     this.#quarantined = reason;
     if (reason === undefined) return;
@@ -317,7 +317,7 @@ export class RegistryService {
     return this.#context.hub.size > 0 || this.#context.grants.hasWaits;
   }
 
-  /** What the registry holds and which clients use it, for monitoring. */
+  /** Metrics of the registry's contents and its clients. */
   metrics(): readonly Metric[] {
     const served = registryMetrics(this.#options.registry, {
       connected: this.#options.connections?.clients ?? 0,
@@ -353,7 +353,9 @@ export class RegistryService {
     this.#context.backups.applied();
   }
 
-  /** Clients follow the members, so that they outlive all the addresses that they began with. */
+  /**
+   * Sends clients the current voters, so that they survive the removal of all initial addresses.
+   */
   #reportMembers(): void {
     const { members } = this.#options.node;
     if (members === this.#members) return;
@@ -369,7 +371,9 @@ export class RegistryService {
     this.#context.backups.reauthorize();
   }
 
-  /** Tells of changes, in several turns if there is very much to tell. */
+  /**
+   * Dispatches watch events and lock grants, over several event loop iterations if there are many.
+   */
   #notifyClients(): void {
     const { environment, registry } = this.#options;
     const until = environment.now() + NOTIFY_MS;
@@ -381,7 +385,7 @@ export class RegistryService {
     this.#notifiesLater = true;
     environment.defer(() => {
       this.#notifiesLater = false;
-      // Otherwise `applied` follows.
+      // Otherwise a long command is unfinished, and `applied` is called after it.
       if (registry.isWhole) this.#notifyClients();
     });
   }
@@ -390,7 +394,7 @@ export class RegistryService {
     return this.#context.hub.isBehind || this.#context.grants.isBehind;
   }
 
-  /** The node knows another leader, or none. */
+  /** Called when the known leader has changed, or is lost. */
   leaderChanged(): void {
     const address = this.#options.node.status().leaderAddress ?? '';
     if (address === this.#leaderAddress) return;
@@ -405,7 +409,7 @@ export class RegistryService {
     return this.#level === FIRST_LEVEL ? notice : { ...notice, level: this.#level };
   }
 
-  /** `login`: who asks. */
+  /** `login` is the caller, whose permissions filter the report. */
   statusReport(login: number = NODE): StatusReport {
     const { node, registry, clusterName, peerRule, tls, unhandled, replica } = this.#options;
     const { revision, machineSizes: machines, skippedEntries } = registry;
@@ -431,7 +435,7 @@ export class RegistryService {
   }
 
   /**
-   * Refuses new requests and ends watches; requests under way continue. Called before the node
+   * Rejects new requests and ends watches. Requests in flight continue. Called before the node
    * stops.
    */
   stopAccepting(): void {
@@ -443,7 +447,7 @@ export class RegistryService {
     this.#context.grants.stop('the node stops');
   }
 
-  /** Answers all open requests and ends every conversation. Called after the node has stopped. */
+  /** Responds to all open requests and closes every client. Called after the node has stopped. */
   close(): void {
     this.stopAccepting();
     if (this.#state === 'closed') return;
@@ -456,7 +460,7 @@ export class RegistryService {
     const cancel = this.#options.environment.setTimer(CLOSE_TIMEOUT_MS, () => {
       for (const connection of connections) connection.cut();
     });
-    // No timer keeps the process from ending once all connections have ended.
+    // Cancel the timer once all connections have ended, so that it does not keep the process alive.
     let open = connections.length;
     for (const connection of connections) {
       connection.onceEnded(() => {

@@ -1,4 +1,6 @@
-/** The file that `serve --audit` names: lines are appended to it, and no request waits for it. */
+/**
+ * The file of `serve --audit`. Lines are appended asynchronously: no request waits for the write.
+ */
 import { open, stat } from 'node:fs/promises';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import { Counter, type Metric } from '../../metrics/index.ts';
@@ -11,14 +13,14 @@ type FileEnvironment = Pick<Environment, 'now' | 'defer' | 'log'>;
 
 /** Only the owner may read a new file. */
 const MODE = 0o600;
-/** Lines that wait for a slow disk. Beyond this, lines are left out. */
+/** The buffer limit for a slow disk. Further lines are dropped. */
 const MAX_WAITING_CHARS = 16 * 1024 * 1024;
-/** How often the node looks whether its file was renamed or deleted, as by logrotate. */
+/** How often the node checks whether the file was renamed or deleted, for example by logrotate. */
 const LOOK_MS = 1_000;
 const LINE_END = 10;
 const NOTHING = Buffer.alloc(0);
 
-/** An open file, and what tells it from another one at the same path. */
+/** An open file. Device and inode distinguish it from another file at the same path. */
 interface OpenFile {
   readonly handle: AuditSink;
   /** Both are absent for a standard stream, which is never replaced. */
@@ -44,9 +46,9 @@ export class AuditFile {
   #waiting = '';
   #waitingLines = 0;
   #writing: Promise<void> | undefined = undefined;
-  /** What the disk did not take of a line. It comes first once there is room again. */
+  /** The rest of a partly written line. It is written first once the disk has space again. */
   #rest: Buffer = NOTHING;
-  /** Lines left out since the file could last be written. */
+  /** Lines dropped since the last successful write. */
   #missing = 0;
 
   private constructor(path: string, environment: FileEnvironment, file: OpenFile) {
@@ -69,7 +71,7 @@ export class AuditFile {
     }
   }
 
-  /** Writes the line soon, together with the others of this turn. */
+  /** Buffers the line. All lines of one event loop iteration are written together. */
   append(line: string): void {
     if (this.#waiting.length + line.length > MAX_WAITING_CHARS) {
       this.#leaveOut(1, 'the disk is too slow');
@@ -82,12 +84,12 @@ export class AuditFile {
     });
   }
 
-  /** Resolves once nothing waits to be written. */
+  /** Resolves once the buffer is empty. */
   async flush(): Promise<void> {
     while (this.#writing !== undefined) await this.#writing;
   }
 
-  /** Writes what waits, and closes the file. */
+  /** Flushes the buffer and closes the file. */
   async close(): Promise<void> {
     await this.flush();
     await this.#file.handle.close().catch(() => undefined);
@@ -130,7 +132,7 @@ export class AuditFile {
     }
   }
 
-  /** Opens the path anew if the file there is another one by now, or gone. */
+  /** Reopens the path if the file was replaced or deleted. */
   async #follow(): Promise<void> {
     const now = this.#environment.now();
     const { device, inode, handle } = this.#file;

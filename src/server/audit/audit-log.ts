@@ -30,12 +30,12 @@ export class AuditLog implements LoginAudit {
   readonly metrics: readonly Metric[];
   readonly #file: Pick<AuditFile, 'append'>;
   readonly #date: () => number;
-  /** Who each client is, as fields. */
+  /** Caches the JSON fields that identify each client. */
   readonly #clients = new WeakMap<ConnectedClient, string>();
   readonly #failures = new FailureRateLimit((omitted) => {
     this.#file.append(`{"time":"${this.#now()}","request":"login","omittedLines":${omitted}}`);
   });
-  /** The last moment and its text, which many lines share. */
+  /** Caches the last timestamp and its text, which many lines share. */
   #at = NaN;
   #time = '';
 
@@ -46,8 +46,8 @@ export class AuditLog implements LoginAudit {
   }
 
   /**
-   * A request has its final response. One that its client cancelled comes again with its result,
-   * when that is known.
+   * Called with a request's final response. For a cancelled request it is called again once the
+   * result is known.
    */
   ended(open: OpenRequest, response: Response, client: ConnectedClient): void {
     if (open.type === 'backup') this.#write(client, 'backup', '', resultOf(response));
@@ -76,7 +76,7 @@ export class AuditLog implements LoginAudit {
     this.#write(client, 'watch', readNames({ type: 'watch', start, end }), ',"result":"done"');
   }
 
-  /** The request was refused before anything was done for it. */
+  /** Logs a request that was rejected before any work began. */
   rejected(request: Request, { code }: HoldfastError, client: ConnectedClient): void {
     const action = nodeAction(request);
     this.#write(client, request.type, actionJson(action), `,"result":"${code}"`);
@@ -97,7 +97,7 @@ export class AuditLog implements LoginAudit {
   #asked(bytes: Uint8Array, response: Response, client: ConnectedClient): void {
     const query = readQuery(bytes);
     const names = query === undefined ? '' : readNames(query);
-    // Others ask for figures and lists of the cluster.
+    // Queries without names only read the cluster's statistics and lists.
     if (query !== undefined && names !== '') {
       this.#write(client, query.type, names, resultOf(response));
     }
@@ -109,7 +109,7 @@ export class AuditLog implements LoginAudit {
     action: string | undefined,
     client: ConnectedClient,
   ): void {
-    // A batch that the node rejected may be anything, such as batches within batches.
+    // A rejected batch may be malformed, for example nested.
     const parts =
       useOfCommand(withoutLogin(bytes)) === 'refused' ? undefined : commandsInBatch(bytes);
     if (parts === undefined) {
@@ -190,11 +190,11 @@ function actionJson(action: string | undefined): string {
   return action === undefined ? '' : `,"action":${textJson(action)}`;
 }
 
-/** How a command ended: with its result, or with an error of the node. */
+/** The JSON fields for a command's result, or for the node's error. */
 function resultJson(result: Uint8Array | ErrorResponse | undefined): string {
   if (result === undefined) return '';
   if (!(result instanceof Uint8Array)) return failureJson(result);
-  // There was no room for this result. It comes when the client sends the command again.
+  // The result did not fit into the response. It is returned when the client retries the command.
   if (result.length === 0) return ',"result":"unknown"';
   if (!isRejection(result)) return `,"revision":${revisionIn(result)},"result":"done"`;
   const rejection = decodeResult(result);
@@ -205,7 +205,7 @@ function resultOf(response: Response): string {
   return response.type === 'error' ? failureJson(response) : ',"result":"done"';
 }
 
-/** `unknown`: it may have been carried out all the same. */
+/** The outcome `unknown` means that the request may have been applied despite the error. */
 function failureJson({ code, outcome }: ErrorResponse): string {
   return `,"result":${textJson(code)}${outcome === 'unknown' ? ',"outcome":"unknown"' : ''}`;
 }

@@ -1,4 +1,6 @@
-/** The names of what a command changes, as fields of a line in the audit file. Never a value. */
+/**
+ * Formats the names that a command changes as fields of an audit line. Values are never included.
+ */
 import { byteStringToBytes, printableJson } from '../../base/index.ts';
 import type {
   ByteString,
@@ -12,9 +14,9 @@ import type {
   TxnOpResult,
 } from '../../registry/index.ts';
 
-/** Names in one line; the others are counted. */
+/** The maximum number of names in one line. Further names are only counted. */
 const MAX_NAMES = 100;
-/** Needs no escapes in JSON. */
+/** Matches text that needs no escapes in JSON. */
 const PLAIN = /^[ !#-[\]-~]*$/;
 const decoder = new TextDecoder();
 
@@ -28,8 +30,8 @@ export function textJson(text: string): string {
 }
 
 /**
- * For example `,"keys":["config/rate"]`. Without a result, as after a refusal, these are all names
- * that could have been changed. Returns undefined if the command has changed nothing.
+ * For example `,"keys":["config/rate"]`. Without a result, as after a rejection, lists all names
+ * that could have changed. Returns undefined if the command changed nothing.
  */
 export function changedNames(
   command: RegistryCommand,
@@ -46,7 +48,7 @@ export function changedNames(
   return namedFields(command);
 }
 
-/** A transaction that does nothing but delete is what somebody looks for as a delete. */
+/** A transaction that only deletes is logged as `delete`, since operators search for that. */
 export function requestName(command: RegistryCommand): string {
   if (command.type !== 'txn') return command.type;
   const { compares, success, failure } = command;
@@ -72,7 +74,7 @@ function namedFields(command: RegistryCommand | RegistryQuery): string {
   return json;
 }
 
-/** What the branch has changed that was carried out, nested transactions included. */
+/** The names that the executed branch changed, including nested transactions. */
 function txnNames(
   txn: TxnCommand,
   result: TxnBranchResult | undefined,

@@ -5,8 +5,8 @@ const LINES_PER_HOST = 30;
 const LINES_IN_ALL = 120;
 
 /**
- * Limits the lines about clients that have not logged in, since anybody who reaches the port can
- * cause them. One address cannot use up the budget of the others.
+ * Rate-limits the audit lines about unauthenticated clients, since any client that reaches the port
+ * can cause them. One address cannot use up the whole budget.
  */
 export class FailureRateLimit {
   readonly #report: (omitted: number) => void;

@@ -19,7 +19,10 @@ export function standardStream(path: string): AuditSink | undefined {
   return STANDARD_ERROR.test(path) ? sinkOf(process.stderr) : undefined;
 }
 
-/** The callback of `write` gets each error, too. Without a listener it would end the process. */
+/**
+ * The callback of `write` also receives each error. An `error` event without a listener would crash
+ * the process.
+ */
 function ignore(): void {}
 
 function sinkOf(stream: Writable): AuditSink {

@@ -1,11 +1,11 @@
 /**
- * Tokens for clients that send a password once, and a token with each call after it:
+ * Auth tokens ("passes") for clients that send a password once, and then a token with each call:
  * `hp1.LOGIN.ENDS.SEALED`.
  *
- * A pass is good at all nodes until the password changes, and nothing is stored for it. It holds
- * the key that the password gave, sealed with a secret of the cluster. Backups have that secret but
- * no such key, so nobody can make a pass from a backup. Whoever finds a pass can neither prolong it
- * nor take the key out.
+ * A pass is stateless, and valid at all nodes until the password changes. It contains the key
+ * derived from the password, encrypted with a cluster secret. Backups contain that secret but not
+ * the key, so a pass cannot be forged from a backup. The holder of a pass can neither extend it nor
+ * extract the key.
  */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 
@@ -16,9 +16,9 @@ const KEY_BYTES = 32;
 const PATTERN = /^hp1\.(\d{1,16})\.(\d{1,16})\.([\w-]{80})$/;
 
 export interface Pass {
-  /** The id of the login whose password was right. */
+  /** The id of the login whose password was verified. */
   readonly login: number;
-  /** A date in ms. */
+  /** The expiry date, in ms since 1970. */
   readonly endsAt: number;
   /** `LoginKeys.client` */
   readonly key: Uint8Array;
@@ -28,20 +28,20 @@ export function isPass(text: string): boolean {
   return PATTERN.test(text);
 }
 
-/** The date in a pass, which only `openPass` verifies; undefined for other texts. */
+/** The expiry date of a pass, unverified (see `openPass`); undefined for other texts. */
 export function endOfPass(text: string): number | undefined {
   const endsAt = PATTERN.exec(text)?.[2];
   return endsAt === undefined ? undefined : Number(endsAt);
 }
 
-/** The login that a pass claims to be of. */
+/** The login id that a pass claims, unverified. */
 export function loginInPass(text: string): number {
   return Number(PATTERN.exec(text)?.[1]);
 }
 
 /**
- * @param secret that of the cluster; see `RightsRecords`. Before access was closed for the first
- *   time there is none, and the server key of the login takes its place.
+ * @param secret the cluster secret; see `RightsRecords`. It does not exist until access is first
+ * closed, and the login's server key is used instead.
  */
 export function sealPass(secret: Uint8Array, { login, endsAt, key }: Pass): string {
   const about = `hp1.${login}.${endsAt}`;
@@ -51,7 +51,7 @@ export function sealPass(secret: Uint8Array, { login, endsAt, key }: Pass): stri
   return `${about}.${sealed.toString('base64url')}`;
 }
 
-/** Undefined for a text that no node of the cluster has made. */
+/** Returns undefined for a text that no node of the cluster has issued. */
 export function openPass(secret: Uint8Array, text: string): Pass | undefined {
   const [, login, endsAt, encoded = ''] = PATTERN.exec(text) ?? [];
   const sealed = Buffer.from(encoded, 'base64url');

@@ -1,6 +1,6 @@
 /**
- * Finds the login that a client's certificate stands for. The login `CN=NAME` matches a common name
- * only. The login `NAME` matches a common name, a DNS name or a URI.
+ * Maps a client's certificate to a login. The login `CN=NAME` matches a common name only. The login
+ * `NAME` matches a common name, a DNS name or a URI.
  */
 import type { Socket } from 'node:net';
 import { utf8ToByteString } from '../../base/index.ts';
@@ -15,12 +15,12 @@ export interface CertificateMatch {
 
 /** The names in a trusted certificate, followed by `CN=NAME` for each common name. */
 export function loginNamesOf(socket: Socket): readonly string[] {
-  // Otherwise the DNS name `CN=root` would pass for a common name.
+  // Otherwise the DNS name `CN=root` would be mistaken for a common name.
   const plain = namesShownBy(socket).filter((name) => !isCommon(name));
   return [...plain, ...commonNamesShownBy(socket).map((name) => COMMON_NAME_PREFIX + name)];
 }
 
-/** @param names those of `loginNamesOf` */
+/** @param names the result of `loginNamesOf` */
 export function matchCertificate(
   rights: Rights,
   names: readonly string[],

@@ -16,52 +16,52 @@ import type { Logins } from './logins.ts';
 
 type Begin = Extract<LoginStep, { type: 'begin' }>;
 
-/** What a login depends on at the client. */
+/** The properties of a client that authentication depends on. */
 export interface LoginPeer {
   /** Undefined for a client in this process. */
   readonly address: string | undefined;
   readonly certificateNames: readonly string[];
-  /** Returns what the log calls it. */
+  /** Returns the client's description for the log. */
   describe(): string;
 }
 
-/** What the client was asked to prove. */
+/** The challenge that was sent to the client. */
 interface Challenge {
   readonly begin: Begin;
   readonly terms: ProofTerms;
-  /** Undefined if nobody has this name. The client does not learn that before its proof. */
+  /** Undefined for an unknown name. The client does not learn that before it sends its proof. */
   readonly login: Login | undefined;
 }
 
 const NONCE_BYTES = 16;
 const NO_PROOF = new Uint8Array(0);
 
-/** As whom a client acts: by its certificate, or by a password or token that it has proven. */
+/** The identity of one client, from its certificate or from a proven password or token. */
 export class ClientLogin {
   readonly #logins: Logins;
   readonly #client: LoginPeer;
-  /** The login that the client was given or has proven. */
+  /** The login that was assigned to the client, or that it has proven. */
   #proven: number | undefined;
   #challenge: Challenge | undefined = undefined;
-  /** The next two follow from these rights. */
+  /** The permissions from which the next two fields were computed. */
   #authorizedBy: Rights | undefined = undefined;
   #id = GUEST;
   #hasEnded = false;
 
-  /** @param given the login if it needs no proof; undefined to go by the client's certificate */
+  /** @param given a login that needs no proof; undefined to use the client's certificate */
   constructor(logins: Logins, client: LoginPeer, given: number | undefined) {
     this.#logins = logins;
     this.#client = client;
     this.#proven = given;
   }
 
-  /** The id of the login. One that was proven stays, even if it has ended since. */
+  /** The id of the login. A proven login is kept, even after it has ended. */
   get id(): number {
     this.#reauthorize();
     return this.#id;
   }
 
-  /** Why the client has to log in anew before anything else; undefined if it need not. */
+  /** The error if the client must log in again before any other request; otherwise undefined. */
   rejection(): HoldfastError | undefined {
     this.#reauthorize();
     if (!this.#hasEnded && !this.#logins.hasExpired(this.#id)) return undefined;
@@ -69,10 +69,7 @@ export class ClientLogin {
     return new HoldfastError('not-logged-in', message);
   }
 
-  /**
-   * Whether the client may have rights of which this node, which was just started, knows nothing
-   * yet.
-   */
+  /** Whether the client may have permissions that this freshly started node has not applied yet. */
   get isUncertain(): boolean {
     if (this.#logins.registry.level < RIGHTS_LEVEL) {
       return this.#logins.awaitsUsers && (this.id !== GUEST || this.#hasCertificate);
@@ -84,7 +81,7 @@ export class ClientLogin {
     return this.#client.certificateNames.length > 0;
   }
 
-  /** A client that logs in once more was refused elsewhere: this node is behind. */
+  /** A client that logs in again was rejected by another node, so this node may be behind. */
   get #mayHaveEnded(): boolean {
     return this.#proven !== undefined && this.#proven !== GUEST && this.rejection() === undefined;
   }
@@ -98,7 +95,7 @@ export class ClientLogin {
     this.#hasEnded = rights.userOf(this.#id) === undefined;
   }
 
-  /** Takes a step of the client, and answers with a `LoginResponse`. */
+  /** Handles one step of the login handshake, and responds with a `LoginResponse`. */
   take(step: LoginStep, done: (respond: CallResult) => void): void {
     const host = hostOf(this.#client.address ?? '') ?? '';
     const result = (given: LoginResponse | HoldfastError): void => {
@@ -124,8 +121,8 @@ export class ClientLogin {
   }
 
   /**
-   * A node may give up its own rights for those of the user who asks it. Nobody else may take
-   * another login.
+   * A node may drop its own permissions to act for the user who called it. No other client may
+   * switch to another login.
    */
   #actFor(login: number): LoginResponse | HoldfastError {
     const isAllowed = this.id === NODE || this.id === login;
@@ -144,7 +141,7 @@ export class ClientLogin {
     return name === String(NODE) ? this.#loginOfNodes() : tokenOf(this.#logins, name);
   }
 
-  /** Where any certificate may join as a node, it takes one here, too. */
+  /** Where any certificate may join as a node, the node login also requires a certificate. */
   #loginOfNodes(): Login | undefined {
     const keys = this.#logins.nodeKeys;
     if (keys === undefined || (this.#logins.haveCertificates && !this.#hasCertificate)) {
@@ -168,7 +165,7 @@ export class ClientLogin {
 
   #prove(proof: Uint8Array, result: (given: LoginResponse | HoldfastError) => void): void {
     const challenge = this.#challenge;
-    // A challenge is good for one proof.
+    // A challenge is valid for one proof only.
     this.#challenge = undefined;
     if (challenge === undefined) {
       result(new HoldfastError('invalid-argument', 'a proof without a challenge'));
@@ -203,7 +200,7 @@ export class ClientLogin {
   }
 }
 
-/** The newest password: the one before it may still be in use elsewhere, but not for new logins. */
+/** The user's newest password. The previous one may still be in use, but not for new logins. */
 export function passwordOf(rights: Rights, name: string): Login | undefined {
   const logins = rights.loginsOf(utf8ToByteString(name));
   return logins.findLast(({ way }) => way.type === 'password');

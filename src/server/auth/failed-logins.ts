@@ -14,11 +14,11 @@ export interface LoginClient {
 }
 
 export interface LoginAudit {
-  /** @param result the code of the error that the client gets */
+  /** @param result the error code that the client receives */
   loginFailed(attempt: LoginAttempt, result: string, client: LoginClient): void;
 }
 
-/** The name without secrets. `USER:PASSWORD` and whole tokens are common mistakes for a name. */
+/** The name with secrets redacted. Users often pass `USER:PASSWORD` or a whole token by mistake. */
 export function shownName({ way, name }: LoginAttempt): string {
   if (way === 'token') return /^\d{0,16}$/.test(name) ? name : '...';
   return oneLine(name.replace(/(:|h[fp]1\.\d+\.).*/s, '$1...'));

@@ -1,18 +1,18 @@
 import type { Environment } from '../../node/index.ts';
 import type { Logins } from './logins.ts';
 
-/** Timers do not follow the calendar when the clock is set, so none runs for longer than this. */
+/** The longest timer, since timers do not follow changes of the system clock. */
 const LONGEST_WAIT_MS = 1_000;
 
 /**
- * Reports when a login reaches its end date, so that its open watches and backups end then. The
- * leader removes such a login, but this node may have no leader.
+ * Reports when a login expires, so that its open watches and backups end at that time. The leader
+ * removes expired logins, but this node may have no leader.
  */
 export class LoginExpiry {
   readonly #logins: Logins;
   readonly #environment: Pick<Environment, 'setTimer'>;
   readonly #onExpired: () => void;
-  /** The ends from which `#nextDate` was taken. */
+  /** The list of expiry dates from which `#nextDate` was computed. */
   #ends: unknown = undefined;
   #nextDate = Infinity;
   #cancelTimer: (() => void) | undefined = undefined;

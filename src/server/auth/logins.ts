@@ -1,4 +1,4 @@
-/** What the logins of all clients of a node share. */
+/** The authentication state that all clients of a node share. */
 import { byteStringToUtf8, oneLine, type HoldfastError } from '../../base/index.ts';
 import type { Environment, RaftNode, ReadOptions } from '../../node/index.ts';
 import {
@@ -32,10 +32,10 @@ export interface LoginsOptions {
   readonly audit?: LoginAudit | undefined;
 }
 
-/** Wrong proofs are judged again by the latest rights, which this node may not have heard of. */
+/** A failed proof is checked again after a read barrier, since this node's logins may be stale. */
 const BARRIER_MS = 2_000;
 
-/** A login that nobody has, so that whatever takes a right is rejected. */
+/** An unused login id, so that every request that requires a permission is rejected. */
 const ENDED = Number.MAX_SAFE_INTEGER;
 
 export class Logins {
@@ -56,8 +56,8 @@ export class Logins {
   }
 
   /**
-   * With what nodes prove to each other that they are some, where their certificates do not tell.
-   * Clients never see it. Undefined before access was closed for the first time.
+   * The keys with which nodes authenticate to each other if their certificates do not identify
+   * them. Clients never see them. Undefined until access is first closed.
    */
   get nodeKeys(): LoginKeys | undefined {
     const { peerRule, registry } = this.#options;
@@ -75,7 +75,7 @@ export class Logins {
     return this.#options.node.status().clusterId;
   }
 
-  /** The time by the clock on the wall, in ms. */
+  /** The wall-clock time, in ms since 1970. */
   get date(): number {
     return this.#options.environment.date?.() ?? dateNow();
   }
@@ -87,7 +87,9 @@ export class Logins {
     return date !== Infinity && date <= this.date;
   }
 
-  /** The login by which to authorize a request: one without any rights after the end date. */
+  /**
+   * The login with which to authorize a request. An expired login maps to one without permissions.
+   */
   effective(login: number): number {
     return this.hasExpired(login) ? ENDED : login;
   }
@@ -97,18 +99,20 @@ export class Logins {
     return this.registry.rights.userOf(this.effective(login));
   }
 
-  /** Whether this node may lack logins that others have, since it was just started. */
+  /** Whether this node has just started, and may lack logins that other nodes have. */
   get isNew(): boolean {
     return !this.#hasCaughtUp;
   }
 
-  /** Whether every member is known to read the login in front of a command. */
+  /** Whether every member is known to decode the login that prefixes a command. */
   get mayNameLogins(): boolean {
     const { registry, previousLevel = 0 } = this.#options;
     return registry.level >= RIGHTS_LEVEL || previousLevel >= RIGHTS_LEVEL;
   }
 
-  /** Whether the cluster may have users, and this node has yet to apply the entry that says so. */
+  /**
+   * Whether the cluster's level may support users, but this node has not applied that entry yet.
+   */
   get awaitsUsers(): boolean {
     const { node, registry, previousLevel } = this.#options;
     if (registry.level >= RIGHTS_LEVEL) return false;
@@ -129,7 +133,7 @@ export class Logins {
     this.#options.node.readBarrier('linearizable', learnt, options);
   }
 
-  /** The login that a certificate with these names stands for. */
+  /** The login that matches a certificate with these names. */
   byCertificate(names: readonly string[]): Login | undefined {
     const match = matchCertificate(this.registry.rights, names);
     if (match?.isAlternative === true) this.#warnOfAlternative(match.login);
@@ -150,7 +154,10 @@ export class Logins {
     );
   }
 
-  /** Notes a wrong proof, which slows its address down. `who` names the client in the log. */
+  /**
+   * Records a failed proof, which throttles the client's address. `who` names the client in the
+   * log.
+   */
   rejected(attempt: LoginAttempt, error: HoldfastError, client: LoginClient, who: string): void {
     const { environment } = this.#options;
     const host = hostOf(client.address ?? '') ?? client.address ?? '';
@@ -166,7 +173,7 @@ export class Logins {
     this.#options.audit?.loginFailed({ way: attempt.way, name: shownName(attempt) }, code, client);
   }
 
-  /** Answers at once, unless there were too many wrong proofs from this IP address. */
+  /** Calls `send` at once, or after a delay if this IP address is throttled. */
   respond(host: string, send: () => void): void {
     const { environment } = this.#options;
     const delayMs = this.#wrong.delayMs(host, environment.now());

@@ -1,9 +1,9 @@
 /**
  * Cookies of the live page: `hc1.LOGIN.TOKEN.MASKED`.
  *
- * A cookie stands for a stored token, so that logging out ends it at all nodes. The token's secret
- * is masked with a key of the password that has logged in. The browser never learns that secret, so
- * the cookie also ends with the password.
+ * A cookie refers to a stored token, so that logging out revokes it at all nodes. The token's
+ * secret is masked with a key derived from the user's password. The browser never learns that
+ * secret, so a password change also revokes the cookie.
  */
 import { createHmac } from 'node:crypto';
 import type { Rights } from '../../registry/index.ts';
@@ -32,7 +32,7 @@ export function readCookie(text: string): PageCookie | undefined {
   return { login: Number(login), token: Number(token), masked: Buffer.from(masked, 'base64url') };
 }
 
-/** Undefined if the password's login is gone. The token has yet to be checked. */
+/** Returns undefined if the password's login is gone. The caller must still verify the token. */
 export function tokenIn(rights: Rights, { login, token, masked }: PageCookie): string | undefined {
   const secret = toggleMask(rights, login, token, masked);
   return secret && loginTokenText(token, secret);

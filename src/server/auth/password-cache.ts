@@ -2,16 +2,16 @@ import { createHmac, randomBytes } from 'node:crypto';
 
 const KEPT_MS = 10 * 60_000;
 
-/** A password that is being checked, or was right. */
+/** A password that is being verified, or was correct. */
 export interface Known<Found> {
   readonly found: Promise<Found>;
-  /** The addresses that have proven to know it. */
+  /** The IP addresses that have sent this password. */
   readonly hosts: Set<string>;
 }
 
 /**
- * Remembers for ten minutes which passwords were right, since checking one takes 0.1 s. They are
- * kept as codes that only this process can make.
+ * Caches correct passwords for ten minutes, since verifying one takes 0.1 s. They are stored as
+ * HMACs with a key that only this process has.
  */
 export class PasswordCache<Found> {
   readonly #key = randomBytes(32);
@@ -19,9 +19,9 @@ export class PasswordCache<Found> {
   readonly #known = new Map<string, Known<Found> & { readonly at: number }>();
 
   /**
-   * Checks the password unless it is known. Rejects like `check`.
+   * Verifies the password unless it is cached. Rejects like `check`.
    *
-   * @param isValid whether what an earlier check has found still holds
+   * @param isValid whether a cached result is still valid
    */
   async find(
     { name, password }: { readonly name: string; readonly password: string },

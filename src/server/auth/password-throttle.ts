@@ -1,16 +1,18 @@
-/** Slows those down who try passwords. */
+/** Throttles password guessing. */
 
-/** So many wrong proofs from one address within a second. */
+/** Throttling starts at this many failed proofs from one address within a second. */
 const MOST = 5;
 const WITHIN_MS = 1_000;
-/** How long each answer then waits. */
+/** The delay of each response to a throttled address. */
 const DELAY_MS = 1_000;
 
 export class PasswordThrottle {
-  /** The times of the last wrong proofs of each address, the address of the last one at the end. */
+  /**
+   * The times of each address's last failed proofs. The address that failed most recently is last.
+   */
   readonly #times = new Map<string, readonly number[]>();
 
-  /** How long an answer to this address has to wait. */
+  /** The delay of a response to this address. */
   delayMs(address: string, now: number): number {
     const [first, ...others] = this.#times.get(address) ?? [];
     const isFull = first !== undefined && others.length === MOST - 1;

@@ -1,10 +1,10 @@
 /**
- * Keeps a node from enforcing older permissions than it did before a restart or a reinstall.
+ * Prevents a node from enforcing older permissions than it did before a restart or a reinstall.
  *
- * The state of a node that has just started is its snapshot, or empty. Requests that the node
- * authorizes by itself wait until it has applied every change of permissions that an earlier run
- * may have applied. That takes a leader. A node whose log has no such change after the snapshot
- * needs none, so it still serves local reads and operators during an outage.
+ * A node starts with the state of its snapshot, or with an empty one. Requests that it authorizes
+ * locally wait until it has applied every permission change that an earlier run may have applied.
+ * That requires a leader. If the log has no such change after the snapshot, no leader is needed, so
+ * the node still serves local reads and operators during an outage.
  */
 import { HoldfastError } from '../../base/index.ts';
 import type { RaftNode } from '../../node/index.ts';
@@ -15,7 +15,7 @@ export type RecoveringNode = Pick<
   'appliedIndex' | 'level' | 'readBarrier' | 'replayTarget' | 'unreplayed'
 >;
 
-/** The indexes of the last changes in the log that is to be replayed; 0 if it has none. */
+/** The indexes of the last permission changes in the log to be replayed; 0 if it has none. */
 interface LastChanges {
   any: number;
   ofGuests: number;
@@ -44,7 +44,9 @@ export class RightsRecovery {
     return (this.#isComplete ||= this.#hasApplied(this.#lastChanges.any));
   }
 
-  /** Guests have all permissions, and no earlier run can have applied a change of that. */
+  /**
+   * Guests have all permissions, and no earlier run can have applied an entry that revokes them.
+   */
   get isOpen(): boolean {
     const { isOpen } = this.#registry.rights;
     return isOpen && (this.isComplete || this.#hasApplied(this.#lastChanges.ofGuests));
@@ -55,7 +57,7 @@ export class RightsRecovery {
     return this.isComplete || this.isOpen;
   }
 
-  /** The node has yet to learn from its cluster what an earlier store may have held. */
+  /** The node has not yet learned from the cluster what its previous store may have held. */
   get isBlank(): boolean {
     return !this.isComplete && this.#node.replayTarget === Infinity;
   }
@@ -71,7 +73,7 @@ export class RightsRecovery {
     this.#isComplete = true;
   }
 
-  /** Calls `done` once the property is true, or with the reason why it is not. */
+  /** Calls `done` once the property is true, or with the error that prevents it. */
   when(property: 'canAuthorize' | 'isComplete', done: Done): void {
     if (this[property]) return done(undefined);
     const goOn = (): void => (this[property] ? done(undefined) : this.#awaitLeader(done));
@@ -92,7 +94,7 @@ export class RightsRecovery {
       }
       this.#lastChanges = last;
     } catch {
-      // The node reports a store that fails. The next request reads the log again.
+      // The node reports store failures itself. The next request retries the read.
       this.#reading = undefined;
     }
   }

@@ -1,6 +1,6 @@
 import { HoldfastError } from '../../base/index.ts';
 
-/** Does one piece of work at a time. Some may wait; further ones are refused. */
+/** Runs one task at a time, with a bounded queue. Further tasks are rejected. */
 export class SerialQueue {
   readonly #mostWaiting: number;
   #last: Promise<unknown> = Promise.resolve();
@@ -10,7 +10,7 @@ export class SerialQueue {
     this.#mostWaiting = mostWaiting;
   }
 
-  /** Rejects with `overloaded`. */
+  /** Rejects with `overloaded` if the queue is full. */
   async take<T>(work: () => Promise<T>): Promise<T> {
     if (this.#open > this.#mostWaiting) {
       const text = 'too many passwords are being checked at this node: try again in a second';

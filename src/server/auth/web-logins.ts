@@ -1,4 +1,7 @@
-/** As whom requests act that prove nothing, so that the node checks the secrets itself. */
+/**
+ * Authenticates gateway requests. They carry the secret instead of a proof, so the node verifies
+ * it.
+ */
 import { timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
@@ -22,9 +25,9 @@ import { cookieOf, readCookie, tokenIn } from './page-cookies.ts';
 import { endOfPass, isPass, loginInPass, openPass, sealPass } from './auth-tokens.ts';
 import { SerialQueue } from './serial-queue.ts';
 
-/** Each check keeps one of the threads busy that also write the log. */
+/** Each password check occupies a thread of the pool that also writes the log. */
 const MOST_WAITING = 8;
-/** How long a pass lets its owner in at further nodes. */
+/** The lifetime of a pass: how long further nodes accept it. */
 const PASS_MS = 24 * 3600_000;
 
 interface Password {
@@ -32,24 +35,24 @@ interface Password {
   readonly password: string;
 }
 
-/** What a client says to prove who it is. `name` is that of the user, or the id of the token. */
+/** A client's credential. `name` is the user's name, or the token's id. */
 export type WebSecret =
   | ({ readonly way: 'password' } & Password)
   | { readonly way: 'token'; readonly name: string; readonly secret: Uint8Array };
 
-/** What a right secret has given. */
+/** The result of a successful authentication. */
 interface Proven {
   readonly login: number;
   /** '' for tokens. */
   readonly pass: string;
 }
 
-/** What a login is allowed, for those who choose what to show. */
+/** A login's permissions, for callers that filter what they show. */
 export interface WebAccess {
   /** Undefined for guests and nodes. */
   readonly user: string | undefined;
   readonly seesSessions: boolean;
-  /** The keys that may be read, and those whose locks may be seen, in order. */
+  /** Sorted ranges of the keys that the login may read, and of the locks that it may see. */
   readonly reads: readonly KeyRange[];
   readonly seesLocks: readonly KeyRange[];
 }
@@ -60,13 +63,13 @@ export class WebLogins {
   readonly #queue = new SerialQueue(MOST_WAITING);
   readonly #passwords = new PasswordCache<Proven>();
 
-  /** @param isMember whether a connection shows the certificate of a member */
+  /** @param isMember whether a connection presents a member's certificate */
   constructor(logins: Logins, isMember: (socket: Socket) => boolean) {
     this.#logins = logins;
     this.#isMember = isMember;
   }
 
-  /** Guests have all rights. */
+  /** Guests have all permissions. */
   get isOpen(): boolean {
     return this.#logins.recovery.isOpen;
   }
@@ -82,17 +85,17 @@ export class WebLogins {
     });
   }
 
-  /** The revision of the last change of rights. */
+  /** The revision of the last permission change. */
   get changedAt(): number {
     return this.#logins.registry.rights.at;
   }
 
-  /** The login that a certificate stands for. */
+  /** The login that matches the connection's certificate. */
   byCertificate(socket: Socket): number {
     return this.#isMember(socket) ? NODE : (this.#ofCertificate(socket)?.id ?? GUEST);
   }
 
-  /** Whether no certificate of a user tells who the client is. */
+  /** Whether the connection has no certificate that identifies a user. */
   isGuest(socket: Socket): boolean {
     return this.#ofCertificate(socket) === undefined;
   }
@@ -108,7 +111,7 @@ export class WebLogins {
     return error;
   }
 
-  /** The ms until a pass ends; `Infinity` for other tokens, which end with their logins. */
+  /** The ms until a pass expires; `Infinity` for other tokens, which end with their logins. */
   msLeft(token: string): number {
     const end = endOfPass(token);
     return end === undefined ? Infinity : end - this.#logins.date;
@@ -127,8 +130,8 @@ export class WebLogins {
   }
 
   /**
-   * Resolves to the id of the login that a token stands for: one of a user, or a pass. Rejects with
-   * `not-logged-in` if it has ended or never was one.
+   * Resolves to the login id for a user's token or a pass. Rejects with `not-logged-in` if the
+   * token has ended or is invalid.
    */
   async byToken(text: string, host: string): Promise<number> {
     if (!isPass(text)) {
@@ -140,7 +143,7 @@ export class WebLogins {
     await this.#recovered('isComplete');
     const login = this.#openPass(text);
     if (login !== undefined) return login;
-    // The password may be new here.
+    // This node may not have applied the new password yet.
     await this.#catchUp();
     const late = this.#openPass(text);
     if (late !== undefined) return late;
@@ -148,9 +151,10 @@ export class WebLogins {
   }
 
   /**
-   * Resolves to a token for a user with this password; see `auth-tokens.ts`. Rejects as `bySecret`
-   * does, but resolves to undefined for a wrong password while nobody has to log in. The right one
-   * gets its token then, too, so that the client's leases are the user's when access is closed.
+   * Resolves to a pass for a user with this password; see `auth-tokens.ts`. Rejects like
+   * `bySecret`, but while access is open, a wrong password resolves to undefined. A correct
+   * password gets a pass even then, so that the client's leases belong to the user once access is
+   * closed.
    */
   async passFor(user: Password, host: string): Promise<string | undefined> {
     await this.#recovered('isComplete');
@@ -166,7 +170,7 @@ export class WebLogins {
     }
   }
 
-  /** The cookie for a token that the login of a password has created; see `page-cookies.ts`. */
+  /** The cookie for a token that was created by a password login; see `page-cookies.ts`. */
   cookieFor(login: number, token: string, host: string): string {
     const cookie = cookieOf(this.#logins.registry.rights, login, token);
     if (cookie === undefined) throw this.rejected('password', host);
@@ -174,14 +178,14 @@ export class WebLogins {
   }
 
   /**
-   * Resolves to the token in a cookie, and to any other text as it is. Rejects with `not-logged-in`
-   * if the cookie's password has ended.
+   * Resolves to the token in a cookie, or to any other text unchanged. Rejects with `not-logged-in`
+   * if the cookie's password is no longer valid.
    */
   async tokenInCookie(text: string, host: string): Promise<string> {
     const cookie = readCookie(text);
     if (cookie === undefined) return text;
     await this.#recovered('isComplete');
-    // The password may be new here.
+    // This node may not have applied the new password yet.
     if (cookie.token > this.#logins.registry.rights.records.lastId) await this.#catchUp();
     const token = tokenIn(this.#logins.registry.rights, cookie);
     if (token === undefined) throw this.rejected('token', host);
@@ -193,7 +197,9 @@ export class WebLogins {
     return this.#logins.userOf(login) === undefined;
   }
 
-  /** Resolves to what the cluster keeps of a new password. Rejects with `overloaded`. */
+  /**
+   * Resolves to the verifier that the cluster stores for a new password. Rejects with `overloaded`.
+   */
   hashPassword(password: string): Promise<LoginWay> {
     return this.#queue.take(async () => ({ type: 'password', ...(await newVerifier(password)) }));
   }
@@ -205,7 +211,7 @@ export class WebLogins {
       () => this.#prove(secret, host),
       ({ login }) => this.#logins.registry.rights.records.logins.has(login),
     );
-    // Right passwords wait as well: otherwise a quick answer would tell them from wrong ones.
+    // Correct passwords are delayed too, or the response time would reveal them.
     if (!hosts.has(host)) await this.#pause(host);
     hosts.add(host);
     return await found;
@@ -222,7 +228,7 @@ export class WebLogins {
         if (isRight) return { login: known.id, pass };
       }
       error = await new Promise((resolve) => this.#logins.catchUp(resolve));
-      // The user, the password or the token may be new here.
+      // Retry if catching up has brought a new user, password or token.
       if (error !== undefined || this.#find(secret)?.id === known?.id) break;
     }
     const rejection = error ?? rejectionOf(secret);
@@ -238,7 +244,7 @@ export class WebLogins {
     if (error !== undefined) throw error;
   }
 
-  /** Takes a second after several wrong passwords from this address. */
+  /** Waits a second if this address is throttled after several wrong passwords. */
   #pause(host: string): Promise<void> {
     return new Promise((resolve) => this.#logins.respond(host, resolve));
   }
@@ -252,7 +258,7 @@ export class WebLogins {
     if (secret.way === 'token') return keysOf(secret.secret);
     const { records } = this.#logins.registry.rights;
     const kept = login?.way;
-    // It takes as long for a name that nobody has.
+    // An unknown user takes as long as a known one.
     const hash = kept?.type === 'password' ? kept : unknownUserHash(records.secret, secret.name);
     return await this.#queue.take(() => keysOfPassword(secret.password, hash));
   }
@@ -266,7 +272,7 @@ export class WebLogins {
     });
   }
 
-  /** The login of a pass that holds. */
+  /** Returns the login of a valid pass. */
   #openPass(text: string): number | undefined {
     const { secret, logins } = this.#logins.registry.rights.records;
     const way = logins.get(loginInPass(text))?.way;

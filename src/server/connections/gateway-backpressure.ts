@@ -3,15 +3,17 @@ import { setImmediate } from '../../system/index.ts';
 import type { ServiceLimits } from '../limits.ts';
 import type { RequestHandler } from '../requests/request-handler.ts';
 
-/** So many times `pauseOutputBytes` may wait for a client, which reads some watches later. */
+/**
+ * Watches pause at this multiple of `pauseOutputBytes`, since a client may read some watches late.
+ */
 const EVENT_PAUSES = 4;
 
 type Limits = Pick<ServiceLimits, 'pauseOutputBytes' | 'maxOutputBytes'>;
 
 /**
- * Back-pressure for one client of a gateway. Each of its watches may have a whole window under
- * way, and they can be many. So while much is unread, they fall back to history. Queries wait
- * only at a higher mark, since the client may need their results before it reads its watches.
+ * Backpressure for one gateway client. It may have many watches, each with a full window in flight,
+ * so while much output is unread, they fall back to history. Queries pause only at a higher
+ * threshold, since the client may need their results before it reads its watches.
  */
 export class GatewayBackpressure {
   readonly connection: TrackedConnection;
@@ -34,7 +36,7 @@ export class GatewayBackpressure {
     return !this.#holdsQueries;
   }
 
-  /** Wakes this conversation when it may go on, until the returned function is called. */
+  /** Wakes the handler whenever the backpressure ends. Returns a function that unregisters it. */
   add(handler: RequestHandler): () => void {
     this.#handlers.add(handler);
     return () => this.#handlers.delete(handler);
@@ -50,7 +52,7 @@ export class GatewayBackpressure {
     const goesOn = (this.#holdsEvents && !holdsEvents) || (this.#holdsQueries && !holdsQueries);
     this.#holdsEvents = holdsEvents;
     this.#holdsQueries = holdsQueries;
-    // Not within the call that has sent something.
+    // Deferred, to avoid re-entering the call that has just sent something.
     if (goesOn) setImmediate(() => this.#wake());
   }
 

@@ -12,13 +12,13 @@ export interface LocalChannelHooks {
   readonly onClosed: (end: ClientEnd) => void;
   /** The client's code threw while it received a response. That must not harm the node. */
   readonly onFault: (error: unknown) => void;
-  /** Of a client that is in another process after all. */
+  /** Present for a gateway client, which is in another process. */
   readonly backlog?: GatewayBackpressure | undefined;
 }
 
 /**
- * A conversation without a network, for a registry in the node's own process. As over a network,
- * nothing is delivered during `send`, and `closed` is the last event.
+ * An in-process channel between a registry client and its node. As over a network, nothing is
+ * delivered during `send`, and `closed` is the last event.
  */
 export class LocalChannel implements Channel, ClientEnd {
   readonly handler: RequestHandler;
@@ -104,7 +104,7 @@ class LocalSink implements ResponseSink {
   }
 
   send(response: Response): void {
-    // Responses that wait already come first.
+    // Queued responses are delivered first.
     if (this.#holding || this.#waiting.length > 0) this.#later(() => this.#respond(response));
     else this.#respond(response);
   }

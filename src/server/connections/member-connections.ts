@@ -7,13 +7,13 @@ interface Verified {
 }
 
 /**
- * A certificate that names a member gives all rights to its connection. So connections end once
- * they would be judged otherwise, because a member was added or removed. Clients connect again.
+ * A certificate that names a member gives its connection all permissions. So a connection is closed
+ * when a membership change alters whether its certificate names a member. The client reconnects.
  */
 export class MemberConnections {
   readonly #node: Pick<RaftNode, 'members'>;
   readonly #verified = new Map<ClientEnd, Verified>();
-  /** The members by whom all connections were last judged. */
+  /** The members against which all connections were last verified. */
   #members: RaftNode['members'];
 
   constructor(node: Pick<RaftNode, 'members'>) {
@@ -29,7 +29,7 @@ export class MemberConnections {
     this.#verified.delete(client);
   }
 
-  /** To be called often: it does something only after a change of members. */
+  /** Cheap to call often: it only acts after a membership change. */
   reverify(): void {
     const { members } = this.#node;
     if (members === this.#members) return;

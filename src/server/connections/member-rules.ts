@@ -1,4 +1,4 @@
-/** What the certificates of members and clients allow them as clients. */
+/** Rules for client connections that depend on whether the certificate names a member. */
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { HoldfastError } from '../../base/index.ts';
@@ -9,7 +9,7 @@ import type { MemberRequest } from './socket-client.ts';
 
 type Members = Readonly<Record<string, { readonly address: string }>>;
 
-/** Whether the client shows the certificate of a member, where certificates name members. */
+/** Whether the client presents a member's certificate, if certificates identify members. */
 export function isMember(
   socket: Socket,
   rule: PeerCertificates | undefined,
@@ -20,8 +20,8 @@ export function isMember(
 }
 
 /**
- * A client that adds a node with the name in its own certificate could join as that node. A client
- * whose certificate names a member is a node already.
+ * Rejects adding a node that the client's own certificate names, since the client could then join
+ * as that node. A client whose certificate names a member is already a node, and is exempt.
  */
 export function checkOwnMember(
   { change }: MemberRequest,
@@ -37,7 +37,7 @@ export function checkOwnMember(
   return new HoldfastError('membership-refused', `${why}, and no client lets itself in: ${remedy}`);
 }
 
-/** Returns a function that tells whether the client's certificate names a node. */
+/** Returns a function that checks whether the client's certificate names a node. */
 function namesOf(
   socket: Socket,
   rule: PeerCertificates | undefined,
@@ -50,8 +50,8 @@ function namesOf(
 }
 
 /**
- * The warning in `status` when every client's certificate is accepted from a node, too. Where nodes
- * need none, it matters once clients have to log in.
+ * The warning in `status` when any client certificate is also accepted from a node. If nodes need
+ * no certificate, the warning appears only once access is closed.
  */
 export function openPortWarning(
   rule: PeerCertificates | undefined,

@@ -1,10 +1,10 @@
 /**
- * Spreads writes to the sockets of clients over turns of the event loop.
+ * Spreads writes to client sockets over iterations of the event loop.
  *
  * Each write is a system call that may wake a client, which takes up to 50 us. A change that
- * thousands of clients watch would hold the node for as many writes. So after some milliseconds the
- * rest waits for later turns. What becomes due meanwhile is written first: an answer to a client
- * for which nothing waits comes before all others were told.
+ * thousands of clients watch would block the node for as many writes. So after a few milliseconds
+ * the remaining writes are deferred. New writes go first: a response to a client without deferred
+ * writes does not wait until all other clients are notified.
  */
 import { nextTick, setImmediate } from '../../system/index.ts';
 
@@ -21,7 +21,7 @@ export class PacedWrites {
     this.#now = now;
   }
 
-  /** Writes once all work that the present event causes is done, or soon afterwards. */
+  /** Writes after all work of the current event is done, or soon afterwards. */
   readonly addWrite = (write: Write): void => {
     if (this.#due.length === 0) nextTick(this.#writeDue);
     this.#due.push(write);
@@ -39,7 +39,7 @@ export class PacedWrites {
     this.#write(writes);
   };
 
-  /** Puts off what does not fit into the time. */
+  /** Defers the writes that do not fit into the time budget. */
   #write(writes: readonly Write[]): void {
     const until = this.#now() + WRITING_MS;
     let done = 0;

@@ -41,35 +41,35 @@ import type { PacedWrites } from './paced-writes.ts';
 export type MemberRequest = Extract<Request, { type: 'member' }>;
 
 export interface SocketClientHooks {
-  /** Whether the certificate is that of a member, which may do everything. */
+  /** Whether the client has a member's certificate, which grants all permissions. */
   readonly isMember: boolean;
   readonly writes: PacedWrites;
   readonly now: () => number;
-  /** Called once. `fault` names what was wrong with the connection, unless the node has cut it. */
+  /** Called once. `fault` describes the connection's error, unless the node disconnected it. */
   readonly onClosed: (end: ClientEnd, fault: string | undefined) => void;
   /** Why this client may not change the members; undefined when it may. */
   readonly checkChange: (request: MemberRequest) => HoldfastError | undefined;
 }
 
-/** TCP checks a silent connection after this time. */
+/** The delay before TCP keep-alive probes an idle connection. */
 const KEEP_ALIVE_DELAY_MS = 15_000;
 /** Smaller amounts of unread responses are counted at the tracker's next check, not at once. */
 const BACKLOG_FROM_BYTES = 16 * 1024;
-/** A client is shown that a request of this size arrives. */
+/** While a request of at least this size arrives, the node sends the client heartbeats. */
 const LONG_REQUEST_BYTES = 128 * 1024;
-/** Copying a chunk of a long request takes as long as so many requests. */
+/** Copying a chunk of a long request takes as long as this many requests. */
 const CHUNK_COST = 8;
-/** Clients take a node for dead after 2 s of silence. */
+/** Clients consider a node dead after 2 s of silence. */
 const SIGN_INTERVAL_MS = 500;
 
 /**
- * A conversation over a socket. All responses of one turn leave in one write. While the client does
- * not read its answers, nothing is read from it: its watches fall back to history, and its queries
- * and requests wait.
+ * Serves one client over a socket. All responses of one event loop iteration go out in one write.
+ * Backpressure: while the client does not read its responses, the node stops reading from it, its
+ * watches fall back to history, and its queries and requests wait.
  */
 export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   readonly protocol = 'native';
-  /** The conversation counts its requests and watches itself. */
+  /** The request handler accounts for its requests and watches itself. */
   readonly heapBytes = 0;
   readonly connection: TrackedConnection;
   readonly handler: RequestHandler;
@@ -85,19 +85,19 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   readonly #version: number;
   /** The longest frame that this client accepts. */
   readonly #maxResponseBytes: number;
-  /** Set when `pauseOutputBytes` wait, until the socket has taken all of them. */
+  /** Set when `pauseOutputBytes` are queued, until the socket has drained. */
   #full = false;
   #willDrain = false;
-  /** Below this many waiting bytes, nothing is counted. */
+  /** Below this many queued bytes, `send` skips the accounting. */
   readonly #noticeBytes: number;
-  /** When the client was last shown that its long request arrives. */
+  /** When the last heartbeat was sent during a long request. */
   #lastSignMs = -Infinity;
-  /** Complete frames so far. */
+  /** The number of complete frames received. */
   #received = 0;
   #flow: FrameFlow | undefined = undefined;
   /** Requests that arrived together and were not counted yet. */
   #uncounted = 0;
-  /** Further requests wait for a later turn. */
+  /** Further requests wait for a later iteration of the event loop. */
   #waitsForTurn = false;
   #closed = false;
 
@@ -144,7 +144,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
         this.#pace(CHUNK_COST);
       },
     });
-    // This listener comes after the one that handles what has arrived.
+    // This listener runs after the one that handles the received frames.
     this.#socket.on('data', () => {
       this.#uncounted = 0;
       this.connection.account();
@@ -197,14 +197,14 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
     if (!this.#full && queued >= this.#limits.pauseOutputBytes) {
       this.#full = true;
       this.#socket.pause();
-      // The answers are written by then. A socket that takes them all at once sends no `drain`
+      // The responses are written by then. A socket that accepts them all at once emits no `drain`
       // event.
       this.#drainLater();
     }
     this.connection.account();
   }
 
-  /** Goes on in the next turn, because a client that reads quickly would keep this one going. */
+  /** Resumes in the next event loop iteration, or a fast reader could prolong this one forever. */
   #drainLater(): void {
     if (this.#willDrain) return;
     this.#willDrain = true;
@@ -214,7 +214,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
     });
   }
 
-  /** No response comes before the whole request is there, and the client must not give up. */
+  /** Sends a heartbeat, so that the client does not time out while its long request arrives. */
   #showLife(): void {
     const now = this.#hooks.now();
     if (now - this.#lastSignMs < SIGN_INTERVAL_MS) return;
@@ -235,7 +235,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
     this.handler.stop();
     this.#frames.flush();
     this.#end(undefined);
-    // The connection ends once the answers were sent. The service calls `cut` if that takes too
+    // The connection ends once the responses are sent. The service calls `cut` if that takes too
     // long.
     this.#socket.destroySoon();
   }
@@ -281,13 +281,13 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
     }
   }
 
-  /** Anybody may ask for metrics, which take as long as hundreds of other requests. */
+  /** Any client may request metrics, which cost as much as hundreds of other requests. */
   #diagnose(request: Request): void {
     this.connection.pace.measure(() => this.handler.handle(request));
     this.#pace(0);
   }
 
-  /** Counts a group of requests, and lets the rest wait if this turn has had enough of them. */
+  /** Counts a group of requests, and pauses reading once this iteration's budget is spent. */
   #pace(cost: number): void {
     const { pace } = this.connection;
     this.#uncounted = 0;

@@ -19,10 +19,12 @@ import {
 } from '../../wire/index.ts';
 import { voterAddresses } from '../monitoring/status-report.ts';
 
-/** Clients move on to the leader, so more unread responses than this are no accident. */
+/** Clients move on to the leader, so only a misbehaving one leaves more than this unread. */
 const MAX_UNREAD_BYTES = 4 * 1024 * 1024;
 
-/** Serves a client of a replica that has no node: it gets the status, and the way to the leader. */
+/**
+ * Serves a client of a replica that runs no node: returns the status, and redirects to the leader.
+ */
 export function serveAsSpare(
   client: ClientConnection,
   maxFrameBytes: number,

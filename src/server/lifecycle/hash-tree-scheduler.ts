@@ -1,12 +1,12 @@
 import type { Environment } from '../../node/index.ts';
 import type { RegistryStateMachine } from '../../registry/index.ts';
 
-/** The pause between two slices, about as long as a slice: other work of the node comes first. */
+/** The pause between two slices, about as long as a slice, so that other work has priority. */
 const PAUSE_MS = 1;
 
 /**
- * Hashes the registry's tree in slices while there is anything to hash. Returns a function that
- * ends it.
+ * Updates the registry's hash tree in time slices while changes are pending. Returns a function
+ * that stops this.
  */
 export function runTreeWork(
   registry: Pick<RegistryStateMachine, 'treeWork' | 'onTreeWork'>,

@@ -7,9 +7,7 @@ import type { RegistryLimits } from '../../registry/index.ts';
 const SETTLE_MS = 2_000;
 
 export interface LimitsNoticeOptions {
-  /**
-   * The limits in force, as far as this node has applied the log; a new object after each change.
-   */
+  /** The active limits in this node's applied state. Each change creates a new object. */
   readonly activeLimits: () => RegistryLimits;
   /** The limits that this node was started with. */
   readonly configured: Partial<RegistryLimits>;

@@ -5,17 +5,19 @@ import {
   type RegistryLimits,
 } from '../../registry/index.ts';
 
-/** What a node needs of a state machine's definition. */
+/** The part of a state machine's definition that a node uses. */
 export interface MachineSource {
   readonly name: string | undefined;
-  /** Returns a new state machine for each life of the node. */
+  /** Returns a new state machine for each instance of the node. */
   readonly guest: () => unknown;
 }
 
-/** State machines beside the registry by their names. */
+/** The state machines that run beside the registry, by name. */
 export type Machines = Readonly<Record<string, MachineSource>>;
 
-/** @throws HoldfastError `invalid-argument` for what is no definition, or has another name */
+/**
+ * @throws HoldfastError `invalid-argument` if a value is no definition, or its name is not its key
+ */
 export function checkMachines(machines: Machines = {}): readonly MachineSource[] {
   if (typeof machines !== 'object' || machines === null || Array.isArray(machines)) {
     const rule = 'machines takes an object with definitions by their names, such as { orders }';
@@ -32,7 +34,7 @@ export function checkMachines(machines: Machines = {}): readonly MachineSource[]
   });
 }
 
-/** Makes the state machines of one replica, by their names. */
+/** Creates the state machines for one copy of the state, by name. */
 export function hostedMachinesOf(
   machines: readonly MachineSource[],
 ): ReadonlyMap<string, HostedMachine> {

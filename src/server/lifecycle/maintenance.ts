@@ -1,4 +1,4 @@
-/** What an operator can ask of one node: quarantine, and replacing its store (re-installation). */
+/** Operator actions on one node: quarantine, and reinstall (replacing its store). */
 import { HoldfastError, unreachable, messageOf } from '../../base/index.ts';
 import { isToBeEmptied, type CallOptions, type Environment } from '../../node/index.ts';
 import type { MaintainAction } from '../../protocol/index.ts';
@@ -7,31 +7,27 @@ import type { ServerLife } from './server-instance.ts';
 export interface MaintainedServer {
   readonly life: ServerLife;
   readonly environment: Pick<Environment, 'setTimer' | 'log'>;
-  /**
-   * Ends the present life of the node, empties its store and starts it again, in the background.
-   */
+  /** Stops the current node instance, empties its store and starts a new one, in the background. */
   readonly beginAnew: () => void;
 }
 
 const QUARANTINE = 'this node is quarantined: its data may differ from what the others hold';
 
-/** How often a node checks for an interrupted re-installation. */
+/** How often a node checks for an interrupted reinstall. */
 const LOOK_AGAIN_MS = 1_000;
-/**
- * A short timeout, because the request may be lost with a failing leader: it is then repeated soon.
- */
+/** A short timeout, so that a request lost with a failing leader is retried soon. */
 const RESUMED = { timeoutMs: 3_000 };
 
 export class Maintenance {
   readonly #server: MaintainedServer;
   #reinstalling = false;
-  /** The interrupted re-installation that this node continues. */
+  /** The interrupted reinstall that this node has resumed. */
   #resumed: Promise<void> | undefined = undefined;
-  /** The life of the node whose store is being replaced. */
+  /** The node instance whose store is being replaced. */
   #emptied: ServerLife | undefined = undefined;
   #stopped = false;
   #cancelTimer: () => void = () => undefined;
-  /** The node is in quarantine only because of a re-installation that was interrupted. */
+  /** The node is quarantined only because of an interrupted reinstall. */
   #isInterrupted = false;
 
   constructor(server: MaintainedServer) {
@@ -39,9 +35,9 @@ export class Maintenance {
   }
 
   /**
-   * Continues a re-installation that was interrupted by a timeout or by the end of the process,
-   * until `stop`. The cluster no longer counts on this node's store by then, and would never fill
-   * it again. So the node would remain a learner, and no other node could be re-installed.
+   * Until `stop`, resumes any reinstall that a timeout or a process exit has interrupted. By then
+   * the cluster no longer relies on this node's store, and would never fill it again. The node
+   * would remain a learner, and no other node could be reinstalled.
    */
   watch(): void {
     if (this.#stopped) return;
@@ -78,7 +74,7 @@ export class Maintenance {
   }
 
   async maintain(action: MaintainAction, options: CallOptions): Promise<void> {
-    // An operator who repeats the request gets the result of the one that continues.
+    // An operator who repeats the request gets the result of the resumed reinstall.
     if (action === 'reinstall' && this.#resumed !== undefined) return await this.#resumed;
     if (this.#reinstalling) throw rejected('it is being re-installed already');
     switch (action) {
@@ -110,7 +106,7 @@ export class Maintenance {
       try {
         await node.transfer(undefined, options);
       } catch {
-        // `sitOut` gives leadership up at once, even without a successor.
+        // `sitOut` steps down at once, even without a successor.
       }
     }
     node.sitOut(QUARANTINE);
@@ -123,7 +119,7 @@ export class Maintenance {
     node.sitOut(undefined);
   }
 
-  /** An empty node has to make all its connections anew. */
+  /** Checks that the node can rejoin: once empty, it has to re-establish all its connections. */
   async #checkReturn(): Promise<void> {
     const { node, whyNotAnew } = this.#server.life;
     const { membership } = node.status();
@@ -133,7 +129,7 @@ export class Maintenance {
   }
 
   /**
-   * First the cluster stops counting on this node's store: all other voters must be reachable and
+   * First the cluster stops relying on this node's store: all other voters must be reachable and
    * hold all data. The node does not vote from then on. So a crash at any later point cannot lose
    * an acknowledged write.
    */

@@ -1,15 +1,15 @@
 import type { ClockStep } from '../../registry/index.ts';
 
-/** Delays up to this long, in ms, and the drift of clocks make no new step. */
+/** Delays and clock drift up to this many ms do not create a new step. */
 const TOLERANCE_MS = 50;
-/** More steps than this are not kept; the times of a forgotten one count to the next. */
+/** The maximum number of steps. The times of a dropped step are converted with the next one. */
 const MAX_STEPS = 64;
 
 /**
- * Learns at which dates entries were applied, so that cluster time can be converted to dates. An
- * entry is applied some time after the leader has dated it, or much later when a node replays its
- * log. So a date can be too late, and a later entry that was applied with less delay corrects the
- * earlier ones.
+ * Records the dates at which entries were applied, to convert cluster time to dates. An entry is
+ * applied some time after the leader stamped it, or much later when a node replays its log. So a
+ * date can be too late, and a later entry that was applied with less delay corrects the earlier
+ * ones.
  */
 export class ObservedDates {
   readonly #date: () => number;
@@ -28,9 +28,9 @@ export class ObservedDates {
   }
 
   /**
-   * The steps so far. `now` is the present cluster time, as far as the node knows it. It is not
-   * remembered: a leader's clock runs ahead of its last entry, and the next leader goes on from
-   * that entry, so it gives the same cluster times again, at later dates.
+   * The steps so far. `now` is the node's estimate of the current cluster time. It is not recorded:
+   * a leader's clock runs ahead of its last entry, and the next leader continues from that entry,
+   * so the same cluster times recur at later dates.
    */
   steps(now: number): readonly ClockStep[] {
     const steps = [...this.#steps];

@@ -1,4 +1,4 @@
-/** One life of a server's node. Replacing its store ends one life and begins the next. */
+/** One instance ("life") of a server's node. A reinstall ends one instance and starts the next. */
 import {
   createNode,
   type Environment,
@@ -33,11 +33,11 @@ import { trackConnections } from './track-connections.ts';
 import { runTreeWork } from './hash-tree-scheduler.ts';
 import { WallClock } from './wall-clock.ts';
 
-/** What a server tells its owner, for every life of its node. */
+/** Hooks and shared parts from the server's owner, used by every instance of its node. */
 export interface ServerHooks {
-  /** The log of the server; without it the server makes one of its options. */
+  /** The server's logger. By default the server creates one from its options. */
   readonly log?: NodeLogger;
-  /** Tracks the connections of all ports of the node; without it each life has its own. */
+  /** Tracks the connections on all ports of the node. By default each instance has its own. */
   readonly connections?: ConnectionTracker;
   /** See `Diagnose`. */
   readonly diagnose?: Diagnose;
@@ -45,9 +45,9 @@ export interface ServerHooks {
   readonly onLeadership?: NodeOptions['onLeadership'];
   /** Called before a node is started. */
   readonly onStarting?: (node: RaftNode) => void;
-  /** Receives the connections to the node's port that speak HTTP; without it they are closed. */
+  /** Receives the HTTP connections to the node's port; without it they are closed. */
   readonly onHttp?: HttpHandler | undefined;
-  /** Present if the node is that of a replica, whose port it shares. */
+  /** Present if the node belongs to a replica, whose port it shares. */
   readonly replica?: {
     readonly voters: number;
     readonly acceptor: TcpTransportOptions['acceptor'];
@@ -60,19 +60,19 @@ export interface ServerLife {
   readonly node: RaftNode;
   readonly service: RegistryService;
   readonly registry: RegistryStateMachine;
-  /** Ends the tasks that run beside the node. */
+  /** Stops the node's background tasks. */
   readonly endChores: () => void;
   /** See `TcpTransport`. */
   readonly whyNotAnew?: (voters: readonly NodeId[]) => Promise<string | undefined>;
 }
 
 export interface LifeOptions {
-  /** Receives who did what; undefined without the option `audit`. */
+  /** The audit log; undefined without the option `audit`. */
   readonly audit: AuditLog | undefined;
   readonly options: ServerOptions;
   readonly resolved: ResolvedOptions;
   readonly environment: Environment;
-  /** The founding nodes; empty to join the existing cluster. */
+  /** The initial members; empty to join an existing cluster. */
   readonly peers: ReadonlyMap<NodeId, string>;
   /** See `NodeOptions`. */
   readonly joins: NodeOptions['joins'];
@@ -183,7 +183,7 @@ function transportOf(
   });
 }
 
-/** Gives answers about earlier moments dates, if the environment knows any. */
+/** Adds dates to the results of history queries, if the environment has a wall clock. */
 function datesOf(registry: RegistryStateMachine, environment: Environment): WallClock | undefined {
   if (environment.date === undefined) return undefined;
   const clock = new WallClock(environment.date.bind(environment), registry);
@@ -191,7 +191,7 @@ function datesOf(registry: RegistryStateMachine, environment: Environment): Wall
   return clock;
 }
 
-/** Clients are told first, so that they move to other nodes during the handover. */
+/** Notifies clients first, so that they move to other nodes during the leadership transfer. */
 export async function endLife({ node, service, endChores }: ServerLife): Promise<void> {
   service.stopAccepting();
   await node.stop();

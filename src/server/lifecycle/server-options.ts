@@ -33,7 +33,7 @@ import { checkMachines, type MachineSource } from './machine-options.ts';
 import { givenSettings, settingSchema } from './setting-schema.ts';
 import { DEFAULT_SERVICE_LIMITS, SERVICE_LIMIT_TABLE, type ServiceLimits } from '../limits.ts';
 
-/** PEM texts. With them the whole port uses TLS, for peers and clients. */
+/** Key and certificates in PEM format. With them the whole port uses TLS, for peers and clients. */
 export interface ServerTls {
   readonly key: string;
   readonly cert: string;
@@ -42,17 +42,18 @@ export interface ServerTls {
   /** The host name that peers' certificates must contain; by default the host that is dialed. */
   readonly serverName?: string;
   /**
-   * Which certificates of the authority may join as a node; matters with `ca` only.
+   * Which certificates of the authority may join as a node. Applies only with `ca`.
+   *
    * - `id`: a certificate that contains the node's id, as common name or DNS name. The default if
    *   this node's own certificate contains its id.
-   * - `address`: a certificate that contains the host at which the members have the node on record.
-   * - `any`: every certificate, those of clients included. The default otherwise; `status` says so.
+   * - `address`: a certificate that contains the host of the node's address in the membership.
+   * - `any`: every certificate, including those of clients. The default otherwise; `status` warns.
    *
    * A certificate with the same names as this node's own is always accepted.
    */
   readonly peerCertificates?: PeerCertificates;
   /**
-   * `optional`: with `ca`, clients may come without a certificate and log in with a password or
+   * `optional`: with `ca`, clients may connect without a certificate and log in with a password or
    * token. Nodes still need one. `required` by default.
    */
   readonly clientCertificates?: ClientCertificates;
@@ -66,22 +67,22 @@ export interface ServerOptions {
   /** Where to listen, `host:port`; port 0 selects a free port. */
   readonly listen: string;
   /**
-   * The address given to other nodes and clients; by default this node's among `peers`, otherwise
-   * `listen`.
+   * The address advertised to other nodes and clients. By default it is this node's entry in
+   * `peers`, or else `listen`.
    */
   readonly advertise?: string;
   /**
-   * Every founding node with its address, this one included: the same list on each. Empty to join
-   * an existing cluster, after one of its members was told to add this node.
+   * All initial members with their addresses, including this node. The list must be the same on
+   * each. Leave it empty to join an existing cluster, after this node was added as a member.
    */
   readonly peers: Readonly<Record<string, string>>;
   /**
-   * Addresses at which this node reaches its peers, by id, instead of those that the peers give
-   * themselves. For proxies, and for networks in which nodes see each other under different
-   * addresses. Each node may have its own.
+   * Addresses at which this node reaches its peers, by id, instead of their advertised addresses.
+   * For proxies, and for networks in which nodes see each other under different addresses. Each
+   * node may have its own.
    */
   readonly routes?: Readonly<Record<string, string>>;
-  /** Nodes and clients of a cluster with another name are refused; `holdfast` by default. */
+  /** Nodes and clients with another cluster name are rejected. `holdfast` by default. */
   readonly clusterName?: string;
   /** This node's own log store, not opened yet. */
   readonly store: NodeOptions['store'];
@@ -89,39 +90,39 @@ export interface ServerOptions {
   readonly settings?: Partial<NodeSettings>;
   /**
    * Limits that differ from the registry's `defaultLimits`. A new cluster begins with the limits
-   * that all its founding nodes were started with. Later they belong to the cluster: `setLimits`
-   * changes them while it runs, and so does restarting all nodes with the same new ones. Data that
-   * exceed a lowered limit stay.
+   * that all its initial members were started with. After that they are cluster state: change them
+   * with `setLimits`, or by restarting all nodes with the same new limits. Existing data that
+   * exceeds a lowered limit is kept.
    */
   readonly limits?: Partial<RegistryLimits>;
   /** Limits that differ from `DEFAULT_SERVICE_LIMITS`. */
   readonly serviceLimits?: Partial<ServiceLimits>;
   /**
-   * State machines of your own that share the log with the registry, by their names: the same on
-   * every node. `defineStateMachine` makes them.
+   * Your own state machines, by name, created with `defineStateMachine`. They share the log with
+   * the registry, and must be the same on every node.
    */
   readonly machines?: Readonly<Record<string, MachineSource>>;
   readonly tls?: ServerTls;
   /**
-   * Keeps the cluster at its level until `raiseLevel` is called, so that its nodes can return to
-   * the previous release; `false` by default.
+   * Keeps the cluster at its level until `raiseLevel` is called, so that its nodes can be
+   * downgraded to the previous release. `false` by default.
    */
   readonly holdLevel?: boolean;
   /**
-   * The last resort when a log entry stops every node: the tokens of the commands or timers that
-   * are not applied, as the error of a node prints them. Every node needs the same ones. Follow
-   * "An entry stops every node" in docs/runbooks.md.
+   * The last resort when a log entry stops every node: the tokens of the commands or timers to
+   * skip, as printed in the node's error. Every node needs the same tokens. Follow "An entry stops
+   * every node" in docs/runbooks.md.
    */
   readonly skipEntries?: readonly string[];
   /**
-   * A file to which this node appends a line of JSON for each write of its clients: who, from
-   * where, what and with which result, but no values. It may be renamed while the node runs.
-   * Failed logins have a line, too. `-` stands for standard output.
+   * A file to which this node appends a line of JSON for each client write: the user, the address,
+   * the names and the result, but no values. The file may be renamed while the node runs. Failed
+   * logins are logged too. `-` stands for standard output.
    */
   readonly audit?: string;
   /** Receives the lines of the node's log. Absent: warnings and errors go to standard error. */
   readonly log?: (level: LogLevel, line: string) => void;
-  /** The least important lines that `log` receives; `info` by default. */
+  /** The lowest log level that `log` receives; `info` by default. */
   readonly logLevel?: LogLevel;
   /** Clock, randomness and timers; by default those of the system. */
   readonly environment?: Environment;
@@ -203,8 +204,8 @@ const serverOptions = z.object({
 });
 
 /**
- * Checks the options and fills in defaults. Throws `HoldfastError` `invalid-argument` with every
- * rule that is broken.
+ * Validates the options and fills in defaults. Throws `HoldfastError` `invalid-argument`, which
+ * lists the violated rules.
  */
 export function resolveOptions(options: ServerOptions): ResolvedOptions {
   const parsed = serverOptions.safeParse(options, plainRules);
@@ -318,7 +319,7 @@ function checkLimits(
     if (error instanceof RangeError) throw invalid(error.message);
     throw error;
   }
-  // Only limits that were given must fit: the defaults have grown since some settings were chosen.
+  // Only explicit limits must fit, since the defaults have grown and may exceed older settings.
   const asked = limitsAt(FIRST_LEVEL, given ?? {});
   if (!fitInCommand(asked, settings.maxCommandBytes)) {
     const command = `settings.maxCommandBytes (${settings.maxCommandBytes})`;

@@ -1,4 +1,4 @@
-/** Says why a start takes long, in one line on standard error, when the program takes no log. */
+/** Explains a slow start in one line on standard error, if the option `log` is not set. */
 import { oneLine } from '../../base/index.ts';
 import { clearTimeout, printToStderr, setTimeout } from '../../system/index.ts';
 import type { NodeLogger, NodeId } from '../../node/index.ts';

@@ -25,8 +25,7 @@ import {
 } from './server-options.ts';
 
 /**
- * A running node of the locking registry. Re-installing the node replaces `node`, `service` and
- * `registry`.
+ * A running node of the locking registry. A reinstall replaces `node`, `service` and `registry`.
  */
 export interface RunningServer extends AsyncDisposable {
   readonly node: RaftNode;
@@ -38,18 +37,19 @@ export interface RunningServer extends AsyncDisposable {
    * Resolves when the server has ended: to undefined after `stop`, or to the error that stopped it.
    */
   readonly stopped: Promise<HoldfastError | undefined>;
-  /** Hands leadership over, answers open requests, and closes everything. May be repeated. */
+  /** Transfers leadership, responds to open requests, and closes everything. Idempotent. */
   stop(): Promise<void>;
 }
 
 /**
- * Starts a node and serves its registry. Resolves when the node takes part in its cluster: the
- * first start of a cluster waits for all founding peers. Rejects with `HoldfastError`:
- * - `invalid-argument` for options that break a rule,
+ * Starts a node and serves its registry. Resolves when the node takes part in its cluster. A
+ * bootstrap waits for all initial members. Rejects with `HoldfastError`:
+ *
+ * - `invalid-argument` for invalid options,
  * - `data-directory`, `data-in-use`, `corrupt-data` when the store cannot be opened,
- * - `address-in-use` when something else listens there,
+ * - `address-in-use` when another process listens on the address,
  * - `configuration-mismatch` when peers or the stored membership disagree with the options,
- * - `aborted` when `signal` ended it.
+ * - `aborted` when `signal` was aborted.
  */
 export async function startServer(
   options: ServerOptions,
@@ -64,13 +64,13 @@ export async function startServer(
   const audit = path === undefined ? undefined : await AuditFile.open(path, environment);
   let server: Server;
   try {
-    // It calls `state` of the user's machines.
+    // May throw, since it calls `state` of the user's machines.
     server = new Server(options, resolved, { ...hooks, environment, audit });
   } catch (error) {
     await audit?.close();
     throw error;
   }
-  // A replica logs by itself why it is not ready.
+  // A replica logs its own reasons for not being ready.
   const startLog = hooks.replica ? undefined : new StartLog(resolved.id, log, options);
   const abort = (): void => void server.stop();
   addAbortListener(options.signal, abort);
@@ -130,7 +130,7 @@ class Server implements RunningServer {
       },
       environment,
       beginAnew: () => {
-        // The operator's request is answered first.
+        // Respond to the operator's request first.
         const responded = new Promise<void>((resolve) => environment.defer(resolve));
         this.#beginningAnew = responded.then(() => this.#beginAnew());
       },
@@ -195,7 +195,9 @@ class Server implements RunningServer {
     this.#ended(why);
   }
 
-  /** The store is closed. The node founds no cluster, and joins only the one it is a member of. */
+  /**
+   * Requires a closed store. The new instance never bootstraps, and joins only its former cluster.
+   */
   async #installAnew(): Promise<void> {
     await this.#options.store.destroy();
     if (this.#stopping !== undefined) return;
@@ -229,14 +231,14 @@ class Server implements RunningServer {
   }
 }
 
-/** A signal that is aborted already sends no event. */
+/** An already aborted signal emits no event. */
 export function checkNotAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true) throw startError(undefined, signal);
 }
 
 /**
- * Replaces port 0 by a free port. Peers need the port before this node listens, since it is part of
- * the founding list. If another process takes the port in between, the start fails with
+ * Replaces port 0 by a free port. The port is needed before this node listens, since it is part of
+ * the initial membership. If another process takes the port in between, the start fails with
  * `address-in-use`.
  */
 export async function resolvePort(options: ResolvedOptions): Promise<ResolvedOptions> {
@@ -268,7 +270,7 @@ const SYSTEM_ERRORS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   ENOSPC: ['disk-full', 'the disk is full'],
 };
 
-/** Any error of the start as a `HoldfastError`; errors that are one already are kept. */
+/** Converts a startup error to a `HoldfastError`, unless it already is one. */
 export function startError(error: unknown, signal: AbortSignal | undefined): HoldfastError {
   if (signal?.aborted === true) {
     return new HoldfastError('aborted', 'the start was aborted', { cause: error });

@@ -3,20 +3,20 @@ import { MIB } from '../../base/index.ts';
 import { processMemory, type ProcessMemory } from '../../system/index.ts';
 import type { StateBudget } from '../../transport/index.ts';
 
-/** What the program takes without any state: in the heap, and altogether. */
+/** The program's memory without any state: on the heap, and in total. */
 const PROGRAM_HEAP_BYTES = 16 * MIB;
 const PROGRAM_BYTES = 96 * MIB;
 /**
  * A follower that restores a snapshot holds two states for a while. The rest is for the garbage
- * collector, and for work under way.
+ * collector, and for work in flight.
  */
 const STATE_SHARE = 0.45;
-/** However little memory there is, the state gets this share of it. */
+/** The state's minimum share, however little memory there is. */
 const MIN_SHARE = 0.1;
 /** The part of the heap for the streams, open requests and watches of all clients. */
 const CONNECTIONS_SHARE = 0.25;
 
-/** `maxStateBytes` is the setting of that name. If it is not finite, the memory decides. */
+/** Uses the setting `maxStateBytes` if it is finite, and otherwise the available memory. */
 export function stateBudget(
   maxStateBytes: number | undefined,
   memory: ProcessMemory = processMemory(),

@@ -6,13 +6,13 @@ import { WallClock } from './wall-clock.ts';
 
 export interface StoredRegistry extends ReplayedLog {
   readonly revision: number;
-  /** Cluster time of the last command, in ms. Changes of members may have followed it. */
+  /** Cluster time of the last command, in ms. Membership changes may have followed it. */
   readonly time: number;
   readonly chunks: AsyncIterable<Uint8Array>;
 }
 
 /**
- * Reads the registry of a stopped node from its store, which the caller closes. That takes the
+ * Reads the registry of a stopped node from its store, which the caller closes. Requires the
  * cluster's state machines, since the log has commands for them.
  */
 export async function readStoredRegistry(

@@ -1,20 +1,20 @@
-/** Converts cluster time to dates, by what leaders have noted in the log. */
+/** Converts cluster time to dates, using the dates that leaders have recorded in the log. */
 import { ByteReader, ByteWriter } from '../../base/index.ts';
 import type { LogNoteKeeper } from '../../node/index.ts';
 import type { ClockStep, LeaderDates } from '../../registry/index.ts';
 import { ObservedDates } from './observed-dates.ts';
 
-/** From this difference on, the leader notes its date again. */
+/** Above this drift, the leader records its date again. */
 const OUTDATED_MS = 100;
 
-/** Fits `RegistryStateMachine`. A restore gives it other dates. */
+/** Implemented by `RegistryStateMachine`. A restore replaces `dates`. */
 interface DatedRegistry {
   readonly dates: LeaderDates;
 }
 
 /**
- * The registry keeps the dates that its log tells, so all replicas show the same ones, also after a
- * restart or a restore. The log tells none at the first two levels. There, dates are observed.
+ * The registry stores the dates from its log, so all nodes show the same ones, even after a restart
+ * or a restore. At the first two cluster levels the log has no dates, and `ObservedDates` is used.
  */
 export class WallClock implements LogNoteKeeper {
   readonly #date: () => number;
@@ -33,13 +33,13 @@ export class WallClock implements LogNoteKeeper {
     if (this.#registry.dates.spans.length === 0) this.#observed.reached(time);
   }
 
-  /** See `ClockStep`. `now` is the present cluster time, as far as the node knows it. */
+  /** See `ClockStep`. `now` is the node's estimate of the current cluster time. */
   steps(now: number): readonly ClockStep[] {
     const { dates } = this.#registry;
     return dates.spans.length > 0 ? dates.steps(now) : this.#observed.steps(now);
   }
 
-  /** The cluster time whose date is the present, by the last step. */
+  /** The cluster time that the last step maps to the current date. */
   present(now: number): number {
     const last = this.steps(now).at(-1);
     return last === undefined ? now : Math.max(now, Math.floor(this.#date()) - last.origin);

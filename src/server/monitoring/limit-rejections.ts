@@ -1,4 +1,4 @@
-/** Counts the calls that a limit has refused, by the name of the limit. */
+/** Counts the calls that were rejected because of a limit, by the limit's name. */
 import { fieldsOf, type ErrorFields } from '../../base/index.ts';
 import { LabelledCounter } from '../../metrics/index.ts';
 import { defaultSettings } from '../../node/index.ts';
@@ -7,7 +7,7 @@ import { decodeResult, defaultLimits, isRejection, resultsIn } from '../../regis
 import { DEFAULT_SERVICE_LIMITS } from '../limits.ts';
 import type { OpenRequest } from '../requests/open-request.ts';
 
-/** Alerts watch these, so they begin at 0: Prometheus sees no increase in a first sample. */
+/** Alerts use these series, so they start at 0: Prometheus sees no increase in a first sample. */
 const ALERTED = ['maxSessions', 'quotaKeys', 'quotaBytes', 'sessionsOfUser'];
 /** The limits of the cluster, of a node, of quotas and of users. */
 const LIMITS: ReadonlySet<string> = new Set([
@@ -24,7 +24,7 @@ export class LimitRejections {
     ALERTED,
   );
 
-  /** Called for every answer, most of which are no refusals. */
+  /** Called for every response, most of which are not rejections. */
   onResponse(open: OpenRequest, response: Response): void {
     if (response.type === 'error') this.#rejected(fieldsOf(response));
     const isResult = open.type === 'call' && open.request.type === 'propose';

@@ -2,15 +2,15 @@ import type { Environment } from '../../node/index.ts';
 
 type LogEnvironment = Pick<Environment, 'log' | 'setTimer'>;
 
-/** Lines of one kind that are logged in one second. */
+/** The maximum number of lines of one kind per second. */
 const MAX_LINES = 5;
 const SECOND_MS = 1_000;
 
-/** Lets a few lines of one kind into the log each second, and logs how many others there were. */
+/** Rate-limits the log lines of one kind, and logs how many were suppressed each second. */
 export class LogRateLimit {
   readonly #environment: LogEnvironment;
   readonly #kind: string;
-  /** Lines in the present second. */
+  /** Lines in the current second. */
   #lines = 0;
   #cancelTimer: (() => void) | undefined = undefined;
 
@@ -27,7 +27,7 @@ export class LogRateLimit {
     return this.#lines <= MAX_LINES;
   }
 
-  /** No timer is left afterwards. */
+  /** Cancels the timer, and logs the pending count. */
   close(): void {
     this.#cancelTimer?.();
     this.#secondIsOver();

@@ -1,4 +1,4 @@
-/** What one node counts and logs of users' state machines. */
+/** One node's metrics and log lines about users' state machines. */
 import { byteStringToUtf8, messageOf, oneLine } from '../../base/index.ts';
 import { gauge, LabelledCounter, type Metric } from '../../metrics/index.ts';
 import type { Environment } from '../../node/index.ts';
@@ -11,10 +11,10 @@ import {
 import { effectWaitMs } from './status-report.ts';
 import { callGuarded } from '../../system/index.ts';
 
-/** Failures of one kind are logged at most so often. */
+/** The minimum interval between log lines for one kind of failure. */
 const LOG_AGAIN_MS = 1_000;
 const MAX_STACK_CHARS = 1_000;
-/** The maps of a state check what they are given, which says nothing of the caller's mistake. */
+/** Stack frames of the state's own argument checks, which do not help to locate the user's bug. */
 const OWN_FRAME = /[/\\]src[/\\]machine[/\\]state[/\\]/;
 
 interface Logged {
@@ -24,7 +24,9 @@ interface Logged {
 
 export class MachineActivity implements HostedObserver {
   readonly #environment: Pick<Environment, 'log' | 'now' | 'date'>;
-  /** Other nodes carry out the same commands, and a restarted one carries out old ones again. */
+  /**
+   * Only the leader logs failures: all nodes apply the same commands, and a restart replays them.
+   */
   readonly #isLeader: () => boolean;
   readonly #commands: LabelledCounter;
   readonly #rejections: LabelledCounter;
@@ -52,7 +54,10 @@ export class MachineActivity implements HostedObserver {
     if (isRejected) this.#rejections.add(machine);
   }
 
-  /** What callers get names no line of `apply`. Other classes of errors are refusals on purpose. */
+  /**
+   * Logs the stack of a likely bug, which callers do not receive. Errors of other classes are
+   * deliberate rejections.
+   */
   threw(machine: string, error: unknown): void {
     if (!(error instanceof TypeError || error instanceof ReferenceError)) return;
     const location = (): string | undefined =>
@@ -146,9 +151,9 @@ export class MachineActivity implements HostedObserver {
   }
 }
 
-/** The error and where it was thrown: the stack as far as `apply`, in one line. */
+/** The error and its stack down to `apply`, in one line. */
 function locationOf(error: Error): string {
-  // A change of a frozen object is explained by an error that has JavaScript's own as its cause.
+  // A write to a frozen object is wrapped in an explanatory error. The original is its cause.
   const { stack } = error.cause instanceof Error ? error.cause : error;
   // A machine may have assigned any data to the properties of its error.
   const frames = messageOf(stack)

@@ -4,9 +4,9 @@ import { GUEST, type RegistryStateMachine } from '../../registry/index.ts';
 import { shownBytes } from '../requests/log-text.ts';
 import type { UserLimiter } from '../requests/user-limits.ts';
 
-/** From this share on a limit is near. */
+/** A limit counts as near from this fraction on. */
 const NEAR = 0.9;
-/** The status names so many, those that are nearest first. */
+/** The maximum number of entries in the status, nearest first. */
 const MOST_SHOWN = 10;
 const KINDS = ['keys', 'bytes', 'sessions', 'writes', 'watches'] as const;
 
@@ -20,7 +20,7 @@ interface NearLimit {
 
 type Registry = Pick<RegistryStateMachine, 'rights' | 'use'>;
 
-/** Those that are nearest to their limit come first. */
+/** Sorted by usage, nearest to the limit first. */
 export function nearLimits(registry: Registry, shares: UserLimiter): readonly NearLimit[] {
   const { use } = registry;
   const found: NearLimit[] = [];
@@ -39,7 +39,9 @@ export function nearLimits(registry: Registry, shares: UserLimiter): readonly Ne
   return found.toSorted((a, b) => b.used / b.limit - a.used / a.limit);
 }
 
-/** A user who may see sessions sees all of them. Others see their own limits and quotas. */
+/**
+ * A user with the power `sessions` sees all entries. Other users see their own limits and quotas.
+ */
 export function visibleLimits(
   registry: Registry,
   shares: UserLimiter,
@@ -58,7 +60,7 @@ function isQuota(kind: NearLimit['kind']): boolean {
   return kind === 'keys' || kind === 'bytes';
 }
 
-/** At most so many texts that a status stays short. */
+/** Formats the entries, truncated so that the status stays short. */
 export function limitTexts(near: readonly NearLimit[]): readonly string[] {
   const texts = near.slice(0, MOST_SHOWN).map(limitText);
   const more = near.length - texts.length;
@@ -71,7 +73,7 @@ function limitText({ kind, name, used, limit }: NearLimit): string {
   return `${what} ${of}: ${used} of ${limit}`;
 }
 
-/** Anybody may read metrics, so they have no names. */
+/** Metrics require no authentication, so they contain no user names or prefixes. */
 export function nearLimitsMetric(near: readonly NearLimit[]): Metric {
   return gauge(
     'holdfast_near_limits',

@@ -11,7 +11,7 @@ import { describeStages, describeRequest } from './slow-request.ts';
 
 type LogEnvironment = Pick<Environment, 'log' | 'setTimer'>;
 
-/** Logs each action of an operator, and some of the slow and of the denied requests. */
+/** Logs every operator action, and slow and denied requests with a rate limit. */
 export class RequestLog {
   readonly #environment: LogEnvironment;
   readonly #clock: CallTiming;
@@ -32,8 +32,8 @@ export class RequestLog {
   }
 
   /**
-   * A request has its final response. The clock has the present time, and `open.begunAt` the time
-   * at which the request came, but only for requests that the node works on, unlike `status`.
+   * Called with a request's final response. The clock holds the current time, and `open.begunAt`
+   * the arrival time. Both are valid only for requests that the node works on, so not for `status`.
    */
   ended(open: OpenRequest, response: Response, client: ConnectedClient): void {
     if (open.type === 'call' && open.action !== undefined) {
@@ -65,8 +65,8 @@ export class RequestLog {
   }
 
   #wasSlow(open: OpenCall, response: Response, client: ConnectedClient): void {
-    // The node answers a status at once, without reading its clock before, and an examination takes
-    // as long as its sender wants.
+    // The node responds to `status` at once, without reading its clock first, and a diagnostic
+    // takes as long as its sender requests.
     if (open.request.type === 'status' || open.request.type === 'examine') return;
     if (!this.#slow.take()) return;
     const what = `${describeRequest(open.request)} by ${describeClient(client)}`;
@@ -77,7 +77,7 @@ export class RequestLog {
   }
 }
 
-/** The registry refuses a command by its result, and a node refuses a request by an error. */
+/** The registry reports a rejection in the command's result, and the node in an error response. */
 function failureIn(
   response: Response,
   request: Request,
@@ -85,7 +85,7 @@ function failureIn(
   if (response.type === 'error') return response;
   if (response.type !== 'ok' || request.type !== 'propose') return undefined;
   const sent = readCommand(request.command);
-  // Each of these has its own result.
+  // Each command of a batch has its own result.
   if (sent?.command.type === 'joined') return undefined;
   const command = sent && { command: sent.command, node: sent.header.node };
   const result = decodeResult(response.payload, command);

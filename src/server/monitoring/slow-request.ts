@@ -26,7 +26,7 @@ function describe(asked: RegistryCommand | RegistryQuery): string {
 
 /**
  * The key, lock, table, map or machine that a command or query names, or the first key of its
- * range. For a transaction it is that of its first compare or operation.
+ * range. A transaction uses its first compare or operation.
  */
 function subjectOf(asked: RegistryCommand | RegistryQuery): ByteString | undefined {
   if (asked.type !== 'txn') return namedBy(asked);

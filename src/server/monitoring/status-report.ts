@@ -4,22 +4,22 @@ import type { NodeStatus } from '../../node/index.ts';
 import type { MemberStatus, StatusReport } from '../../protocol/index.ts';
 import type { MachineSize } from '../../registry/index.ts';
 
-/** What the status of a node does not tell about itself. */
+/** The parts of the report that `NodeStatus` lacks. */
 interface Surroundings {
   /** Latest revision of the registry; 0 for a state machine of another kind. */
   readonly revision: number;
   readonly clusterName: string;
   /** See `StatusReport`. */
   readonly certificate: string | undefined;
-  /** What the state machines of users hold. */
+  /** The sizes of users' state machines. */
   readonly machines?: readonly MachineSize[];
-  /** The present, in ms since 1970. */
+  /** The current date, in ms since 1970. */
   readonly date?: number | undefined;
-  /** Knows machines whose effects nobody handles. */
+  /** Knows the machines whose effects have no handler. */
   readonly unhandled?: { has(machine: string): boolean } | undefined;
 }
 
-/** What a machine holds that is not in force. */
+/** The size of an inactive machine. */
 const EMPTY: Omit<MachineSize, 'name'> = {
   bytes: 0,
   timers: 0,
@@ -90,7 +90,9 @@ export function membersOf(status: NodeStatus): MemberStatus[] {
   });
 }
 
-/** Where clients should go. A learner may still receive the data, and would keep reads waiting. */
+/**
+ * The addresses that clients should use. A learner may still be catching up, and would delay reads.
+ */
 export function voterAddresses(members: readonly MemberStatus[]): string[] {
   return members.filter(({ role }) => role === 'voter').map(({ address }) => address);
 }

@@ -1,8 +1,8 @@
-/** Notices effects of state machines that wait in vain, as the leader has no handler for them. */
+/** Detects state machine effects that are stuck because the leader has no handler for them. */
 import type { Environment } from '../../node/index.ts';
 import type { RegistryStateMachine } from '../../registry/index.ts';
 
-/** An effect that waits from one look to the next one is stuck. */
+/** An effect that is pending at two consecutive checks is stuck. */
 const LOOK_MS = 1_000;
 
 interface UnhandledEffectsOptions {
@@ -12,8 +12,7 @@ interface UnhandledEffectsOptions {
 }
 
 /**
- * Programs may also fetch and acknowledge effects by themselves, so it warns once for each
- * leadership.
+ * Warns only once per leadership, since programs may also fetch and acknowledge effects themselves.
  */
 export class UnhandledEffects {
   readonly #options: UnhandledEffectsOptions;
@@ -28,7 +27,7 @@ export class UnhandledEffects {
     if (options.registry.machines.known.size > 0) this.#lookLater();
   }
 
-  /** Whether effects of this machine wait, and nobody handles them. */
+  /** Whether this machine has pending effects without a handler. */
   has(machine: string): boolean {
     return this.#stuck.has(machine);
   }

@@ -1,8 +1,9 @@
 /**
- * Backups: the state of the registry at one moment, sent to clients in chunks as they read them.
- * Nothing is copied: the registry keeps the history that the backup still needs. So the memory is
- * limited by three rules: few backups at once, none that its client has stopped reading, and none
- * during which too much changes.
+ * Streams a point-in-time snapshot of the registry to clients, in chunks as they read them.
+ *
+ * Nothing is copied: the registry keeps the history that the backup still needs. Three rules bound
+ * that memory: few backups run at once, a backup fails if its client stalls, and it fails if too
+ * much changes meanwhile.
  */
 import { HoldfastError, limitFields, messageOf, type Consistency } from '../../base/index.ts';
 import type { Environment, NodeStatus } from '../../node/index.ts';
@@ -14,7 +15,7 @@ import type { ServiceLimits } from '../limits.ts';
 export interface BackupTarget {
   /** Whether more may be sent now; if not, `wake` is called once it may. */
   readonly writable: boolean;
-  /** Why the client may not have a backup any more; undefined if it may. */
+  /** The error if the client is no longer authorized for the backup; otherwise undefined. */
   denial(): HoldfastError | undefined;
   started(origin: BackupOrigin): void;
   chunk(payload: Uint8Array): void;
@@ -23,8 +24,8 @@ export interface BackupTarget {
 }
 
 /**
- * Refuses a backup of this node's own state while it may lack writes that were acknowledged before
- * the node started: a node learns only from a leader which entries of its log are committed.
+ * Rejects a backup of this node's local state while it may lack writes that were acknowledged
+ * before the node started: a node learns only from a leader which of its log entries are committed.
  */
 export function checkBackup(
   consistency: Consistency,
@@ -46,10 +47,10 @@ export function checkBackup(
   return new HoldfastError('no-quorum', text);
 }
 
-/** One backup under way. */
+/** One backup in progress. */
 export interface Backup {
   readonly target: BackupTarget;
-  /** The rights by which the client was last allowed to have it. */
+  /** The permissions against which the client was last authorized. */
   rights: Rights;
   readonly chunks: IterableIterator<Uint8Array>;
   /** The chunk to send next. */
@@ -82,8 +83,7 @@ export class Backups {
   }
 
   /**
-   * Takes a snapshot of the present state and begins to send it. `target` also gets the refusal if
-   * there is one.
+   * Takes a snapshot of the current state and begins to send it. A rejection also goes to `target`.
    */
   open(origin: BackupOrigin, target: BackupTarget): Backup | undefined {
     const { maxBackups, watchWindowBytes } = this.#limits;
@@ -121,11 +121,11 @@ export class Backups {
     this.wake(backup);
   }
 
-  /** Sends the next chunk if there is one, and room for it. */
+  /** Schedules the next chunk, if there is one and the client can take it. */
   wake(backup: Backup): void {
     if (backup.state !== 'idle' || !this.#maySend(backup)) return;
     backup.state = 'scheduled';
-    // One chunk in each turn, because making one takes a while.
+    // One chunk per event loop iteration, because encoding one takes a while.
     this.#environment.defer(() => this.#sendOne(backup));
   }
 
@@ -148,7 +148,7 @@ export class Backups {
     }
   }
 
-  /** Ends the backups whose clients may no longer have them, although the rights are the same. */
+  /** Ends the backups of clients that lost access without a permission change, as by expiry. */
   reauthorize(): void {
     for (const backup of this.#underWay) {
       const denial = backup.target.denial();
@@ -156,7 +156,7 @@ export class Backups {
     }
   }
 
-  /** Returns false when the backup has ended, because the client may no longer have it. */
+  /** Ends the backup and returns false if the client is no longer authorized. */
   #isAllowed(backup: Backup): boolean {
     const { rights } = this.#registry;
     if (backup.rights === rights) return true;
@@ -166,7 +166,7 @@ export class Backups {
     return denial === undefined;
   }
 
-  /** The client has cancelled the backup and gets no answer. May be repeated. */
+  /** The client has cancelled the backup and gets no response. Idempotent. */
   drop(backup: Backup): void {
     if (backup.state === 'ended') return;
     backup.state = 'ended';

@@ -5,20 +5,22 @@ import { isWatch, type OpenRequest } from './open-request.ts';
 import { overloaded } from './request-rules.ts';
 import { nothingHeld, type UserShare, type UserLimiter } from './user-limits.ts';
 
-/** With this many requests at the node, further ones are copied out of the buffer they came in. */
+/** From this many open requests on, further ones are copied out of their receive buffer. */
 const COPY_FROM_REQUESTS = 1024;
 /**
  * Longer requests are not copied: they fill a good part of the buffer, since a socket is read 64
  * KiB at a time.
  */
 const COPY_BELOW_BYTES = 8 * 1024;
-/** The heap that an open request and a watch take beside their keys, with a gateway's part. */
+/**
+ * The heap size of an open request and of a watch: without their keys, with a gateway's overhead.
+ */
 const REQUEST_HEAP_BYTES = 768;
 const WATCH_HEAP_BYTES = 1536;
 
 /**
- * Whether the request takes from the room that users share. Others always may, so that the clients
- * of a busy user still renew their sessions.
+ * Whether the request counts against the capacity that users share. Other requests are exempt, so
+ * that the clients of a busy user can still renew their sessions.
  */
 function sharesCapacity(open: OpenRequest): boolean {
   if (open.type !== 'call') return false;
@@ -27,21 +29,21 @@ function sharesCapacity(open: OpenRequest): boolean {
 }
 
 /**
- * Counts the open requests and watches of one client, and refuses what exceeds its limits or those
- * of its user.
+ * Counts the open requests and watches of one client, and rejects those that exceed the client's or
+ * its user's limits.
  */
 export class ClientLimiter {
   readonly #limits: ServiceLimits;
   readonly #users: UserLimiter;
   readonly #login: { readonly id: number };
   readonly #connection: TrackedConnection | undefined;
-  /** The requests are those that the node works on, including cancelled ones. */
+  /** Counts all requests that the node still works on, including cancelled ones. */
   readonly #held = nothingHeld();
-  /** The share of the user with the login `#joinedAs`, which counts what is held here, too. */
+  /** The usage of the user with the login `#joinedAs`, which includes `#held`. */
   #user: UserShare;
   #joinedAs: number;
 
-  /** `login` has the client's present login, which may change. */
+  /** `login.id` is the client's current login, which may change. */
   constructor(
     limits: ServiceLimits,
     users: UserLimiter,
@@ -56,7 +58,7 @@ export class ClientLimiter {
     this.#user = users.join(this.#joinedAs, this.#held);
   }
 
-  /** The client is gone. What it has begun still ends here. */
+  /** The client is gone. `end` is still called for its requests in flight. */
   close(): void {
     this.#watch(-this.#held.watches, -this.#held.watchBytes);
     this.#users.leaves(this.#user);
@@ -106,11 +108,11 @@ export class ClientLimiter {
     if (this.#connection === undefined) return;
     const { tally } = this.#connection;
     tally.heapBytes += count * REQUEST_HEAP_BYTES + (isWatch(open) ? bytes : 0);
-    // A query waits for as long as its client does not read. `maxPendingBytes` bounds commands.
+    // A query is held while its client does not read. `maxPendingBytes` bounds commands.
     if (open.type === 'call' && open.request.type === 'query') tally.backlogBytes += bytes;
   }
 
-  /** Why this request exceeds a limit; a watch has been counted already. */
+  /** Returns an error if the request exceeds a limit. A watch must already be counted. */
   check(open: OpenRequest): HoldfastError | undefined {
     const { maxRequestsInFlight, maxRequestBytesInFlight } = this.#limits;
     const { requests, requestBytes } = this.#held;
@@ -136,15 +138,15 @@ export class ClientLimiter {
     );
   }
 
-  /** Why this write of the client's user comes too soon. */
+  /** Returns an error if this write exceeds the user's rate limit. */
   checkWrite(command: Uint8Array): HoldfastError | undefined {
     return this.#users.checkWrite(this.#user, command);
   }
 
   /**
-   * The bytes of a query, to be kept until it is answered. They are a view of the whole buffer that
-   * arrived, which stays in memory as long as they do. That is fine for a few requests, or for long
-   * ones.
+   * Returns the bytes of a query in a form to keep until the response. They are a view of the
+   * receive buffer, and keep all of it in memory. That is fine for a few requests or for long ones.
+   * Otherwise they are copied.
    */
   kept(bytes: Uint8Array): Uint8Array {
     if (this.#held.requests < COPY_FROM_REQUESTS || bytes.length >= COPY_BELOW_BYTES) return bytes;

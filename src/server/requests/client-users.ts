@@ -1,4 +1,4 @@
-/** Adds to a client the user that it has logged in as, for the log and the audit file. */
+/** Annotates a client with its authenticated user, for the log and the audit file. */
 import { byteStringToBytes, oneLine } from '../../base/index.ts';
 import { GUEST, NODE, type RegistryStateMachine, type Rights } from '../../registry/index.ts';
 import type { ConnectedClient } from './connected-client.ts';
@@ -19,7 +19,7 @@ export class ClientUsers {
     this.#registry = registry;
   }
 
-  /** Called for every put, so it makes an object only after a login or a change of rights. */
+  /** Called for every put, so it allocates only after a login or a permission change. */
   named(client: ConnectedClient, login: number): ConnectedClient {
     const { rights } = this.#registry;
     if (login === NODE || rights.at === 0) return client;

@@ -12,7 +12,7 @@ import type { HandlerContext } from './handler-context.ts';
 import { readCommand } from './read-command.ts';
 import { errorOfRejection, tooLarge } from './request-rules.ts';
 
-/** `use` is that of `useOfCommand`. */
+/** `use` is the result of `useOfCommand`. */
 export function checkCommand(
   bytes: Uint8Array,
   use: ReturnType<typeof useOfCommand>,
@@ -31,7 +31,7 @@ export function notForClients(): HoldfastError {
   return new HoldfastError('invalid-command', `clients cannot send this command: ${why}`);
 }
 
-/** Room in a command beside its key and value. */
+/** The space that a command needs beside its key and value. */
 const COMMAND_OVERHEAD_BYTES = 1024;
 
 /** Whether the longest key and value fit in one command. */
@@ -42,7 +42,7 @@ export function fitInCommand(
   return maxKeyBytes + maxValueBytes + COMMAND_OVERHEAD_BYTES <= maxCommandBytes;
 }
 
-/** Refuses new limits that allow values too long for any command. */
+/** Rejects new limits that allow values too long for any command. */
 function unusableLimits(bytes: Uint8Array, maxCommandBytes: number): HoldfastError | undefined {
   const limits = changedLimits(bytes);
   if (limits?.maxValueBytes === undefined) return undefined;
@@ -59,8 +59,8 @@ function changedLimits(bytes: Uint8Array): Partial<RegistryLimits> | undefined {
 }
 
 /**
- * Checks a command against the level and the limits of the cluster, before it enters the log. The
- * lists of a short command cost little, so they are left to `apply`.
+ * Checks a command against the cluster's level and limits before it enters the log. The lists of a
+ * short command are cheap to decode, so their check is left to `apply`.
  */
 export function checkForLog(
   { registry, keepsAccessOpen }: Pick<HandlerContext, 'registry' | 'keepsAccessOpen'>,

@@ -9,20 +9,20 @@ import { loginNamesOf } from '../auth/certificate-logins.ts';
 export interface ConnectedClient {
   /** Its IP address and port; undefined for a client in the process of this node. */
   readonly address: string | undefined;
-  /** The IP address from which the live page was used, for its changes. */
+  /** For changes made through the live page: the browser's IP address. */
   readonly pageAt?: string;
-  /** Undefined for clients of earlier releases, which do not say it, and of other protocols. */
+  /** Undefined for clients of earlier releases, which do not send it, and for gateway clients. */
   readonly program: ClientProgram | undefined;
-  /** What a client of another protocol is, for example `etcd client grpc-go/1.60.1`. */
+  /** The software of a gateway client, for example `etcd client grpc-go/1.60.1`. */
   readonly software?: string;
   /**
-   * The names in its certificate, which an authority has confirmed: `CN`, then DNS names and URIs.
-   * See `loginNamesOf`. Empty without a certificate.
+   * The names in its CA-verified certificate: `CN`, then DNS names and URIs. See `loginNamesOf`.
+   * Empty without a certificate.
    */
   readonly certificateNames: readonly string[];
   /** The user that it has logged in as; see `ClientUsers`. */
   readonly user?: string | undefined;
-  /** A role of the user wants its reads in the audit file. */
+  /** A role of the user requires its reads to be audited. */
   readonly auditsReads?: boolean;
   /** A client before release 0.4.0, which cannot read the fields of the registry's errors. */
   readonly lacksErrorFields?: boolean;
@@ -41,7 +41,7 @@ export function clientAt({ socket, hello }: ClientConnection): ConnectedClient {
   return hello.readsErrorFields === true ? client : { ...client, lacksErrorFields: true };
 }
 
-/** @param program undefined if the client does not say it */
+/** @param program undefined if the client does not send it */
 export function clientOn(socket: Socket, program?: ClientProgram): ConnectedClient {
   const { remoteAddress: host = 'unknown', remotePort: port = 0 } = socket;
   const address = formatAddress({ host, port });

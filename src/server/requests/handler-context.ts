@@ -1,4 +1,4 @@
-/** What a conversation with a client needs from its node, and from the connection to the client. */
+/** What a request handler needs from its node, and from the client's connection. */
 import type { TrackedConnection } from '../../connections/index.ts';
 import type { CallOptions, RaftNode } from '../../node/index.ts';
 import type {
@@ -24,15 +24,15 @@ import type { WatchTarget } from '../watches/watcher.ts';
 /** Carries out an operator's request to this node; see `MaintainAction`. */
 export type Maintain = (action: MaintainAction, options: CallOptions) => Promise<void>;
 
-/** Tells an operator how this node does; see `Diagnostic`. */
+/** Returns diagnostics of this node for an operator; see `Diagnostic`. */
 export type Diagnose = (diagnostic: Diagnostic) => Promise<string>;
 
-/** What all conversations of a node share. */
+/** Shared by all request handlers of a node. */
 export interface HandlerContext {
   readonly node: RaftNode;
   /**
-   * As far as this node has applied the log. It cannot be read while a long command is unfinished;
-   * then `readBarrier` waits.
+   * This node's applied state. It cannot be read while a long command is unfinished, so
+   * `readBarrier` waits until then.
    */
   readonly registry: RegistryStateMachine;
   readonly hub: WatchHub;
@@ -43,50 +43,47 @@ export interface HandlerContext {
   readonly limits: ServiceLimits;
   readonly users: UserLimiter;
   /**
-   * Hears about each final response before it leaves. Called for every put, so it must be quick and
+   * Called before each final response is sent. That includes every put, so it must be quick and
    * allocate nothing.
    */
   ended(open: OpenRequest, response: Response, client: ConnectedClient): void;
   /**
-   * Hears how a request ended whose client is gone or has cancelled it, so that the response cannot
-   * be sent.
+   * Called with a response that cannot be sent, because the client is gone or has cancelled the
+   * request.
    */
   unheard(open: OpenRequest, response: Response, client: ConnectedClient): void;
   /**
-   * Reads the registry for a login, and then the node's clock: the log of slow requests needs the
-   * time. Steps are for `longQueries`.
+   * Runs a query as this login, and then reads the node's clock for the slow request log. Pass
+   * returned steps to `longQueries`.
    */
   query(request: Uint8Array, login: number): Uint8Array | Steps<Uint8Array>;
-  /** Hears of each watch that begins. */
+  /** Called for each new watch. */
   watches(range: KeyRange, client: ConnectedClient): void;
-  /** The client with the user that it has logged in as. */
+  /** Returns the client, annotated with its authenticated user. */
   named(client: ConnectedClient, login: number): ConnectedClient;
-  /** As far as the login may see it. */
+  /** Filtered by the login's permissions. */
   statusReport(login: number): StatusReport;
-  /** The node is that of a replica without certificates, whose own registry is a guest. */
+  /** The node belongs to a replica without certificates, whose own registry client is a guest. */
   readonly keepsAccessOpen?: boolean;
   readonly maintain: Maintain;
-  /** Absent: nothing can be asked. */
+  /** Undefined if the node offers no diagnostics. */
   readonly diagnose: Diagnose | undefined;
-  /** Why clients are refused; undefined when they are not. */
+  /** The reason for the quarantine; undefined if the node is not quarantined. */
   quarantined(): string | undefined;
   backupOrigin(): BackupOrigin;
   /** The leader's address, or '' when it is not known. */
   leaderAddress(): string;
-  /** Tells a client of the leader and the cluster's level. */
+  /** Returns the message that notifies a client of the leader and the cluster's level. */
   leaderNotice(): LeaderNotice;
 }
 
-/** Takes the responses to the client. */
+/** Sends responses to the client. */
 export interface ResponseSink extends WatchTarget {
   readonly client: ConnectedClient;
   /** Counts the memory of the client's requests; undefined for a client in this process. */
   readonly connection?: TrackedConnection | undefined;
-  /** Whether watches may send; by default while it is writable. */
+  /** Whether watch events may be sent now; `writable` by default. */
   readonly takesEvents?: boolean;
-  /**
-   * Ends the conversation because the client broke a rule. The client is told the reason if
-   * possible.
-   */
+  /** Disconnects the client for a protocol violation, and sends it the reason if possible. */
   abandon(reason: string): void;
 }

@@ -1,19 +1,19 @@
 /**
- * Clients that wait for a lock. Each gets one answer: when its place in the queue is granted, or
- * when the place is gone. The queue says which places these are.
+ * Clients that wait for a lock. Each gets one response: when its lock queue entry (`place`) is
+ * granted or removed. The lock queue reports which entries are affected.
  */
 import type { FencingToken, LockPlaceRef, RegistryStateMachine } from '../../registry/index.ts';
 
 /**
- * One call of `respondToDecided` answers at most this many clients, so that the caller can look at
- * the time. One release may let in thousands.
+ * One call of `respondToDecided` responds to at most this many clients, so that the caller can
+ * check its time budget. One release may grant the lock to thousands.
  */
 const RESPONSE_BATCH_SIZE = 256;
 
-/** One client that waits for one place. */
+/** One client that waits for one lock queue entry. */
 export interface GrantWait {
   readonly place: LockPlaceRef;
-  /** The place is held, or gone. Not called after `drop`. */
+  /** Called when the queue entry is granted or removed. Not called after `drop`. */
   readonly decided: () => void;
   /** The node has stopped serving: the client should wait at another one. */
   readonly stopped: (why: string) => void;
@@ -22,7 +22,7 @@ export interface GrantWait {
 export class Grants {
   readonly #registry: RegistryStateMachine;
   readonly #waits = new Map<FencingToken, Set<GrantWait>>();
-  /** Waits that may be decided, and are not answered yet. */
+  /** Waits that may be decided, and have no response yet. */
   readonly #due = new Set<GrantWait>();
 
   constructor(registry: RegistryStateMachine) {
@@ -33,7 +33,7 @@ export class Grants {
     });
   }
 
-  /** Whether `respondToDecided` is to be called again, since more clients can be answered. */
+  /** Whether `respondToDecided` must be called again, since more responses are due. */
   get isBehind(): boolean {
     return this.#due.size > 0;
   }
@@ -42,7 +42,7 @@ export class Grants {
     return this.#waits.size > 0;
   }
 
-  /** Adds a wait, or answers at once if its place is granted or gone. */
+  /** Adds a wait, or responds at once if its queue entry is already granted or removed. */
   open(wait: GrantWait): void {
     if (this.#isDecided(wait)) {
       wait.decided();
@@ -63,10 +63,10 @@ export class Grants {
     if (waits?.size === 0) this.#waits.delete(token);
   }
 
-  /** Answers the waits that are decided now, or as many as are answered together. */
+  /** Responds to the decided waits, up to one batch. */
   respondToDecided(): void {
     let left = RESPONSE_BATCH_SIZE;
-    // An answer to one client may drop the wait of another.
+    // A response to one client may drop the wait of another.
     for (const wait of this.#due) {
       this.#due.delete(wait);
       if (!this.#isDecided(wait)) continue;
@@ -88,7 +88,8 @@ export class Grants {
   }
 
   #isDecided({ place }: GrantWait): boolean {
-    // The token is the revision that created the place, which this node may not have applied yet.
+    // The token is the revision that created the queue entry. This node may not have applied it
+    // yet.
     if (place.token > this.#registry.revision) return false;
     return this.#registry.standingOf(place) !== 'waits';
   }

@@ -1,11 +1,11 @@
 import { byteStringToBytes, oneLine } from '../../base/index.ts';
 import type { ByteString } from '../../registry/index.ts';
 
-/** Characters of a key, name or reason in a line of the log. */
+/** The maximum length of a key, name or reason in a log line. */
 const MAX_CHARS = 200;
 const decoder = new TextDecoder();
 
-/** Shows a key, name or reason in a line of the log, in quotes. It may be any bytes. */
+/** Quotes a key, name or reason for a log line. It may contain any bytes. */
 export function shownBytes(bytes: ByteString): string {
   return `'${oneLine(decoder.decode(byteStringToBytes(bytes)), MAX_CHARS)}'`;
 }

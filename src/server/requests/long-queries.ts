@@ -1,7 +1,7 @@
 import type { Environment } from '../../node/index.ts';
 import type { RegistryStateMachine, Steps } from '../../registry/index.ts';
 
-/** Long queries get about this much of each turn of the event loop. */
+/** The approximate time budget of long queries per event loop iteration. */
 const TURN_MS = 5;
 
 export interface LongQuery {
@@ -9,19 +9,19 @@ export interface LongQuery {
   readonly steps: Steps<Uint8Array>;
   /** False once the client has cancelled the query, or is gone. */
   isWanted(): boolean;
-  /** Called once; without a result if it was not wanted any more. */
+  /** Called once; with undefined if the query is no longer wanted. */
   done(result: Uint8Array | undefined): void;
 }
 
 /**
- * Runs the queries that take more than one step, for all clients of a node. One query is under way
- * at a time, which bounds their memory and the history that they keep. Each client adds one at a
- * time, so clients take turns.
+ * Runs the multi-step queries of all clients of a node. Only one runs at a time, which bounds their
+ * memory and the history that they retain. Each client queues one at a time, so clients are served
+ * round-robin.
  */
 export class LongQueries {
   readonly #registry: Pick<RegistryStateMachine, 'isWhole'>;
   readonly #environment: Pick<Environment, 'now' | 'defer' | 'endsTurn'>;
-  /** The first is under way. */
+  /** The first query is the running one. */
   readonly #queries: LongQuery[] = [];
   #isScheduled = false;
 

@@ -1,6 +1,6 @@
 /**
- * Requests that stay open for long: watches, waits for a lock, and backups. Each is carried out by
- * a part of the service that all clients share.
+ * Long-lived requests: watches, lock waits and backups. Each kind is served by a component that all
+ * clients share.
  */
 import { FIRST_LEVEL, HoldfastError } from '../../base/index.ts';
 import type { Request, Response } from '../../protocol/index.ts';
@@ -19,13 +19,13 @@ import type { WatchTarget } from '../watches/watcher.ts';
 type Rejection = Parameters<typeof errorOfRejection>[0];
 type RequestOf<Type extends Request['type']> = Extract<Request, { type: Type }>;
 
-/** The conversation, which ends each request with one final response. */
+/** The request handler, which ends each request with one final response. */
 export interface RequestEnds extends WatchTarget {
   /** See `RequestHandler`. */
   readonly login: number;
   isOpen(id: number, open: OpenRequest): boolean;
   finish(response: Response): void;
-  /** Sends a result or an answer of the registry. */
+  /** Sends the registry's result of a command or query. */
   respond(id: number, payload: Uint8Array): void;
   fail(id: number, error: HoldfastError): void;
 }
@@ -57,7 +57,7 @@ export class LongRequests {
     else this.#startLater(request.id, open, rejection, start);
   }
 
-  /** Why a login may not do this, by the rights that this node knows. */
+  /** Returns an error if this node's permissions do not allow the login this request. */
   #denial(request: Request, login: number): HoldfastError | undefined {
     return denialOf(this.#context.registry, this.#context.logins.effective(login), request);
   }
@@ -174,7 +174,7 @@ export class LongRequests {
     return true;
   }
 
-  /** The client gets nothing more for this request. */
+  /** Sends the client nothing more for this request. */
   drop(open: OpenRequest): void {
     const { hub, backups, grants } = this.#context;
     if (open.type === 'watch' && open.watcher !== undefined) hub.drop(open.watcher);
@@ -182,7 +182,7 @@ export class LongRequests {
     if (open.type === 'grant' && open.wait !== undefined) grants.drop(open.wait);
   }
 
-  /** The client has room again. */
+  /** Called when the client is writable again. */
   wake(open: OpenRequest): void {
     const { hub, backups } = this.#context;
     if (open.type === 'watch' && open.watcher !== undefined) hub.wake(open.watcher);

@@ -3,8 +3,8 @@ import { LOGIN_TERMS_LEVEL, type RegistryStateMachine } from '../../registry/ind
 import { readCommand } from './read-command.ts';
 
 /**
- * Rejects a command by which a token creates one that outlasts it. From level 4 on, `apply`
- * shortens the new token instead.
+ * Rejects a command in which a token creates another token that expires later. From level 4 on,
+ * `apply` shortens the new token's lifetime instead.
  */
 export function checkNewToken(
   { level, loginEnds, rights }: Pick<RegistryStateMachine, 'level' | 'loginEnds' | 'rights'>,

@@ -10,19 +10,19 @@ import type { Watcher } from '../watches/watcher.ts';
 /** A request that gets one response. */
 export interface OpenCall {
   readonly type: 'call';
-  /** What is known of its effect if it ends without an answer. */
+  /** The outcome to report if the request ends without a result. */
   readonly outcome: Outcome;
   readonly bytes: number;
   request: Request;
-  /** When the node took the request, in ticks of `CallTiming`. */
+  /** When the node accepted the request, in ticks of `CallTiming`. */
   begunAt: number;
-  /** Set when the answer has to wait until the client takes it. */
+  /** Set when the response is held back until the client can read it. */
   stages: CallStages | undefined;
-  /** What an operator asks for; undefined for the requests of programs. */
+  /** The description of an operator action; undefined for ordinary requests. */
   action: string | undefined;
 }
 
-/** An unanswered request. Its watcher, wait or backup is set once it is opened. */
+/** A pending request. Its watcher, wait or backup is set once it is opened. */
 export type OpenRequest =
   | OpenCall
   | {

@@ -1,4 +1,4 @@
-/** Describes what operators ask for, in the words of the log. */
+/** Describes operator actions for the log. */
 import { oneLine } from '../../base/index.ts';
 import type { Diagnostic, MaintainAction, MemberChange, Request } from '../../protocol/index.ts';
 import {
@@ -24,15 +24,15 @@ type CommandOf<Type extends RegistryCommand['type']> = Extract<RegistryCommand, 
 /** What a session was opened with. */
 type SessionOrigin = Pick<SessionInfo, 'label' | 'metadata'>;
 
-/** The registry before the request is carried out. */
+/** The registry before the request is applied. */
 interface Before {
   openedWith(session: SessionId): SessionOrigin | undefined;
   readonly rights: Rights;
 }
 
 /**
- * Returns what the client asks for, if the log names it; undefined for the requests of programs.
- * Called before the request is carried out, since a closed session can no longer be described.
+ * Returns the description of an operator action; undefined for ordinary requests. Called before the
+ * request is applied, since a closed session can no longer be described.
  */
 export function operatorAction(
   request: Request,
@@ -43,7 +43,7 @@ export function operatorAction(
   return nodeAction(request);
 }
 
-/** The same for requests that are no commands. */
+/** Like `operatorAction`, for requests that are not commands. */
 export function nodeAction(request: Request): string | undefined {
   if (request.type === 'member') return memberChange(request.change);
   if (request.type === 'maintain') return MAINTAIN[request.action];
@@ -52,7 +52,7 @@ export function nodeAction(request: Request): string | undefined {
   return request.to === '' ? 'hand leadership over' : `hand leadership to ${request.to}`;
 }
 
-/** Only what others may notice. */
+/** Only diagnostics with side effects are logged. */
 function diagnostic(asked: Diagnostic): string | undefined {
   if (asked.type === 'profile') return `profile this node for ${asked.durationMs / 1000} s`;
   if (asked.type !== 'logLevel' || asked.level === undefined) return undefined;
@@ -90,7 +90,7 @@ function breaking({ name, token, reason }: CommandOf<'breakLock'>): string {
   return `break lock ${shownBytes(name)} (token ${token}${why})`;
 }
 
-/** Undefined when the client closes a session of its own, as all programs do. */
+/** Returns undefined if the client closes its own session, which is routine. */
 function closing(id: SessionId, client: ConnectedClient, before: Before): string | undefined {
   if (client.program === undefined) return undefined;
   const session = before.openedWith(id);

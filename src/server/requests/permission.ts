@@ -1,4 +1,4 @@
-/** Decides what a client may ask of this node, beside commands and queries. */
+/** Authorizes the requests that are neither commands nor queries. */
 import type { HoldfastError } from '../../base/index.ts';
 import type { RaftNode } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
@@ -6,12 +6,12 @@ import { authorize, NODE, RIGHTS_LEVEL, type RegistryStateMachine } from '../../
 import { permissionsForRequest } from './request-permissions.ts';
 import { errorOfRejection } from './request-rules.ts';
 
-/** How long an operator waits who asks something of a node that is cut off. */
+/** How long an operator's request waits for a quorum on a partitioned node. */
 const CUT_OFF_MS = 500;
 
 /**
- * Whether the node may authorize a request by its own state, without a read barrier. Commands and
- * renewals are authorized in the order of the log, and by the leader.
+ * Whether the node may authorize a request from its own state, without a read barrier. Commands are
+ * authorized in log order, and session renewals by the leader.
  */
 export function isAuthorizedLocally(request: Request): boolean {
   if (request.type === 'query') return request.consistency === 'local';
@@ -19,7 +19,7 @@ export function isAuthorizedLocally(request: Request): boolean {
   return request.type !== 'propose' && request.type !== 'leaderQuery' && request.type !== 'status';
 }
 
-/** Why a login may not do this, by the rights that this node knows. */
+/** Returns an error if this node's permissions do not allow the login this request. */
 export function denialOf(
   registry: RegistryStateMachine,
   login: number,
@@ -36,9 +36,10 @@ export function denialOf(
 }
 
 /**
- * Rejects unless a login may do what an operator asks for. Members and leadership change elsewhere,
- * where nobody knows who asked. So this node first learns all that is committed, rights included.
- * What concerns this node alone is decided without a quorum, too, by the rights that it knows.
+ * Rejects unless the login is authorized for an operator action. Membership and leadership change
+ * on the leader, which does not know the caller. So this node first applies all committed entries,
+ * including permission changes. Actions on this node alone also work without a quorum: they are
+ * then authorized from its local state.
  */
 export function demandLatest(
   node: Pick<RaftNode, 'level' | 'readBarrier'>,
@@ -46,7 +47,7 @@ export function demandLatest(
   login: number,
   request: Extract<Request, { type: 'member' | 'transfer' | 'maintain' }>,
 ): Promise<void> | undefined {
-  // A node that was just started may have yet to apply what its log says.
+  // A freshly started node may not have applied the level in its log yet.
   const level = Math.max(registry.level, node.level ?? 0);
   if (login === NODE || level < RIGHTS_LEVEL) return undefined;
   const isOwn = request.type === 'maintain';

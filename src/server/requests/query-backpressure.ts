@@ -4,7 +4,7 @@ import type { ResponseSink } from './handler-context.ts';
 import type { LongQueries, LongQuery } from './long-queries.ts';
 import type { OpenRequest } from './open-request.ts';
 
-/** After so many bytes of results, a client lets the others that wait go first. */
+/** After this many bytes of results, a client yields to other waiting clients. */
 const TURN_BYTES = 1024 * 1024;
 
 export interface HeldQuery {
@@ -14,15 +14,15 @@ export interface HeldQuery {
 }
 
 /**
- * The queries of one client that are ready to run. A result may be far larger than its
- * query, so it is made only when the client can take it and this turn of the event loop has time.
+ * The queries of one client that are ready to run. A result may be far larger than its query, so it
+ * is computed only when the client can read it and this event loop iteration has time left.
  */
 export class HeldQueries {
   readonly #sink: ResponseSink;
   readonly #respond: (query: HeldQuery) => void;
   readonly #queries: HeldQuery[] = [];
   readonly #longQueries: LongQueries;
-  /** Those that take several steps. The node has one of them at a time. */
+  /** Multi-step queries. They are passed to `LongQueries` one at a time. */
   readonly #long: LongQuery[] = [];
   #hasLongUnderWay = false;
   #resultBytes = 0;
@@ -44,7 +44,7 @@ export class HeldQueries {
     this.#sink.connection?.pace.spendResult(resultBytes);
   }
 
-  /** Responds to a query at once, and counts its time against the turn. */
+  /** Responds to a query at once, and charges its time to this event loop iteration. */
   run(query: HeldQuery): void {
     const pace = this.#sink.connection?.pace;
     if (pace === undefined || isQuickQuery(query.query)) return this.#respond(query);
@@ -97,7 +97,7 @@ export class HeldQueries {
     for (const query of this.#long.splice(0)) query.done(undefined);
   }
 
-  /** An outlet that is full calls `release` itself once it has drained. */
+  /** A full sink calls `release` itself once it has drained. */
   #awaitTurn(): void {
     const { connection, writable } = this.#sink;
     if (this.#waitsForTurn || !writable || connection === undefined) return;

@@ -11,15 +11,15 @@ import {
 const UNCHECKED = { ...defaultLimits, maxTxnOps: MAX_COMMAND_ITEMS };
 
 /**
- * Undefined for bytes that are no command, which `apply` refuses. Also for a command with very long
- * lists, unless it `wasApplied`: a log line must not cost the work that the rejection saved.
+ * Returns undefined for a malformed command, which `apply` rejects. Also for a command with very
+ * long lists, unless it `wasApplied`: a log line must not cost the work that the rejection saved.
  */
 export function readCommand(bytes: Uint8Array, wasApplied = false): DecodedCommand | undefined {
   const read = unlessMalformed(() => decodeWithin(bytes, wasApplied ? undefined : UNCHECKED));
   return read !== undefined && 'command' in read ? read : undefined;
 }
 
-/** Undefined for bytes that are no query. */
+/** Returns undefined for a malformed query. */
 export function readQuery(bytes: Uint8Array): RegistryQuery | undefined {
   return unlessMalformed(() => decodeQuery(bytes));
 }

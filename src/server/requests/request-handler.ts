@@ -1,13 +1,13 @@
 /**
- * The server's end of one client's conversation. Every request gets exactly one final response,
- * even if the client is slow, the connection breaks or the node stops.
+ * Handles the requests of one client. Every request gets exactly one final response, even if the
+ * client is slow, the connection breaks or the node stops.
  *
  *     open ──stopAccepting──> stopping ──stop, close──> closed
  *       └─────────────────stop, close─────────────────────^
  *
  * - `open`: requests are served.
- * - `stopping`: new requests fail with `stopped`, those under way are still answered.
- * - `closed`: nothing is answered any more. `stop` answers all open requests first.
+ * - `stopping`: new requests fail with `stopped`. Requests in flight still get responses.
+ * - `closed`: no more responses are sent. `stop` fails all open requests first.
  */
 import { HoldfastError, IdTable, unreachable, type Consistency } from '../../base/index.ts';
 import type { CallResult, NodeId, ReadOptions } from '../../node/index.ts';
@@ -50,7 +50,7 @@ export interface ClientEnd {
   readonly handler: RequestHandler;
   /** Sends a response that belongs to no request. */
   notify(response: Response): void;
-  /** Answers all open requests, then ends the conversation. */
+  /** Responds to all open requests, then closes the connection. */
   finish(reason: string): void;
 }
 
@@ -67,7 +67,7 @@ export class RequestHandler implements RequestEnds {
   readonly #login: ClientLogin;
   #state: 'open' | 'stopping' | 'closed' = 'open';
 
-  /** @param login the login of the client; undefined to go by its certificate */
+  /** @param login the client's login; undefined to use its certificate */
   constructor(context: HandlerContext, sink: ResponseSink, login: number | undefined) {
     this.#context = context;
     this.#sink = sink;
@@ -91,7 +91,7 @@ export class RequestHandler implements RequestEnds {
     return this.#open.size === 0;
   }
 
-  /** For watches. */
+  /** Whether watch events may be sent now. */
   get writable(): boolean {
     return this.#sink.takesEvents ?? this.#sink.writable;
   }
@@ -148,7 +148,7 @@ export class RequestHandler implements RequestEnds {
     this.#sink.send(response);
   }
 
-  /** The outlet has room again: queries, watches and backups continue. */
+  /** The sink is writable again: queries, watches and backups continue. */
   wake(): void {
     this.#held.release();
     for (const [id, open] of this.#open.entries()) {
@@ -156,24 +156,22 @@ export class RequestHandler implements RequestEnds {
     }
   }
 
-  /**
-   * Lock queues are stored under other keys from now on, so their watches have to be opened again.
-   */
+  /** A new level has moved lock queues to other keys, so their watches must be reopened. */
   placesMoved(): void {
     for (const [, open] of this.#open.entries()) {
       if (open.type === 'watch' && open.isOfPlaces) this.#long.endWatch(open);
     }
   }
 
-  /** Refuses new requests with `stopped`; requests under way are still answered. */
+  /** Rejects new requests with `stopped`. Requests in flight still get their responses. */
   stopAccepting(): void {
     if (this.#state === 'open') this.#state = 'stopping';
   }
 
-  /** Answers all open requests, because the node has stopped. */
+  /** Fails all open requests, because the node has stopped. */
   stop(): void {
     for (const [id, open] of this.#open.entries()) {
-      // The last answer may have shown that the client is gone.
+      // Sending the last response may have shown that the client is gone.
       if (!this.#open.has(id) || this.#long.endWatch(open)) continue;
       this.#long.drop(open);
       const outcome = open.type === 'call' ? open.outcome : 'not-applied';
@@ -183,7 +181,7 @@ export class RequestHandler implements RequestEnds {
     this.close();
   }
 
-  /** The client is gone: no request is answered any more. */
+  /** The client is gone: no more responses are sent. */
   close(): void {
     const isFirst = this.#state !== 'closed';
     this.#state = 'closed';
@@ -211,7 +209,7 @@ export class RequestHandler implements RequestEnds {
     if (isRemote && this.#context.node.isBehind === true && canMove(request)) {
       return new HoldfastError('timeout', 'this node still applies its log; use another node');
     }
-    // The log of a node that is being filled may still name a member that was removed since.
+    // The log of a node that is still catching up may name a member that was removed since.
     const isMember = isRemote && this.login === NODE && request.type !== 'status';
     if (isMember && this.#context.logins.recovery.isBlank) {
       return new HoldfastError('no-leader', 'this node has yet to catch up; use another node');
@@ -299,14 +297,14 @@ export class RequestHandler implements RequestEnds {
     });
   }
 
-  /** Below the level of rights a login would be unreadable. */
+  /** Below `RIGHTS_LEVEL`, other members could not decode a login in a command. */
   get #mayNameLogin(): boolean {
     return this.#context.logins.mayNameLogins;
   }
 
   /**
-   * Whether the node has to catch up before it can name the client's login. The program of a node
-   * that is being reinstalled need not wait, so its sessions are renewed meanwhile.
+   * Whether the node must catch up before it can attach the client's login. The embedding program
+   * of a node that is being reinstalled need not wait, so its sessions are renewed meanwhile.
    */
   get #isUncertain(): boolean {
     return this.#login.isUncertain && (this.login === GUEST || !this.#mayNameLogin);
@@ -337,8 +335,8 @@ export class RequestHandler implements RequestEnds {
   }
 
   /**
-   * Goes on once this node has caught up with the cluster. Until then it may not know the
-   * level, the limits, or the login of the client.
+   * Continues once this node has caught up with the cluster. Until then it may not know the level,
+   * the limits, or the client's login.
    */
   #onceCurrent(
     { id, timeoutMs }: RequestOf<'propose' | 'leaderQuery'>,
@@ -357,7 +355,7 @@ export class RequestHandler implements RequestEnds {
   #query(request: RequestOf<'query'>, open: OpenRequest): void {
     const { id, consistency } = request;
     const query = this.#share.kept(request.query);
-    // The bytes that arrived would keep the whole buffer in memory.
+    // The original bytes would keep the whole receive buffer in memory.
     if (query !== request.query && open.type === 'call') open.request = { ...request, query };
     this.#share.begin(open);
     this.#awaitBarrier({ id, open, query }, consistency, queryOptions(request));
@@ -405,7 +403,7 @@ export class RequestHandler implements RequestEnds {
     return node.transfer(request.to === '' ? undefined : (request.to as NodeId), options);
   }
 
-  /** Waits for what an operator asked for, which may result in a text. */
+  /** Awaits an operator action, whose result may be a text. */
   #await(request: Request, open: OpenRequest, done: Promise<string | undefined | void>): void {
     const { id } = request;
     this.#nameAction(request, open);

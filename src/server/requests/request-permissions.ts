@@ -1,4 +1,4 @@
-/** What a request of a client needs. */
+/** The permissions that each client request requires. */
 import { unreachable } from '../../base/index.ts';
 import type { Diagnostic, Request } from '../../protocol/index.ts';
 import {
@@ -18,15 +18,15 @@ import {
   type Requirements,
 } from '../../registry/index.ts';
 
-/** On what of the registry the needs of watches depend. */
+/** The registry state on which the required permissions of watches depend. */
 export interface WatchedState extends OpenSessions {
   /** See `RegistryStateMachine.keyOfPlace`. */
   keyOfPlace(name: ByteString, from: number): ByteString;
 }
 
 /**
- * Commands and queries are not judged here but where the registry carries them out, and renewals by
- * the leader.
+ * Commands and queries are not authorized here, but when the registry executes them. The leader
+ * authorizes session renewals.
  */
 export function permissionsForRequest(request: Request, now: WatchedState): Requirements {
   switch (request.type) {
@@ -61,8 +61,8 @@ export function permissionsForRequest(request: Request, now: WatchedState): Requ
 }
 
 /**
- * A watch for broken locks shows the places in their queues under the keys that `queueKey` makes. A
- * range that begins in the midst of these keys takes the right to see that lock.
+ * A watch for broken locks shows lock queue entries under the keys that `queueKey` makes. A range
+ * that starts among these keys requires the permission to see that lock.
  */
 function permissionsForWatch(
   request: Extract<Request, { type: 'watch' }>,
@@ -75,7 +75,9 @@ function permissionsForWatch(
   return lock === undefined ? required : [...required, seeLock(lock)];
 }
 
-/** In history from before places had keys of their own, a client's key may follow under theirs. */
+/**
+ * In history from before queue entries had reserved keys, a client's key may reuse an entry's key.
+ */
 function permissionsForPlace(name: ByteString, key: ByteString, now: OpenSessions): Requirements {
   const place = placeInKey(name);
   const required = place !== undefined && isReserved(key) ? [] : readKey(key, now);
@@ -84,7 +86,7 @@ function permissionsForPlace(name: ByteString, key: ByteString, now: OpenSession
 
 const PARTS_OF_PLACE = /^([^]+)\/[0-9a-f]{0,16}$/;
 
-/** What HTTP tells everybody, this tells everybody, too. */
+/** Diagnostics that HTTP serves without authentication need no permission here either. */
 function permissionsForDiagnostics(diagnostic: Diagnostic): Requirements {
   switch (diagnostic.type) {
     case 'metrics':

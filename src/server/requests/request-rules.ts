@@ -1,4 +1,4 @@
-/** Rules for single requests that do not depend on the client: refusals and conversions. */
+/** Checks and conversions of single requests that do not depend on the client. */
 import {
   fieldsOf,
   HoldfastError,
@@ -26,9 +26,9 @@ const REJECTED_IN_QUARANTINE: ReadonlySet<Request['type']> = new Set([
 ]);
 
 /**
- * In quarantine, reads, writes and watches are refused. Requests that the leader answers are still
- * forwarded, so that sessions stay alive and operators can work. Reading the hash tree stays
- * possible, too, since it shows how this replica differs from the others.
+ * A quarantined node rejects reads, writes and watches. It still forwards the requests that the
+ * leader serves, so that sessions stay alive and operators can work. Its hash tree stays readable
+ * too, since it shows how this node's state differs from the others.
  */
 export function rejectedInQuarantine(request: Request): boolean {
   if (request.type === 'query') return !isTreeQuery(request.query);
@@ -36,8 +36,8 @@ export function rejectedInQuarantine(request: Request): boolean {
 }
 
 /**
- * Whether any node can answer, but only one that has applied what is committed. Reading the hash
- * tree concerns the node that is asked.
+ * Whether the client can retry the query at any other node that has caught up. Hash tree queries
+ * concern the addressed node only.
  */
 export function canMove(request: Request): boolean {
   if (request.type !== 'query' || request.consistency === 'local') return false;
@@ -49,7 +49,7 @@ export function callOptions(timeoutMs: number): CallOptions {
   return timeoutMs === 0 ? {} : { timeoutMs };
 }
 
-/** The same for a query. */
+/** Like `callOptions`, for a query. */
 export function queryOptions({
   timeoutMs,
   query,
@@ -74,7 +74,7 @@ export function tooLarge(
 ): HoldfastError | undefined {
   if (bytes.length <= limit) return undefined;
   const name = what === 'command' ? 'maxCommandBytes' : 'maxQueryBytes';
-  // Otherwise the limit of the value is met once this one is raised.
+  // Name both, or the user would hit the value limit right after raising this one.
   const alsoMet = what === 'command' ? ', and maxValueBytes for one value' : '';
   const message = `${what} of ${bytes.length} bytes: the limit is ${limit} (${name})${alsoMet}`;
   return new HoldfastError('too-large', message, { fields: limitFields(name, limit) });
@@ -95,7 +95,7 @@ export function errorOfRejection(rejection: {
   return new HoldfastError(rejection.code, rejection.message, { fields: fieldsOf(rejection) });
 }
 
-/** Any error as a `HoldfastError`, the only kind that clients receive. */
+/** Converts any error to a `HoldfastError`, the only kind that clients receive. */
 export function asHoldfast(error: unknown): HoldfastError {
   if (error instanceof HoldfastError) return error;
   const message = messageOf(error);

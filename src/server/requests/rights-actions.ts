@@ -1,4 +1,4 @@
-/** Describes changes of rights, in the words of the log. */
+/** Describes permission changes for the log. */
 import { prefixEnd, unreachable } from '../../base/index.ts';
 import {
   ROOT,
@@ -12,7 +12,7 @@ import {
 } from '../../registry/index.ts';
 import { shownBytes } from './log-text.ts';
 
-/** `rights` are those before the change, which still have the names of what it removes. */
+/** `rights` is the state before the change, which still has the names of removed records. */
 export function rightsAction(command: RightsCommand, rights: Rights): string {
   const { users, logins } = rights.records;
   const userOf = (id: number): string => named('user', id, users.get(id));
@@ -51,7 +51,7 @@ function wayText(way: LoginWay): string {
   return way.type === 'certificate' ? `certificate ${shownBytes(way.name)}` : way.type;
 }
 
-/** A new record has no id yet. A known one is replaced, so rights may also have been taken. */
+/** A new role has no id yet. An existing role is replaced, which may also revoke permissions. */
 function roleAction(role: Role): string {
   const name = named('role', 0, role);
   const all = allowed(role);

@@ -1,7 +1,8 @@
 /**
- * Gives a client's sessions to its user, if they were opened before the client had one: below the
- * level of users, or before its certificate stood for a user. Otherwise they would stay those of
- * guests. The client would lose them when access is closed, and other guests could end them.
+ * Assigns a client's sessions to its user if they were opened before the client had one: at a
+ * cluster level without users, or before its certificate was mapped to a user. Otherwise the guest
+ * would keep owning them. The client would lose them when access is closed, and other guests could
+ * end them.
  *
  * A client claims the sessions that it has opened on this connection, and those that it renews
  * while it may use all sessions anyway.
@@ -20,7 +21,7 @@ import {
 import type { ConnectedClient } from './connected-client.ts';
 import type { HandlerContext } from './handler-context.ts';
 
-/** The most sessions in one command. The rest follow in later commands. */
+/** The maximum number of sessions in one command. The rest follow in later commands. */
 const MAX_TOGETHER = 512;
 
 type Reason = 'opened' | 'renewed';
@@ -64,7 +65,7 @@ export class SessionClaims {
     this.claim();
   }
 
-  /** Claims what can be claimed. To be called when the level or the permissions have changed. */
+  /** Proposes the pending claims. To be called when the level or the permissions have changed. */
   claim(): void {
     if (this.#unclaimed === undefined || this.#isClaiming) return;
     const { node, registry } = this.#context;

@@ -1,6 +1,6 @@
 /**
- * What the clients of one user hold at this node together. Without it one user with many
- * connections could take all the room that the node has.
+ * Limits the combined usage of one user's clients at this node. Otherwise a user with many
+ * connections could take the node's whole capacity.
  */
 import { HoldfastError, limitFields, type ErrorFields } from '../../base/index.ts';
 import {
@@ -26,7 +26,7 @@ export function nothingHeld(): Held {
   return { requests: 0, requestBytes: 0, watches: 0, watchBytes: 0 };
 }
 
-/** The requests that a node has room for. */
+/** A node's capacity for pending requests. */
 export interface NodeCapacity {
   readonly maxPendingCommands: number;
   readonly maxPendingBytes: number;
@@ -46,9 +46,9 @@ export class UserLimiter {
   readonly #capacity: NodeCapacity;
   readonly #now: () => number;
   readonly #shares = new Map<number, UserShare>();
-  /** By users. They stay, so that connecting again gives nobody more writes. */
+  /** By user id. Entries are kept, so that reconnecting does not reset the rate limit. */
   readonly #rates = new Map<number, WriteRate>();
-  /** Those who have logged in. */
+  /** The number of authenticated users that have a share. */
   #users = 0;
   readonly #all = { requests: 0, requestBytes: 0 };
 
@@ -64,7 +64,7 @@ export class UserLimiter {
     this.#now = now;
   }
 
-  /** A client acts for the user of this login from now on, with what it has open. */
+  /** Adds a client and its open requests and watches to the share of this login's user. */
   join(login: number, held: Held): UserShare {
     const id = this.#registry.rights.userOf(login) ?? GUEST;
     let share = this.#shares.get(id);
@@ -78,13 +78,13 @@ export class UserLimiter {
     return share;
   }
 
-  /** The client acts for another user from now on. */
+  /** Removes a client and its usage from the share, because the client's user has changed. */
   leave(share: UserShare, held: Held): void {
     this.#add(share, held, -1);
     this.leaves(share);
   }
 
-  /** The client is gone, but perhaps not all of its requests. */
+  /** The client is gone, but some of its requests may still be in flight. */
   leaves(share: UserShare): void {
     share.clients--;
     this.#dropUnused(share);
@@ -103,7 +103,7 @@ export class UserLimiter {
     share.watchBytes += by * held.watchBytes;
   }
 
-  /** So many requests have begun, or ended. */
+  /** Counts requests that have begun, or with negative numbers, ended. */
   request(share: UserShare, count: number, bytes: number): void {
     share.requests += count;
     share.requestBytes += bytes;
@@ -113,9 +113,9 @@ export class UserLimiter {
   }
 
   /**
-   * Why a request of so many bytes has to wait. A user may hold as much as is still free: half of
-   * the node's room, or a third each where two are busy. Guests count as one user, and have all the
-   * room while nobody has logged in.
+   * Returns an error if a request of this size exceeds the user's share. A user may hold as much as
+   * is still free: half of the node's capacity, or a third each if two users are busy. Guests count
+   * as one user, and have the whole capacity while no user is logged in.
    */
   check({ id, requests, requestBytes }: UserShare, bytes: number): HoldfastError | undefined {
     if (this.#users === 0 || id === NODE || requests === 0) return undefined;
@@ -129,7 +129,7 @@ export class UserLimiter {
     return reject(`${this.#nameOf(id)} has ${held}, ${rule}: wait until some have ended`);
   }
 
-  /** Why the user may not open another watch, which is counted already. */
+  /** Returns an error if the new watch, which is already counted, exceeds the user's limits. */
   checkWatch({ id, watches, watchBytes }: UserShare): HoldfastError | undefined {
     if (id <= NODE) return undefined;
     const { maxWatchesPerUser, maxWatchBytesPerUser } = this.#limits;
@@ -148,7 +148,7 @@ export class UserLimiter {
     return reject(`${this.#nameOf(id)} has ${rule}: end some, or use another node`, fields);
   }
 
-  /** Why the writes in a command of the user come too soon. */
+  /** Returns an error if the writes in the command exceed the user's rate limit. */
   checkWrite(share: UserShare, command: Uint8Array): HoldfastError | undefined {
     const { writesPerSecond = 0 } = this.#userOf(share.id) ?? {};
     if (writesPerSecond === 0) return undefined;
@@ -163,7 +163,7 @@ export class UserLimiter {
     return reject(`${this.#nameOf(share.id)} has made ${most}: try again in ${waitMs} ms`, fields);
   }
 
-  /** The users whose writes are limited, with those of the last second. */
+  /** The users with a write rate limit, and their writes in the last second. */
   *rates(): Generator<{ readonly user: User; readonly used: number }> {
     const now = this.#now();
     for (const [id, rate] of this.#rates) {
@@ -173,7 +173,7 @@ export class UserLimiter {
     }
   }
 
-  /** The users who are connected, with their watches and the limit of these. */
+  /** The connected users, with their watch count and its limit. */
   *watches(): Generator<{ readonly user: User; readonly used: number; readonly limit: number }> {
     for (const { id, watches } of this.#shares.values()) {
       const user = this.#userOf(id);

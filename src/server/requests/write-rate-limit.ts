@@ -1,15 +1,15 @@
 const SECOND_MS = 1000;
 
 /**
- * A user's writes at this node in a second. Unused ones can be caught up with for a second. A large
- * request is accepted whole, and those after it wait longer.
+ * A token bucket for one user's writes at this node. It holds one second's worth of tokens. A large
+ * request is accepted whole, and later requests wait longer.
  */
 export class WriteRate {
   #perSecond: number;
-  /** Writes that may come at once; below 0 after a large request. */
+  /** The writes that are allowed at once; negative after a large request. */
   #tokens: number;
   #at: number;
-  /** Until then the room is promised to writes that were refused. */
+  /** Until this time, the tokens are promised to the retries of rejected writes. */
   #promisedAt = 0;
 
   constructor(perSecond: number, now: number) {
@@ -18,7 +18,9 @@ export class WriteRate {
     this.#at = now;
   }
 
-  /** To be called before each use: an admin may have changed the limit. */
+  /**
+   * Refills the bucket. To be called before each use, since an admin may have changed the limit.
+   */
   at(perSecond: number, now: number): this {
     const gained = (Math.max(0, now - this.#at) * perSecond) / SECOND_MS;
     this.#perSecond = perSecond;
@@ -27,14 +29,14 @@ export class WriteRate {
     return this;
   }
 
-  /** Writes of the last second, about. */
+  /** The approximate number of writes in the last second. */
   get used(): number {
     return Math.ceil(this.#perSecond - this.#tokens);
   }
 
   /**
-   * Takes so many writes, or returns after how many ms they may come again. Those that are refused
-   * at the same time get different times, so that they do not all come back at once.
+   * Takes tokens for the writes and returns 0, or returns the retry delay in ms. Writes that are
+   * rejected at the same time get different delays, so that their retries are spread out.
    */
   take(writes: number): number {
     if (this.#tokens >= 1) {

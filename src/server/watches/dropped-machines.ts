@@ -25,7 +25,7 @@ export class DroppedMachines {
     return isNew;
   }
 
-  /** Why there is nothing more to come in a range; undefined if there may be. */
+  /** The reason why a range will have no more events; undefined if it may have some. */
   endOf({ start, end }: KeyRange): string | undefined {
     const { dropped } = this.#source.machines;
     const machine = dropped.size === 0 ? undefined : machineOfEvents(start);

@@ -48,16 +48,16 @@ export function wantsPrevious(filter: EventFilter): boolean {
 }
 
 /**
- * Extends a watch to broken locks. From the second level on, places in lock queues are stored under
- * reserved keys, which sort before all others. So the range begins there, and events that were not
- * asked for are left out. A client that asks for the cause `broken` receives a place under the name
- * that was its key at the first level.
+ * Extends a watch to broken locks. From cluster level 2 on, lock queue entries are stored under
+ * reserved keys, which sort before all others. So the range starts there, and unrequested events
+ * are filtered out. A client that requests the cause `broken` receives a queue entry under the key
+ * that it had at level 1.
  */
 export function withBrokenLocks({ start, end, filter }: WatchSelection): WatchSelection {
   return { start: PLACE_PREFIX + start, end, filter: (filter | BROKEN_LOCKS) as EventFilter };
 }
 
-/** The event in the form that such a watch receives; undefined for an event it did not ask for. */
+/** Converts the event for such a watch; returns undefined for an event that it did not request. */
 function shownWithLocks({ start, end }: KeyRange, event: KeyEvent): KeyEvent | undefined {
   const { record, previous, cause } = event;
   const place = isReserved(record.key) && cause === 'broken' ? placeInKey(record.key) : undefined;

@@ -1,5 +1,5 @@
 /**
- * Divides revisions into messages of limited size. Each message is encoded once, however many
+ * Splits revisions into messages of limited size. Each message is encoded once, however many
  * watches receive it.
  */
 import {
@@ -29,7 +29,7 @@ export interface EventPiece {
 const EVENT_OVERHEAD_BYTES = 64;
 
 /**
- * Ends a piece after the revision with which it exceeds `pieceBytes`; a revision is never divided.
+ * Ends a piece after the revision with which it reaches `pieceBytes`. A revision is never split.
  */
 export function splitPieces(
   revisions: readonly RevisionEvents[],

@@ -3,7 +3,7 @@ import type { KeyEvent, RevisionEvents } from '../../registry/index.ts';
 import type { WatchSelection } from './event-filter.ts';
 import type { LiveWatches, WatchGroup } from './live-watches.ts';
 
-/** What the watches of one group are to be sent of the revision. */
+/** The events of the revision for one group of watches. */
 export interface GroupEvents {
   readonly group: WatchGroup;
   readonly selection: WatchSelection;
@@ -26,7 +26,7 @@ export class GatheredChanges {
     }
   }
 
-  /** Returns the changes of one group, once; undefined after the last. */
+  /** Removes and returns the changes of one group; undefined after the last. */
   take(): GroupEvents | undefined {
     const [first] = this.#changes.values();
     if (first !== undefined) this.#changes.delete(first.group);

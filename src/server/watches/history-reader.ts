@@ -31,7 +31,7 @@ export type HistorySlice =
   | { readonly type: 'compacted'; readonly firstRevision: number }
   | Gathering;
 
-/** The selected events of a large revision of which a part was read. Read again for the next. */
+/** The selected events of a partly read large revision. The next `read` continues it. */
 interface Gathering {
   readonly type: 'gathering';
   readonly events: KeyEvent[];
@@ -39,14 +39,14 @@ interface Gathering {
   readonly resumeAt: number;
 }
 
-/** Revisions with changes that are read from history at once, before they are divided. */
+/** The number of revisions with changes in one read from history, before they are split. */
 const REVISIONS_PER_SLICE = 512;
-/** At most this many slices are kept, and at most `maxKeptBytes` of them. */
+/** The cache holds at most this many slices, and at most `maxKeptBytes`. */
 const MAX_KEPT_SLICES = 256;
 
 /**
- * Reads history in slices of limited size. Slices are kept while any watch is behind, so that
- * watches of the same range, filter and position share the reading and the encoding. A finished
+ * Reads history in slices of limited size. Slices are cached while any watch is behind, so that
+ * watches with the same range, filter and position share the reading and the encoding. A finished
  * slice never changes.
  */
 export class HistoryReader {
@@ -55,10 +55,10 @@ export class HistoryReader {
   readonly #maxKeptBytes: number;
   readonly #kept = new Map<string, HistorySlice>();
   #keptBytes = 0;
-  /** Changes looked at since `takeScanned` was called. */
+  /** Changes scanned since `takeScanned` was called. */
   #scanned = 0;
 
-  /** Keeps slices of up to `maxKeptBytes` together. */
+  /** `maxKeptBytes` is the size limit of the cache. */
   constructor(source: WatchSource, sliceBytes: number, maxKeptBytes: number) {
     this.#source = source;
     this.#sliceBytes = sliceBytes;
@@ -81,14 +81,14 @@ export class HistoryReader {
     return part.type === 'compacted' ? part.compactRevision + 1 : undefined;
   }
 
-  /** Returns how many changes were looked at since the last call. */
+  /** Returns how many changes were scanned since the last call. */
   takeScanned(): number {
     const scanned = this.#scanned;
     this.#scanned = 0;
     return scanned;
   }
 
-  /** Keeps the changes of one revision, which were selected already. */
+  /** Caches the already selected changes of one revision. */
   keepChanges(selection: WatchSelection, changes: RevisionEvents): EventPiece {
     const [piece] = splitPieces([changes], wantsPrevious(selection.filter), this.#sliceBytes);
     const { revision } = changes;
@@ -96,7 +96,7 @@ export class HistoryReader {
     return piece!;
   }
 
-  /** No watch is behind: discards the kept slices. */
+  /** Clears the cache. Called when no watch is behind. */
   forget(): void {
     this.#kept.clear();
     this.#keptBytes = 0;
@@ -144,7 +144,7 @@ export class HistoryReader {
     this.#keptBytes += bytesOf(slice);
     for (const [oldest, kept] of this.#kept) {
       if (this.#kept.size <= MAX_KEPT_SLICES && this.#keptBytes <= this.#maxKeptBytes) return;
-      // A large one takes many turns to read and encode, and would begin anew if it were dropped.
+      // A large slice takes many iterations to read and encode, and would restart if evicted.
       if (oldest !== cacheKey && !isUnderWay(kept)) this.#drop(oldest);
     }
   }

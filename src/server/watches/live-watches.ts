@@ -1,4 +1,4 @@
-/** The watches that receive every batch at once, grouped by range and filter. */
+/** The watches that receive each batch as soon as it is applied, grouped by range and filter. */
 import type { KeyEvent, KeyRange, RevisionEvents } from '../../registry/index.ts';
 import { selectEvents, type EventFilter, type WatchSelection } from './event-filter.ts';
 import { RangeIndex } from './range-index.ts';
@@ -10,13 +10,13 @@ export interface WatchGroup {
   readonly watchers: Set<Watcher>;
 }
 
-/** The groups of one range, and the changes of the present batch in it. */
+/** The groups of one range, and the current batch's changes in that range. */
 interface WatchedRange extends KeyRange {
   readonly groups: Map<EventFilter, WatchGroup>;
   pending: { readonly revision: RevisionEvents['revision']; readonly events: KeyEvent[] }[];
 }
 
-/** What one group is to be sent. */
+/** The changes to send to one group. */
 export interface GroupChanges {
   readonly group: WatchGroup;
   readonly selection: WatchSelection;

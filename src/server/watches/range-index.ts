@@ -1,8 +1,8 @@
 /**
- * Finds the key ranges that contain a key. Almost all watches are for one key, or for keys that
- * begin alike: a prefix, or a map with its entries. Both are found by hash: a lookup takes one step
- * for the key and one for each length of a beginning, however many ranges there are. Other ranges,
- * like `a` to `m`, are rare, and looked through one by one.
+ * Finds the key ranges that contain a key. Almost all watches are for one key, or for keys with a
+ * common prefix, such as a map and its entries. Both are found by hash: a lookup takes one step for
+ * the key and one for each distinct prefix length, however many ranges there are. Other ranges,
+ * like `a` to `m`, are rare, and are searched linearly.
  */
 import { prefixEnd } from '../../base/index.ts';
 import type { KeyRange } from '../../registry/index.ts';
@@ -11,7 +11,7 @@ type Shape = 'key' | 'alike' | 'other';
 
 export class RangeIndex<T extends KeyRange> {
   readonly #keys = new Map<string, T>();
-  /** Ranges whose keys all begin with the range's start, by that start. */
+  /** Ranges whose start is a prefix of all their keys, indexed by that start. */
   readonly #alike = new Map<string, T[]>();
   readonly #others = new Map<string, T>();
   /** The number of ranges in `#alike`, by the length of their start. */

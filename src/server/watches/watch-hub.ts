@@ -30,11 +30,11 @@ export interface WatchHubOptions {
   readonly sliceBytes: number;
   /** The longest payload of a message. */
   readonly maxPayloadBytes: number;
-  /** Watches without events are told the latest revision this often. */
+  /** Watches without events receive a mark (progress notification) this often. */
   readonly markEveryRevisions: number;
 }
 
-/** Slices of history read in one turn. */
+/** Slices of history read in one event loop iteration. */
 const SLICES_PER_TURN = 4;
 /**
  * The cost of a step through history in bytes: the minimum, and the part for each change read.
@@ -43,9 +43,9 @@ const MIN_STEP_BYTES = 4096;
 const SCAN_COST_BYTES = 16;
 /** The cost of encoding a part of a large revision. */
 const ENCODING_COST_BYTES = 128 * 1024;
-/** Slices of history kept for watchers that are behind. */
+/** Slices of history cached for watchers that are behind. */
 const KEPT_SLICES = 32;
-/** A group of watches that is owed more events of a large revision reads them from history. */
+/** A group of watches with more events than this in a large revision reads them from history. */
 const EVENTS_AT_ONCE = 1024;
 
 export class WatchHub {
@@ -55,20 +55,20 @@ export class WatchHub {
   readonly #live = new LiveWatches();
   readonly #dropped: DroppedMachines;
   readonly #watchers = new Set<Watcher>();
-  /** Watchers that are behind and can take an event now, in turn. */
+  /** A round-robin queue of the watchers that are behind and can take an event now. */
   readonly #queue = new Set<Watcher>();
   /** Revisions up to here were sent to live watchers. */
   #revision: number;
-  /** The last revision that watches without events were told ... */
+  /** The revision of the last mark that was sent to watches without events. */
   #marked: number;
-  /** ... and the revision after which history began then. */
+  /** The compaction revision at the time of that mark. */
   #compactedAtMark: number;
   /** Watchers that asked for a mark and have not received it. */
   readonly #owedMarks = new Set<Watcher>();
   /** The revision that is dispatched in parts, and what was read of it. */
   #large: GatheredRevision | undefined;
   #catchUpScheduled = false;
-  /** The rights by which all watches were last judged. */
+  /** The permissions against which all watches were last authorized. */
   #rights: Rights;
 
   constructor(source: WatchSource, options: WatchHubOptions) {
@@ -179,8 +179,8 @@ export class WatchHub {
   }
 
   /**
-   * Sends live watchers the changes applied since the last call. To be repeated while it
-   * `isBehind`: a revision with many changes ends a call.
+   * Sends live watchers the changes applied since the last call. Repeat it while `isBehind` is
+   * true: a call returns early at a revision with many changes.
    */
   dispatch(): void {
     if (this.#rights !== this.#source.rights) this.#reauthorizeAll();
@@ -212,7 +212,7 @@ export class WatchHub {
     return large && { ...large, gathered: new GatheredChanges() };
   }
 
-  /** Reads a part of a large revision, or sends some watches what was gathered for them. */
+  /** Reads a part of a large revision, or sends some watches their gathered events. */
   #dispatchPart({ revision, parts, gathered, end }: GatheredRevision): void {
     if (!this.#live.isEmpty) {
       const part = parts.next();
@@ -242,14 +242,14 @@ export class WatchHub {
   }
 
   /**
-   * Has the watches of a group read the changes from history. Only those that were live before the
-   * first part was read are owed them, and only for these the changes are complete.
+   * Makes the watches of a group read the changes from history. Only watches that were live before
+   * the first part was read need them, and only for these are the changes complete.
    */
   #sendInSteps({ group, selection, revision, events }: GroupEvents): void {
     const owed = [...group.watchers].filter(({ next }) => next <= revision);
     for (const watcher of owed) this.#fallBehind(watcher, revision);
     if (!owed.some(({ state }) => state === 'queued')) return;
-    // History keeps a slice as long as it is being encoded. The revision itself may soon be gone.
+    // The reader caches a slice while it is being encoded. The revision may soon be compacted.
     const piece = this.#history.keepChanges(selection, { revision, events });
     encodePiece(piece, this.#options.maxPayloadBytes);
   }
@@ -273,7 +273,7 @@ export class WatchHub {
     return why === undefined;
   }
 
-  /** A snapshot has replaced the state. The changes in between are in history, if anywhere. */
+  /** A snapshot has replaced the state. The skipped changes can only be read from history. */
   #jumped(first: number, last: number): void {
     for (const group of this.#live.groups()) {
       for (const watcher of group.watchers) {
@@ -344,8 +344,8 @@ export class WatchHub {
   }
 
   /**
-   * Ends watches whose clients may no longer read the range, also those that receive nothing. This
-   * is not enough by itself: watches that are behind read on while a long command is unfinished.
+   * Ends watches whose clients may no longer read the range, even idle ones. This alone is not
+   * enough: watches that are behind keep reading while a long command is unfinished.
    */
   #reauthorizeAll(): void {
     this.#rights = this.#source.rights;
@@ -360,7 +360,7 @@ export class WatchHub {
     return this.#authorize(watcher);
   }
 
-  /** Ends the watches that are no longer allowed, although the rights are the same. */
+  /** Ends the watches of clients that lost access without a permission change, as by expiry. */
   reauthorize(): void {
     for (const watcher of this.#watchers) this.#authorize(watcher);
   }
@@ -438,7 +438,7 @@ export class WatchHub {
     this.#options.defer(() => this.#catchUp());
   }
 
-  /** Sends history in one turn: one slice to each watcher in turn. */
+  /** Sends history round-robin, one slice per watcher, within this iteration's budget. */
   #catchUp(): void {
     this.#catchUpScheduled = false;
     let budget = this.#options.sliceBytes * SLICES_PER_TURN;
@@ -456,9 +456,9 @@ export class WatchHub {
     this.#options.defer(() => this.#catchUp());
   }
 
-  /** Sends the next slice of history; returns its cost, without that of reading it. */
+  /** Sends the next slice of history. Returns its cost, excluding the scan. */
   #step(watcher: Watcher): number {
-    // A client in this process gives credit while it is sent to, which must not queue the watcher.
+    // An in-process client grants credit during `send`, which must not queue the watcher.
     watcher.state = 'stepping';
     const slice = this.#history.read(watcher, watcher.next);
     if (slice.type === 'compacted') {

@@ -2,7 +2,7 @@ import type { Response } from '../../protocol/index.ts';
 import { encodeEvents, type Revision, type Rights } from '../../registry/index.ts';
 import type { WatchSelection } from './event-filter.ts';
 
-/** Takes the events of a watch. */
+/** Receives the events of a watch. */
 export interface WatchTarget {
   /** False while the client does not read what it was sent. */
   readonly writable: boolean;
@@ -21,10 +21,10 @@ export interface Watcher extends WatchSelection {
   readonly target: WatchTarget;
   /** Whether its client may still read the range. */
   readonly isAllowed: () => boolean;
-  /** The rights by which this was last decided. */
+  /** The permissions against which the watch was last authorized. */
   rights: Rights;
   state: 'live' | 'queued' | 'stepping' | 'blocked' | 'ended';
-  /** The first revision still to be sent. While the watcher is live, this may be long past. */
+  /** The first revision still to be sent. While the watcher is live, this may be stale. */
   next: number;
   /** Bytes that may be sent to it; the last message may exceed them. */
   credit: number;
@@ -35,7 +35,7 @@ export interface Watcher extends WatchSelection {
 /** Why a watch ends. */
 export type WatchEnd = Extract<Response, { readonly type: 'watchEnded' }>['code'];
 
-/** A revision without events tells the client that it has missed nothing up to here. */
+/** A mark is a revision without events. It shows that the client has missed nothing up to there. */
 export function markOf(revision: number): Uint8Array {
   return encodeEvents([{ revision: revision as Revision, events: [] }]);
 }
