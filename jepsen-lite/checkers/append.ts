@@ -8,7 +8,7 @@ import { inEach, ruleChecker, type Contradiction, type Rule } from './rules.ts';
 import { byKey } from './values.ts';
 import type { Checker } from './verdict.ts';
 
-/** The operations of one list. Elements are told apart by their JSON text. */
+/** The operations of one list. Elements are identified by their JSON text. */
 interface ListHistory {
   readonly appends: ReadonlyMap<string, Operation>;
   /** Sorted by length, shortest first. */
@@ -41,7 +41,7 @@ function isRead({ f, type, output }: Operation): boolean {
   return f === 'read' && type === 'ok' && (output === null || Array.isArray(output));
 }
 
-/** Each element appears once, even if its append was sent again after a lost answer. */
+/** Each element appears once, even if its append was retried after a lost response. */
 const once: Rule<ListHistory> = ({ appends, reads }) => {
   for (const { operation, elements } of reads) {
     if (new Set(elements).size === elements.length) continue;
@@ -135,7 +135,7 @@ const rules = ruleChecker({
   },
 });
 
-/** Says which element was appended to a list twice, if one was. */
+/** Describes an element that was appended to a list twice, if there is one. */
 function repeatedIn(history: readonly Operation[]): string | undefined {
   const appended = new Set<string>();
   for (const operation of history) {

@@ -17,7 +17,7 @@ export interface Change {
 export class CommittedLog {
   /** Sorted by revision, then by key. */
   readonly changes: readonly Change[];
-  /** Set when two sources report different changes for one place; the log keeps the first. */
+  /** Set when two sources report different changes for one key and revision; the first is kept. */
   readonly conflict: Contradiction | undefined;
   readonly #ofKey = new Map<string, Change[]>();
 

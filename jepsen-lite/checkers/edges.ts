@@ -10,7 +10,7 @@ import type { Rule } from './rules.ts';
 import type { SessionLife } from './session-lives.ts';
 import { byCall, endOf, fieldOf, numberOf, textFieldOf } from './values.ts';
 
-/** An edge that was certainly made. */
+/** An edge that was certainly created. */
 interface Edge {
   readonly connection: number;
   readonly table: string;
@@ -36,7 +36,7 @@ export interface EdgeHistory {
   /** Lists of all sessions, in order. */
   readonly sessionLists: readonly Operation[];
   readonly lives: ReadonlyMap<number, SessionLife>;
-  /** The note that these sessions have read all existing notices: `{ sessions }`. */
+  /** The note `{ sessions }`, which records that these sessions have read all existing notices. */
   readonly drained: Operation | undefined;
 }
 
@@ -141,7 +141,7 @@ const silentAfterDisconnect: Rule<EdgeHistory> = ({ notices, disconnects }) => {
   return undefined;
 };
 
-/** An entry that is tied to a session goes when the session ends. */
+/** An entry that is tied to a session is removed when the session ends. */
 const entriesGoWithSessions: Rule<EdgeHistory> = (view) => {
   for (const edge of view.edges) {
     if (!ERASES.has(edge.type)) continue;
@@ -183,7 +183,7 @@ function isStoredAgain({ stores }: EdgeHistory, edge: Edge, list: Operation): bo
   return stores.some((one) => one.key === edge.key && one !== edge.made && one.call < list.return!);
 }
 
-/** An entry goes only when a call erases it, or a session that it is tied to ends. */
+/** An entry is removed only when a call erases it, or a session that it is tied to ends. */
 const entriesStay: Rule<EdgeHistory> = (view) => {
   for (const store of view.stores) {
     if (store.type !== 'ok' || fieldOf(store.output, 'stored') !== true) continue;
@@ -223,7 +223,7 @@ function mayHaveEnded({ lives }: EdgeHistory, tie: Operation, beforeNs: number):
   return last === undefined || last.call + life.ttlNs <= beforeNs || life.signs.length > 0;
 }
 
-/** When an entry has gone, every edge to it has caused its notice, once all notices were read. */
+/** Once all notices have been read, every edge to a removed entry has caused its notice. */
 const everyEndIsReported: Rule<EdgeHistory> = (view) => {
   const { drained } = view;
   if (drained === undefined) return undefined;

@@ -48,8 +48,8 @@ function viewOf(
 }
 
 /**
- * `leader` shows the node that led before the call and still leads after it, and none that had
- * resigned before.
+ * `leader` returns the candidate that leads both before and after the call, and never one that had
+ * resigned before it.
  */
 const leaderIsReported: Rule<ElectionHistory> = ({ holds, leaderReads }, { skewNs }) => {
   for (const read of leaderReads) {

@@ -1,6 +1,6 @@
 /**
- * What a node enforces never goes back, whatever has happened to it: rights, the ends of tokens,
- * and quotas. The key of each probe is the node that it asked.
+ * A node never goes back to older permissions, token expiries or quotas, whatever has happened to
+ * it. The key of each probe is the node that it queried.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { describeOperation } from '../history/describe.ts';
@@ -10,7 +10,7 @@ import { byCall, endOf, fieldOf, numberOf } from './values.ts';
 import type { Checker } from './verdict.ts';
 
 const NS_PER_MS = 1e6;
-/** Leaders note the date again once it is off by 100 ms, and clocks drift meanwhile. */
+/** Leaders record the date again once it is off by 100 ms, and clocks drift meanwhile. */
 const DATE_TOLERANCE_MS = 250;
 
 interface Probes {
@@ -29,7 +29,7 @@ function diskOf({ key, value, output }: Operation): string | undefined {
   return rollbacks === numberOf(output, 'rollbacks') ? `${key} ${rollbacks}` : undefined;
 }
 
-/** While access is open, all revisions of the rights allow the same. */
+/** While access is open, all revisions of the permissions allow the same. */
 function goesBack(earlier: Operation, later: Operation): boolean {
   if (endOf(earlier) > later.call || fieldOf(earlier.output, 'isOpen') !== false) return false;
   if (later.f === 'guest-read') return true;

@@ -63,7 +63,7 @@ const staysEnded: Rule<View> = ({ absent }) => {
   return alive && { message: `${describeOperation(alive)} finds a lease`, operations: [alive] };
 };
 
-/** Events and progress go forward from the start, and no event comes twice. */
+/** Events and progress advance from the start revision, and no event is delivered twice. */
 const forward: Rule<View> = ({ watches }) => {
   for (const { operation, from, changes, progress } of watches) {
     const revisions = [from, ...changes.map(({ revision }) => revision)];

@@ -1,4 +1,4 @@
-/** A write that a client sent again after a lost answer is applied once. */
+/** A write that a client retried after a lost response is applied once. */
 import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
 import { withExactSums } from './exact-sums.ts';
@@ -10,7 +10,7 @@ import type { Checker } from './verdict.ts';
 interface KeyHistory {
   /** Empty when anything else changes the key. */
   readonly increments: readonly Operation[];
-  /** Answered reads, if the key has increments. */
+  /** Completed reads, if the key has increments. */
   readonly reads: readonly Operation[];
   readonly events: readonly Operation[];
   /** For each value, by its JSON text, the number of calls that put it. */

@@ -35,7 +35,7 @@ function conflictOf(hold: Hold, others: readonly Hold[]): Contradiction | undefi
   return { message, operations: evidenceOf([other, hold]) };
 }
 
-/** After a holder has found out that it lost the lock, its lock-delay keeps other sessions out. */
+/** After a holder has detected that it lost the lock, its lock-delay keeps other sessions out. */
 export const keepsDelay: Rule<Holds> = (holds, { skewNs, driftShare }) => {
   for (const lost of holds) {
     if (lost.delayNs === 0 || lost.end?.f !== 'lost') continue;

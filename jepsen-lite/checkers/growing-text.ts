@@ -1,6 +1,6 @@
 /**
- * What appends to a text find and leave, told by the reads. These show the pieces of the text in
- * their order. So a piece that was written once was appended to those before it.
+ * Derives from the reads which state each append to a text read and wrote. A read shows the text's
+ * pieces in order, so a piece that was written once was appended to the pieces before it.
  */
 import type { Operation } from '../history/operation.ts';
 import type { Access } from './model.ts';
@@ -8,7 +8,7 @@ import type { Access } from './model.ts';
 const READS: ReadonlySet<string> = new Set(['get', 'read']);
 const WRITES: ReadonlySet<string> = new Set(['put', 'write', 'append']);
 
-/** How a model writes states. */
+/** How a model represents states as text. */
 export interface TextStates {
   /** The state before any operation: none, or empty text. */
   readonly empty: string;
@@ -16,8 +16,8 @@ export interface TextStates {
 }
 
 /**
- * For each operation on one key, what it finds and leaves; undefined for one whose piece was
- * written again. Undefined as a whole if the pieces do not tell it.
+ * The state that each operation on one key read and wrote; undefined for an operation whose piece
+ * was written again. The whole result is undefined if the pieces do not determine it.
  */
 export function textAccesses(
   operations: readonly Operation[],
@@ -36,7 +36,7 @@ export function textAccesses(
     if (one.f !== 'append') return { writes: piece };
     if (writers.byPiece.get(String(one.value)) !== one) return undefined;
     const before = found.get(one);
-    // No read shows the piece, so the text was replaced before anybody looked.
+    // No read shows the piece, so the text was replaced before it was read.
     if (before === undefined) return { writes: `a text with ${piece} at its end` };
     const writes = stateOf(before + String(one.value));
     return { reads: before === '' ? empty : stateOf(before), writes };
@@ -50,7 +50,7 @@ interface Writers {
   readonly lengths: readonly number[];
 }
 
-/** Undefined unless a text can consist of the pieces in one way only. */
+/** Returns undefined unless every text splits into the pieces in only one way. */
 function writersOf(operations: readonly Operation[]): Writers | undefined {
   const byPiece = new Map<string, Operation | undefined>();
   for (const one of operations) {
@@ -60,12 +60,14 @@ function writersOf(operations: readonly Operation[]): Writers | undefined {
     byPiece.set(value, byPiece.has(value) ? undefined : one);
   }
   const pieces = [...byPiece.keys()].toSorted();
-  // Sorted, a piece stands directly before those that begin with it.
+  // In sorted order, a piece directly precedes the pieces that it is a prefix of.
   if (pieces.some((piece, i) => pieces[i + 1]?.startsWith(piece) === true)) return undefined;
   return { byPiece, lengths: [...new Set(pieces.map(({ length }) => length))] };
 }
 
-/** Notes what each appended piece of a text was appended to; false if another read contradicts. */
+/**
+ * Records the prefix that each piece was appended to. Returns false if another read contradicts.
+ */
 function notePieces(
   text: string,
   { byPiece, lengths }: Writers,
@@ -74,7 +76,7 @@ function notePieces(
   for (let at = 0; at < text.length;) {
     const rest = text.slice(at);
     const length = lengths.find((one) => byPiece.has(rest.slice(0, one)));
-    // Nothing wrote such a text, which the checker finds by itself.
+    // No operation wrote such a text. The checker reports that separately.
     if (length === undefined) return true;
     const writer = byPiece.get(rest.slice(0, length));
     if (writer?.f === 'append') {

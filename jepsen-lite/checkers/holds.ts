@@ -1,11 +1,11 @@
 /**
- * The times during which each client believed that it held a lock, as far as the history shows
- * them. A belief lasts from the answer that granted the lock to the last moment at which the holder
- * acted on it. A paused client believes nothing meanwhile, and must find out before it acts again.
+ * The intervals during which each client believed that it held a lock, as far as the history shows
+ * them. A hold lasts from the response that granted the lock to the last moment at which the holder
+ * relied on it. A paused client holds no such belief, and must check the lock before it acts again.
  *
  * `lock` and `campaign` grant a hold. `holding` and the call of `unlock` or `resign` show it.
- * `unlock`, `resign` and `close-session` end it, and so does `lost`, which notes that the holder
- * found out.
+ * `unlock`, `resign` and `close-session` end it, and so does `lost`, which records that the holder
+ * detected the loss.
  */
 import type { Operation } from '../history/operation.ts';
 import { sessionLives } from './session-lives.ts';
@@ -19,19 +19,19 @@ export interface Hold {
   readonly holder: string;
   readonly token: number | undefined;
   readonly mode: HoldMode;
-  /** For a semaphore: the permits held, and the permits there are. */
+  /** For a semaphore: the permits held, and the total number of permits. */
   readonly permits: number;
   readonly limit: number;
-  /** How long others stay out after the holder was lost. */
+  /** The lock-delay: how long other sessions are kept out after the holder was lost. */
   readonly delayNs: number;
   readonly grant: Operation;
   readonly fromNs: number;
   /**
    * The time of the holder's first request since it had certainly given up the lock. An earlier
-   * attempt may have left a place in the queue, which a later one finds.
+   * attempt may have left a queue entry, which a later attempt reuses.
    */
   readonly askedNs: number;
-  /** The last moment at which the holder acted on its belief. */
+  /** The last moment at which the holder relied on the lock. */
   toNs: number;
   /** The last moment at which its session was certainly open, by renewals in the history. */
   openNs: number;
@@ -85,7 +85,7 @@ function beliefsOf(history: readonly Operation[]): Hold[] {
       if (RELEASES.has(operation.f) && operation.type === 'ok') asked.delete(key);
       const hold = open.get(key);
       if (hold === undefined) continue;
-      // A refused release tells the holder that it had lost the lock.
+      // A rejected release shows the holder that it had already lost the lock.
       if (operation.f !== 'lost' && operation.type !== 'fail') hold.toNs = operation.call;
       if (SHOWS.has(operation.f)) continue;
       hold.end = operation;

@@ -3,11 +3,11 @@
  * operation after another, each at some moment between its call and its return (Herlihy and Wing,
  * 1990).
  *
- * Most histories tell the order themselves, by revisions (`search/witness.ts`) or because values
- * are distinct (`search/distinct-values.ts`). That takes hardly longer than reading the history.
- * The checker searches only the parts for which neither is so. The search is that of Wing and Gong,
- * with Lowe's optimisation: place a call that no open call must precede, continue, and go back when
- * no call can be placed. Positions that were visited before are skipped.
+ * Most histories reveal the order, by revisions (`search/witness.ts`) or because values are
+ * distinct (`search/distinct-values.ts`). Checking those takes hardly longer than reading them. The
+ * checker searches only the remaining parts. The search is that of Wing and Gong, with Lowe's
+ * optimisation: place a call that no pending call must precede, continue, and backtrack when no
+ * call can be placed. Positions that were visited before are skipped.
  */
 import type { Operation } from '../history/operation.ts';
 import type { Model } from './model.ts';
@@ -23,15 +23,15 @@ import {
 } from './verdict.ts';
 
 const DEFAULT_TIME_LIMIT_MS = 60_000;
-/** The time that each part gets at first. */
+/** The first time slice of each part. */
 const FIRST_SHARE_MS = 10;
-/** All searches together remember this many positions, to bound their memory. */
+/** All searches together cache at most this many positions, to bound their memory. */
 const MOST_POSITIONS = 4_000_000;
 
 /** The operations of one object. */
 type Part = readonly Operation[];
 
-/** Makes a checker from a model; see above. */
+/** Creates a linearizability checker from a model. `promise` describes what it checks. */
 export function linearizability<State>(model: Model<State>, promise: string): Checker {
   return {
     name: model.name,
@@ -72,15 +72,15 @@ export function checkLinearizable<State>(
 }
 
 /**
- * Gives every part the same share of the time, and then twice as much, so that a hard one holds up
- * no other. Returns undefined if each has an order.
+ * Gives every part the same time slice, doubled in each round, so that a hard part does not delay
+ * the others. Returns undefined if every part has an order.
  */
 function searchAll<State>(
   hard: Map<string, PartSearch<State>>,
   { now, deadlineMs }: Times,
 ): Verdict | undefined {
   let unknown: Verdict | undefined;
-  /** Remembered by the searches that wait for their next share. */
+  /** The positions cached by the searches that wait for their next time slice. */
   let positions = 0;
   for (let shareMs = FIRST_SHARE_MS; hard.size > 0; shareMs *= 2) {
     for (const [name, search] of hard) {
@@ -147,8 +147,8 @@ export function linearizationOrders<State>(
 }
 
 /**
- * Splits a history into its objects. Leaves out operations that certainly had no effect, and
- * unanswered reads.
+ * Splits a history by object. Drops operations that certainly had no effect, and reads without a
+ * result.
  */
 function partsOf<State>(
   model: Model<State>,

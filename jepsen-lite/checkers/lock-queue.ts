@@ -1,5 +1,5 @@
 /**
- * The queue of a lock as `queue` reads it: places `{ session, token, held }`, in order. It is
+ * The queue of a lock as `queue` reads it: entries `{ session, token, held }`, in order. It is
  * checked against the grants of the lock, and against the clients that gave up waiting.
  */
 import { describeOperation } from '../history/describe.ts';
@@ -31,7 +31,7 @@ interface Place {
 
 const OF_SESSIONS: ReadonlySet<string> = new Set(['open-session', 'keep-alive', 'close-session']);
 
-/** Each lock on its own. */
+/** Groups the operations by lock. */
 export function locksOf(history: readonly Operation[]): ReadonlyMap<string, LockHistory> {
   const healedNs = history.find(({ f }) => f === 'healed')?.call;
   const everywhere = history.filter(({ f }) => OF_SESSIONS.has(f));
@@ -72,7 +72,7 @@ function queueOf(operation: Operation): QueueRead {
   return { operation, places };
 }
 
-/** Places are in the order of tokens, and holders come first. */
+/** Queue entries are in token order, and holders come first. */
 export const queueInOrder: Rule<LockHistory> = ({ queues }) => {
   for (const { operation, places } of queues) {
     for (let i = 1; i < places.length; i++) {
@@ -112,8 +112,8 @@ export const queueShowsHolders: Rule<LockHistory> = ({ holds, queues }, { skewNs
 };
 
 /**
- * A client that gave up waiting leaves no place behind, after enough time for the cluster to learn
- * of it.
+ * A client that gave up waiting leaves no queue entry behind, once the cluster has had enough time
+ * to learn of it.
  */
 export const noOrphan: Rule<LockHistory> = ({ attempts, queues, healedNs }, { marginNs }) => {
   if (healedNs === undefined) return undefined;

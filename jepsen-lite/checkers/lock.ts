@@ -1,4 +1,4 @@
-/** Locks in every mode: exclusion, tokens, order of arrival, and what is left behind. */
+/** Checks locks in every mode: exclusion, tokens, order of arrival, and orphaned queue entries. */
 import type { Operation } from '../history/operation.ts';
 import {
   grantedInOrder,

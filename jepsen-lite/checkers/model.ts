@@ -15,7 +15,7 @@ export interface Model<State> {
   readonly initial: State;
   /** The next state; undefined if the operation cannot have had this output in this state. */
   step(state: State, operation: Operation): State | undefined;
-  /** Equal texts exactly for equal states. */
+  /** Returns a text that is equal if and only if the states are equal. */
   textOf(state: State): string;
   /**
    * Optional. Calls with equal texts must lead to the same state from every state, whichever client
@@ -24,22 +24,22 @@ export interface Model<State> {
    */
   kindOf?(operation: Operation): string;
   /**
-   * Whether the output depends on the state, so that it could contradict the model; every output if
-   * absent. A history without such operations proves nothing.
+   * Whether the output depends on the state, so that it could contradict the model. If absent,
+   * every output does. A history without such operations proves nothing.
    */
   tells?(operation: Operation): boolean;
-  /** The operations that `tells` accepts, in words: `an answered read`. */
+  /** Describes the operations that `tells` accepts, for messages: `an answered read`. */
   readonly takes?: string;
   /**
-   * Optional, for objects that hold one value at a time: what the operation needs to find and what
-   * it leaves, as `textOf` writes states. Undefined for an operation whose result depends on the
-   * state in another way, such as an increment. With it, the search knows which values are still
-   * needed, and a history whose values are distinct needs no search.
+   * Optional, for objects that hold one value at a time: the state that the operation requires and
+   * the state that it writes, in the format of `textOf`. Undefined for an operation whose result
+   * depends on the state in another way, such as an increment. With it, the search knows which
+   * values are still needed, and a history whose values are distinct needs no search.
    */
   access?(operation: Operation): Access | undefined;
   /**
-   * Optional: the same for all operations on one object at once, if only others tell it. If it is
-   * undefined, `access` is asked.
+   * Optional: like `access`, for all operations on one object at once. Use it when an operation's
+   * access follows only from other operations. If it is undefined, `access` is used.
    */
   accesses?(operations: readonly Operation[]): readonly (Access | undefined)[] | undefined;
   /**

@@ -34,8 +34,8 @@ function isRelease({ f }: Operation): boolean {
 }
 
 /**
- * Rewrites operations for the model. A holder that notes a lock as lost had lost it at some moment
- * since the grant. A refusal that was returned as an answer (`false`) changes nothing.
+ * Rewrites operations for the model. A holder that records a lock as lost had lost it at some
+ * moment since the grant. A rejection that was returned as a result (`false`) changes nothing.
  */
 function prepared(history: readonly Operation[]): Operation[] {
   const granted = new Map<string, number>();

@@ -4,9 +4,9 @@ import { endOf } from './values.ts';
 
 /** Two operations whose required order contradicts their times. */
 export interface Inversion {
-  /** Has to come first, but was called only ... */
+  /** Must come first, but was called only after `second` had returned. */
   readonly first: Operation;
-  /** ... after this one, which has to come later, had returned. */
+  /** Must come later, but had returned before `first` was called. */
   readonly second: Operation;
 }
 

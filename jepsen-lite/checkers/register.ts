@@ -47,7 +47,7 @@ function accessOf({ f, type, value, output }: Operation): Access | undefined {
   return { reads: shown(textOf(from)), writes: shown(textOf(to)) };
 }
 
-/** For texts that grow, other operations tell what an append found. */
+/** For texts that grow, the other operations reveal which state an append read. */
 function accessesOf(
   operations: readonly Operation[],
   initial: RegisterState,
@@ -109,12 +109,12 @@ function revealsNothing(output: unknown): boolean {
 }
 
 function textOf(value: unknown): RegisterState {
-  // The same text as JSON's, which takes longer.
+  // The same text as `JSON.stringify` returns, but faster.
   if (Number.isSafeInteger(value)) return String(value);
   return value === undefined || value === null ? ABSENT : JSON.stringify(value);
 }
 
-/** The model of registers that hold a value from the beginning; absent if it is undefined. */
+/** The model of registers that start with the value `initial`, or absent if it is undefined. */
 function startingWith(initial: unknown): Model<RegisterState> {
   if (initial === undefined) return registerModel;
   const state = textOf(initial);

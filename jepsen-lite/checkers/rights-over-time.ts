@@ -1,8 +1,8 @@
-/** What each user was allowed to do, by the changes of rights that a history shows. */
+/** What each user was allowed to do, derived from the permission changes in a history. */
 import type { Operation } from '../history/operation.ts';
 import { endOf, fieldOf, numberOf } from './values.ts';
 
-/** The rights of all users from one revision on, until the next change. */
+/** The permissions of all users from one revision on, until the next change. */
 interface Known {
   readonly revision: number;
   readonly source: Operation;
@@ -15,9 +15,9 @@ export interface Allowed {
 }
 
 /**
- * `change-rights` has the rights of all users in its value, with the revision `at` of the change
- * before it, or else it has no effect. `read-rights` has them in its output. Both have the revision
- * from which on these rights hold.
+ * `change-rights` has the permissions of all users in its value. It takes effect only if `at` is
+ * the revision of the previous change. `read-rights` has the permissions in its output. Both carry
+ * the revision from which these permissions apply.
  */
 export class RightsOverTime {
   /** Sorted by revision. */
@@ -38,7 +38,7 @@ export class RightsOverTime {
     this.#open = history.filter(({ f, type }) => f === 'change-rights' && type === 'info');
   }
 
-  /** The revision of the last change that was answered before the call. */
+  /** The revision of the last change that was acknowledged before the call. */
   before({ call }: Operation): number {
     return this.known.findLast(({ source }) => endOf(source) < call)?.revision ?? 0;
   }

@@ -1,6 +1,6 @@
 /**
- * Users may do what they have the right to, in the order of revisions. Each call of a user names
- * the rights that it needs.
+ * Checks that users can do what their permissions allow, in revision order. Each call of a user
+ * names the permissions that it requires.
  */
 import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
@@ -9,7 +9,7 @@ import { ruleChecker, type Rule } from './rules.ts';
 import { endOf, fieldOf, textFieldOf } from './values.ts';
 import type { Checker } from './verdict.ts';
 
-/** Their revision is that of the state which decided. */
+/** Calls whose revision is that of the state which authorized them. */
 const AT_REVISION: ReadonlySet<string> = new Set(['put', 'txn', 'list', 'local-list']);
 
 /** The user in the calls of a client that may do everything. */
@@ -36,13 +36,13 @@ function viewOf(history: readonly Operation[]): RightsHistory {
   });
   return {
     rights: new RightsOverTime(history),
-    // A watch may have been given up before it began, so only its events count.
+    // A watch may have been cancelled before it began, so only its events count.
     accepted: asked.filter(({ operation: { type, f } }) => type === 'ok' && f !== 'watch'),
     rejected: asked.filter(isRejected),
   };
 }
 
-/** The program around a node must not be taken for a guest either. */
+/** The program that embeds a node must not be treated as an anonymous user either. */
 function isRejected({ user, operation: { error } }: Asked): boolean {
   return error === 'denied' || (error === 'not-logged-in' && user === NODE);
 }
@@ -52,7 +52,7 @@ function missing({ rights }: Allowed, needs: readonly string[]): string | undefi
 }
 
 /**
- * An event may be sent later than its revision, so a right that was given since then counts. It may
+ * An event may be sent later than its revision, so a permission granted since then counts. It may
  * also arrive long after it was sent.
  */
 function whenAccepted(rights: RightsOverTime, { user, operation }: Asked): readonly Allowed[] {

@@ -1,5 +1,5 @@
 /**
- * The lives of sessions as the history shows them: `open-session` with `{ ttlMs }` (output: the
+ * The lifetimes of sessions as the history shows them: `open-session` with `{ ttlMs }` (output: the
  * id), `keep-alive`, `close-session` and `abandoned` with `{ session }`, and `sessions` (output:
  * the ids of open sessions). A client notes `exit` when an exit notice closed its session, and
  * `session-gone` when it saw something that only the end of a session can cause.
@@ -17,7 +17,7 @@ export interface SessionLife {
   readonly endings: readonly Operation[];
   /** Operations that show that the session had ended. */
   readonly signs: readonly Operation[];
-  /** Refused renewals, which show that its holder gave it up. */
+  /** Rejected renewals, which show that its holder gave it up. */
   readonly losses: readonly Operation[];
   /**
    * Whether an exit notice may end it at any time: it does not trap exits, and has edges that send

@@ -25,7 +25,7 @@ function sessionsIn(history: readonly Operation[]): Sessions {
 
 /**
  * A session lasts for its TTL from the call of its last renewal, on the client and on the cluster.
- * The client leaves out the drift of clocks, and its own clock may drift as much.
+ * The client subtracts an allowance for clock drift, and its own clock may drift as much again.
  */
 const hasReason: Rule<Sessions> = (sessions, { driftShare }) => {
   for (const operations of sessions) {

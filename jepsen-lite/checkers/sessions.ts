@@ -38,8 +38,8 @@ const noEarlyEnd: Rule<SessionHistory> = ({ lives }, { skewNs, driftShare }) => 
 };
 
 /**
- * Its holder gives a session up a little early, since its clock and the leader's differ. It does
- * not give it up long before, as it would if it believed a clock that leaps.
+ * A holder gives its session up slightly early, since its clock and the leader's differ. It must
+ * not do so much earlier, as it would if it trusted a clock that jumps.
  */
 const noEarlyLoss: Rule<SessionHistory> = ({ lives }, { skewNs, driftShare }) => {
   for (const { id, ttlNs, renewals, endings, losses, isClosable } of lives.values()) {

@@ -6,7 +6,7 @@ import { inEach, ruleChecker, type Contradiction, type Rule } from './rules.ts';
 import { byKey, endOf } from './values.ts';
 import type { Checker } from './verdict.ts';
 
-/** The operations of one set. Elements are told apart by their JSON text. */
+/** The operations of one set. Elements are identified by their JSON text. */
 interface SetHistory {
   /**
    * For each element, the calls that may have added it: all but those that certainly had no effect.
@@ -81,7 +81,7 @@ function isAccepted({ type, output }: Operation): boolean {
   return type === 'ok' && output === true;
 }
 
-/** If an add is refused because the element exists, another call added it. */
+/** If an add is rejected because the element exists, another call added it. */
 const rejectedForOthers: Rule<SetHistory> = ({ adds }) => {
   for (const [element, all] of adds) {
     const others = all.filter((one) => !isRejected(one));

@@ -1,6 +1,6 @@
 /**
- * Rules for the shape of a JSON value. They take the place of `zod` here, which would take longer
- * to load than most histories take to check.
+ * Rules for the shape of a JSON value. They replace `zod` here, which would take longer to load
+ * than most histories take to check.
  */
 
 /** A broken rule. Its text continues a sentence that begins with the path. */

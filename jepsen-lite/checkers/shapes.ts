@@ -1,7 +1,7 @@
 /**
- * The expected `value` and `output` of each operation, for each model. A file is checked against
- * them first: a checker skips operations that it does not understand, and would seem to have judged
- * them. Operations that a model ignores have no shape, and additional fields are kept.
+ * The expected `value` and `output` of each operation, for each model. A file is validated against
+ * them first: a checker skips operations that it does not understand, and would seem to have
+ * checked them. Operations that a model ignores have no shape, and additional fields are kept.
  */
 import { isLargeInteger, largeText } from '../history/large-numbers.ts';
 import type { Operation } from '../history/operation.ts';
@@ -281,11 +281,11 @@ const SHAPES: Readonly<Record<string, Shapes>> = {
   transactions,
 };
 
-/** Operations of one name that a model does not know, so that it left them out. */
+/** Operations of one name that a model skipped because it does not know them. */
 export interface LeftOut {
   readonly f: string;
   readonly count: number;
-  /** The place of the first one in the history. */
+  /** The index of the first one in the history. */
   readonly first: number;
 }
 
@@ -301,7 +301,7 @@ export function leftOutBy(model: string, history: readonly Operation[]): readonl
   return [...found.values()];
 }
 
-/** At most this many characters of a refused value are shown. */
+/** At most this many characters of a rejected value are shown. */
 const MOST_SHOWN = 60;
 
 /** The first rule of the model that the operation breaks; undefined if it breaks none. */

@@ -12,7 +12,7 @@ import type { Checker } from './verdict.ts';
 interface TimerHistory {
   readonly set: Operation | undefined;
   readonly cancel: Operation | undefined;
-  /** Answered reads. */
+  /** Completed reads. */
   readonly reads: readonly Operation[];
 }
 

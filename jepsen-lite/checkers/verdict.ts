@@ -16,9 +16,9 @@ export type Verdict =
       readonly further?: readonly Contradiction[];
     } & Contradiction)
   /**
-   * Neither could be shown, for the reason in `why`: a time limit, or a history that lacks
-   * something the checker needs. `provesNothing` means that the history only has too few operations
-   * to show anything.
+   * Neither `ok` nor `illegal` could be shown, for the reason in `why`: a time limit, or a history
+   * that lacks something the checker needs. `provesNothing` means that the history merely has too
+   * few operations to show anything.
    */
   | { readonly type: 'unknown'; readonly why: string; readonly provesNothing?: true };
 
@@ -27,7 +27,7 @@ export interface Contradiction {
   readonly message: string;
   /** The operations it is about, in order of their calls. */
   readonly operations: readonly Operation[];
-  /** What the sentence calls each of them, if it has names for them. */
+  /** The names that `message` uses for the operations, if any. */
   readonly names?: readonly string[];
 }
 
@@ -43,13 +43,13 @@ export interface CheckOptions {
   /** A monotonic clock in ms; `performance.now` when absent. */
   readonly now?: () => number;
   /**
-   * How far clocks may have been apart, in ms: what two clients believe at once for no longer than
-   * this is not held against the registry. 0 by default.
+   * The allowed clock skew, in ms. Two clients may hold conflicting beliefs for this long without a
+   * violation. 0 by default.
    */
   readonly skewMs?: number;
   /**
-   * The share of a duration by which clocks may drift apart. A session may end earlier by this
-   * share of its TTL, as its holder sees it. 0 by default.
+   * The fraction of a duration by which clocks may drift apart. A session may end earlier by this
+   * fraction of its TTL, as its holder sees it. 0 by default.
    */
   readonly driftShare?: number;
   /**
@@ -59,7 +59,7 @@ export interface CheckOptions {
   readonly marginMs?: number;
   /** The isolation that transactions must have; `strict-serializable` by default. */
   readonly level?: IsolationLevel;
-  /** The value that each register has at first. None by default: the key is absent. */
+  /** The initial value of each register. None by default: the key is absent. */
   readonly initial?: unknown;
 }
 
@@ -81,10 +81,10 @@ export function knownCheckOptions(options: CheckOptions): void {
 export interface Checker {
   /** The name that `--model` takes. */
   readonly name: string;
-  /** The promise that it checks, in one sentence. */
+  /** The guarantee that it checks, in one sentence. */
   readonly promise: string;
   check(history: readonly Operation[], options?: CheckOptions): Verdict;
-  /** For promises about an order: the order that was found, for display. */
+  /** For guarantees about an order: the order that was found, for display. */
   orders?(history: readonly Operation[], options?: CheckOptions): readonly PartOrder[];
 }
 
@@ -93,11 +93,11 @@ export interface PartOrder {
   /** The part's name: a key, or '' for the whole history. */
   readonly part: string;
   /**
-   * The operations that were placed, in order. In a `whole` order, every operation that must be
-   * placed is.
+   * The operations that were placed, in order. A `whole` order contains every operation that must
+   * be placed.
    */
   readonly order: readonly Operation[];
-  /** `stuck`: no order goes further. `gaveUp`: the search ended before it knew. */
+  /** `stuck`: no order can be extended further. `gaveUp`: the search ended without a result. */
   readonly end: 'whole' | 'stuck' | 'gaveUp';
   /** The operation that fits nowhere after `order`. */
   readonly stuck?: Operation;

@@ -5,11 +5,11 @@ import type { Outcome } from '../simulation/outcome.ts';
 /** Exit codes that scripts may rely on. */
 export const EXIT = {
   passed: 0,
-  /** A promise was broken. */
+  /** A guarantee was violated. */
   violation: 1,
   /** The command line, or a file it names, is wrong. */
   usage: 2,
-  /** Neither could be shown: a search gave up, or a run was interrupted. */
+  /** No verdict was reached: a search gave up, or a run was interrupted. */
   unknown: 3,
 } as const;
 
@@ -19,8 +19,8 @@ export function endWith(outcome: Outcome): void {
 }
 
 /**
- * The exit code for a thrown error. An error that is not an outcome says nothing about the
- * promises.
+ * The exit code for a thrown error. An error that is not an outcome implies nothing about the
+ * guarantees.
  */
 export function codeOfError(error: unknown): number {
   return error instanceof ExitError ? error.exitCode : EXIT.unknown;

@@ -67,13 +67,13 @@ function sizeText({ schedule }: ShrinkRun): string {
   return `${faults.length} faults, ${operations.length} operations, ${nodes} nodes`;
 }
 
-/** Prints the shrunk run for people, step by step, and how to repeat it. */
+/** Prints the shrunk run step by step, and how to repeat it. */
 export function printSavedRun({ record }: SavedRun): void {
   const lines = eventLines(record);
   if (lines.length > 0) printText('The shrunk run:');
   for (const line of lines) printText(line);
   const { violation } = record;
-  // The place of a thrown error was printed already.
+  // The location of a thrown error was printed already.
   if (violation !== undefined) printText(`In short: ${violation.message.split('\n', 1)[0]}`);
   printText(`Saved: ${record.replay}`);
 }

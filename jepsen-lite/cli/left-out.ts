@@ -1,4 +1,4 @@
-/** Operations that `check` did not judge, since the model does not know their names. */
+/** Operations that `check` skipped, since the model does not know their names. */
 import { leftOutBy } from '../checkers/shapes.ts';
 import type { Operation } from '../history/operation.ts';
 import { linesOf } from '../history/read.ts';

@@ -20,7 +20,7 @@ export async function machineTestOf(file: string): Promise<MachineTest | Cluster
   }
 }
 
-/** Whether such a value reaches the state machine cannot be seen, so it is no violation. */
+/** Only warns, since it is unknown whether such a value reaches the state machine. */
 function warnOfUses(uses: readonly Use[]): void {
   if (uses.length === 0) return;
   const lines = [
@@ -32,7 +32,7 @@ function warnOfUses(uses: readonly Use[]): void {
   process.stderr.write(`${lines.join('\n')}\n`);
 }
 
-/** Refuses options that only the registry has, by their names in the parsed flags. */
+/** Rejects options that only the registry has, by their names in the parsed flags. */
 export function checkNotWithMachine(
   command: Command,
   { machine }: { readonly machine?: string },

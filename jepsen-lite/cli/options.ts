@@ -54,7 +54,7 @@ export async function readText(file: string): Promise<string> {
   }
 }
 
-/** The text as one word of a command line for the shell. */
+/** Quotes the text as one shell word. */
 export function shellWord(text: string): string {
   return /^[\w./@%+=:,-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
@@ -65,7 +65,7 @@ export function numberUpTo(option: string, text: string, max: number): number {
   return value;
 }
 
-/** What `--faults` names: `all`, or a list; `where` continues the list of the known groups. */
+/** Parses `--faults`: `all`, or a list. `where` is appended to the error's list of known groups. */
 export function groupsOf<Group extends string>(
   text: string,
   known: readonly Group[],

@@ -1,4 +1,4 @@
-/** A client of etcd's API, whichever way its calls reach a node. */
+/** A client of etcd's API, independent of the transport. */
 import { HoldfastError } from '../../src/base/index.ts';
 import type { Draft, Message } from '../../src/gateways/etcd/api/index.ts';
 import { StatusCode, type Status } from '../../src/gateways/etcd/grpc/index.ts';
@@ -29,10 +29,10 @@ export interface EtcdCalls {
 }
 
 const PREFIX = 'etcdserver: ';
-/** With these texts a node says that it has not taken a call. */
+/** The error messages by which a node reports that it has not accepted a call. */
 const NOT_TAKEN: ReadonlySet<string> = new Set(['no leader', 'leader changed', 'not capable']);
 
-/** The end of a call as an error of the registry, which checkers understand. */
+/** Converts a call's status into a registry error, which checkers understand. */
 export function errorOf({ code, message }: Status): HoldfastError {
   const isPassing = code === StatusCode.unavailable || code === StatusCode.resourceExhausted;
   if (NOT_TAKEN.has(message.replace(PREFIX, ''))) {
@@ -44,7 +44,7 @@ export function errorOf({ code, message }: Status): HoldfastError {
   return new HoldfastError('invalid-argument', message, { outcome: 'not-applied' });
 }
 
-/** Makes a call at one node after another, until one takes it. */
+/** Tries a call on one node after another, until one accepts it. */
 export class EtcdClient implements EtcdCalls {
   readonly #nodes: () => readonly string[];
   readonly #ask: AskNode;

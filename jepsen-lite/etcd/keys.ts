@@ -1,4 +1,4 @@
-/** Keys as clients of etcd use them, with the calls of the registry. */
+/** The registry's key calls, implemented over etcd's API. */
 import type { Message } from '../../src/gateways/etcd/api/index.ts';
 import type { KeyCalls, ReadKey } from '../workloads/key-calls.ts';
 import type { EtcdCalls } from './calls.ts';

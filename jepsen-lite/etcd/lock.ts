@@ -8,7 +8,7 @@ import type { EtcdCalls } from './calls.ts';
 
 const EQUAL = 0;
 const CREATE_REVISION = 1;
-/** How often a transaction of unknown outcome is made again, which changes nothing twice. */
+/** How often a transaction of unknown outcome is tried. It is idempotent. */
 const TRIES = 5;
 
 export class EtcdLock {
@@ -27,7 +27,7 @@ export class EtcdLock {
 
   /**
    * Resolves once the lock is held. Rejects with `not-held` if the lease has ended, and with
-   * `timeout` after `polls` looks at the other keys.
+   * `timeout` after polling the other keys `polls` times.
    */
   static async take(
     etcd: EtcdCalls,

@@ -5,7 +5,7 @@ import type { FaultTargets } from './fault-targets.ts';
 
 const MOVING = 0.6;
 
-/** All nodes move at once, each with a list that says where the others are now. */
+/** All nodes move at once, each with a list of the other nodes' current addresses. */
 export function drawMoveOfAll(dice: Dice, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   const atMs = Math.round(faultsMs * dice.between(0.1, 0.6));
@@ -25,8 +25,8 @@ export function drawAddressChanges(dice: Dice, targets: FaultTargets): Fault[] {
     const [node, isNew] = [dice.pick(nodes), dice.chance(MOVING)];
     faults.push({ type: 'address', atMs, forMs: someMs(0.05, 4), node, isNew, peers });
   }
-  // Then all nodes move at once, each with a list that says where the others are now. Earlier lists
-  // may be out of date, so every node gets a new one before.
+  // Then all nodes move at once, each with a list of the current addresses. Earlier lists may be
+  // stale, so every node gets a new one first.
   for (const atMs of [0.4, 0.7, 0.75].map((part) => Math.round(part * faultsMs))) {
     for (const [i, node] of nodes.entries()) {
       const early = atMs - Math.round((nodes.length - i) * 2 * electionTimeoutMs);

@@ -1,6 +1,7 @@
 /**
- * Faults during the first start of a cluster. A cluster is founded once all its founding nodes have
- * met; these faults hit it before that, and while some nodes have not learned of it yet.
+ * Faults during bootstrap, the first start of a cluster. Bootstrap completes once all initial
+ * members have contacted each other; these faults hit before that, and while some nodes have not
+ * learned of it yet.
  */
 import type { Dice } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
@@ -12,7 +13,7 @@ const LATE = 0.3;
 const RESTARTED = 0.5;
 /** The share of runs in which two nodes cannot reach each other at first. */
 const PARTED = 0.7;
-/** The share of those runs in which a node loses its disk after it has met the others. */
+/** The share of those runs in which a node loses its disk after it has contacted the others. */
 const HALF_BOOTSTRAPPED = 0.6;
 const LOST_DISKS = 0.4;
 
@@ -43,7 +44,7 @@ export function drawBootstrapFaults(dice: Dice, targets: FaultTargets): Fault[] 
 /**
  * Two nodes cannot reach each other. One of them restarts and learns of the cluster from a third
  * node, while the other still waits. Then the first loses its disk while the third is cut off. The
- * two remaining nodes are then in the state they had before the cluster was founded.
+ * two remaining nodes are then in the state they had before the bootstrap.
  */
 function drawParted(
   dice: Dice,

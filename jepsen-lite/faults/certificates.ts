@@ -13,7 +13,7 @@ export function drawCertificateFaults(dice: Dice, targets: FaultTargets): Fault[
     faults.push({ type: 'certificate', atMs, forMs: 0, node });
     atMs += someMs(1, 20);
   }
-  // An empty node has to let the leader in before it knows its cluster.
+  // An empty node has to accept the leader's certificate before it knows its cluster.
   for (; atMs < faultsMs; atMs += someMs(10, 60)) {
     faults.push({ type: 'wipe', atMs, forMs: someMs(0.1, 4), node: dice.pick(nodes) });
   }

@@ -1,4 +1,4 @@
-/** Draws all faults of a run, with their places and times, from a seed, before the run begins. */
+/** Draws all faults of a run, with their targets and times, from a seed, before the run begins. */
 import type { Dice } from '../simulation/random.ts';
 import { LEADER } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
@@ -6,7 +6,7 @@ import { linksOf } from './partition-links.ts';
 import { drawStories } from './fault-sequences.ts';
 import type { ClientCutFault, DiskFault, Fault, PartitionShape } from './fault.ts';
 
-/** What a single fault is drawn from. */
+/** The inputs for drawing a single fault. */
 export interface Draw {
   readonly dice: Dice;
   readonly targets: FaultTargets;
@@ -38,8 +38,8 @@ const NEEDS_PEERS: ReadonlySet<string> = new Set([
   'transfer',
 ]);
 /**
- * The largest clock drift under which time-based promises must hold: clients leave this share of a
- * TTL unused (`DRIFT_SHARE` in `src/client/sessions/client-session.ts`).
+ * The largest clock drift under which time-based guarantees must hold: clients leave this share of
+ * a TTL unused (`DRIFT_SHARE` in `src/client/sessions/client-session.ts`).
  */
 export const DECLARED_DRIFT: number = 1 / 64;
 /** The largest drift of a clock's own rate. The rest of the declared drift is for clock jumps. */
@@ -77,7 +77,7 @@ export function drawFaults(dice: Dice, targets: FaultTargets): Fault[] {
     .toSorted((a, b) => a.atMs - b.atMs);
 }
 
-/** A fault of this kind; of those that depend on nothing but the targets. */
+/** Draws a fault of this kind, which must be one that depends only on the targets. */
 export function drawFault(kind: string, draw: Draw): Fault {
   const drawn = DRAWS[kind];
   if (drawn === undefined) throw new Error(`${kind} cannot be drawn alone`);

@@ -1,8 +1,8 @@
-/** Evidence that a fault acted. A cut link that carries nothing has tested nothing. */
+/** Evidence that a fault took effect. A cut link that carries no traffic has tested nothing. */
 import type { InjectedFault } from '../simulation/run-record.ts';
 
 export class Evidence {
-  /** The reason to show if the fault never acts. */
+  /** The reason to show if the fault never takes effect. */
   readonly lack: string;
   readonly #hasActed: () => boolean;
   #atEnd: boolean | undefined = undefined;
@@ -22,7 +22,7 @@ export class Evidence {
   }
 }
 
-/** @param hits a counter that rises whenever such a fault acts */
+/** @param hits a counter that rises whenever such a fault takes effect */
 export function rising(lack: string, hits: () => number): Evidence {
   const before = hits();
   return new Evidence(lack, () => hits() > before);
@@ -38,7 +38,7 @@ interface Effect {
   readonly evidence?: Evidence;
 }
 
-/** The effect as the record has it: a fault that did not act has no targets. */
+/** The effect as it is recorded: a fault that had no effect has no targets. */
 export function seenEffect(effect: Effect): Pick<InjectedFault, 'targets' | 'note'> {
   const { targets, note, evidence } = effect;
   if (evidence?.hasActed === false) return { targets: [], note: `no effect: ${evidence.lack}` };

@@ -1,12 +1,12 @@
 /**
- * Faults that need more than a moment in a running cluster. Some seeds have one or more of these
- * kinds, in addition to the faults that every run may have.
+ * Extras: optional fault types that involve more than one moment in a running cluster. Some seeds
+ * have one or more of these kinds, in addition to the faults that every run may have.
  */
 import { Dice, randomFor } from '../simulation/random.ts';
 
 /** For each name, the share of the seeds that have it. */
 const SHARES = {
-  /** Links are cut, nodes are restarted or late, and disks are lost while a cluster is founded. */
+  /** Links are cut, nodes are restarted or late, and disks are lost during bootstrap. */
   founding: 0.25,
   /** Another cluster of the same name is in the network, and a host moves from it to this one. */
   neighbour: 0.15,
@@ -26,25 +26,25 @@ const SHARES = {
   olderCopies: 0.15,
   /** Nodes restart without the journals of their stores. */
   journals: 0.1,
-  /** Nodes have little memory for the state, and it becomes full. */
+  /** Nodes have a small memory budget for the state, and it fills up. */
   memory: 0.1,
-  /** Commands that are applied in steps take several turns, and other things happen in between. */
+  /** Commands that are applied in steps span several loop iterations, with other events between. */
   steps: 0.3,
   /** Nodes need certificates, which are renewed. */
   certificates: 0.15,
-  /** After a start, nodes need long to apply their logs, and the leader ends meanwhile. */
+  /** After a start, nodes apply their logs slowly, and the leader is killed meanwhile. */
   slowApplying: 0.15,
   /** Frozen processes wake up when another one has taken over their store. */
   frozenOwners: 0.1,
-  /** Commands that were answered arrive once more, late. */
+  /** Commands that have already completed are delivered once more, late. */
   lateCommands: 0.2,
-  /** The leader stands still, with its connections open, until it is replaced. */
+  /** The leader freezes, with its connections open, until it is replaced. */
   frozenLeaders: 0.1,
   /** The links of a node are slower than the election timeout, and reads there have to finish. */
   slowLinks: 0.1,
   /** Messages between nodes arrive again, also in later terms and after restarts. */
   lateMessages: 0.25,
-  /** Responses to clients are lost or arrive twice, and clients send their calls again. */
+  /** Responses to clients are lost or arrive twice, and clients retry their calls. */
   lostResponses: 0.25,
 } as const;
 
@@ -67,7 +67,7 @@ const AWAITING_MENDS: ReadonlySet<Extra> = new Set<Extra>();
 /** The extras of a seed. One number is drawn for each name, so that a new name changes no other. */
 export function drawExtras(seed: number): readonly Extra[] {
   const dice = new Dice(randomFor(seed, 'extras'));
-  // These dice give no repeats to the seeds up to 7, whose runs the manual and the tests describe.
+  // This generator draws no repeats for the seeds up to 7, which the manual and the tests describe.
   const ofRepeats = new Dice(randomFor(seed, 'kinds of calls'));
   const drawn = EXTRAS.filter((extra) =>
     (REPEATS.includes(extra) ? ofRepeats : dice).chance(SHARES[extra]),

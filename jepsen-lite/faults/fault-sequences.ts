@@ -23,7 +23,7 @@ const CLIENT_SLEEP_MS = [2_200, 4_000] as const;
 /** Time in which clients take locks again. */
 const AWAKE_MS = [1_000, 4_000] as const;
 
-/** The share in which one clock of a machine leaps alone. */
+/** The share in which one clock of a machine jumps independently of the others. */
 const CLOCK_LEAPS = 0.25;
 const LONGEST_LEAP_MS = 90 * 86_400_000;
 
@@ -93,9 +93,9 @@ function drawCoup(
 }
 
 /**
- * A leader receives its followers' answers late, and is then cut off. The answers are old when they
- * arrive, while the other nodes elect a new leader, which the old one does not learn of for as
- * long.
+ * A leader receives its followers' responses late, and is then cut off. The responses are stale
+ * when they arrive. Meanwhile the other nodes elect a new leader, and the old one does not notice
+ * for as long as the delay.
  */
 function drawLateResponses(
   dice: Dice,
@@ -152,9 +152,9 @@ function drawSlowVoters(dice: Dice, targets: FaultTargets): Fault[] {
 }
 
 /**
- * A bare majority acknowledges entries that the other nodes do not receive. One node of it loses
- * its disk, restarts at once, and is cut off from the rest of that majority while it is being
- * filled again. If its vote counted, it would now elect a node that lacks those entries.
+ * A bare majority acknowledges entries that the other nodes do not receive. One of its nodes loses
+ * its disk, restarts at once, and is cut off from the rest of that majority while it catches up. If
+ * its vote counted, it would now elect a node that lacks those entries.
  */
 function drawLostVotes(dice: Dice, { nodes, electionTimeoutMs, faultsMs }: FaultTargets): Fault[] {
   const faults: Fault[] = [];
@@ -166,7 +166,7 @@ function drawLostVotes(dice: Dice, { nodes, electionTimeoutMs, faultsMs }: Fault
     const behind = order.slice(majority);
     const keepers = order.slice(0, majority).filter((node) => node !== wiped);
     const partAtMs = atMs + Math.round(electionTimeoutMs * dice.between(0.5, 1.5));
-    // All of this happens before the leader gives up; from here on it receives no reply that
+    // All of this happens before the leader steps down; from here on it receives no reply that
     // counts.
     const wipeAtMs = partAtMs + Math.round(electionTimeoutMs * dice.magnitude(0.03, 0.3));
     const awayMs = Math.round(electionTimeoutMs * dice.magnitude(0.01, 0.1));
@@ -202,8 +202,8 @@ function drawLostVotes(dice: Dice, { nodes, electionTimeoutMs, faultsMs }: Fault
 }
 
 /**
- * Now a client and now a leader sleeps for so long that another one has taken over when it wakes. A
- * process that trusts a clock that stood still goes on as if nothing had happened.
+ * Clients and leaders sleep for so long that another one has taken over when they wake. A process
+ * that trusts a clock that stopped would continue as if nothing had happened.
  */
 function drawLongSleeps(
   dice: Dice,

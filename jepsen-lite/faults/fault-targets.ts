@@ -6,10 +6,10 @@ export interface FaultTargets {
   readonly faultsMs: number;
   /** The cluster's election timeout, which sets the time scale of faults. */
   readonly electionTimeoutMs: number;
-  /** Leaders that are lost one after the other each get this much time, or as much as is drawn. */
+  /** The minimum time that each leader keeps its role when leaders are lost in succession. */
   readonly leastReignMs?: number;
   /** The kinds to draw; all if absent. */
   readonly kinds?: ReadonlySet<string>;
-  /** Clocks may drift without limit, since no promise of the run relies on them. */
+  /** Clocks may drift without limit, since no guarantee of the run relies on them. */
   readonly clocksMayPart: boolean;
 }

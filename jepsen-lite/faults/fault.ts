@@ -41,7 +41,7 @@ export interface PartitionFault extends Timed {
   readonly type: 'partition';
   readonly shape: PartitionShape;
   readonly links: readonly DirectedLink[];
-  /** The links are cut and healed in turns of this length; 0: cut all the time. */
+  /** The links alternate between cut and healed at this interval; 0: cut all the time. */
   readonly flapMs: number;
 }
 
@@ -54,7 +54,7 @@ export interface WeatherFault extends Timed {
   readonly delayMs: number;
   /** A bit of the frame is flipped. */
   readonly corrupt: number;
-  /** What would be lost breaks its connection. */
+  /** A message that would be lost breaks its connection instead. */
   readonly isOverTcp?: true;
 }
 
@@ -64,7 +64,7 @@ export interface SlowLinkFault extends Timed {
   readonly from: string;
   readonly to: string;
   readonly delayMs: number;
-  /** Its bandwidth; absent: unlimited in simulated clusters, and 100 in those of processes. */
+  /** Its bandwidth. If absent: unlimited in simulated clusters, and 100 on real processes. */
   readonly bytesPerMs?: number | undefined;
 }
 
@@ -86,18 +86,18 @@ export interface PowerLossFault extends Timed {
   readonly type: 'powerLoss';
 }
 
-/** The process stands still (SIGSTOP, a blocked event loop) and then continues. */
+/** The process is paused (SIGSTOP, a blocked event loop) and then continues. */
 export interface PauseFault extends Timed {
   readonly type: 'pause';
   readonly node: NodeTarget;
   /**
-   * The whole machine sleeps, like a laptop: its monotonic clock stands still too, as on Linux, and
-   * only its uptime counts the time.
+   * The whole machine sleeps, like a laptop: its monotonic clock stops too, as on Linux, and only
+   * its uptime counts the time.
    */
   readonly asleep?: boolean | undefined;
 }
 
-/** A client's event loop stands still. */
+/** A client's event loop is blocked. */
 export interface ClientPauseFault extends Timed {
   readonly type: 'clientPause';
   /** Counts from 0. */
@@ -118,7 +118,7 @@ export interface ClientCutFault extends Timed {
 export interface ClockRateFault extends Timed {
   readonly type: 'clockRate';
   readonly node: NodeTarget;
-  /** 1 is right. */
+  /** 1 is the correct rate. */
   readonly rate: number;
 }
 
@@ -130,8 +130,8 @@ export interface ClockJumpFault extends Timed {
 }
 
 /**
- * One clock of a machine leaps ahead alone, and back after `forMs`: the uptime, as in a container
- * that is shown that of its host, or the wall clock, as when people set it. It must do no harm.
+ * One clock of a machine jumps ahead alone, and back after `forMs`: the uptime, as in a container
+ * that sees its host's uptime, or the wall clock, as when it is set by hand. It must do no harm.
  */
 export interface ClockLeapFault extends Timed {
   readonly type: 'clockLeap';
@@ -192,7 +192,7 @@ export interface OldDiskFault extends Timed {
 export interface MembershipFault extends Timed {
   readonly type: 'membership';
   readonly node: NodeTarget;
-  /** `remove` also takes the node's disk away; `join` adds a new node as a learner. */
+  /** `remove` also wipes the node's disk; `join` adds a new node as a learner. */
   readonly how: 'demote' | 'remove' | 'join';
 }
 
@@ -214,8 +214,8 @@ export interface CopyFault extends Timed {
 }
 
 /**
- * The node's process stands still. After `forMs` another process starts on its disk, and then the
- * first one goes on.
+ * The node's process freezes. After `forMs` another process starts on its disk, and then the first
+ * one resumes.
  */
 export interface FrozenOwnerFault extends Timed {
   readonly type: 'frozenOwner';
@@ -246,8 +246,8 @@ export interface ApplyFault extends Timed {
 }
 
 /**
- * A client fills the memory that the nodes have for the state, and goes on writing. After `forMs`
- * it deletes what it wrote.
+ * A client fills the nodes' memory budget for the state, and keeps writing. After `forMs` it
+ * deletes what it wrote.
  */
 export interface FullMemoryFault extends Timed {
   readonly type: 'fullMemory';
@@ -271,7 +271,7 @@ export interface AddressFault extends Timed {
   readonly node: NodeTarget;
   /** Its peers find it at a new address from then on. */
   readonly isNew: boolean;
-  /** The founding nodes with their current addresses, with their first ones, or an empty list. */
+  /** The initial members with their current addresses, with their first ones, or an empty list. */
   readonly peers: 'today' | 'first' | 'none';
 }
 
@@ -281,17 +281,19 @@ export interface CertificateFault extends Timed {
   readonly node: NodeTarget;
 }
 
-/** Leadership is handed over. */
+/** Leadership is transferred. */
 export interface TransferFault extends Timed {
   readonly type: 'transfer';
   readonly to: string;
 }
 
-/** The node ends, and is restarted after `forMs` as a release that knows other levels. */
+/**
+ * The node ends, and is restarted after `forMs` as a release that supports other cluster levels.
+ */
 export interface UpgradeFault extends Timed {
   readonly type: 'upgrade';
   readonly node: NodeTarget;
-  /** The highest level that this release knows. */
+  /** The highest cluster level that this release supports. */
   readonly newestLevel: number;
   /** The node keeps the cluster at its level until an operator raises it. */
   readonly holdsLevel: boolean;
@@ -299,7 +301,7 @@ export interface UpgradeFault extends Timed {
   readonly power: boolean;
 }
 
-/** An operator asks for the highest level that the members know. */
+/** An operator requests the highest cluster level that the members support. */
 export interface RaiseLevelFault extends Timed {
   readonly type: 'raiseLevel';
 }

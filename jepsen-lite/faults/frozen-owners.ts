@@ -1,4 +1,4 @@
-/** Processes that stand still until another one has taken over their store, and then go on. */
+/** Processes that freeze until another one has taken over their store, and then resume. */
 import type { Dice } from '../simulation/random.ts';
 import { LEADER, type Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';

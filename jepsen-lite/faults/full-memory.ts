@@ -1,4 +1,4 @@
-/** Times at which the memory for the state becomes full. */
+/** Periods in which the memory budget for the state is exhausted. */
 import type { Dice } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';

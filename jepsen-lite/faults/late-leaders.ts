@@ -1,9 +1,9 @@
-/** Leaders that respond late: they stand still, or are far from a follower. */
+/** Leaders that respond late: they are frozen, or have a slow link to a follower. */
 import type { Dice } from '../simulation/random.ts';
 import { LEADER, type Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
-/** The leader stands still, with its connections open, until another one is elected. */
+/** The leader freezes, with its connections open, until another one is elected. */
 export function drawFrozenLeaders(dice: Dice, targets: FaultTargets): Fault[] {
   return drawPeriods(dice, targets).map((period) => ({ type: 'pause', node: LEADER, ...period }));
 }

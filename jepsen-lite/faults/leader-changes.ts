@@ -1,4 +1,4 @@
-/** Short faults that change what an old message or call meets when it arrives again. */
+/** Short faults that change the state in which an old message or call arrives again. */
 import type { Dice } from '../simulation/random.ts';
 import { drawFault } from './draw-faults.ts';
 import type { FaultTargets } from './fault-targets.ts';
@@ -18,9 +18,9 @@ export function drawLeaderChanges(dice: Dice, targets: FaultTargets): Fault[] {
 }
 
 /**
- * Nodes return to a role that they had before, so an old message meets a state like the one that it
- * was meant for. A leader hands over and takes over again, while the requests of one follower are
- * still on their way to it. Then a follower restarts twice within one term.
+ * Nodes return to a role that they had before, so an old message finds a state like the one that it
+ * was meant for. A leader transfers leadership and regains it, while one follower's requests to it
+ * are still in transit. Then a follower restarts twice within one term.
  */
 export function drawReturns(dice: Dice, targets: FaultTargets): Fault[] {
   const { electionTimeoutMs, faultsMs, nodes } = targets;

@@ -1,9 +1,9 @@
-/** Stores whose journal is gone, and with it their newest part. */
+/** Stores that lose their journal, and with it their newest writes. */
 import type { Dice } from '../simulation/random.ts';
 import { LEADER, type Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
-/** Several, since a disk must not be damaged at every moment. */
+/** Draws several, since damaging a disk is not allowed at every moment. */
 export function drawLostJournals(dice: Dice, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   const someMs = (from: number, to: number): number =>

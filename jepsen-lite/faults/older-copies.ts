@@ -4,7 +4,7 @@ import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { bothWays } from './partition-links.ts';
 
-/** Several copies, one after the other, since a copy cannot be put back at every moment. */
+/** Draws several copies in sequence, since a rollback is not allowed at every moment. */
 export function drawOlderCopies(dice: Dice, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   if (nodes.length < 3) return [];

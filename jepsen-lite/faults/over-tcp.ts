@@ -1,7 +1,7 @@
-/** What bad weather does to real sockets. */
+/** Adapts the `weather` fault (an unreliable network) to real sockets. */
 import type { Fault } from './fault.ts';
 
-/** Weather that would only repeat messages delays them by as much. */
+/** A `weather` fault that would only repeat messages delays them by at least this much. */
 const LEAST_DELAY_MS = 20;
 
 /**

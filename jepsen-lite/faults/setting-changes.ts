@@ -43,7 +43,7 @@ export function drawSettingChanges(
   return faults.filter((fault) => fault.atMs < faultsMs);
 }
 
-/** No node that has the former settings is left to tell the others of them. */
+/** No node with the former settings is left to report them to the other nodes. */
 function drawChangeAtOnce(
   dice: Dice,
   { nodes, electionTimeoutMs }: FaultTargets,

@@ -1,7 +1,7 @@
 import type { Operation } from './operation.ts';
 import { timeText } from './unit.ts';
 
-/** Calls that read. For these, an empty output is as meaningful as a value. */
+/** Read calls. For these, an empty output is as meaningful as a value. */
 const LOOKS: ReadonlySet<string> = new Set(['get', 'read', 'leader', 'ephemeral']);
 /** At most this many characters of a value or output are shown. */
 const MOST_CHARACTERS = 120;
@@ -58,7 +58,7 @@ function outcomeOf({ f, type, output, error }: Operation): string {
   return LOOKS.has(f) ? 'nothing' : 'ok';
 }
 
-/** JSON, cut if it is long. */
+/** The value as JSON, truncated if it is long. */
 export function short(value: unknown): string {
   const text = JSON.stringify(value) ?? 'nothing';
   return text.length <= MOST_CHARACTERS ? text : `${text.slice(0, MOST_CHARACTERS)} ...`;

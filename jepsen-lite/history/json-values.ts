@@ -1,4 +1,4 @@
-/** Reads JSON that is not one value a line: one array, or objects that take several lines each. */
+/** Reads JSON that is not one value per line: one array, or objects that span several lines. */
 import { HistoryError, parseJson } from './format.ts';
 import type { Located } from './jepsen/edn.ts';
 

@@ -38,7 +38,7 @@ export function isLargeInteger(value: unknown): value is string {
   return typeof value === 'string' && /^-?\d{16,}$/.test(value) && !Number.isSafeInteger(+value);
 }
 
-/** Continues the text of a rule that a large number has broken. */
+/** Returns the suffix for the message of a rule that a large number has broken. */
 export function largeText(value: string): string {
   return `, not ${value}: a number beyond 2^53 can only be a value or a name`;
 }

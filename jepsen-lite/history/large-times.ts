@@ -1,4 +1,4 @@
-/** Times beyond 2^53, such as nanoseconds since 1970, stay exact by counting from the first. */
+/** Keeps times beyond 2^53, such as nanoseconds since 1970, exact by counting from the first. */
 import { HistoryError } from './format.ts';
 import type { Located } from './jepsen/edn.ts';
 import { isLargeInteger } from './large-numbers.ts';

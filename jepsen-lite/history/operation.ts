@@ -1,6 +1,6 @@
 /**
- * The calls of clients and their results: one operation a line of JSON, so that any program can
- * write a history and have it checked.
+ * Client calls and their results. Each operation is one line of JSON, so that any program can write
+ * a history and have it checked.
  */
 
 /**
@@ -19,7 +19,7 @@ export interface Operation {
   readonly process: number;
   /** The name of the call: `get`, `put`, `cas`, `delete`, `lock`, `unlock`, ... */
   readonly f: string;
-  /** The key that was called on; absent if the call concerns everything. */
+  /** The key of the call; absent if the call concerns all keys. */
   readonly key?: string;
   /** The argument of the call; for `cas` it is `[from, to]`. */
   readonly value?: unknown;

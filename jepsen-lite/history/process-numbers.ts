@@ -4,7 +4,7 @@
  */
 export class ProcessNumbers {
   readonly #create: () => number;
-  /** Those without a call in progress. */
+  /** The process numbers without a call in progress. */
   readonly #free: number[];
   #current: number;
 
@@ -15,7 +15,7 @@ export class ProcessNumbers {
     this.#free = [this.#current];
   }
 
-  /** For what the client notes by itself. */
+  /** The process number for the client's notes, which are not calls. */
   get current(): number {
     return this.#current;
   }
@@ -25,7 +25,7 @@ export class ProcessNumbers {
     return this.#current;
   }
 
-  /** A process that never learns the outcome of its call makes no other one. */
+  /** Ends a call. If its outcome is unknown, the process number is never reused. */
   end(process: number, isKnown: boolean): void {
     if (!isKnown) this.#current = this.#create();
     this.#free.push(isKnown ? process : this.#current);

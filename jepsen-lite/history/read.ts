@@ -12,7 +12,7 @@ import type { Operation } from './operation.ts';
 
 /** Bytes that are read at once. */
 const CHUNK = 1 << 20;
-/** A first line that begins an array, or an object that is no whole operation. */
+/** A first line that begins an array, or an object that is not a complete operation. */
 const BEGINS_DOCUMENT = /^\s*(?:\[|\{(?!(?=.*"call"\s*:).*\}\s*$))/s;
 
 /**
@@ -54,7 +54,7 @@ function encodingOf([first, second]: Uint8Array): string {
 
 /**
  * The line on which each operation of a history began in its file.
- * @param history as `parseHistory` or `readHistory` returned it; others have no lines
+ * @param history as `parseHistory` or `readHistory` returned it; other histories have no lines
  */
 export function linesOf(history: readonly Operation[]): readonly number[] {
   return linesRead.get(history) ?? [];
@@ -111,7 +111,7 @@ class Reader {
     this.#lines.push(line);
   }
 
-  /** Returns the events if the text has Jepsen's, and otherwise adds its operations. */
+  /** Returns the events if the text is a Jepsen history, and otherwise adds its operations. */
   #readDocument(text: string): Iterable<Event> | undefined {
     if (!isJson(text)) return eventsOf(text);
     const values = jsonValues(text);

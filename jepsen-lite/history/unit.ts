@@ -1,16 +1,16 @@
-/** What the times of a history count. */
+/** The unit of a history's times. */
 import type { Operation } from './operation.ts';
 
-/** `tick`: something else than nanoseconds, such as steps of a program, or its own unit. */
+/** `tick`: any unit other than nanoseconds, such as the steps of a program. */
 export type TimeUnit = 'ns' | 'tick';
 
-/** No client calls as quickly as this on average, so smaller numbers count something else. */
+/** No client calls this fast on average, so smaller numbers cannot be nanoseconds. */
 const LEAST_NS_PER_CALL = 1_000;
 const NS_PER_MS = 1e6;
 
 let shown: TimeUnit = 'ns';
 
-/** In which unit texts of this process, or page, show times from now on. */
+/** Sets the unit in which this process, or page, shows times from now on. */
 export function showTimesIn(unit: TimeUnit = 'ns'): void {
   shown = unit;
 }

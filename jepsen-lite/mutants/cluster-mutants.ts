@@ -1,6 +1,6 @@
 /**
- * Bugs in founding a cluster, in its membership, and in the assumptions that nodes make about each
- * other.
+ * Bugs in a cluster's bootstrap, in its membership, and in the assumptions that nodes make about
+ * each other.
  */
 import type { Mutant } from './mutant.ts';
 
@@ -99,7 +99,7 @@ export const clusterMutants: readonly Mutant[] = [
     file: 'src/log-store/block-backend.js',
     text: 'pending.then(() => this.#checkNotLost())',
     replacement: 'pending',
-    // The node would notice by itself before it answers.
+    // Without this edit, the node would detect the loss by itself before it responds.
     also: [
       {
         file: 'src/node/disk/disk-writer.js',

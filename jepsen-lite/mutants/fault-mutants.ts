@@ -1,5 +1,6 @@
 /**
- * Faults that do nothing. No cluster could show that, so a situation that no longer occurs has to.
+ * Mutants that disable a fault of the simulation. They cause no violation, so they must be detected
+ * by a situation that no longer occurs.
  */
 import type { Mutant } from './mutant.ts';
 

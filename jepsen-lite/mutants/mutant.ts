@@ -1,6 +1,6 @@
 /**
- * A planted bug. A checker that has never found anything proves nothing, so known bugs test the
- * checkers. Their texts are those of the build, which is what runs and what users have.
+ * A planted bug (mutant). A checker that has never found anything proves nothing, so known bugs
+ * test the checkers. The edits apply to the build's text, which is what runs and what users have.
  */
 
 import type { Plan } from '../exploration/budget.ts';
@@ -27,7 +27,7 @@ export interface Mutant extends Edit {
   readonly also?: readonly Edit[];
   /** The workload of its runs; if absent, each seed draws one. */
   readonly workload?: string;
-  /** The number of founding nodes; if absent, each seed draws it. */
+  /** The number of initial members; if absent, each seed draws it. */
   readonly nodes?: number;
   /** The extras of its runs; if absent, each seed draws them. */
   readonly extras?: readonly Extra[];

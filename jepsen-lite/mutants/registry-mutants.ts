@@ -1,4 +1,6 @@
-/** Bugs in promises of the registry that go beyond a log, and bugs that other systems have had. */
+/**
+ * Bugs in the registry's guarantees beyond those of a log, and bugs that other systems have had.
+ */
 import type { Mutant } from './mutant.ts';
 
 /** The workload in which clients check everything about their own keys. */

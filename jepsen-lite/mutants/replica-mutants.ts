@@ -1,4 +1,4 @@
-/** Bugs of identical replicas: in the bootstrap rule, the policy and the hand-over. */
+/** Bugs of identical replicas: in the bootstrap rule, the policy and the handover. */
 import { REPLICAS, type Mutant } from './mutant.ts';
 
 const RULE = 'src/replica/bootstrap-rule.js';

@@ -149,8 +149,8 @@ export const replicationMutants: readonly Mutant[] = [
         replacement: 'const agreed = result.hintIndex;',
       },
       {
-        // Without this edit it would still go back by at least one entry, and find the place in the
-        // end.
+        // Without this edit it would still go back by at least one entry, and eventually find the
+        // matching index.
         file: 'src/raft/progress.js',
         text: 'Math.min(prev, agreed + 1)',
         replacement: 'agreed + 1',

@@ -1,4 +1,4 @@
-/** Bugs in who may do what, most of them such as other systems have had. */
+/** Authorization bugs, most of them like those that other systems have had. */
 import type { Mutant } from './mutant.ts';
 
 const RIGHTS = 'rights';

@@ -25,8 +25,8 @@ const LONGEST_RUN_MS = 180_000;
 const EXPLORATION_BYTES = 2 ** 30;
 const SHRINK_SLOWNESS = 20;
 /**
- * A situation counts as missing once the sound build met it this many times and the changed one
- * never did.
+ * A situation counts as missing once the original build reached it this many times and the mutated
+ * one never did.
  */
 const MET_BEFORE_MISSED = 5;
 

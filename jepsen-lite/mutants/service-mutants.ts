@@ -1,4 +1,4 @@
-/** Bugs that clients see: in reads, answers, locks, expiry and watches. */
+/** Bugs that clients see: in reads, results, locks, expiry and watches. */
 import type { Mutant } from './mutant.ts';
 
 const READS = 'src/raft/reads.js';

@@ -15,7 +15,7 @@ const BROKEN_OFF: Sound = { passes: false, met: {} };
 export class Soundness {
   readonly #longestMs: number;
   readonly #known = new Map<string, Sound>();
-  /** Trials, by the wishes for their runs. */
+  /** Trials, by the `Wishes` of their runs. */
   readonly #trials = new Map<string, Trial>();
 
   constructor(longestMs: number) {

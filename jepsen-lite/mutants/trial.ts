@@ -17,7 +17,7 @@ export class TrialOver extends Error {
 
 function start(): { readonly child: ChildProcess; readonly lastWords: () => string } {
   const child = fork(MAIN, [], { stdio: ['ignore', 'ignore', 'pipe', 'ipc'] });
-  // The code that waits for an answer receives the end of the process.
+  // Ignored: the code that waits for a response is notified of the process's exit.
   child.on('error', () => {});
   let said = '';
   child.stderr?.setEncoding('utf8').on('data', (text: string) => {

@@ -1,7 +1,7 @@
 /**
- * Loaded into the process of a node before anything else (`--import`). Replaces the platform's
- * clock and timers, so that another process can make them run wrong. Connections to other nodes
- * lead to proxies, if the node has the right address.
+ * Loaded into a node's process before anything else (`--import`). Replaces the platform's clock and
+ * timers, so that another process can skew them. Connections to other nodes are routed to proxies,
+ * if the node has the right address.
  */
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
@@ -14,18 +14,18 @@ const platformNow = performance.now.bind(performance);
 const platformTimeout = globalThis.setTimeout;
 
 let rate = 1;
-/** The time shown at the platform's `sinceMs`; the rate has not changed since. */
+/** The time that the clock showed at platform time `sinceMs`; the rate has not changed since. */
 let shownMs = platformNow();
 let sinceMs = shownMs;
-/** The machine is about to sleep: its monotonic clock leaves out the next long gap. */
+/** The machine is about to sleep: its monotonic clock skips the next long gap. */
 let isFallingAsleep = false;
 let asleepMs = 0;
 let readAtMs = shownMs;
 
-/** A shorter gap between two readings is no sleep. A node reads the clock with every tick. */
+/** A shorter gap between two readings is not a sleep. A node reads the clock with every tick. */
 const LEAST_SLEEP_MS = 100;
 
-/** The time since the start, with the time asleep. */
+/** The time since the start, including time spent asleep. */
 function now(): number {
   return shownMs + (platformNow() - sinceMs) * rate;
 }

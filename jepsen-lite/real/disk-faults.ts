@@ -28,7 +28,7 @@ const STATES: Readonly<Record<DiskFault['how']['type'], NodeDisk>> = {
 
 interface Disk {
   trouble: Trouble | undefined;
-  /** Whether the disk misbehaved at any time in the life of its process. */
+  /** Whether the disk misbehaved at any time during the life of its process. */
   wasTroubled: boolean;
 }
 
@@ -110,7 +110,7 @@ export class DiskFaults {
   }
 
   /**
-   * Holds the node back in the middle of its next write, or (`synced`) of the following sync, while
+   * Blocks the node in the middle of its next write, or (`synced`) of the following sync, while
    * `use` runs. Returns whether there was such a call.
    */
   async whilePending(

@@ -1,13 +1,13 @@
-/** Begins the faults of a round on real processes, each at its time, and undoes them. */
+/** Starts the faults of a round on real processes, each at its time, and undoes them. */
 import { seenEffect } from '../faults/evidence.ts';
 import type { Fault } from '../faults/fault.ts';
 import type { InjectedFault } from '../simulation/run-record.ts';
 import type { OperatorEffect } from './operator-effect.ts';
 
-/** Does something later, unless the round is over by then. */
+/** Schedules a callback, which is skipped if the round is over by then. */
 export type Later = (delayMs: number, what: () => void) => void;
 
-/** Carries out single faults. */
+/** Injects single faults. */
 export interface Injector {
   inject(fault: Fault, later: Later): OperatorEffect | Promise<OperatorEffect>;
 }
@@ -44,7 +44,7 @@ export class FaultSchedule {
     for (const fault of faults) this.#later(fault.atMs, () => this.#begin(fault));
   }
 
-  /** Stops beginning and undoing faults. Those that are in effect stay until they are healed. */
+  /** Stops starting and undoing faults. Those that are in effect stay until they are healed. */
   async end(): Promise<void> {
     this.#isOver = true;
     for (const timer of this.#timers) clearTimeout(timer);
@@ -69,7 +69,7 @@ export class FaultSchedule {
   }
 
   readonly #later: Later = (delayMs, what) => {
-    // A fault that took long to carry out may be undone only after the round.
+    // A fault that took long to inject may be undone only after the round.
     if (this.#isOver) return;
     const timer = setTimeout(() => {
       this.#timers.delete(timer);

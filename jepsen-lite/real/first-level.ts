@@ -1,4 +1,4 @@
-/** Founds a cluster of real processes at the first level, as an earlier release would have. */
+/** Bootstraps a cluster of real processes at the first level, as an earlier release would have. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProcessSupervisor } from './process-supervisor.ts';
 import type { Observer } from './observer.ts';
@@ -8,7 +8,7 @@ const PATIENCE_MS = 60_000;
 
 /**
  * The first leader of a new cluster raises the level at once, unless it was restarted since the
- * founding. So the nodes first run with an election timeout that none of them reaches.
+ * bootstrap. So the nodes first run with an election timeout that none of them reaches.
  */
 export class FirstLevel {
   #isBootstrapping = false;
@@ -21,7 +21,9 @@ export class FirstLevel {
     ];
   }
 
-  /** Leaves the founders stopped. A single node elects itself at once, and raises its level. */
+  /**
+   * Leaves the initial members stopped. A single node elects itself at once, and raises its level.
+   */
   async bootstrap(lives: ProcessSupervisor, observer: Observer): Promise<void> {
     this.#isBootstrapping = true;
     for (const id of lives.initialMembers) lives.start(id);

@@ -1,4 +1,4 @@
-/** Fills the memory that real nodes have for the state. */
+/** Fills the real nodes' memory budget for the state. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, HoldfastError, type Registry } from '../../src/client/index.ts';
 import type { Violations } from '../simulation/violations.ts';
@@ -14,12 +14,12 @@ const STATE_BYTES = 1_500_000;
  * the log is kept for a follower.
  */
 export const SMALL_MEMORY: Settings = { maxStateBytes: STATE_BYTES, snapshotChunkBytes: 65_536 };
-/** Nodes leave room for what a snapshot still holds. A state that is larger would kill them. */
+/** Nodes reserve memory for what a snapshot still holds. A larger state would kill them. */
 const DEADLY_FACTOR = 2.2;
 
 const PREFIX = 'full-memory/';
 const VALUE = 'x'.repeat(24_000);
-/** So many keys are written at a time. */
+/** The number of concurrent writes. */
 const WIDTH = 4;
 const PAUSE_MS = 50;
 
@@ -31,7 +31,7 @@ export interface FullMemoryParts {
 
 export class FullMemory {
   readonly #parts: FullMemoryParts;
-  /** What the client does now; undefined while none of its keys is left. */
+  /** The client's current phase; undefined while none of its keys is left. */
   #step: 'fill' | 'free' | undefined = undefined;
   #working: Promise<void> = Promise.resolve();
   #isOver = false;
@@ -40,7 +40,7 @@ export class FullMemory {
     this.#parts = parts;
   }
 
-  /** Whether everything that the client wrote is deleted, and writes went on after that. */
+  /** Whether everything that the client wrote is deleted, and writes succeeded after that. */
   get isFree(): boolean {
     return this.#step === undefined;
   }
@@ -52,7 +52,7 @@ export class FullMemory {
     return { targets: this.#parts.cluster.ids, undo: () => this.end() };
   }
 
-  /** Writes nothing more, and begins to delete what was written. */
+  /** Stops writing, and begins to delete what was written. */
   end(): void {
     if (this.#step === 'fill') this.#step = 'free';
   }
@@ -91,7 +91,9 @@ export class FullMemory {
     }
   }
 
-  /** A full state has to take deletes, and writes go on after them without any other help. */
+  /**
+   * A full state has to accept deletes, and writes must then succeed without other intervention.
+   */
   async #free(registry: Registry): Promise<void> {
     await registry.deletePrefix(PREFIX);
     await registry.put(PREFIX, VALUE);

@@ -15,7 +15,7 @@ const START_FIELD = 19;
 
 /** Processes with their identities, since a pid may be reused by another process. */
 const living = new Map<number, string>();
-/** Those that lead a group, which is ended as a whole. */
+/** The process group leaders. Each group is killed as a whole. */
 const leaders = new Set<number>();
 
 /** '' for a process that has ended; the same for all processes where there is no `/proc`. */

@@ -1,6 +1,6 @@
 /**
- * The end of a round. First a core of the cluster is healed while all other failures stay, and must
- * make progress. Then everything is healed, and all nodes must reach the same state.
+ * The end of a round. First a core (a quorum of the nodes) is healed while all other failures stay,
+ * and must make progress. Then everything is healed, and all nodes must reach the same state.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DirectedLink } from '../faults/fault.ts';
@@ -41,7 +41,7 @@ export class Healing {
     this.#parts = parts;
   }
 
-  /** Heals a core, cuts it off from the unhealed rest, and demands a write. */
+  /** Heals a core, partitions it from the unhealed rest, and requires a write to succeed. */
   async healCore(): Promise<void> {
     const { proxies, lives, operator, cluster, access, memory, violations, dice } = this.#parts;
     memory.end();
@@ -64,7 +64,7 @@ export class Healing {
     violations.report('liveness', text, core);
   }
 
-  /** Heals everything, and demands that all nodes reach the same state. */
+  /** Heals everything, and requires that all nodes reach the same state. */
   async healAll(): Promise<void> {
     const { proxies, clients, lives, operator, memory, violations } = this.#parts;
     proxies.healAll();
@@ -105,8 +105,7 @@ export class Healing {
       if (performance.now() > deadline) return false;
       await sleep(POLL_MS);
     }
-    // The run was ended early or has found another violation, so a further complaint would not
-    // help.
+    // The run was ended early or has found another violation, so a further report would not help.
     return true;
   }
 }

@@ -1,4 +1,4 @@
-/** Carries out faults on the processes of a Holdfast cluster. */
+/** Injects faults into the processes of a Holdfast cluster. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { unreachable } from '../../src/base/index.ts';
 import { LEADER } from '../faults/fault.ts';
@@ -141,7 +141,7 @@ export class FaultInjector implements Injector {
     }
   }
 
-  /** An election may be under way, so this waits for its end. */
+  /** An election may be in progress, so this waits for a leader. */
   async #onceLed(carryOut: () => OperatorEffect): Promise<OperatorEffect> {
     const { observer, now } = this.#parts;
     const deadline = now() + ELECTION_MS;
@@ -151,7 +151,7 @@ export class FaultInjector implements Injector {
     return Object.assign(carryOut(), { fromMs });
   }
 
-  /** While there is no leader, another node takes its place. */
+  /** While there is no leader, another node is hit instead. */
   #leaderOrOther({ atMs }: Fault): string | undefined {
     const { observer, operator, cluster } = this.#parts;
     const running = operator.initialMembers.filter((id) => cluster.isRunning(id));
@@ -183,8 +183,8 @@ export class FaultInjector implements Injector {
   }
 
   /**
-   * Any number of nodes may move at once, since each starts with a list of today's addresses: of
-   * any two nodes, the one that is started last knows where the other is.
+   * Any number of nodes may move at once, since each starts with a list of the current addresses:
+   * of any two nodes, the one that is started last knows where the other is.
    */
   async #move(id: string, { isNew, peers }: AddressFault): Promise<OperatorEffect> {
     const { lives, cluster, proxies, clients, observer, access } = this.#parts;

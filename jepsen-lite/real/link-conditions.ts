@@ -1,4 +1,4 @@
-/** The conditions for one direction of a link; they can change while bytes are on their way. */
+/** The conditions for one direction of a link; they can change while bytes are in transit. */
 
 interface Weather {
   /** The longest delay of a chunk; order is kept. */
@@ -12,14 +12,14 @@ interface Weather {
 const FAIR: Weather = { delayMs: 0, loss: 0, corrupt: 0 };
 
 export class LinkConditions {
-  /** How often each kind of fault has held back, delayed or spoiled bytes. */
+  /** How often each kind of fault has held back, delayed or corrupted bytes. */
   readonly hits: Record<'cut' | 'slow' | 'weather' | 'spoiled', number> = {
     cut: 0,
     slow: 0,
     weather: 0,
     spoiled: 0,
   };
-  /** A cut holds bytes back, like a network whose packets are sent again and again. */
+  /** A cut holds bytes back, as TCP does while it retransmits. */
   #cuts = 0;
   #slowMs = 0;
   #weather = FAIR;
@@ -59,7 +59,7 @@ export class LinkConditions {
     this.#changed();
   }
 
-  /** Undefined ends the bad weather. */
+  /** Makes the link unreliable; undefined ends that. */
   setWeather(weather: Weather | undefined): void {
     this.#weather = weather ?? FAIR;
     this.#changed();

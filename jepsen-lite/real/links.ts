@@ -1,4 +1,4 @@
-/** The conditions of every link between nodes, each direction for itself. */
+/** The conditions of every link between nodes, separately for each direction. */
 import { NO_MESSAGE_HIT, NO_TRAFFIC, rising, type Evidence } from '../faults/evidence.ts';
 import type { DirectedLink, SlowLinkFault, WeatherFault } from '../faults/fault.ts';
 import type { Later } from './fault-schedule.ts';
@@ -59,7 +59,7 @@ export class Links {
     return { targets, undo: () => this.setWeather(undefined), evidence };
   }
 
-  /** Cuts links; with `flapMs`, cuts and heals them in turns of this length. */
+  /** Cuts links; with `flapMs`, alternately cuts and heals them at this interval. */
   part(links: readonly DirectedLink[], flapMs: number, later: Later): OperatorEffect {
     let isCut = false;
     let isOver = false;

@@ -1,4 +1,4 @@
-/** Takes the journal from a store, which has to notice that acknowledged data are gone. */
+/** Deletes a store's journal. The store has to detect that acknowledged data is lost. */
 import { existsSync } from 'node:fs';
 import { cp, rm } from 'node:fs/promises';
 import { HoldfastError } from '../../src/base/index.ts';
@@ -9,7 +9,7 @@ import { removeJournal } from './file-damage.ts';
 export interface LostJournal {
   /** The names of the removed files; empty if there was no journal. */
   readonly files: readonly string[];
-  /** What the store lacks although it opens without complaint; undefined if it is sound. */
+  /** What the store lacks although it opens without an error; undefined if it is intact. */
   readonly unnoticed: string | undefined;
 }
 
@@ -35,7 +35,7 @@ function lackOf(before: RecoveredLog, after: RecoveredLog): string | undefined {
   return is < was ? `its vote is of term ${is} instead of ${was}` : undefined;
 }
 
-/** Opens a copy as a starting node would; undefined if the store refuses. */
+/** Opens a copy as a starting node would; undefined if the store fails to open. */
 async function lookAtCopy(kind: StoreKind, directory: string): Promise<RecoveredLog | undefined> {
   const copy = `${directory}.look`;
   await cp(directory, copy, { recursive: true });

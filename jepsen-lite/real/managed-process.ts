@@ -23,8 +23,8 @@ export interface KeptProcessOptions {
   /** Ends it if this process is killed. */
   readonly guard?: Pick<Guard, 'begun' | 'ended'> | undefined;
   /**
-   * It was started `detached`, and so leads a group with all that it starts itself. Signals go to
-   * the whole group, and nothing of it is left once the process has ended.
+   * Whether it was started `detached`, and so leads a process group with all its children. Signals
+   * go to the whole group, and the group is killed once the process has ended.
    */
   readonly leadsGroup?: boolean;
 }
@@ -88,7 +88,7 @@ export class ManagedProcess {
     try {
       process.kill(-pid, signal);
     } catch {
-      // Nothing of the group is left.
+      // No process of the group is left.
     }
   }
 }

@@ -1,4 +1,4 @@
-/** Reaches the nodes of `holdfast serve` as a network client does, past the proxies. */
+/** Reaches the nodes of `holdfast serve` as a network client does, bypassing the proxies. */
 import { connect, HoldfastError, statusOf } from '../../src/client/index.ts';
 import type { HoldfastClient, StatusReport } from '../../src/client/index.ts';
 import type { Comparison, MemberChanges, NodeAccess } from './node-access.ts';
@@ -14,7 +14,7 @@ export class NetworkAccess implements NodeAccess {
   readonly #isUpgraded: () => boolean;
   #admin: Promise<HoldfastClient> | undefined = undefined;
 
-  /** @param isUpgraded whether the newest versions of all machines have to come into force */
+  /** @param isUpgraded whether the newest versions of all machines have to become active */
   constructor(cluster: ProcessCluster, isUpgraded = (): boolean => false) {
     this.#cluster = cluster;
     this.#isUpgraded = isUpgraded;
@@ -44,7 +44,7 @@ export class NetworkAccess implements NodeAccess {
     await client.reinstall(id, { timeout: REINSTALL_MS });
   }
 
-  /** The client that changes the membership has to connect anew. */
+  /** The client that changes the membership has to reconnect. */
   addressesChanged(): void {
     void this.close();
   }
@@ -95,7 +95,7 @@ export class NetworkAccess implements NodeAccess {
     return { type: 'equal' };
   }
 
-  /** Returns undefined if the cluster does not answer, or answers with an error. */
+  /** Returns undefined if the cluster does not respond, or responds with an error. */
   async #withClient<T>(
     ids: readonly string[],
     use: (client: HoldfastClient) => Promise<T>,

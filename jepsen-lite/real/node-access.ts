@@ -18,7 +18,7 @@ export type SeenStatus = Pick<
   | 'state'
 >;
 
-/** The calls that change the membership, or pass on the leadership. */
+/** The calls that change the membership, or transfer leadership. */
 export type MemberChanges = Pick<
   HoldfastClient,
   'transfer' | 'addMember' | 'promote' | 'demote' | 'removeMember'
@@ -32,11 +32,11 @@ export type Comparison =
   | { readonly type: 'diverged'; readonly text: string; readonly nodes: readonly string[] };
 
 export interface NodeAccess {
-  /** Undefined while the node does not answer. */
+  /** Undefined while the node does not respond. */
   status(id: string): Promise<SeenStatus | undefined>;
   /** Rejects with a `HoldfastError` when the cluster cannot be reached. */
   members(): Promise<MemberChanges>;
-  /** Has a node empty its store and be filled again. Absent for nodes without the registry. */
+  /** Makes a node wipe its store and resync. Absent for nodes without the registry. */
   reinstall?(id: string): Promise<void>;
   /** Must be called when a node has another address. */
   addressesChanged(): void;

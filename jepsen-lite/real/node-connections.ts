@@ -1,4 +1,4 @@
-/** Connections to single processes, past the proxies, and a cluster restored from their backup. */
+/** Direct connections to single processes, and a cluster restored from their backup. */
 import { createWriteStream } from 'node:fs';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';

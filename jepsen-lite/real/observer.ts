@@ -1,4 +1,4 @@
-/** Polls every node, past the proxies, for the record and to know the leader. */
+/** Polls every node, bypassing the proxies, to record its state and to track the leader. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeAccess, SeenStatus } from './node-access.ts';
 import { REAL_SITUATIONS, Sometimes } from '../simulation/sometimes.ts';
@@ -15,13 +15,13 @@ function isMemberRole(role: string): role is (typeof ROLES)[number] {
 interface Seen {
   readonly id: string;
   readonly timeline: Timeline;
-  /** The address that it told last. */
+  /** The address that it last reported. */
   address: string | undefined;
-  /** The latest status; undefined while the node does not answer. */
+  /** The latest status; undefined while the node does not respond. */
   status: SeenStatus | undefined;
-  /** The latest status that it ever told. */
+  /** The latest status that it ever reported. */
   lastStatus: SeenStatus | undefined;
-  /** Its process was started with data, and has not told its status since. */
+  /** Its process was started with data, and has not reported its status since. */
   isRestarted: boolean;
 }
 
@@ -51,7 +51,7 @@ export class Observer {
     this.#watching = Promise.all([...this.#nodes.values()].map((seen) => this.#watch(seen)));
   }
 
-  /** The latest status; undefined while the node does not answer. */
+  /** The latest status; undefined while the node does not respond. */
   status(id: string): SeenStatus | undefined {
     return this.#nodes.get(id)?.status;
   }
@@ -68,7 +68,7 @@ export class Observer {
     if (seen !== undefined) seen.isRestarted = true;
   }
 
-  /** The address that the node told last; undefined if it never answered. */
+  /** The address that the node last reported; undefined if it never responded. */
   address(id: string): string | undefined {
     return this.#nodes.get(id)?.address;
   }

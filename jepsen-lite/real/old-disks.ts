@@ -1,7 +1,8 @@
 /**
- * Replaces a disk by an earlier copy of itself. The leader refuses the node if it knows better, and
- * the node then gets an empty disk. It may not know better, so nothing may depend on the lost data:
- * the vote and the membership are the same, and all other nodes hold everything that the disk held.
+ * Replaces a disk by an earlier copy of itself. If the leader detects the rollback, it rejects the
+ * node, which then gets an empty disk. The leader may not detect it, so nothing may depend on the
+ * lost data: the vote and the membership are the same, and all other nodes hold everything that the
+ * disk held.
  */
 import { cp, rename, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,7 +15,7 @@ import { decodeMembership } from '../../src/raft/index.ts';
 const PATIENCE_MS = 3_000;
 const POLL_MS = 50;
 
-/** The latest status of each node; undefined while it does not answer. */
+/** The latest status of each node; undefined while it does not respond. */
 interface Statuses {
   status(id: string): { readonly appliedIndex: number } | undefined;
 }
@@ -94,7 +95,7 @@ function difference(before: RecoveredLog, now: RecoveredLog): string | undefined
   return membershipOf(before) === membershipOf(now) ? undefined : 'its membership differs';
 }
 
-/** The membership that this log puts in force, as text for a comparison. */
+/** The membership that this log makes active, as text for a comparison. */
 function membershipOf({ membershipEntries, snapshot }: RecoveredLog): string {
   const last = membershipEntries.at(-1);
   return JSON.stringify(last === undefined ? snapshot?.membership : decodeMembership(last.data));

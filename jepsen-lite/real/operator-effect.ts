@@ -10,7 +10,7 @@ export interface OperatorEffect {
   readonly fromMs?: number;
   readonly undo?: () => void;
   readonly note?: string;
-  /** Absent if the fault acts by being carried out. */
+  /** Absent if injecting the fault is proof enough that it took effect. */
   readonly evidence?: Evidence;
   /** The fault as it happened, if it differs from the one that was drawn. */
   readonly fault?: Fault;
@@ -21,7 +21,7 @@ export const nothing = (why: string): OperatorEffect => ({
   note: `not carried out: ${why}`,
 });
 
-/** The effect of a change that the cluster may refuse. */
+/** The effect of a change that the cluster may reject. */
 export async function effectOf(
   targets: readonly string[],
   change: () => Promise<void>,

@@ -37,7 +37,7 @@ export class Operator {
   readonly #parts: OperatorParts;
   readonly #lives: ProcessSupervisor;
   readonly #doing = new Set<Promise<void>>();
-  /** Whether the membership may differ from the founding one. */
+  /** Whether the membership may differ from the initial one. */
   #mayDiffer = false;
   #handedOnMs = -Infinity;
   #isOver = false;
@@ -51,7 +51,7 @@ export class Operator {
     return this.#lives.initialMembers;
   }
 
-  /** Founding nodes with an undamaged disk. */
+  /** Initial members with an undamaged disk. */
   get undamaged(): string[] {
     return this.initialMembers.filter((id) => this.#lives.slot(id).damage === undefined);
   }
@@ -167,7 +167,7 @@ export class Operator {
     return this.#asFault([leader.id, to], (admin) => admin.transfer(to));
   }
 
-  /** The reason why the membership must not be changed now: all founding nodes must be voters. */
+  /** The reason why the membership must not be changed now: all initial members must be voters. */
   #whyNotChange(): string | undefined {
     const members = this.#parts.observer.leader()?.members;
     if (members === undefined) return 'there is no leader';
@@ -241,7 +241,7 @@ export class Operator {
     return this.#parts.observer.leader()?.members.some((member) => member.id === id) === true;
   }
 
-  /** The cluster may refuse the change, which is fine. */
+  /** The cluster may reject the change, which is fine. */
   #changeMembers(change: Change): void {
     this.#mayDiffer = true;
     this.#do(async () => change(await this.#parts.access.members()));
@@ -252,7 +252,7 @@ export class Operator {
     return this.#asFault([id], change);
   }
 
-  /** A change that the cluster refuses is a fault that was not carried out. */
+  /** A change that the cluster rejects counts as a fault that was not injected. */
   #asFault(targets: readonly string[], change: Change): OperatorEffect {
     const effect = nothing('the run ended before');
     this.#do(async () => {
@@ -274,7 +274,7 @@ export class Operator {
   }
 
   /**
-   * Takes the next step towards the founding membership with good disks. Returns what is still
+   * Takes the next step towards the initial membership with intact disks. Returns what is still
    * missing, or undefined when nothing is.
    */
   async restore(): Promise<string | undefined> {
@@ -369,7 +369,7 @@ export class Operator {
 
   /**
    * A leader continues from the log index that it remembers for a follower, even if the follower's
-   * disk went back. Only a new leader asks for it again, so leadership is transferred until no
+   * disk was rolled back. Only a new leader probes it again, so leadership is transferred until no
    * follower needs that.
    */
   #helpRevertedNodes(leader: SeenStatus): void {

@@ -19,7 +19,7 @@ export interface RealOptions {
   /** A test whose machines the nodes have beside the registry. */
   readonly besides?: MachineModule<ClusterTest>;
   readonly store: 'sqlite' | 'level' | 'file' | 'memory';
-  /** Founding nodes, 3 by default. */
+  /** The number of initial members, 3 by default. */
   readonly nodes?: number;
   readonly clients?: number;
   /** How long faults occur, in ms, in all rounds together. */
@@ -33,8 +33,8 @@ export interface RealOptions {
   readonly faults?: readonly FaultGroup[];
   /** Factor for a workload's pauses; 4 by default, which gives some hundred calls a second. */
   readonly pace?: number;
-  /** Called now and then with the progress. */
+  /** Called periodically with the progress. */
   readonly onProgress?: (line: string) => void;
-  /** Ends the run early; the part up to then is judged. */
+  /** Ends the run early; the part up to then is checked. */
   readonly signal?: AbortSignal;
 }

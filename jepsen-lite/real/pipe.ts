@@ -32,7 +32,7 @@ export class Pipe {
   #timer: NodeJS.Timeout | undefined = undefined;
   #isFull = false;
   #isOver = false;
-  /** How to spoil the next chunk. */
+  /** How to corrupt the next chunk. */
   spoiling: Spoiling | undefined = undefined;
 
   constructor(parts: PipeParts) {
@@ -69,7 +69,7 @@ export class Pipe {
     this.#pass();
   }
 
-  /** Passes on the chunks that are due. */
+  /** Forwards the chunks that are due. */
   #pass(): void {
     const { conditions, source } = this.#parts;
     clearTimeout(this.#timer);

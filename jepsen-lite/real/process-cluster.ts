@@ -13,9 +13,9 @@ const STOP_PATIENCE_MS = 10_000;
 const KEPT_LINES = 200;
 
 export interface ProcessClusterOptions {
-  /** Founding nodes. */
+  /** The number of initial members. */
   readonly nodes: number;
-  /** Places for further nodes, which do not found the cluster but join it. */
+  /** Slots for further nodes, which do not bootstrap the cluster but join it. */
   readonly spares?: number;
   readonly store: 'sqlite' | 'level' | 'file' | 'memory';
   /** If absent, the default of `serve`. */
@@ -35,17 +35,17 @@ export interface ProcessClusterOptions {
    */
   readonly isDetached?: boolean;
   /**
-   * The command-line program that a node runs, asked for at each of its starts; by default that of
+   * The command-line program that a node runs, evaluated at each of its starts; by default that of
    * this build.
    */
   readonly cliOf?: (id: string) => string;
-  /** Further arguments for one node's `serve`, asked for at each of its starts. */
+  /** Further arguments for one node's `serve`, evaluated at each of its starts. */
   readonly argumentsOf?: (id: string) => readonly string[];
-  /** Further environment variables for one node's process, asked for at each of its starts. */
+  /** Further environment variables for one node's process, evaluated at each of its starts. */
   readonly environmentOf?: (id: string) => Readonly<Record<string, string>>;
   /** Further arguments for every `serve`. */
   readonly serveArguments?: readonly string[];
-  /** Arguments that follow and override these, asked for at each start. */
+  /** Arguments that follow and override these, evaluated at each start. */
   readonly lastArguments?: () => readonly string[];
   /** Further arguments for Node.js itself, for example `--cpu-prof`. */
   readonly nodeArguments?: readonly string[];
@@ -61,8 +61,8 @@ interface NodeSlot {
 }
 
 /**
- * The ports are below those that systems assign by themselves, so that no other process gets a
- * node's port by chance while the node is down, and answers in its place.
+ * The ports are below the ephemeral range, so that no other process gets a node's port by chance
+ * while the node is down, and responds in its place.
  */
 const FIRST_PORT = 20_000;
 const PORTS = 12_000;
@@ -113,9 +113,7 @@ export class ProcessCluster {
     );
   }
 
-  /**
-   * Starts all founding nodes. They found the cluster by themselves; ask a client when it is ready.
-   */
+  /** Starts all initial members. They bootstrap by themselves; use a client to wait until ready. */
   static async start(options: ProcessClusterOptions): Promise<ProcessCluster> {
     const cluster = await ProcessCluster.prepare(options);
     for (const { id, isInitialMember } of cluster.#slots.values())
@@ -140,7 +138,7 @@ export class ProcessCluster {
     return [...this.#slots.values()].map((slot) => slot.endpoint);
   }
 
-  /** The cluster name that clients must give, so that no other cluster answers them. */
+  /** The cluster name that clients must give, so that no other cluster serves them. */
   get clusterName(): string {
     return this.#options.clusterName ?? '';
   }
@@ -173,10 +171,7 @@ export class ProcessCluster {
     return join(this.#options.directory, this.#slot(id).id);
   }
 
-  /**
-   * @param isJoining the node waits to be added instead of founding a cluster; spare nodes always
-   * do
-   */
+  /** @param isJoining the node waits to be added instead of bootstrapping; spare nodes always do */
   startNode(id: string, isJoining = false): void {
     const slot = this.#slot(id);
     if (slot.child !== undefined) throw new Error(`node ${id} runs already`);
@@ -206,7 +201,7 @@ export class ProcessCluster {
         ...serveArguments,
         ...(this.#options.lastArguments?.() ?? []),
       ],
-      // Commands to own state machines contain bytes.
+      // Commands to users' state machines contain bytes.
       { stdio: ['ignore', 'pipe', 'pipe', 'ipc'], serialization: 'advanced', env, detached },
     );
     slot.child = child;
@@ -243,7 +238,7 @@ export class ProcessCluster {
     if (signal === 'SIGKILL' || signal === 'SIGTERM') await slot.exited;
   }
 
-  /** Stops every process, first by asking it to stop. */
+  /** Stops every process, gracefully at first. */
   async stop(): Promise<void> {
     await Promise.all(
       [...this.#slots.values()].map(async (slot) => {
@@ -258,7 +253,7 @@ export class ProcessCluster {
     );
   }
 
-  /** The founding nodes with their current addresses. */
+  /** The initial members with their current addresses. */
   #peers(): string {
     return [...this.#slots.values()]
       .filter(({ isInitialMember }) => isInitialMember)

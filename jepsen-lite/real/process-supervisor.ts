@@ -13,18 +13,18 @@ const CORRUPT = 'corrupt-data';
 /** Ports are chosen before they are used, so another program may have taken one. */
 const PORT_TAKEN = 'address-in-use';
 
-/** A node's place in the cluster, whichever process runs there. */
+/** A node's slot in the cluster, whichever process runs there. */
 export interface Slot {
   readonly id: string;
   readonly isInitialMember: boolean;
-  /** The harness ended the process, so its exit is no finding. */
+  /** The harness ended the process, so its exit is not a failure. */
   isEnded: boolean;
   isPaused: boolean;
   /** Its files are being worked on, so it must not start. */
   isHeld: boolean;
   /** How a fault has changed its files since they were last created. */
   damage: DamageFault['how'] | undefined;
-  /** An older copy replaced its disk, so other nodes may refuse it. */
+  /** An older copy replaced its disk, so other nodes may reject it. */
   isReverted: boolean;
   /** All its data was removed since it last ran. */
   isEmptied: boolean;
@@ -190,12 +190,12 @@ export class ProcessSupervisor {
     return this.#parts.observer.leader()?.members.some((member) => member.id === id) === true;
   }
 
-  /** Stops helping these nodes, whatever happens to them. */
+  /** Stops restarting and repairing these nodes, whatever happens to them. */
   leave(ids: readonly string[]): void {
     this.#left = new Set(ids);
   }
 
-  /** Ends everything that affects the node, and starts it. */
+  /** Ends all faults that affect the node, and starts it. */
   async heal(id: string): Promise<void> {
     const { troubles, observer, cluster, now } = this.#parts;
     const slot = this.slot(id);

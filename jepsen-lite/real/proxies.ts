@@ -40,7 +40,7 @@ export class PeerProxies extends Links {
     return proxies;
   }
 
-  /** The proxies that a node reaches in place of its peers, if it knows where these are. */
+  /** The proxies that a node connects to instead of its peers, if it knows the peers' addresses. */
   routesOf(id: string): Routes {
     const ports = [...(this.#ports.get(id) ?? [])];
     return Object.fromEntries(ports.map(([to, { port }]) => [this.#endpoints.get(to)!, port]));
@@ -58,7 +58,7 @@ export class PeerProxies extends Links {
   }
 }
 
-/** The connections of one client to the nodes, which tell it their addresses. */
+/** One client's connections to the nodes, which advertise their addresses to it. */
 export class ClientProxies {
   /** By the address that each node had at first. */
   readonly #ports: ReadonlyMap<string, ProxyPort>;
@@ -85,7 +85,7 @@ export class ClientProxies {
     return [...this.#ports.values()].reduce((sum, port) => sum + port.opened, 0);
   }
 
-  /** A node has moved. The client also reaches it where it was, as behind a name that stays. */
+  /** A node has moved. The client also reaches it at its old address, as with a stable DNS name. */
   moved(from: string, to: string): void {
     this.#portOf(from)?.retarget(to);
     this.#first.set(to, this.#first.get(from) ?? from);
@@ -120,7 +120,7 @@ export class ClientProxies {
       return { evidence };
     }
     for (const port of ports) port.spoilAll(how);
-    // The next chunk is spoiled, so the fault needs some time to act.
+    // The next chunk is corrupted, so the fault needs some time to take effect.
     return { evidence, undo: () => undefined };
   }
 

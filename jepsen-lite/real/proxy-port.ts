@@ -89,7 +89,7 @@ export class ProxyPort implements ConditionsBothWays {
     this.breakAll();
   }
 
-  /** Spoils every connection: it ends in the middle of the next chunk, or after a flipped bit. */
+  /** Corrupts every connection: it ends in the middle of the next chunk, or after a flipped bit. */
   spoilAll(how: Spoiling): void {
     for (const { pipes } of this.#connections) {
       for (const pipe of pipes) pipe.spoiling = how;

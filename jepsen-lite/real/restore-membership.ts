@@ -1,4 +1,4 @@
-/** The next step that returns a node to its place in the founding membership. */
+/** The next step that returns a node to its role in the initial membership. */
 
 /** A node, as the newest leader and the system show it. */
 export interface Standing {
@@ -29,8 +29,8 @@ export function stepBack(standing: Standing): Step | undefined {
 }
 
 /**
- * The nodes whose healing must be enough for progress: a majority of the founding nodes, in the
- * given order, with good disks (a node that finds damage stops voting). All founding nodes while
+ * The nodes whose healing must be enough for progress: a majority of the initial members, in the
+ * given order, with intact disks (a node that finds damage stops voting). All initial members while
  * the cluster is not whole.
  */
 export function coreOf(

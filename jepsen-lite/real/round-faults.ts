@@ -26,7 +26,7 @@ export function drawRound(
     .map(overTcp);
   if (groups.includes('address')) mixed.push(...drawMoveOfAll(diceFor('moves of'), targets));
   if (groups.includes('memory') && can.fillMemory) {
-    // One is enough: most of a round should have writes that are taken.
+    // One is enough: writes should be accepted during most of a round.
     mixed.push(...drawFullMemory(diceFor('memory in'), targets).slice(0, 1));
   }
   // Other disks cannot be lost in such a round, so only every other round has a reinstall.
@@ -37,7 +37,7 @@ export function drawRound(
   return [{ type: 'reinstall', atMs, forMs: 0, node }, ...later];
 }
 
-/** Every other damage of a disk takes the whole journal. */
+/** Every other disk damage deletes the whole journal. */
 function withoutJournal(fault: Fault): Fault {
   return fault.type === 'damage' && fault.forMs % 2 === 1 ? { ...fault, how: 'journal' } : fault;
 }

@@ -51,7 +51,7 @@ const DEFAULT_PACE = 4;
 const READY_MS = 60_000;
 /** How long clients may take to finish, and the workload to make its final reads. */
 const END_MS = 60_000;
-/** After all faults are healed, a call that takes longer counts as unanswered. */
+/** After all faults are healed, a call that takes longer counts as stuck. */
 const PATIENT_MS = 20_000;
 const REQUEST_MS = 2_000;
 const POLL_MS = 50;
@@ -172,7 +172,7 @@ class RealRun {
 
   static async prepare(options: RealOptions, directory: string, guard: Guard): Promise<RealRun> {
     const { nodes = DEFAULT_NODES, store, seed } = options;
-    // Finds out whether the driver is installed before a node fails without it.
+    // Check that the driver is installed before a node fails without it.
     await createStore(store, join(directory, 'driver'));
     let proxies: PeerProxies | undefined;
     let run: RealRun | undefined;
@@ -322,7 +322,7 @@ class RealRun {
     this.#schedule.healed();
   }
 
-  /** Lets every node start from a snapshot. After the last round this completes an upgrade, too. */
+  /** Restarts every node from a snapshot. After the last round this completes an upgrade, too. */
   async #startAgain(isLast: boolean): Promise<void> {
     const { faults = ALL_GROUPS } = this.#options;
     const upgrade = isLast ? this.#upgrade : undefined;

@@ -13,11 +13,11 @@ const SETTINGS: Settings = {
   snapshotChunkBytes: 4_096,
   checkInvariants: true,
 };
-/** The cluster goes over to a newer version while the run lasts. */
+/** Lets the cluster switch to a newer version while the run lasts. */
 const UPGRADE_SETTINGS: Settings = { levelDelayMs: 1_000 };
 const MACHINE_SETTINGS: Settings = { ...UPGRADE_SETTINGS, snapshotChunkBytes: 65_536 };
 
-/** Each setting once, with the value that is in force. */
+/** Each setting once, with its effective value. */
 export function settingsOf({
   faults = ALL_GROUPS,
   machine,

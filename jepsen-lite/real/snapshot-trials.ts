@@ -1,14 +1,15 @@
 /**
  * Restarts among the faults may come before a node has a snapshot, and then show nothing about
- * snapshots. So after the faults of each round, while clients go on, one node after the other
- * starts from its snapshot. The last one stays down until only a snapshot of the others can help.
+ * snapshots. So after the faults of each round, while clients keep working, one node after the
+ * other restarts from its snapshot. The last one stays down until it can catch up only by a
+ * snapshot.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Dice } from '../simulation/random.ts';
 import type { ProcessSupervisor } from './process-supervisor.ts';
 import type { Observer } from './observer.ts';
 
-/** After its start a node applies so many further entries, so that a lack in its state shows. */
+/** After its start a node applies this many further entries, so that missing state shows. */
 const FURTHER_ENTRIES = 20;
 /** Clients that write rarely may not bring enough entries in this time. */
 const PATIENCE_MS = 10_000;
@@ -22,7 +23,7 @@ export interface SnapshotTrialsParts {
   readonly dice: Dice;
   /** Entries that a node keeps in its log behind its snapshot. */
   readonly trailingEntries: number;
-  /** How long to wait before it looks again. */
+  /** The polling interval. */
   readonly pollMs?: number;
   /** Whether the run should end early. */
   readonly isOver: () => boolean;
@@ -39,7 +40,7 @@ export class SnapshotTrials {
   async run(): Promise<void> {
     const { lives, dice } = this.#parts;
     const nodes: string[] = dice.shuffled(lives.initialMembers);
-    // Without the last one the others have to be a majority.
+    // The other nodes have to form a majority without the last one.
     const last = nodes.length >= 3 ? nodes.pop() : undefined;
     for (const id of nodes) await this.#startFromSnapshot(id);
     if (last !== undefined) await this.#fallBehind(last);

@@ -1,4 +1,4 @@
-/** The parts of a long run: a separate cluster for each workload. */
+/** The stages of a long run: a separate cluster for each workload. */
 import { Dice, randomFor } from '../simulation/random.ts';
 import { workloads } from '../workloads/index.ts';
 import type { CreateWorkload } from '../workloads/workload.ts';
@@ -13,7 +13,7 @@ export interface Leg {
 export interface LegsOptions {
   readonly seed: number;
   readonly faultsMs: number;
-  /** The shortest part, unless there is only one. */
+  /** The shortest stage, unless there is only one. */
   readonly roundMs: number;
 }
 
@@ -26,7 +26,7 @@ export function legsOfAll({ seed, faultsMs, roundMs }: LegsOptions): readonly Le
   const dice = new Dice(randomFor(seed, 'workloads'));
   const count = Math.max(1, Math.min(all.length, Math.floor(faultsMs / roundMs)));
   const chosen = dice.shuffled(all).slice(0, count);
-  // Each part gets its own seed, so that they do not repeat the same faults.
+  // Each stage gets its own seed, so that they do not repeat the same faults.
   return chosen.map((workload, i) => ({
     seed: seed + i,
     workload,

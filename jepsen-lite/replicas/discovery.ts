@@ -32,8 +32,8 @@ export class Discovery {
   }
 
   /**
-   * A partial result keeps the assumption of the bootstrap rule: it has the oldest replica, which
-   * all candidates then reach, and one that knows the cluster.
+   * A partial result keeps the assumption of the bootstrap rule: it includes the oldest replica,
+   * which all candidates then reach, and one that knows the cluster.
    */
   #result(): readonly string[] {
     const { world, dice, scenario } = this.#fleet;

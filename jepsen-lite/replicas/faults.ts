@@ -5,7 +5,7 @@ import type { Fleet } from './fleet.ts';
 import type { Orchestrator, Pod } from './orchestrator.ts';
 import type { SimulatedReplica } from './fleet-view.ts';
 
-/** Begins a fault, and returns what ends it, if anything has to. */
+/** Starts a fault, and returns the function that ends it, if it needs one. */
 type Fault = (victim: SimulatedReplica, forMs: number, pod: Pod) => (() => void) | void;
 
 const SHAPES = ['pair', 'halves', 'oneWay', 'bridge'] as const;

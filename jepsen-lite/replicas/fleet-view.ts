@@ -31,13 +31,13 @@ export interface SimulatedReplica {
   readonly isLeaving: boolean;
   /** It has started on a store with data. */
   readonly hasResumed: boolean;
-  /** It would make a replica that asks it wait for its cluster, however long that takes. */
+  /** Whether it would make another replica wait for its cluster, however long that takes. */
   readonly hasCluster: boolean;
   readonly waitsFor: string;
   respond(offer: Offer): OfferResponse;
   /** Sends SIGTERM. */
   terminate(): void;
-  /** Sends SIGKILL, or with `power` ends its machine. */
+  /** Sends SIGKILL, or with `power` cuts its machine's power. */
   kill(power: boolean): void;
 }
 

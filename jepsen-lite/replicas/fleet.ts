@@ -34,7 +34,7 @@ export class Fleet implements FleetView {
   readonly discovery: Discovery;
   readonly safety: ReplicaSafety;
   readonly running: Map<string, SimulatedReplica> = new Map();
-  /** Addresses at which no machine rejects a connection. */
+  /** Addresses at which no machine responds, so connection attempts time out. */
   readonly dark: Set<string> = new Set();
   /** How often each situation has occurred. */
   readonly situations: Record<string, number> = {};

@@ -1,16 +1,16 @@
-/** Judges the state of a service from outside: its members, its copies and its majority. */
+/** Checks the state of a service from outside: its members, its copies and its majority. */
 import { memberOf, type Membership, type NodeId } from '../../src/raft/index.ts';
 import type { Fleet } from './fleet.ts';
 import type { SimulatedReplica } from './fleet-view.ts';
 
-/** The running replicas that have the store with which this membership names them. */
+/** The running replicas whose store is the one that this membership lists for them. */
 function presentIn(fleet: Fleet, membership: Membership): SimulatedReplica[] {
   return fleet.all().filter(({ id, view }) => {
     return view.storeId !== '' && memberOf(membership, id as NodeId)?.storeId === view.storeId;
   });
 }
 
-/** What keeps the committed membership from being the wanted one; undefined if nothing does. */
+/** How the committed membership differs from the desired one; undefined if it does not. */
 export function membershipFault(fleet: Fleet): string | undefined {
   const { membership } = fleet.safety.cluster;
   if (membership === undefined) return 'there is no cluster';

@@ -15,7 +15,7 @@ interface Template {
   readonly newestLevel: number;
 }
 
-/** A place for one replica. Its disk outlasts its processes. */
+/** A slot for one replica. Its disk outlasts its processes. */
 export interface Pod {
   readonly template: Template;
   readonly zone: string;

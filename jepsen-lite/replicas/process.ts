@@ -1,4 +1,6 @@
-/** One process of the service: the real `Replica` and its real nodes, in simulated surroundings. */
+/**
+ * One process of the service: the real `Replica` and its real nodes, in a simulated environment.
+ */
 import { HoldfastError, RELEASE } from '../../src/base/index.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';

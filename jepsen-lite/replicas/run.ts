@@ -13,9 +13,9 @@ import { drawScenario, type Change, type Deploy, type Scenario, type Step } from
 const LOOK_MS = 200;
 /** A step may take this long for each replica, and for two more. */
 const STEP_MS = 40_000;
-/** The membership is at rest if it has not changed for this long. */
+/** The membership is stable if it has not changed for this long. */
 const REST_MS = 2_000;
-/** The standbys of a deploy give way within this time. */
+/** The extra standbys of a deploy are removed within this time. */
 const IDLE_MS = 65_000;
 
 export interface ReplicaRunOptions {
@@ -92,8 +92,9 @@ class ReplicaRun {
   }
 
   /**
-   * The orchestrator may soon stop all replicas of other versions. The leader cannot tell the first
-   * replica of a deploy from the last of the one before, and that one replaces only one other.
+   * The orchestrator may soon stop all replicas of other versions. The leader cannot distinguish
+   * the first replica of a deploy from the last of the previous deploy, and that one replaces only
+   * one other.
    */
   #checkReady(replica: SimulatedReplica): void {
     const index = this.#copiedIndex;
@@ -163,7 +164,7 @@ class ReplicaRun {
         orchestrator.size = scenario.size;
         return;
       case 'scale':
-        // Scaling in may stop all members at once, and a slow spare may not be filled in time.
+        // Scaling in may stop all members at once, and a slow spare may not catch up in time.
         this.#mayLose ||= change.size < pods.length && scenario.fillMs > HAND_OVER_MS / 2;
         orchestrator.size = change.size;
         return;
@@ -190,7 +191,7 @@ class ReplicaRun {
   async #deploy({ surge, isOlder, rollbackMs }: Deploy): Promise<void> {
     const orchestrator = this.#orchestrator;
     const { template: before, size } = orchestrator;
-    // Without surge one replica is missing at a time, and the only one would take the data along.
+    // Without surge one replica is missing at a time, and a single replica would lose the data.
     orchestrator.surge = size === 1 ? 1 : surge;
     orchestrator.template = templateOf(isOlder);
     const keepsTwo = size - (orchestrator.surge === 0 ? 1 : 0) >= 2;
@@ -225,7 +226,7 @@ class ReplicaRun {
     }
   }
 
-  /** Waits until the orchestrator is done, and the membership is the wanted one and at rest. */
+  /** Waits until the orchestrator is done, and the membership is the desired one and stable. */
   async #settle(): Promise<void> {
     const fleet = this.#fleet;
     const { world, safety, violations } = fleet;

@@ -46,7 +46,7 @@ class ClusterRecord {
 
 export class ReplicaSafety {
   cluster: ClusterRecord;
-  /** Two clusters run, since discovery could not show the first one. Nothing is promised then. */
+  /** Two clusters run, since discovery did not show the first one. No guarantee holds then. */
   isBeyondAssumption = false;
   /** Called when a cluster is bootstrapped. */
   onBootstrap: () => void = () => {};
@@ -127,9 +127,9 @@ export class ReplicaSafety {
   }
 
   /**
-   * Returns false if it is not known yet. A standby may be added again while the response that
-   * reports its removal is under way. It then counts as one that has lost its disk. A standby that
-   * has no data yet may also end at once.
+   * Returns false if the result is not known yet. A standby may be added again while the response
+   * that reports its removal is in transit. It then counts as one that has lost its disk. A standby
+   * that has no data yet may also end at once.
    */
   #checkGivenUp({ id, how, storeId, index, hasResumed }: GivenUpStore): boolean {
     const { memberships, knownIndex } = this.cluster;

@@ -2,7 +2,7 @@
 import type { NodeSettings } from '../../src/node/index.ts';
 import { Dice, randomFor } from '../simulation/random.ts';
 
-/** The data that make the fill of a new member slow. */
+/** Data that makes a new member's initial sync slow. */
 export const BALLAST = { keys: 20, bytes: 4_000 } as const;
 
 export type Change =
@@ -14,9 +14,9 @@ export type Change =
   | { readonly type: 'restart'; readonly how: 'rolling' | 'together' | 'powerLoss' }
   /** The leader gets SIGKILL, and a replica with an empty store follows it. */
   | { readonly type: 'killLeader' }
-  /** So many replicas survive, and the others are replaced by replicas with empty stores. */
+  /** This many replicas survive, and the others are replaced by replicas with empty stores. */
   | { readonly type: 'disaster'; readonly survivors: number }
-  /** Nothing changes for longer than a deploy is thought to last. */
+  /** Nothing changes for longer than a deploy is assumed to last. */
   | { readonly type: 'idle' };
 
 export interface Deploy {

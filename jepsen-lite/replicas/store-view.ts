@@ -15,7 +15,7 @@ export class StoreView implements StoreObserver {
   lastIndex = 0;
   /** The end of the log as far as the node has asked to write it. */
   askedIndex = 0;
-  /** That of the snapshot, and those in the log after it. */
+  /** The snapshot's membership, and those in the log after it. */
   memberships: LoggedMembership[] = [];
   /** The index of the snapshot that was opened last. */
   readIndex = 0;

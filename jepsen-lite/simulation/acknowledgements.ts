@@ -1,7 +1,6 @@
 /**
  * Checks that every acknowledged command is in the log, and that no command is there more often
- * than it was proposed. (The workloads check that the registry recognises a command that a client
- * sends again.)
+ * than it was proposed. (The workloads check that the registry deduplicates a client's retries.)
  */
 import type { CallResult, RaftNode } from '../../src/node/index.ts';
 import type { Sometimes } from './sometimes.ts';
@@ -33,7 +32,7 @@ export class Acknowledgements {
     this.#sometimes = sometimes;
   }
 
-  /** The same node, whose proposals and reads are checked from now on. */
+  /** Wraps the node, so that its proposals and reads are checked from now on. */
   watching(node: RaftNode): RaftNode {
     const propose: RaftNode['propose'] = (command, done, options) => {
       const key = keyOf(command);

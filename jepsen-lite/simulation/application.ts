@@ -29,9 +29,9 @@ export const CLUSTER_NAME = 'simulated';
 /** A node's application, from one start of the node to its end. */
 export interface Application {
   readonly stateMachine: StateMachine;
-  /** Absent if the log of the application has no notes. */
+  /** Absent if the application's log has no leader notes. */
   notes?(life: Life): LogNoteKeeper;
-  /** Hashes are equal exactly for equal states. */
+  /** Hashes are equal if and only if the states are equal. */
   hash(): Promise<string>;
   /**
    * Starts to serve clients; absent if clients call the node itself.
@@ -51,7 +51,7 @@ export interface ApplicationBackup {
   readonly revision: number;
   /** Cluster time in ms. */
   readonly time: number;
-  /** A short text that differs for different rights of users. */
+  /** A short fingerprint of the users' permissions. */
   readonly rights: string;
   chunks(): Iterable<Uint8Array>;
 }
@@ -66,12 +66,15 @@ export interface ApplicationLevels {
   hasLocks(): boolean;
 }
 
-/** `login`: as whom the client acts; without it, the client may do everything, as a node may. */
+/**
+ * `login` is the credential that the client acts under. Without it, the client has a node's full
+ * permissions.
+ */
 export type OpenClientChannel = (events: ChannelEvents, login?: number) => Channel;
 
 export interface Service {
   readonly openChannel: OpenClientChannel;
-  /** The node as clients of etcd find it. */
+  /** The node's interface for etcd clients. */
   readonly etcd: EtcdNode;
   /** Called after a batch was applied, or a snapshot restored. */
   applied(): void;
@@ -95,7 +98,7 @@ export async function snapshotHash(machine: Pick<StateMachine, 'snapshot'>): Pro
 
 const ANY_LOCK = { type: 'locks', start: '', end: undefined, limit: 1 } as const;
 
-/** Notices whoever sees half of a command. */
+/** Detects any read that sees a partly applied command. */
 class WatchedRegistry extends RegistryStateMachine {
   override query(request: Uint8Array, login?: number): Uint8Array {
     invariant(this.isWhole, 'no query is answered from the middle of a command');
@@ -108,7 +111,7 @@ class WatchedRegistry extends RegistryStateMachine {
   }
 }
 
-/** Logins with an end are left out, since a restored cluster removes them when they are due. */
+/** Logins that expire are left out, since a restored cluster removes them when they are due. */
 function rightsText(rights: Rights): string {
   if (rights.isOpen) return 'everybody may do everything';
   const { users, roles, logins } = rights.records;
@@ -139,7 +142,7 @@ function etcdNodeOf(registry: WatchedRegistry, service: RegistryService): EtcdNo
   };
 }
 
-/** The registry, with these limits and state machines of users on every node. */
+/** The registry, with these limits and users' state machines on every node. */
 export function registryApplication(
   limits: Partial<RegistryLimits>,
   machines: Machines = {},

@@ -1,7 +1,7 @@
 /**
- * Decides which disks may be lost while a cluster is being founded. Some founding nodes may have
- * agreed on it already, relying on all disks, while others have not learned of it. Therefore a
- * majority has to keep its first disks until the cluster is founded.
+ * Decides which disks may be lost during bootstrap. Some initial members may have agreed on the
+ * cluster already, relying on all disks, while others have not learned of it. Therefore a majority
+ * has to keep its first disks until the bootstrap is complete.
  */
 import type { Fault } from '../faults/fault.ts';
 import type { SimulatedCluster } from './cluster.ts';
@@ -19,7 +19,7 @@ export class BootstrapBounds {
     return [...this.#cluster.hosts.values()].slice(0, this.#cluster.configuration.nodes);
   }
 
-  /** Whether some founding node has never been seen in a cluster. */
+  /** Whether some initial member has never been seen in a cluster. */
   get isUnderWay(): boolean {
     if (this.#isOver) return false;
     this.#isOver = this.#initialMembers.every(
@@ -28,7 +28,7 @@ export class BootstrapBounds {
     return !this.#isOver;
   }
 
-  /** Counts the faults that occur while the cluster is being founded. */
+  /** Counts the faults that occur during bootstrap. */
   note({ type }: Fault): void {
     if (!this.isUnderWay) return;
     const { sometimes } = this.#cluster;

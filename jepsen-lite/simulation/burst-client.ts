@@ -1,7 +1,7 @@
 /**
- * A client beside those of the workload, which makes several calls at a time. So every run with
- * repeats has batches, writes that finish out of order, reads and a watch. `RetrySafety` checks
- * its commands, and its values give a snapshot several chunks.
+ * An additional client that makes several concurrent calls. It gives every run with repeated
+ * messages batches, writes that finish out of order, reads and a watch. `RetrySafety` checks its
+ * commands, and its values make a snapshot span several chunks.
  */
 import { HoldfastError } from '../../src/base/index.ts';
 import type { Extra } from '../faults/extras.ts';
@@ -23,7 +23,7 @@ export class BurstClient {
   constructor(cluster: SimulatedCluster, clients: ClientNetwork, dice: Dice) {
     this.#cluster = cluster;
     this.#dice = dice;
-    // A client of a single node often calls a follower, which has to forward its calls.
+    // A client pinned to one node often calls a follower, which has to forward its calls.
     this.#client = clients.addBeside('bursts', [dice.pick([...cluster.initialMembers.keys()])]);
   }
 
@@ -70,8 +70,8 @@ export class BurstClient {
   }
 
   /**
-   * The registry rejects this for a key that has a value, and has to keep that rejection. Where
-   * responses are lost the key is deleted at once, so that a second execution would succeed.
+   * The registry rejects this for a key that has a value, and has to cache that rejection. If
+   * responses are being lost, the key is deleted at once, so that a second execution would succeed.
    */
   async #increment(key: string): Promise<void> {
     const { registry } = this.#client;

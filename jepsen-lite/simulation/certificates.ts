@@ -1,6 +1,6 @@
 /**
- * Certificates of simulated nodes. The judge is that of the real transport; only the bytes of the
- * certificates and the signatures are left out.
+ * Certificates of simulated nodes. The verifier is that of the real transport; only the bytes of
+ * the certificates and the signatures are left out.
  */
 import type { NodeId } from '../../src/raft/index.ts';
 import type {
@@ -40,7 +40,7 @@ class SimulatedCertificate implements NodeCertificate {
   }
 }
 
-/** What a cluster asks of the certificates of its nodes, drawn from the seed. */
+/** A cluster's requirements for its nodes' certificates, drawn from the seed. */
 export interface CertificatePlan {
   readonly rule: PeerCertificates;
   readonly beginsShared: boolean;
@@ -77,7 +77,7 @@ export class CertificateFile {
     this.#present = this.#made();
   }
 
-  /** The node moves. Others may know it only at the hosts where it was. */
+  /** Adds the host of a new address. Peers may still know the node only by its earlier hosts. */
   addHostOf(address: string): void {
     this.#hosts = [...this.#hosts, hostOf(address)!];
     this.#present = this.#made();
@@ -90,7 +90,7 @@ export class CertificateFile {
   }
 }
 
-/** One end of a connection, with the certificate that the other end shows. */
+/** One end of a connection, with the certificate that the other end presents. */
 export class ConnectionEnd {
   readonly shown: NodeCertificate;
   readonly destroy: () => void;
@@ -110,7 +110,7 @@ export class ConnectionEnd {
   }
 }
 
-/** Judges the peers of one process, as `TcpTransport` does. */
+/** Verifies the peers of one process, as `TcpTransport` does. */
 export class CertificateCheck {
   readonly #file: CertificateFile;
   readonly #verifier: PeerVerifier<ConnectionEnd>;
@@ -159,7 +159,9 @@ export class CertificateCheck {
     return this.#verifier.check(peer, connection)?.reason;
   }
 
-  /** The node's handlers, with what the judge has to hear and to add. */
+  /**
+   * The node's handlers, wrapped so that the verifier sees peers and extends the node's identity.
+   */
   get handlers(): TransportHandlers {
     const [inner, verifier] = [this.#handlers, this.#verifier];
     return {

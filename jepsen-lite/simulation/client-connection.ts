@@ -31,8 +31,8 @@ export interface ConnectionHost {
   /** The node that runs at this address now. */
   nodeAt(address: string): SimulatedNode | undefined;
   /**
-   * Whether a connection attempt there is refused; if not, it gets no answer, since the machine is
-   * off.
+   * Whether a connection attempt there gets `ECONNREFUSED`. If not, it gets no response, since the
+   * machine is off.
    */
   respondsAt(address: string): boolean;
   opened(connection: ClientConnection): void;
@@ -45,13 +45,13 @@ export interface ConnectionHost {
   readonly retrySafety?: RetrySafety;
   /** Absent if every response arrives once. */
   readonly faultOf?: (response: Response) => ResponseFault | undefined;
-  /** As whom the client acts; undefined if it may do everything, as a node may. */
+  /** The login that the client acts under; undefined if it has a node's full permissions. */
   readonly login?: number | undefined;
-  /** The welcome has the id of the cluster, which the proof of a login needs. */
+  /** Whether the welcome includes the cluster id, which a login's proof needs. */
   readonly namesCluster?: boolean;
 }
 
-/** Only nodes write logins into commands, so a node has to refuse this one. */
+/** Only nodes write logins into commands, so a node has to reject this request. */
 function forged(request: Request): Request {
   if (request.type !== 'propose') return request;
   return { ...request, command: withLogin(NODE, request.command) };
@@ -209,7 +209,7 @@ export class ClientConnection implements Channel {
     if (stream !== undefined) stream.trouble = trouble;
   }
 
-  /** Drops everything in both directions until then. */
+  /** Drops everything in both directions until `untilMs`. */
   silence(untilMs: number): void {
     this.#silentUntilMs = untilMs;
     for (const stream of [this.#toNode, this.#toClient]) {

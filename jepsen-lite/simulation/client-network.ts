@@ -18,9 +18,9 @@ interface SimulatedClient {
   readonly registry: RegistryClient;
   readonly connections: Set<ClientConnection>;
   silentUntilMs: number;
-  /** As whom it acts on connections that it opens from now on; see `ConnectionHost`. */
+  /** The login for the connections that it opens from now on; see `ConnectionHost`. */
   login: number | undefined;
-  /** Opens a connection beside those of `registry`, as a guest or as the node's program. */
+  /** Opens an additional connection, as an anonymous user or as the node's own program. */
   readonly openTo: (id: string, events: EndpointEvents, asProgram: boolean) => Channel;
 }
 
@@ -46,7 +46,7 @@ export class ClientNetwork {
     return client;
   }
 
-  /** Adds a client without a number, which no fault of clients hits. */
+  /** Adds an unnumbered client, which client faults never hit. */
   addBeside(name: string, nodes: readonly string[]): SimulatedClient {
     const client = this.#create(name, nodes);
     this.#beside.push(client);
@@ -135,8 +135,8 @@ export class ClientNetwork {
   }
 
   /**
-   * The node's process has ended. With `silently`, its machine has too, so that connections are not
-   * closed.
+   * Called when the node's process has ended. With `silently`, its machine is off too, so
+   * connections are not closed.
    */
   nodeGone(id: string, silently: boolean): void {
     if (silently) return;

@@ -7,7 +7,7 @@ import { withFlippedBit } from './frame-bytes.ts';
 import type { Life } from './process-clock.ts';
 import type { World } from './world.ts';
 
-/** What happens to the next frame. */
+/** The fault that hits the next frame. */
 export type FrameTrouble = 'frame' | 'corrupt';
 
 export interface StreamOptions {
@@ -16,7 +16,7 @@ export interface StreamOptions {
   readonly latencyMs: () => number;
   readonly receiver: Life;
   readonly frame: (frame: Frame) => void;
-  /** The stream has ended; `damage` if the reason is a damaged frame. */
+  /** Called when the stream has ended, with the reason. */
   readonly broken: (reason: string) => void;
   /** The receiver accepted a damaged frame. */
   readonly acceptedDamage: () => void;

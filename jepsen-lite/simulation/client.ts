@@ -15,7 +15,7 @@ export interface ClientParts {
   readonly open: OpenEndpoint;
   readonly options: RegistryOptions;
   readonly connectTimeoutMs: number;
-  /** While requests are open, a connection without data for this long is considered broken. */
+  /** While requests are pending, a connection without data for this long is considered broken. */
   readonly silenceMs: number;
 }
 

@@ -16,9 +16,9 @@ export class CommitTerms {
   }
 
   /**
-   * A leader sends a commit index. Entries up to `committedBefore` were committed by others before
-   * its election. `reaches` tells whether the node's disk holds an entry of this term at the index
-   * or after it.
+   * Checks a commit index that a leader sends. Entries up to `committedBefore` were committed by
+   * other leaders before its election. `reaches` returns whether a node's disk holds an entry of
+   * this term at the index or after it.
    */
   sent(
     { leader, term, commit }: { leader: string; term: number; commit: number },

@@ -12,7 +12,7 @@ import { Dice, randomFor } from './random.ts';
 /** Plain JSON, as in records and replay files. */
 export interface Configuration {
   readonly workload: string;
-  /** Founding nodes. */
+  /** The number of initial members. */
   readonly nodes: number;
   readonly clients: number;
   /** How long faults occur, in milliseconds of simulated time. */
@@ -21,11 +21,11 @@ export interface Configuration {
   readonly limits: Partial<RegistryLimits>;
   readonly client: RegistryOptions;
   readonly network: { readonly minLatencyMs: number; readonly maxLatencyMs: number };
-  /** One for each founding node. */
+  /** One for each initial member. */
   readonly disks: readonly DiskConfiguration[];
   /**
-   * Whether each client connects to one node only, like a node's own registry. The others follow
-   * the leader.
+   * For each client, whether it connects to one node only, like a node's own registry. The other
+   * clients follow the leader.
    */
   readonly pinnedClients: readonly boolean[];
   /** Factor for a workload's pauses. */
@@ -33,11 +33,11 @@ export interface Configuration {
   /** The rate of each node's clock; 1 is correct. */
   readonly clockRates: readonly number[];
   /**
-   * The highest level that each founding node knows at first, if some run an older release; absent
-   * if all know every level.
+   * The highest cluster level that each initial member supports at first, if some run an older
+   * release; absent if all support every level.
    */
   readonly newestLevels?: readonly number[] | undefined;
-  /** The kinds of faults it has in addition to those that every run may have. */
+  /** The run's optional fault types, in addition to those that every run may have. */
   readonly extras?: readonly Extra[] | undefined;
 }
 
@@ -55,8 +55,8 @@ export interface Wishes {
   /** How long faults occur; 30 s by default. */
   readonly faultsMs?: number | undefined;
   /**
-   * The nodes have state machines of a user beside the registry. They are in force from the start,
-   * so that clients can call them.
+   * Whether the nodes have a user's state machines beside the registry. They are active from the
+   * start, so that clients can call them.
    */
   readonly hasMachines?: boolean | undefined;
   /** Replaces the extras that the seed would draw. */
@@ -64,9 +64,9 @@ export interface Wishes {
 }
 
 /**
- * The number of the client that makes a workload's last calls. The numbers before it belong to the
- * workload's clients, to one that calls the healed core, and to one for each founding node, which
- * calls only that node.
+ * The number of the client that makes a workload's last calls. The lower numbers belong to the
+ * workload's clients, to one client that calls the healed core, and to one client pinned to each
+ * initial member.
  */
 export function lastClient({ clients, nodes }: Configuration): number {
   return clients + 1 + nodes;
@@ -74,23 +74,23 @@ export function lastClient({ clients, nodes }: Configuration): number {
 
 const DEFAULT_FAULTS_MS = 30_000;
 /**
- * Election timeout of the fastest cluster; all times of the others are longer by their slowness.
+ * The election timeout of the fastest cluster. Slower clusters scale all times by their slowness.
  */
 const BASE_TIMEOUT_MS = 150;
 const SLOWNESS = [1, 2, 4, 8];
 /** For workloads that wait for fixed times. */
 const TIMED_SLOWNESS = [1, 2];
 
-/** The share of clusters in which some or all founding nodes run the first release. */
+/** The share of clusters in which some or all initial members run the first release. */
 const MIXED = 0.48;
 const ALL_OLDER = 0.6;
 
 /** Drawn separately, since this workload matters most while the level rises. */
 const LEVELS = 'levels';
 const OF_LEVELS = { mixed: 0.25, other: 0.03 };
-/** Drawn with separate dice, so that the seeds of other workloads stay the same. */
+/** Drawn with a separate generator, so that the seeds of other workloads stay the same. */
 const LATER = { names: ['commands', 'own-keys'], share: 0.12, dice: 'later workloads' };
-/** Those of state machines beside the registry, drawn in the same way. */
+/** The workloads of state machines beside the registry, drawn in the same way. */
 const MACHINES = {
   names: ['machine-counters', 'machine-bank', 'machine-timers'],
   share: 0.12,
@@ -100,7 +100,7 @@ const MACHINES = {
 const RIGHTS = { names: ['rights'], share: 0.06, dice: 'workloads with rights' };
 /** Drawn in the same way, but not for mixed clusters: they need the newest level. */
 const ETCD = { names: ['etcd', 'etcd-lock'], share: 0.08, dice: 'workloads with etcd' };
-/** Drawn like those of etcd: batches and owners need the newest level. */
+/** Drawn like the etcd workloads: batches and owners need the newest level. */
 const OUTCOMES = { names: ['outcomes'], share: 0.08, dice: 'workloads of outcomes' };
 /** Drawn with the first workloads. Older releases do not survive it, so no cluster is mixed. */
 const EXTREMES = 'extremes';
@@ -170,25 +170,25 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
     },
     network: { minLatencyMs: maxLatencyMs * dice.between(0.1, 0.9), maxLatencyMs },
     disks: Array.from({ length: nodes }, () => drawDisk(dice, slowness)),
-    // Jobs have fixed delays, and would seldom meet each other at a slow pace.
+    // Jobs have fixed delays, and would seldom overlap at a slow pace.
     pace: trustsClocks || workload === JOBS ? 1 : slowness * dice.magnitude(0.15, 8),
     clockRates: Array.from({ length: nodes }, () => 1 + clocksApart * dice.between(-1, 1)),
   };
   const isOwn = wishes.hasMachines === true;
   const leftOut = [...(isOwn ? ['founding'] : []), ...(workload in workloads ? [] : REPEATS)];
   const extras = wishes.extras ?? drawExtras(seed).filter((extra) => !leftOut.includes(extra));
-  // Nodes of the first release found clusters by other rules, and exchange neither their timing
-  // settings nor the members that they know.
+  // Nodes of the first release bootstrap by other rules, and exchange neither their timing settings
+  // nor the members that they know.
   const mayBeMixed = !APART_FROM_FIRST.some((extra) => extras.includes(extra));
   const hasMachines = isOwn || [...MACHINES.names, JOBS].includes(workload);
   const hasRights = RIGHTS.names.includes(workload);
-  // Older releases have neither machines nor rights, so half of these clusters have none of them.
+  // Older releases lack machines and permissions, so half of these clusters have no older node.
   const releases = new Dice(randomFor(seed, 'releases with machines'));
   const needsNewest = [...ETCD.names, ...OUTCOMES.names, EXTREMES, ETCD_WATCH].includes(workload);
   const isNew = isOwn || needsNewest || ((hasMachines || hasRights) && releases.chance(0.5));
   drawn.settings = withExtras(settings, extras);
   if (hasMachines || hasRights || needsNewest) {
-    // Otherwise a cluster that is founded under faults could use them only when the run is over.
+    // Otherwise a cluster that bootstraps under faults reaches the needed level only after the run.
     drawn.settings = { ...drawn.settings, levelDelayMs: 2 * (settings.electionTimeoutMs ?? 0) };
   }
   return {
@@ -198,7 +198,7 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
   };
 }
 
-/** Changes the settings of snapshots where an extra needs that. */
+/** Adjusts the snapshot settings for the extras that need it. */
 function withExtras(drawn: Partial<NodeSettings>, extras: readonly Extra[]): Partial<NodeSettings> {
   return {
     ...drawn,

@@ -1,8 +1,8 @@
 /**
- * A node whose store runs twice: a machine was cloned, and the copy runs beside it under the same
- * id at another address. No message of the copy may count for the node, since each of them would
+ * Simulates a cloned machine: a copy of a node runs beside it, with the same id and store, at
+ * another address. No message of the copy may count for the node, since each of them would
  * acknowledge and vote without the other's knowledge. The checks do not see the copy's messages, so
- * they find a node that counts one: it leads or commits without a majority.
+ * they detect a node that counts one: it leads or commits without a majority.
  */
 import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { WriteBatch } from '../../src/log-store/index.ts';
@@ -24,7 +24,7 @@ interface Copy {
   readonly address: string;
   node: SimulatedNode | undefined;
   /**
-   * The copy was told to end. From then on it must never take part again, whenever it is restarted.
+   * Whether the copy was rejected. From then on it must never take part again, even after restarts.
    */
   isRejected: boolean;
 }
@@ -64,12 +64,12 @@ export class CopiedNodes {
     return randomByMoment(seed, `copy of ${id}`, () => world.now);
   }
 
-  /** The other nodes must know only the original, or they could not tell the two apart. */
+  /** The other nodes must already know the original, or they could not distinguish the two. */
   #whyNot({ id, node, disk, peerAddress }: SimulatedHost): string | undefined {
     if (!this.#cluster.hasSimulatedDisks) return 'the stores are real';
     if (this.#copy !== undefined) return `${this.#copy.of.id} has a copy already`;
     if (node === undefined) return `${id} is down`;
-    // A process that cannot answer counts as one that was restarted.
+    // A process that cannot respond counts as one that was restarted.
     const isStalled = node.life.stalledUntil > this.#cluster.world.now;
     if (isStalled || disk.trouble !== undefined) return `${id} may be paused`;
     if (this.#cluster.network.hasCuts) return 'links are cut';
@@ -86,7 +86,7 @@ export class CopiedNodes {
   }
 
   /**
-   * Ends the copy of a node that has ended. Unless the copy was told to end, it would now be the
+   * Ends the copy of a node that has ended. Unless the copy was rejected, it would now become the
    * node, with an old disk.
    */
   endBeside(id: string): void {

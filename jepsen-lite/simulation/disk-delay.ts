@@ -15,7 +15,7 @@ export class DiskDelay {
   readonly #life: Life;
   readonly #world: World;
   #last: Promise<unknown> = Promise.resolve();
-  /** The error after a failed write; the store then refuses all calls until it is opened again. */
+  /** The error after a failed write; the store then rejects all calls until it is opened again. */
   #poison: HoldfastError | undefined;
 
   constructor(disk: SimulatedDisk, life: Life, world: World) {
@@ -59,8 +59,8 @@ export class DiskDelay {
   }
 
   /**
-   * Waits for this long, and longer while the disk is stuck. It never ends after the end of the
-   * process.
+   * Waits for this long, and longer while the disk is stuck. Never resolves after the process has
+   * ended.
    */
   pass(ms: number = this.#disk.latencyMs()): Promise<void> {
     return new Promise((resolve) => {

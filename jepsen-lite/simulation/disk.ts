@@ -9,7 +9,7 @@ import type { Life } from './process-clock.ts';
 import type { Dice } from './random.ts';
 import { withFlippedBit } from './frame-bytes.ts';
 
-/** The bytes on the disk. They are never changed in place, so copies of the maps are images. */
+/** The bytes on the disk. They are immutable, so a copy of the maps is a full disk image. */
 export interface DiskImage {
   readonly records: Map<RecordName, Uint8Array>;
   readonly blocks: Map<number, Uint8Array>;
@@ -76,10 +76,10 @@ export class SimulatedDisk {
   readonly dice: Dice;
   image: DiskImage = emptyImage();
   trouble: DiskTrouble | undefined = undefined;
-  /** The number of calls that a trouble has delayed or failed. */
+  /** The number of calls that a disk fault has delayed or failed. */
   hits = 0;
   pending: PendingCommit | undefined = undefined;
-  /** The process that has taken the disk over last. */
+  /** The process that last took ownership of the disk. */
   owner: Pick<Life, 'over' | 'isFrozen'> | undefined = undefined;
   /** Whether a torn write left data that is dropped when the disk is next opened. */
   tornTail = false;
@@ -117,12 +117,12 @@ export class SimulatedDisk {
     return this.#wasDamaged || this.misdirectNext;
   }
 
-  /** All data was read and is undamaged. */
+  /** Records that all data was read and is undamaged. */
   foundSound(): void {
     this.#wasDamaged = false;
   }
 
-  /** Whether the newest writes were in a journal that is gone. */
+  /** Whether the newest writes were in a journal that was lost. */
   get lacksJournal(): boolean {
     return this.#lacksJournal;
   }
@@ -134,8 +134,8 @@ export class SimulatedDisk {
   }
 
   /**
-   * Takes the journal from the disk of a node that is down, with everything that was written since
-   * the last checkpoint. Returns whether there was anything.
+   * Deletes the journal of a node that is down, with everything that was written since the last
+   * checkpoint. Returns whether anything was lost.
    */
   loseJournal(): boolean {
     if (!this.#needsJournal) return false;
@@ -172,7 +172,7 @@ export class SimulatedDisk {
     for (const go of waiting) go();
   }
 
-  /** Applies the whole change at once, which also writes the page cache to the disk. */
+  /** Applies the whole change atomically, which also flushes the page cache to the disk. */
   commit(change: BlockChange): void {
     this.#needsJournal = true;
     const { records, blocks } = this.image;
@@ -211,8 +211,8 @@ export class SimulatedDisk {
   }
 
   /**
-   * The process has ended, and with `power` everything that was not synced is lost. An unfinished
-   * write may be done, torn, or not begun. Returns whether unsynced data was lost.
+   * Simulates a crash. With `power`, everything that was not synced is lost. An unfinished write
+   * may be done, torn, or not begun. Returns whether unsynced data was lost.
    */
   crash(power: boolean): boolean {
     const { pending, dice } = this;
@@ -246,7 +246,7 @@ export class SimulatedDisk {
     return copyOf(this.image);
   }
 
-  /** Returns to an earlier image, or to an empty disk. */
+  /** Rolls back to an earlier image, or to an empty disk. */
   replace(image: DiskImage | undefined): void {
     this.image = image ?? emptyImage();
     this.checkpoint();
@@ -259,7 +259,9 @@ export class SimulatedDisk {
     this.#unsynced = [];
   }
 
-  /** Flips one bit of the stored data and returns its place; undefined when nothing is stored. */
+  /**
+   * Flips one bit of the stored data and returns its location; undefined when nothing is stored.
+   */
   flipBit(where: number): string | undefined {
     const stored = this.#storedValues();
     let left = where * stored.reduce((sum, { bytes }) => sum + bytes.length, 0);

@@ -10,12 +10,12 @@ import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { unobserved } from './unobserved.ts';
 
-/** So many commands are sent at most. The node cannot compare those that it gets in a snapshot. */
+/** At most this many commands are sent. The node cannot compare those that arrive in a snapshot. */
 const COMMANDS = 40;
 /** Longer than the leader waits between two commands with digests. */
 const PAUSE_MS = 300;
 const PATIENCE_TIMEOUTS = 1_000;
-/** The line in the log of a run in which the trial took place, and was passed. */
+/** The log line of a run in which the trial ran and passed. */
 export const NOTICED = 'stopped serving its edited machine';
 const KEY = 'jepsen-lite/edited';
 

@@ -15,7 +15,7 @@ export function isQuorum({ voters, outgoing }: Membership, has: (id: string) => 
   );
 }
 
-/** The votes that were given, by term and candidate. */
+/** The votes that were granted, by term and candidate. */
 export class GivenVotes {
   readonly #given = new Map<string, Set<string>>();
   /** The requests in which candidates describe their logs. */
@@ -33,9 +33,7 @@ export class GivenVotes {
     this.#asked.set(`${message.term} ${message.from}`, message);
   }
 
-  /**
-   * The fault of a vote that is being written. `view` has everything that was written before it.
-   */
+  /** Describes what is wrong with a vote that is being written. `view` has all earlier writes. */
   wrongWith(
     node: string,
     view: LogView,

@@ -1,4 +1,4 @@
-/** etcd's API at one simulated node: the methods as they are, without HTTP. */
+/** etcd's API at one simulated node: the real method handlers, without HTTP. */
 import { codec, etcdError, statusOf } from '../../src/gateways/etcd/api/index.ts';
 import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
 import { KV } from '../../src/gateways/etcd/kv/kv.ts';
@@ -20,7 +20,7 @@ import { watchOnce, type SetTimer } from './etcd-watch.ts';
 
 const SERVICES = { ...KV, ...LEASE };
 
-/** A connection that has all the time and memory that it asks for. */
+/** A connection without deadlines or memory limits. */
 const UNLIMITED: ClientConnection = {
   maxResponseHeapBytes: Infinity,
   work: { run: (_bytes, work) => work() },
@@ -31,7 +31,7 @@ const UNLIMITED: ClientConnection = {
   },
 };
 
-/** What one client finds at one node. */
+/** The etcd API of one node, for one client. */
 export class EtcdAtNode {
   readonly #client: Client;
   readonly #wake: () => void;

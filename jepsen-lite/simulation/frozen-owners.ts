@@ -1,21 +1,21 @@
 /**
- * A process that is frozen, as by SIGSTOP or a paused container, and taken for dead: another one
- * starts on the same disk and in the same place of the network. Then the first one goes on, with
- * the clients that were connected to it. It must neither acknowledge anything nor answer reads, and
- * has to end.
+ * Simulates a process that is frozen, as by SIGSTOP or a paused container, and presumed dead:
+ * another one starts on the same disk and network address. Then the first one resumes, with the
+ * clients that were connected to it. It must neither acknowledge anything nor serve reads, and has
+ * to exit.
  */
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedNode } from './node.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
 import type { SimulatedHost } from './host.ts';
 
-/** Once awake, it has to end within this many election timeouts. */
+/** After resuming, the process has to exit within this many election timeouts. */
 const PATIENCE_TIMEOUTS = 3;
 const LOOKS_IN_TIMEOUT = 20;
 
 export class FrozenOwners {
   readonly #cluster: SimulatedCluster;
-  /** Processes whose disk belongs to another one, awake or not. */
+  /** Processes whose disk now belongs to another process, whether they have resumed or not. */
   readonly #former = new Set<SimulatedNode>();
 
   constructor(cluster: SimulatedCluster) {
@@ -42,7 +42,7 @@ export class FrozenOwners {
     return { targets: [id] };
   }
 
-  /** Whatever the former owner has written is known to the next one by then. */
+  /** Resumes the former owner once the next one has applied its whole log. */
   #wakeAfter(host: SimulatedHost, former: SimulatedNode): void {
     const next = host.node;
     const { appliedIndex = 0, lastIndex = 0 } = next?.raft.status() ?? {};

@@ -1,4 +1,4 @@
-/** Fills the memory that simulated nodes have for the state. */
+/** Fills the simulated nodes' memory budget for the state. */
 import { HoldfastError } from '../../src/base/index.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
@@ -7,7 +7,7 @@ import { stateBudgetOf } from './state-budget.ts';
 
 const PREFIX = 'full-memory/';
 const VALUE = 'x'.repeat(24_000);
-/** So many keys are written at a time. */
+/** The number of concurrent writes. */
 const WIDTH = 4;
 const PAUSE_MS = 50;
 
@@ -15,7 +15,7 @@ export class FullMemory {
   readonly #cluster: SimulatedCluster;
   readonly #clients: ClientNetwork;
   #client: ReturnType<ClientNetwork['addBeside']> | undefined = undefined;
-  /** What the client does now; undefined while none of its keys is left. */
+  /** The client's current phase; undefined while none of its keys is left. */
   #step: 'fill' | 'free' | undefined = undefined;
 
   constructor(cluster: SimulatedCluster, clients: ClientNetwork) {
@@ -41,7 +41,7 @@ export class FullMemory {
     return { targets: [...hosts.keys()], undo: () => this.end() };
   }
 
-  /** Writes nothing more, and begins to delete what was written. */
+  /** Stops writing, and begins to delete what was written. */
   end(): void {
     if (this.#step === 'fill') this.#step = 'free';
   }
@@ -60,7 +60,7 @@ export class FullMemory {
         await pause();
       }
     }
-    // A full state has to take deletes, and writes go on after them without any other help.
+    // A full state has to accept deletes, and writes must then succeed without other intervention.
     while (this.#step === 'free' && !this.#cluster.violations.isOver) {
       try {
         await registry.deletePrefix(PREFIX);

@@ -1,6 +1,6 @@
 /**
- * The end of a run. First a core of the cluster is healed while all other failures stay, and must
- * make progress. Then everything is healed, and all nodes must reach the same state.
+ * The end of a run. First a core (a quorum of the nodes) is healed while all other failures stay,
+ * and must make progress. Then everything is healed, and all nodes must reach the same state.
  */
 import { memberOf, type Membership, type NodeId } from '../../src/raft/index.ts';
 import type { ClientNetwork } from './client-network.ts';
@@ -42,10 +42,12 @@ export class Healing {
 
   readonly #isOver = (): boolean => this.#cluster.violations.isOver;
 
-  /** Heals a core, cuts it off from the unhealed rest, and demands a write and a read. */
+  /**
+   * Heals a core, partitions it from the unhealed rest, and requires a write and a read to succeed.
+   */
   async healCore(): Promise<void> {
     const { network, hosts, world, violations } = this.#cluster;
-    // A change that is still waiting could later count on voters outside the core.
+    // A pending membership change could later rely on voters outside the core.
     const { members } = this.#operator;
     members.mayOnlyHeal = true;
     this.#operator.memory.end();
@@ -76,7 +78,7 @@ export class Healing {
   }
 
   /**
-   * Starts a write and a read by a client, with retries; the returned function tells whether both
+   * Starts a write and a read by a client, with retries. The returned function reports whether both
    * succeeded.
    */
   #progressOf(core: readonly string[]): () => boolean {
@@ -104,7 +106,7 @@ export class Healing {
   }
 
   /**
-   * Draws a majority of every membership that is in force on any node, among the nodes with whole
+   * Draws a majority of every membership that is active on any node, among the nodes with intact
    * disks.
    */
   #chooseCore(): string[] {
@@ -115,12 +117,12 @@ export class Healing {
       host.membership = host.node?.raft.status().membership ?? host.membership;
     }
     const memberships = hosts.flatMap(({ membership }) => membership ?? []);
-    // No cluster was founded yet, which takes all founding nodes.
+    // No cluster exists yet, and bootstrap needs all initial members.
     if (memberships.length === 0) return hosts.map(({ id }) => id);
     const core: string[] = [];
     const suffices = (): boolean =>
       memberships.every((membership) =>
-        // A leader makes voters of the learners that wait for it, perhaps just before they are cut.
+        // A leader may promote its waiting learners just before the partition cuts them off.
         setsThatDecide(membership).every((set) => {
           const healthy = set.filter((id) => {
             const { storeId } = this.#cluster.at(id);
@@ -129,7 +131,7 @@ export class Healing {
           return set.length === 0 || healthy.length > set.length / 2;
         }),
       );
-    // A node whose disk went back needs an operator, and no operator helps yet.
+    // A node whose disk was rolled back needs an operator, and no operator helps yet.
     const { revertedNodes } = this.#operator;
     for (const { id, disk } of this.#dice.shuffled(hosts)) {
       if (suffices()) break;
@@ -139,7 +141,7 @@ export class Healing {
     return hosts.map(({ id }) => id);
   }
 
-  /** Heals everything, and demands that all nodes reach the same state. */
+  /** Heals everything, and requires that all nodes reach the same state. */
   async healAll(clientsDone: () => boolean): Promise<void> {
     const { network, hosts, world, violations } = this.#cluster;
     network.healAll();
@@ -150,8 +152,7 @@ export class Healing {
     }
     for (const host of hosts.values()) this.#healWithDisk(host);
     const initialMembers = [...hosts.values()].slice(0, this.#cluster.configuration.nodes);
-    // Each node is asked separately: clients would use another one, and hide a node that serves
-    // none.
+    // Each node is probed separately: clients would fail over, and hide a node that does not serve.
     const serving = initialMembers.map(({ id }) => ({ id, serves: this.#progressOf([id]) }));
     const deadline = world.now + CONVERGENCE_TIMEOUTS * this.#timeoutMs;
     let difference: string | undefined = '';
@@ -167,7 +168,7 @@ export class Healing {
     violations.report('convergence', text);
   }
 
-  /** If a node's disk may have hidden damage, restarts the node so that it finds out. */
+  /** If a node's disk may have hidden damage, restarts the node so that it detects the damage. */
   #healWithDisk({ id, disk }: SimulatedHost): void {
     if (disk.wasDamaged) this.#operator.end(id, false);
     this.#operator.heal(id);

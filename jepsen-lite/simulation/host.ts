@@ -30,13 +30,13 @@ export interface SimulatedHost {
   readonly timeline: Timeline;
   node: SimulatedNode | undefined;
   /**
-   * With an empty disk, it founds the cluster with the other founding nodes; if false, it waits to
-   * join.
+   * With an empty disk, an initial member bootstraps the cluster with the other initial members.
+   * Any other node waits to join.
    */
   isInitialMember: boolean;
   /** Whether its machine has power, even if the process is down. */
   isPowered: boolean;
-  /** The highest level that its release knows. */
+  /** The highest cluster level that its release supports. */
   newestLevel: number;
   /** Whether it keeps the cluster at its level until an operator raises that. */
   holdsLevel: boolean;
@@ -44,7 +44,7 @@ export interface SimulatedHost {
   storeId: string;
   /** How many disks it has lost. */
   disksLost: number;
-  /** The membership that was last seen in force here. */
+  /** The membership that was last seen active here. */
   membership: Membership | undefined;
   /** Its latest appended memberships, some of which may not last until the next `recordNodes`. */
   readonly memberships: Membership[];
@@ -66,7 +66,7 @@ export interface SimulatedHost {
   peerAddress: string;
   /** Undefined if the cluster needs no certificates. */
   readonly certificate: CertificateFile | undefined;
-  /** The list of founding nodes that it is started with. */
+  /** The list of initial members that it is started with. */
   peers: AddressFault['peers'];
   /** The cluster that the host has left for this one. */
   left: LeftCluster | undefined;

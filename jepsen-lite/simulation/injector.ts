@@ -1,4 +1,4 @@
-/** Carries out the faults of a run, each at its time, and records their effects. */
+/** Injects the faults of a run, each at its time, and records their effects. */
 import { unreachable } from '../../src/base/index.ts';
 import {
   Evidence,
@@ -30,7 +30,7 @@ import type { Neighbour } from './neighbour.ts';
 import type { Operator } from './operator.ts';
 import type { InjectedFault, NodeDisk } from './run-record.ts';
 
-/** A crash that should hit an unfinished write waits for one by looking this many times. */
+/** A crash that should hit an unfinished write polls for one this many times. */
 const PENDING_LOOKS = 40;
 import { startRepeats } from './repeats.ts';
 
@@ -42,7 +42,7 @@ interface Effect {
   /** Called after `forMs`, unless the faults have ended by then. */
   readonly undo?: () => void;
   readonly note?: string;
-  /** Absent if the fault acts by being carried out. */
+  /** Absent if injecting the fault is proof enough that it took effect. */
   readonly evidence?: Evidence;
 }
 
@@ -63,7 +63,7 @@ export class FaultInjector {
   readonly #clients: ClientNetwork;
   readonly #operator: Operator;
   readonly #neighbour: Neighbour | undefined;
-  /** Carries out the faults on nodes of the neighbouring cluster. */
+  /** Injects the faults on nodes of the neighbouring cluster. */
   readonly #beside: FaultInjector | undefined;
   readonly #entries: Entry[] = [];
   #isOver = false;
@@ -98,7 +98,7 @@ export class FaultInjector {
     return this.#neighbour?.cluster.hosts.has(fault.node) === true;
   }
 
-  /** Stops beginning and undoing faults. Those that are in effect stay until they are healed. */
+  /** Stops starting and undoing faults. Those that are in effect stay until they are healed. */
   end(): void {
     this.#isOver = true;
     this.#stopRepeats?.();
@@ -354,7 +354,7 @@ export class FaultInjector {
     const evidence = new Evidence('the crash still waited for a write', () => hasCrashed);
     const crash = (): void => {
       if (this.#isOver || host.node !== node) return;
-      // A loss of power first waits for a moment at which it loses data, which is rare.
+      // A power loss first waits for a moment at which it loses data, which is rare.
       const isSoon = disk.pending !== undefined && (!power || looksLeft <= PENDING_LOOKS / 2);
       if (looksLeft > 0 && !isSoon && !(power && disk.hasUnsynced)) {
         looksLeft -= 1;
@@ -388,7 +388,7 @@ export class FaultInjector {
     return { targets: [id], undo };
   }
 
-  /** What was sent to a machine that slept is sent again only some time after it woke. */
+  /** Data sent to a sleeping machine is retransmitted only some time after it wakes. */
   #cutWhileAsleep(id: string, forMs: number): void {
     const { network, world } = this.#cluster;
     const links = this.#linksOf(id);

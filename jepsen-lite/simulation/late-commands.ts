@@ -1,6 +1,6 @@
 /**
- * Commands that were answered arrive once more at some node, as if that node had been frozen since
- * a client tried it first. The registry has to recognise them, however late they are.
+ * Delivers completed commands once more to some node, as if that node had been frozen since a
+ * client first tried it. The registry has to deduplicate them, however late they are.
  */
 import type { Request, Response } from '../../src/protocol/index.ts';
 import type { SimulatedCluster } from './cluster.ts';
@@ -8,16 +8,16 @@ import type { RetrySafety, SentPart } from './retry-safety.ts';
 
 type Proposal = Extract<Request, { type: 'propose' }>;
 
-/** The share of the commands that come again. */
+/** The share of the commands that are delivered again. */
 const SHARE = 0.2;
-/** They come after one latency, or up to so many. */
+/** A copy is delayed by between one and this many network latencies. */
 const MOST_LATENCIES = 300;
 
 export class LateCommands {
   readonly #cluster: SimulatedCluster;
   readonly #random: () => number;
   readonly #safety: RetrySafety;
-  /** Commands without an answer, by the ids of their requests. */
+  /** Commands without a response, by the ids of their requests. */
   readonly #open = new Map<number, Proposal>();
 
   /** For one connection of a client. */
@@ -34,7 +34,7 @@ export class LateCommands {
   onResponse({ id }: Response, parts: readonly SentPart[]): void {
     const request = this.#open.get(id);
     this.#open.delete(id);
-    // A command without a number or without a kept result would be applied as a new one.
+    // A command without a sequence number or a cached result would be applied as a new one.
     if (request === undefined || !parts.every((part) => this.#safety.isDone(part))) return;
     const { world, network } = this.#cluster;
     const latencyMs = network.latencyMs(this.#random);

@@ -49,7 +49,7 @@ export class LateMessages<Parcel extends Routed> {
   readonly #deliver: (parcel: Parcel) => void;
   readonly #kept = new Map<string, Copy<Parcel>[]>();
   readonly #routes = new WeakMap<Session, string>();
-  /** By route, the last message. A copy takes the connection of that message. */
+  /** By route, the last message. A copy uses the connection of that message. */
   readonly #latest = new Map<string, Parcel>();
   /** By receiver and type, the first message to the receiver's latest process. */
   readonly #first = new Map<string, Copy<Parcel>>();
@@ -116,7 +116,7 @@ export class LateMessages<Parcel extends Routed> {
     return this.#electionTimeoutMs * this.#dice.magnitude(least, most);
   }
 
-  /** A handshake proves the stores at both ends, so no copy reaches a node with another store. */
+  /** A handshake verifies the stores at both ends, so no copy reaches a node with another store. */
   #routeOf(session: Session): string {
     const { sender, target } = session;
     const route =

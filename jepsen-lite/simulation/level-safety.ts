@@ -1,4 +1,4 @@
-/** Checks that the cluster's level rises only after every member knows the new level. */
+/** Checks that the cluster's level rises only after every member supports the new level. */
 import { FIRST_LEVEL } from '../../src/base/index.ts';
 import { levelOf, type Membership } from '../../src/raft/index.ts';
 import type { Sometimes } from './sometimes.ts';
@@ -18,8 +18,8 @@ export class LevelSafety {
   }
 
   /**
-   * A node writes a membership.
-   * @param newestOf the highest level that a node knows
+   * Checks a membership that a node writes.
+   * @param newestOf the highest level that a node supports
    */
   written(node: string, membership: Membership, newestOf: (id: string) => number): void {
     const level = levelOf(membership);
@@ -30,7 +30,7 @@ export class LevelSafety {
     this.#violations.report('level-known', text, [node, older]);
   }
 
-  /** The first node learns that the level is higher from this entry on. */
+  /** Called when the first node learns that the level rises at this log index. */
   rose(index: number, meanwhile: { readonly hasLocks: boolean; readonly hasCuts: boolean }): void {
     if (index === 0) return;
     this.#roseAt = index;
@@ -45,7 +45,7 @@ export class LevelSafety {
     this.#sometimes.met(snapshot < this.#roseAt ? 'snapshotBeforeLevel' : 'snapshotAfterLevel');
   }
 
-  /** A node applies a command that requires a certain level while its state has another one. */
+  /** Checks that a node's state has the level that an applied command requires. */
   applied(node: string, index: number, needed: number, level: number): void {
     if (needed <= level) return;
     const text = `entry ${index} takes level ${needed}, and stands in the log at level ${level}`;

@@ -31,14 +31,14 @@ interface NodeLogs {
   keptThrough: number;
 }
 
-/** The membership that a node has in force, and its recent ones. */
+/** A node's active membership, and its recent ones. */
 type MembershipsOf = (node: string) => readonly Membership[];
 
 export class LogSafety {
   readonly #violations: Violations;
   readonly #sometimes: Sometimes;
   readonly #nodes = new Map<string, NodeLogs>();
-  /** Logs on disks that are gone. */
+  /** The logs of lost disks. */
   readonly #former: { readonly node: string; readonly view: LogView }[] = [];
   readonly #entries = new Map<number, KnownEntry>();
   readonly #votes = new GivenVotes();
@@ -79,8 +79,8 @@ export class LogSafety {
   }
 
   opened(node: string, opened: RecoveredLog): void {
-    // The agreement of founding nodes is stored in the same record as a vote, and may change before
-    // the first vote.
+    // The bootstrap agreement is stored in the same record as a vote, and may change before the
+    // first vote.
     const recovered = { ...opened, metadata: withoutAgreement(opened.metadata) };
     const logs = this.#logsOf(node);
     const { durable, keptThrough } = logs;

@@ -47,7 +47,7 @@ export class LogView {
     return undefined;
   }
 
-  /** Takes over the log that was found on the disk. */
+  /** Adopts the log that was recovered from the disk. */
   recover({ metadata, firstIndex, lastIndex, termRuns, snapshot }: RecoveredLog): void {
     this.#terms.clear();
     this.#snapshotIndex = snapshot?.index ?? 0;

@@ -31,7 +31,7 @@ export class SimulatedMedium implements BlockMedium {
     this.#world = world;
   }
 
-  /** Takes the disk over before it reads anything: its former owner may only be frozen. */
+  /** Takes ownership of the disk before reading anything: its former owner may only be frozen. */
   async open(identity: Uint8Array): Promise<readonly string[]> {
     const { owner } = this.#disk;
     if (owner !== undefined && owner !== this.#life && !owner.over && !owner.isFrozen) {
@@ -44,7 +44,7 @@ export class SimulatedMedium implements BlockMedium {
       if (isBroken) throw new HoldfastError('disk-failed', systemError('EIO').message);
     });
     this.#world.wakeFully();
-    // SQLite's database says so too; LevelDB has a file beside it that tells what it should hold.
+    // Real stores detect this too: SQLite in its database, LevelDB from a file beside it.
     if (this.#disk.lacksJournal) throw corruptData('entry', 'the newest are in a missing journal');
     const { records } = this.#disk.image;
     if (!records.has('identity')) records.set('identity', identity);
@@ -83,7 +83,7 @@ export class SimulatedMedium implements BlockMedium {
     const disk = this.#disk;
     disk.pending = { change };
     return this.#step(() => {
-      // It lands in a file that the next owner does not read any more.
+      // The write lands in a file that the next owner no longer reads.
       if (disk.owner !== this.#life) return;
       disk.pending = undefined;
       this.#failIfTroubled(() => disk.commit(change));
@@ -109,7 +109,7 @@ export class SimulatedMedium implements BlockMedium {
     return chunk && this.#lend(chunk);
   }
 
-  /** What was lent before is overwritten, as by stores that read into the same memory. */
+  /** Overwrites the previously returned buffer, like stores that reuse their read buffer. */
   #lend(bytes: Uint8Array): Buffer {
     this.#lent.fill(0xee);
     this.#lent = Buffer.from(bytes);
@@ -152,7 +152,7 @@ export class SimulatedMedium implements BlockMedium {
         if (!this.#life.over) disk.whenFree(() => this.#finish(work, resolve, reject));
       };
       this.#world.after(latencyMs, () => {
-        // The kernel may or may not have got the write before the process was frozen.
+        // The kernel may or may not have received the write before the process was frozen.
         const isHeldUp = this.#life.isFrozen && disk.dice.chance(0.5);
         if (isHeldUp) this.#life.run(carryOut);
         else carryOut();

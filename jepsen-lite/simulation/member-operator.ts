@@ -23,9 +23,7 @@ export interface DiskKnowledge {
   incompleteVoter(membership: Membership): string | undefined;
 }
 
-/**
- * An operator that insists on a change of membership asks again after this many election timeouts.
- */
+/** An operator retries a membership change after this many election timeouts. */
 const AGAIN_TIMEOUTS = 4;
 
 const RAISE: MembershipChange = { type: 'raiseLevel' };
@@ -33,7 +31,7 @@ const RAISE: MembershipChange = { type: 'raiseLevel' };
 export class MemberOperator {
   readonly #cluster: SimulatedCluster;
   readonly #disks: DiskKnowledge;
-  /** From now on only healing steps are taken; open changes are not undone. */
+  /** From now on only healing steps are taken; pending changes are not undone. */
   mayOnlyHeal = false;
   /**
    * Nodes that were asked for a change and may still carry it out, even if they lead again only
@@ -55,13 +53,13 @@ export class MemberOperator {
     return [...this.#asked].some(({ node }) => !node.life.over);
   }
 
-  /** The membership that the newest leader has in force. */
+  /** The newest leader's active membership. */
   active(): Membership | undefined {
     return this.#cluster.leader()?.raft.status().membership;
   }
 
   /**
-   * Whether every voter has this membership in force, without another in progress. If only the
+   * Whether this membership is active on every voter, without another in progress. If only the
    * leader had it, it could be lost with the leader, and the remaining nodes would count the former
    * voters.
    */
@@ -82,7 +80,7 @@ export class MemberOperator {
     return { targets: [leader.id, to] };
   }
 
-  /** The cluster refuses this while a member does not know a higher level. */
+  /** The cluster rejects this while a member does not support a higher level. */
   raiseLevel(): OperatorEffect {
     const leader = this.#cluster.leader();
     if (leader === undefined) return nothing('there is no leader');
@@ -157,14 +155,14 @@ export class MemberOperator {
     return { targets: [id], undo: () => this.#insist(isGone, () => this.#giveUp(id)) };
   }
 
-  /** Waits while the remaining nodes may not be able to do without it. */
+  /** Removes the node, unless the remaining nodes may depend on its data. */
   #giveUp(id: NodeId): void {
     const membership = this.active();
     if (membership === undefined || this.#disks.incompleteVoter(membership) !== undefined) return;
     this.#ask({ type: 'remove', id });
   }
 
-  /** Asks again, as an operator would, until the change is done or no operator helps any more. */
+  /** Retries, as an operator would, until the change is done or only healing steps are allowed. */
   #insist(isDone: (membership: Membership) => boolean, attempt: () => void): void {
     if (this.mayOnlyHeal) return;
     const membership = this.active();
@@ -177,12 +175,12 @@ export class MemberOperator {
   #ask(change: MembershipChange): void {
     const leader = this.#cluster.leader();
     if (leader === undefined) return;
-    // Healing ends with the founding members, whether or not a fault has changed them.
+    // Healing ends with the initial members, whether or not a fault has changed them.
     const situation = this.mayOnlyHeal ? undefined : 'membershipChanged';
     void this.met(situation, leader, leader.raft.changeMembership(change));
   }
 
-  /** Counts changes that succeed, if they are to be counted; the cluster may refuse them. */
+  /** Counts `situation`, if given, when the change succeeds. The cluster may reject the change. */
   async met(
     situation: Situation | undefined,
     node: SimulatedNode,
@@ -200,7 +198,7 @@ export class MemberOperator {
   }
 
   /**
-   * Takes the next step towards the founding membership, with all founding nodes as voters. Returns
+   * Takes the next step towards the initial membership, with all initial members as voters. Returns
    * true when nothing is left to do.
    */
   restore(): boolean {

@@ -1,4 +1,4 @@
-/** Keeps a bounded part of the messages of a run. */
+/** Keeps a bounded sample of the messages of a run. */
 import type { PeerMessage } from '../../src/transport/index.ts';
 import type { Message, MessageSample } from './run-record.ts';
 

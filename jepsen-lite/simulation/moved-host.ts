@@ -1,6 +1,6 @@
 /**
  * Observes a host that two clusters list: the one it left, and the one it should join. With an
- * empty disk it may join either of them, and then only that one counts on it. It must never belong
+ * empty disk it may join either of them, and then only that one relies on it. It must never belong
  * to both.
  */
 import type { SimulatedCluster } from './cluster.ts';

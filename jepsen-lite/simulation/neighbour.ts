@@ -33,7 +33,7 @@ export class Neighbour {
   readonly #registry: Registry;
   readonly #acknowledged: string[] = [];
   #isStopped = false;
-  /** Every acknowledged write was found again. */
+  /** Whether every acknowledged write was read back. */
   isDone = false;
 
   /** @param admit adds a running host to the main cluster */
@@ -108,7 +108,7 @@ export class Neighbour {
     this.isDone = true;
   }
 
-  /** Repeats the read until it gets an answer. */
+  /** Retries the read until it returns a result. */
   async #find(key: string): Promise<void> {
     const { violations } = this.cluster;
     while (!violations.isOver) {

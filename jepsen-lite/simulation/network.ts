@@ -17,7 +17,7 @@ export type Weather = Pick<WeatherFault, 'loss' | 'duplicate' | 'delayMs' | 'cor
 /** The second copy of a repeated message arrives within about this many latencies. */
 const REPEAT_LATENCIES = 4;
 
-/** How often a receiver notices that more of a long message has come. */
+/** The interval at which a receiver notices that more of a long message has arrived. */
 const PART_MS = 20;
 
 const CALM: Weather = { loss: 0, duplicate: 0, delayMs: 0, corrupt: 0 };
@@ -25,7 +25,7 @@ const CALM: Weather = { loss: 0, duplicate: 0, delayMs: 0, corrupt: 0 };
 /** Why a message does not arrive. */
 export type Loss = 'cut' | 'lost' | 'gone';
 
-/** One life of a node, as the network and its peers reach it. */
+/** One process of a node, as the network and its peers reach it. */
 export interface Station {
   readonly network: SimulatedNetwork;
   readonly id: NodeId;
@@ -38,12 +38,12 @@ export interface Station {
   readonly check: CertificateCheck | undefined;
   /** Every station it has connected to: each must notice when this one ends. */
   readonly reached: Set<Station>;
-  /** What it tells `listener` about itself; undefined before the start and after the end. */
+  /** The identity that it sends to `listener`; undefined before the start and after the end. */
   identity(listener?: NodeId): PeerIdentity | undefined;
   linkTo(target: Station): Link | undefined;
   /** The node with this id has closed its connection to this one. */
   dialerGone(id: NodeId): void;
-  /** Another station tells something else about itself now. */
+  /** Called when another station's identity has changed. */
   targetChanged(target: Station): void;
   /** Another station has closed; it may have dialed this one. */
   targetGone(target: Station, wasConnected: boolean): void;
@@ -63,7 +63,7 @@ export interface Link {
    * and on the other one.
    */
   readonly freeAtMs: { bulk: number; quick: number };
-  /** The connection broke, and the messages under way are lost. */
+  /** The connection broke, and the messages in transit are lost. */
   lost(): void;
 }
 
@@ -71,7 +71,7 @@ export interface Link {
 export interface LinkSession {
   readonly target: Station;
   readonly targetHandlers: TransportHandlers;
-  /** What the sender told about itself. */
+  /** The identity that the sender sent in the handshake. */
   readonly sender: PeerIdentity;
 }
 
@@ -91,7 +91,7 @@ export interface NetworkObserver {
   lost(from: NodeId, to: NodeId, why: Loss): void;
   /** A frame is sent a second time. */
   repeated(): void;
-  /** A frame was damaged, and the receiver refused it. */
+  /** A frame was damaged, and the receiver rejected it. */
   rejected(from: NodeId, to: NodeId): void;
   /** A frame was damaged, and the receiver accepted it. */
   acceptedDamage(from: NodeId, to: NodeId): void;
@@ -109,7 +109,7 @@ export interface NetworkOptions {
   readonly randomOf: (link: string) => () => number;
   readonly minLatencyMs: number;
   readonly maxLatencyMs: number;
-  /** Pause before the next attempt to reach a peer that is away, or that refused. */
+  /** The retry delay for a peer that is down, or that rejected the connection. */
   readonly retryMs: number;
   /**
    * A connection whose other end disappeared silently is closed after this time, even if nothing is
@@ -131,7 +131,7 @@ export class SimulatedNetwork {
   #weather = CALM;
   /** By link, how often a cut stopped something, and how many messages were slowed down. */
   readonly #hits = { cut: new Map<string, number>(), slow: new Map<string, number>() };
-  /** The number of messages that bad weather has lost, delayed, damaged or repeated. */
+  /** The number of messages that the `weather` fault has lost, delayed, damaged or repeated. */
   weatherHits = 0;
   #late: LateMessages<Parcel> | undefined = undefined;
 
@@ -181,7 +181,7 @@ export class SimulatedNetwork {
     else this.#slow.delete(linkName(from, to));
   }
 
-  /** Long messages take their time from now on; `Infinity` ends that. */
+  /** Limits the link's bandwidth; `Infinity` removes the limit. */
   narrow(from: string, to: string, bytesPerMs: number): void {
     if (bytesPerMs < Infinity) this.#narrow.set(linkName(from, to), bytesPerMs);
     else this.#narrow.delete(linkName(from, to));
@@ -217,7 +217,7 @@ export class SimulatedNetwork {
     this.#stations.set(address, station);
   }
 
-  /** With `silently`, peers are not told, and each notices it after some time. */
+  /** With `silently`, peers are not notified, and each notices it after some time. */
   leave(address: string, station: Station, { silently, reached }: Departure): void {
     if (this.#stations.get(address) === station) this.#stations.delete(address);
     const gone = (): void => {
@@ -232,12 +232,12 @@ export class SimulatedNetwork {
     return [...this.#stations.values()].some((one) => one.id === id && one.linkTo(target));
   }
 
-  /** The link by which another running process on the newcomer's store is connected. */
+  /** The link of another running process that uses the newcomer's store. */
   rivalOf(newcomer: PeerIdentity, target: Station): Link | undefined {
     for (const station of this.#stations.values()) {
       const link = station.linkTo(target);
       const sender = link?.session?.sender;
-      // A process that is paused only briefly answers in time.
+      // A process that is paused only briefly responds in time.
       const isStalled = station.life.stalledUntil > this.world.now + this.options.retryMs;
       if (sender !== undefined && !isStalled && isSameStore(sender, newcomer)) return link;
     }
@@ -289,7 +289,7 @@ export class SimulatedNetwork {
     return 2 * Math.max(delayMs, REPEAT_LATENCIES * maxLatencyMs) * link.random();
   }
 
-  /** Messages keep their order, unless the weather shuffles them. */
+  /** Messages keep their order, unless the `weather` fault reorders them. */
   #arrivalAt(link: Link, from: string, to: string, delayMs: number): number {
     const { now } = this.world;
     const slowMs = this.#slow.size === 0 ? 0 : (this.#slow.get(linkName(from, to)) ?? 0);

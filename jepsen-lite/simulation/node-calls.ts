@@ -108,7 +108,10 @@ export class NodeCalls {
     });
   }
 
-  /** Resolves to what the node answers to a client of etcd. Rejects as such a client is told. */
+  /**
+   * Resolves to the node's response to an etcd client. Rejects with the error that such a client
+   * receives.
+   */
   async callEtcd(
     id: string,
     name: EtcdMethod,
@@ -120,7 +123,7 @@ export class NodeCalls {
     const result = await this.#call(id, timeoutMs, 'unknown', (node, done) => {
       const etcd = this.#etcdApiOf(node);
       if (etcd === undefined) return;
-      // The node gives up first, so that clients hear what it says then.
+      // The node times out first, so that clients receive the node's own error.
       void responseTo({ name, bytes, timeoutMs: timeoutMs / 2 }, etcd, done);
     });
     return codec.decode(responseName, result);

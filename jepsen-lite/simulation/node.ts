@@ -1,4 +1,4 @@
-/** One life of a node in a simulated cluster: the real node, with a simulated environment. */
+/** One process of a node in a simulated cluster: the real node, with a simulated environment. */
 import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
 import { Leaderships } from '../../src/embed/leaderships.ts';
@@ -21,10 +21,10 @@ import type { World } from './world.ts';
 export interface NodeParts {
   readonly id: NodeId;
   readonly address: string;
-  /** The highest level that its release knows. */
+  /** The highest cluster level that its release supports. */
   readonly newestLevel: number;
   readonly holdsLevel: boolean;
-  /** The founding nodes; empty to join a cluster. */
+  /** The initial members; empty to join a cluster. */
   readonly peers: ReadonlyMap<NodeId, string>;
   /** Present if it is the node of a replica. */
   readonly replica?: Pick<NodeOptions, 'autopilot' | 'joins'>;
@@ -37,7 +37,7 @@ export interface NodeParts {
   readonly settings: Partial<NodeSettings>;
   readonly application: Application;
   readonly program?: NodeProgram | undefined;
-  /** Its memory for the state; without a limit if absent. */
+  /** Its memory budget for the state; unlimited if absent. */
   readonly stateBudget?: StateBudget | undefined;
   readonly machine: MachineObserver;
   /** Observes the messages that it sends. */
@@ -46,7 +46,7 @@ export interface NodeParts {
   readonly watching: (node: RaftNode) => RaftNode;
   /** The node should end, and restart with an empty store. */
   readonly beginAnew: () => void;
-  /** The node knows another leader, or none. */
+  /** Called when the node learns of another leader, or loses its leader. */
   readonly leaderChanged: () => void;
   /** The node could not start, or stopped by itself. */
   readonly failed: (error: unknown) => void;
@@ -146,18 +146,18 @@ export class SimulatedNode {
     return this.#transport.isConnectedTo(id);
   }
 
-  /** Its place in the network belongs to another process now. Clients stay connected. */
+  /** Gives up its network address to another process. Clients stay connected. */
   leaveNetwork(): void {
     this.#transport.end(true);
   }
 
-  /** Stops the node in a process that goes on. */
+  /** Stops the node while its process keeps running. */
   async stop(): Promise<void> {
     await this.raft.stop();
     this.#service?.end();
   }
 
-  /** Ends the process. With `silently`, its peers are not told. */
+  /** Ends the process. With `silently`, its peers are not notified. */
   end(silently: boolean): void {
     this.life.end();
     this.#service?.end();

@@ -48,7 +48,7 @@ export class ObservedStore implements LogStore {
     this.#observer = parts.observer;
   }
 
-  /** Observes a call, and lets no result return after the end of the process. */
+  /** Observes a call, and suppresses its result after the process has ended. */
   #seen<T>(call: () => Promise<T>): Promise<T> {
     const { real, life, world } = this.#parts;
     if (life.over) return new Promise(() => {});

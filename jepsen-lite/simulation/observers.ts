@@ -22,8 +22,8 @@ import type { Violations } from './violations.ts';
 import type { World } from './world.ts';
 
 /**
- * Enough to know: a change begins only after the previous one is committed and the leader has sent
- * that.
+ * This many suffice: a change begins only after the previous one is committed and the leader has
+ * sent that commit index.
  */
 const MEMBERSHIPS_KEPT = 3;
 
@@ -57,7 +57,7 @@ export class ClusterObservers {
   }
 
   /**
-   * Whether the condition holds for a membership that any node has in force, or had when last seen.
+   * Whether the condition holds for a membership that is active on any node, or was when last seen.
    */
   #anyMembership(isEnough: (membership: Membership) => boolean): boolean {
     for (const { membership, memberships } of this.#cluster.hosts.values()) {
@@ -71,8 +71,8 @@ export class ClusterObservers {
   }
 
   /**
-   * The memberships that the node has, or recently had, in force. Its own disk may lag, but any
-   * membership it has counted by is by now on the disks of other nodes.
+   * The node's active and recently active memberships. Its own disk may lag, but any membership
+   * that it has used for a quorum is by now on the disks of other nodes.
    */
   #membershipsOf(id: string): readonly Membership[] {
     const { node, membership } = this.#cluster.at(id);
@@ -81,7 +81,7 @@ export class ClusterObservers {
     return known.flatMap((one) => one ?? []);
   }
 
-  /** A membership is in force as soon as it is appended; messages that rely on it come later. */
+  /** A membership is active as soon as it is appended; messages that rely on it come later. */
   #noteMembership(host: SimulatedHost, { entries = [] }: WriteBatch): void {
     for (const { type, index, data } of entries) {
       if (type !== 'membership') continue;

@@ -1,8 +1,8 @@
 /**
  * Replaces a disk by an earlier copy of itself. No node can distinguish that copy from its own
- * disk. A cluster therefore survives it only if a leader knows better and refuses the node, or if
- * nothing depends on the lost data: the vote and the membership are the same, and all other nodes
- * hold everything that the disk held.
+ * disk. A cluster therefore survives it only if a leader detects the rollback and rejects the node,
+ * or if nothing depends on the lost data: the vote and the membership are the same, and all other
+ * nodes hold everything that the disk held.
  */
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedHost } from './host.ts';
@@ -12,7 +12,7 @@ import type { DiskImage } from './disk.ts';
 export interface OldDisk {
   readonly image: DiskImage;
   readonly through: number;
-  /** The copy may hold entries up to here, whose writes were under way. */
+  /** The copy may hold entries up to this index, whose writes were in progress. */
   readonly reached: number;
   readonly membership: string;
 }
@@ -27,7 +27,7 @@ interface Regaining {
 export class OldDisks {
   readonly #cluster: SimulatedCluster;
   #regaining: Regaining[] = [];
-  /** The stores that went back. */
+  /** The stores that were rolled back. */
   readonly #reverted = new Set<string>();
   readonly #rollbacks = new Map<string, number>();
 
@@ -39,7 +39,7 @@ export class OldDisks {
   get regaining(): readonly string[] {
     const { log } = this.#cluster;
     this.#regaining = this.#regaining.filter(({ id, storeId, through }) => {
-      // The cluster fills another store by itself.
+      // A replaced store needs no tracking: the cluster refills it automatically.
       return this.#cluster.at(id).storeId === storeId && log.lastDurable(id) < through;
     });
     return this.#regaining.map(({ id }) => id);
@@ -57,13 +57,13 @@ export class OldDisks {
     return { image: host.disk.keepImage(), through, reached, membership: membershipOf(host) };
   }
 
-  /** Whether the node runs on a store that went back, so that other nodes may refuse it. */
+  /** Whether the node runs on a store that was rolled back, so that other nodes may reject it. */
   hasReverted({ storeId }: SimulatedHost): boolean {
     return this.#reverted.has(storeId);
   }
 
   /**
-   * The reason why the copy must not replace the node's disk now. `isKnown`: a leader would refuse
+   * The reason why the copy must not replace the node's disk now. `isKnown`: a leader would reject
    * the node.
    */
   whyNot(host: SimulatedHost, old: OldDisk, isKnown: boolean): string | undefined {
@@ -94,7 +94,7 @@ export class OldDisks {
   }
 }
 
-/** The membership that the node has in force, as text for a comparison. */
+/** The node's active membership, as text for a comparison. */
 function membershipOf({ node, membership }: SimulatedHost): string {
   return JSON.stringify(node?.raft.status().membership ?? membership);
 }

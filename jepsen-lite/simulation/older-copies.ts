@@ -1,8 +1,8 @@
 /**
- * Nodes that restart with an older copy of their disk while the leader knows better: it has
- * received acknowledgements of entries that the copy lacks. The leader must refuse such a node.
- * Whether it does is only demanded while it leads and can be reached. Otherwise the operator
- * replaces the disk before the node may vote, since no node can notice the copy then.
+ * Tracks nodes that restart with an older copy of their disk while the leader can detect it: it has
+ * received acknowledgements of entries that the copy lacks. The leader must reject such a node.
+ * That is required only while it leads and can be reached. Otherwise the operator replaces the disk
+ * before the node may vote, since no node can notice the copy then.
  */
 import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
@@ -19,7 +19,7 @@ interface Witness {
 }
 
 const LOOKS_IN_TIMEOUT = 50;
-/** A restarted node refuses its vote for an election timeout, by a clock that may run faster. */
+/** A restarted node withholds its vote for an election timeout, by a clock that may run faster. */
 const PATIENCE_TIMEOUTS = 0.5;
 
 export class OlderCopies {
@@ -36,7 +36,7 @@ export class OlderCopies {
     cluster.onDelivered = (message) => this.#delivered(message);
   }
 
-  /** Nodes on an older copy that was neither refused nor replaced yet. */
+  /** Nodes on an older copy that was neither rejected nor replaced yet. */
   get unnoticed(): readonly string[] {
     return [...this.#watched];
   }
@@ -46,7 +46,7 @@ export class OlderCopies {
     const { from, to, term, result } = message;
     const leader = this.#cluster.hosts.get(to)?.node;
     const { storeId, newestLevel } = this.#cluster.at(from);
-    // The first release does not tell which of its acknowledgements came from an earlier process.
+    // The first release does not mark which of its acknowledgements came from an earlier process.
     if (leader === undefined || newestLevel === FIRST_LEVEL) return;
     const known = this.#witnesses.get(from);
     const isSame = known?.leader === leader && known.term === term && known.storeId === storeId;
@@ -54,7 +54,7 @@ export class OlderCopies {
     else this.#witnesses.set(from, { leader, term, storeId, through: result.matchIndex });
   }
 
-  /** The leader that must refuse the node if its log ends at `last`; undefined if none must. */
+  /** The leader that must reject the node if its log ends at `last`; undefined if none must. */
   witnessOf(host: SimulatedHost, last: number): Witness | undefined {
     const witness = this.#witnesses.get(host.id);
     if (witness === undefined || witness.storeId !== host.storeId) return undefined;
@@ -65,11 +65,11 @@ export class OlderCopies {
   #isAtWork({ leader, term }: Witness, { id, newestLevel, node }: SimulatedHost): boolean {
     const { network, world } = this.#cluster;
     const host = this.#cluster.at(leader.id);
-    // The first release does not tell how far its store is.
+    // The first release does not report how far its store's log reaches.
     const areInformed = newestLevel > FIRST_LEVEL && host.newestLevel > FIRST_LEVEL;
     if (!areInformed || this.#cluster.leader() !== leader || leader.id === id) return false;
     if (leader.raft.status().term !== term) return false;
-    // A later leader has met the node first, and fills it.
+    // A later leader has reached the node first, and replicates the missing entries to it.
     if ((node?.raft.status().term ?? 0) > term) return false;
     const isCut = network.isCut(id, leader.id) || network.isCut(leader.id, id);
     return !isCut && leader.life.stalledUntil <= world.now + network.options.retryMs;
@@ -102,7 +102,7 @@ export class OlderCopies {
     look();
   }
 
-  /** The node was refused. */
+  /** Records that the node was rejected. */
   noticed(id: string): void {
     this.#watched.delete(id);
   }

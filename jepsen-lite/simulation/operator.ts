@@ -20,7 +20,7 @@ import { nothing, type OperatorEffect } from './operator-effect.ts';
 import { ReleaseOperator } from './release-operator.ts';
 import { Restores } from './restores.ts';
 
-/** How many times it looks for a moment at which a disk may be replaced. */
+/** How many times it polls for a moment at which a disk may be replaced. */
 const MOMENT_LOOKS = 60;
 const LOOKS_IN_TIMEOUT = 20;
 /** A reinstallation may take this many election timeouts until the node is empty. */
@@ -61,19 +61,19 @@ export class Operator implements DiskKnowledge {
     return this.#cluster.configuration.settings.electionTimeoutMs ?? 1_000;
   }
 
-  /** Ends a node's process, and with `power` also its machine. */
+  /** Ends a node's process. With `power`, its machine also loses power. */
   end(id: string, power: boolean): void {
     this.#cluster.end(id, power);
     this.copies.endBeside(id);
     this.#clients.nodeGone(id, power);
   }
 
-  /** Stops helping these nodes, whatever happens to them. */
+  /** Stops restarting and repairing these nodes, whatever happens to them. */
   leave(ids: readonly string[]): void {
     for (const id of ids) this.#left.add(id);
   }
 
-  /** Helps all nodes again. */
+  /** Resumes restarting and repairing all nodes. */
   helpAllAgain(): void {
     this.#left.clear();
   }
@@ -118,8 +118,8 @@ export class Operator implements DiskKnowledge {
   }
 
   /**
-   * The reason why this node's disk must not be lost now. All other disks must be good, and belong
-   * to voters that the cluster knows with these disks.
+   * The reason why this node's disk must not be lost now. All other disks must be intact, and
+   * belong to voters that the cluster knows with these disks.
    */
   whyNotLose(host: SimulatedHost): string | undefined {
     const { original } = this.copies;
@@ -130,7 +130,7 @@ export class Operator implements DiskKnowledge {
     if (membership === undefined) return 'there is no leader';
     if (!this.members.isKnownToAll(membership)) return 'the membership is about to change';
     if (membership.voters.length < 3) return 'no majority would be left';
-    // The change could leave fewer voters, one of which is then lost.
+    // A pending change could leave fewer voters, one of which is then lost.
     if (this.members.isWaiting) return 'a change that was asked for may still come';
     const why = this.incompleteVoter(membership);
     if (why !== undefined) return why;
@@ -200,7 +200,7 @@ export class Operator implements DiskKnowledge {
     return { targets: [id] };
   }
 
-  /** The node must never found a cluster again. */
+  /** Restarts the node with an empty disk. It must never bootstrap a cluster again. */
   #beginAnew(host: SimulatedHost): void {
     this.end(host.id, false);
     this.#cluster.empty(host.id);
@@ -209,9 +209,9 @@ export class Operator implements DiskKnowledge {
   }
 
   /**
-   * Several nodes may move at once if each gets a list of today's addresses: of any two nodes, the
-   * one that is started last then knows where the other is. Without such lists they would lose each
-   * other for good, so then only one node moves at a time.
+   * Several nodes may move at once if each gets a list of the current addresses: of any two nodes,
+   * the one that is started last then knows where the other is. Without such lists they would lose
+   * contact permanently, so then only one node moves at a time.
    */
   changeAddress(host: SimulatedHost, { isNew, peers }: AddressFault): OperatorEffect {
     const { id } = host;
@@ -264,7 +264,7 @@ export class Operator implements DiskKnowledge {
     return { targets: [host.id], undo: () => this.#cluster.start(host.id) };
   }
 
-  /** Copies the disk now, and puts the copy in its place later. */
+  /** Copies the disk now, and rolls it back to that copy later. */
   useOldDisk(host: SimulatedHost): OperatorEffect {
     if (!this.#cluster.hasSimulatedDisks) return nothing('the stores are real');
     const old = this.oldDisks.keep(host);
@@ -272,8 +272,8 @@ export class Operator implements DiskKnowledge {
   }
 
   /**
-   * Waits for a moment at which nothing depends on the lost data, or a leader knows that they are
-   * lost; there may be none.
+   * Waits for a moment at which nothing depends on the lost data, or a leader can detect the loss.
+   * There may be no such moment.
    */
   #putBack(host: SimulatedHost, old: OldDisk, looksLeft: number): void {
     if (this.members.mayOnlyHeal || looksLeft === 0) return;
@@ -303,7 +303,7 @@ export class Operator implements DiskKnowledge {
 
   /**
    * A leader continues from the log index that it remembers for a follower, even if the follower's
-   * disk went back. Only a new leader asks for it again, so leadership is transferred until no
+   * disk was rolled back. Only a new leader probes it again, so leadership is transferred until no
    * follower needs that.
    */
   helpRevertedNodes(): void {
@@ -315,7 +315,7 @@ export class Operator implements DiskKnowledge {
     if (to !== undefined) this.members.transfer(to);
   }
 
-  /** Ends everything that affects the node, and starts it. */
+  /** Ends all faults that affect the node, and starts it. */
   heal(id: string): void {
     const host = this.#cluster.at(id);
     const { disk, clock, clockRate, node, timeline } = host;
@@ -323,7 +323,7 @@ export class Operator implements DiskKnowledge {
     disk.misdirectNext = false;
     clock.rate = clockRate;
     host.applying = 'well';
-    // Nodes that have their own already let nobody in with the one that all had at first.
+    // Nodes that already have their own certificate reject peers with the original shared one.
     this.#certify(host);
     if (node === undefined) this.#cluster.start(id);
     else node.life.endPause();

@@ -1,4 +1,4 @@
-/** Whether a run passed, found a violation, or cannot be judged. */
+/** Whether a run passed, found a violation, or has an unknown outcome. */
 import type { RunRecord } from './run-record.ts';
 import { isVacuous } from './vacuity.ts';
 
@@ -7,7 +7,7 @@ export type Outcome = 'passed' | 'violation' | 'unknown';
 /**
  * The outcome of a run. A violation counts even if no checker could reach a verdict. If the harness
  * itself failed with real processes, only the history counts. A vacuous run on real processes is
- * unknown. Simulated runs are short and many, so `Tally` judges that for all of them together.
+ * unknown. Simulated runs are short and many, so `Tally` checks all of them together for vacuity.
  */
 export function outcomeOf(record: RunRecord): Outcome {
   const { harness, violation } = record;

@@ -95,7 +95,7 @@ export class PeerLink implements Link {
     };
   }
 
-  /** Refuses one of two processes that run on one store; see `src/transport/duplicate-node.ts`. */
+  /** Rejects one of two processes that run on one store; see `src/transport/duplicate-node.ts`. */
   #settleRival(target: Station, theirs: TransportHandlers, own: PeerIdentity): string | undefined {
     const rival = this.#network.rivalOf(own, target);
     const present = rival?.owner.identity(target.id);
@@ -128,7 +128,7 @@ export class PeerLink implements Link {
     this.#said = reason;
   }
 
-  /** Tells both sides that the old connection is lost, because the new one failed. */
+  /** Notifies both sides that the old connection is lost, because the new one failed. */
   #reportLoss(): void {
     const before = this.#before;
     if (before === undefined) return;
@@ -137,7 +137,7 @@ export class PeerLink implements Link {
     target.life.run(() => target.dialerGone(this.#owner.id));
   }
 
-  /** As over TCP, the side that was dialed judges first. */
+  /** As over TCP, the side that was dialed verifies its peer first. */
   #checkCertificates(target: Station, peer: PeerIdentity, own: PeerIdentity): string | undefined {
     const [here, there] = [this.#owner.check, target.check];
     if (here === undefined || there === undefined) return undefined;

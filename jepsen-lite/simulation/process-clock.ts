@@ -1,7 +1,4 @@
-/**
- * One life of a process, from its start to its end, for nodes and clients: its clock and its
- * timers.
- */
+/** The clock and timers of one node or client process, from its start to its end. */
 import type { Environment, LogLevel } from '../../src/node/index.ts';
 import { MachineClock } from '../../src/system/index.ts';
 import type { World } from './world.ts';
@@ -30,7 +27,7 @@ export class Clock {
     return this.#rate;
   }
 
-  /** 1 is correct. */
+  /** 1 is the correct rate. */
   set rate(rate: number) {
     this.#read = this.now();
     this.#readAt = this.#world.now;
@@ -42,17 +39,17 @@ export class Clock {
   }
 }
 
-/** Makes sure that a timer whose rounded time is almost reached does pass it. */
+/** The minimum wait, so that a timer passes its due time despite rounding. */
 const LEAST_WAIT_MS = 1e-6;
 
 /** The monotonic time that a machine counts while it falls asleep and wakes. */
 const FALLING_ASLEEP_MS = 2;
 
-/** How the turns end in which a command is unfinished. */
+/** Controls when a loop iteration ends in the middle of a command. */
 export interface LongTurns {
-  /** The chance that a turn ends after a step of the command. */
+  /** The probability that the iteration ends after a step of the command. */
   readonly chance: number;
-  /** The longest time that such a turn takes. */
+  /** The longest time that such an iteration takes. */
   readonly maxMs: number;
 }
 
@@ -62,7 +59,7 @@ interface SlowApplying {
   readonly untilMs: number;
 }
 
-/** How long a machine that slept stays out of reach after waking. */
+/** How long a machine that slept stays unreachable after waking. */
 export const AFTER_WAKING_MS = 500;
 
 /** The start of the simulated time: 2026-01-01. */
@@ -76,12 +73,12 @@ export class Life implements Environment {
   readonly #random: () => number;
   readonly #wakes: boolean;
   readonly #longTurns: LongTurns | undefined;
-  /** The product's own clock, over those of the simulated machine. */
+  /** Holdfast's own clock, reading the clocks of the simulated machine. */
   readonly #machine: MachineClock;
   #slowApplying: SlowApplying = { stepMs: 0, untilMs: 0 };
-  /** Until when the last slow command takes. */
+  /** The time at which the last slow command ends. */
   #commandUntilMs = 0;
-  /** By how much clocks are ahead that have leapt alone. */
+  /** How far each clock has jumped ahead independently of the others. */
   readonly #leaptMs = { uptime: 0, wall: 0 };
   #asleepMs = 0;
   /** The reading of `clock` when the machine fell asleep; undefined while it is awake. */
@@ -99,7 +96,7 @@ export class Life implements Environment {
       readonly clock?: Clock;
       readonly random?: () => number;
       readonly wakes?: boolean;
-      /** Absent: a command is carried out within one turn, and takes no time. */
+      /** If absent, a command is applied within one loop iteration, and takes no time. */
       readonly longTurns?: LongTurns | undefined;
     } = {},
   ) {
@@ -128,12 +125,12 @@ export class Life implements Environment {
     return this.#machine.now();
   }
 
-  /** The clock of the platform, which leaves out the time asleep. */
+  /** The platform's monotonic clock, which excludes time spent asleep. */
   monotonic(): number {
     const nowMs = this.clock.now();
     const sinceMs = this.#asleepSinceMs;
     if (sinceMs === undefined) return nowMs - this.#asleepMs;
-    // The simulation looks at the clocks of sleeping machines, too.
+    // The simulation also reads the clocks of sleeping machines.
     if (this.stalledUntil > this.#world.now) return sinceMs - this.#asleepMs;
     this.#asleepSinceMs = undefined;
     this.#asleepMs += Math.max(0, nowMs - sinceMs - FALLING_ASLEEP_MS);
@@ -148,7 +145,7 @@ export class Life implements Environment {
     return FIRST_DATE + this.#world.now + this.#leaptMs.wall;
   }
 
-  /** One clock of the machine leaps, and the others do not. */
+  /** Makes one clock of the machine jump, but not the others. */
   leap(clock: 'uptime' | 'wall', byMs: number): void {
     this.#leaptMs[clock] += byMs;
   }
@@ -156,20 +153,20 @@ export class Life implements Environment {
   /** Runs the callback now, or after a pause; never after the end of the process. */
   run(callback: () => void): void {
     if (this.#over) return;
-    // Events that wait already come first.
+    // Events that are already waiting come first.
     if (this.stalledUntil > this.#world.now || this.#waiting.length > 0) this.#wait(callback);
     else this.#runNow(callback);
   }
 
-  /** The process stands still. If its machine is `asleep`, so does its monotonic clock. */
+  /** Pauses the process. If its machine is `asleep`, its monotonic clock stops too. */
   pause(untilMs: number, asleep: boolean): void {
     this.stalledUntil = Math.max(this.stalledUntil, untilMs);
     if (asleep) this.#asleepSinceMs ??= this.clock.now();
   }
 
   /**
-   * Stands still until `endPause`, with all of its threads: what it was about to write is not
-   * written before then.
+   * Freezes the process and all its threads until `endPause`. Its pending writes are not done
+   * before then.
    */
   freeze(): void {
     this.pause(Infinity, false);
@@ -241,17 +238,17 @@ export class Life implements Environment {
     this.#slowApplying = { stepMs, untilMs: this.#world.now + forMs };
   }
 
-  /** Whether the process is paused. One that is busy with a slow command answers after that. */
+  /** Whether the process is paused. One that is busy with a slow command responds after it. */
   get standsStill(): boolean {
     return this.stalledUntil > this.#world.now && this.stalledUntil !== this.#commandUntilMs;
   }
 
-  /** Whether each command takes time, and so a turn of its own. */
+  /** Whether each command takes time, and therefore its own loop iteration. */
   get appliesSlowly(): boolean {
     return this.#world.now < this.#slowApplying.untilMs;
   }
 
-  /** The time that the steps have taken passes now, so that other things happen before the next. */
+  /** Lets the time of the steps so far pass, so that other events run before the next step. */
   endsTurn(): boolean {
     if (this.appliesSlowly) {
       this.#commandUntilMs = this.#world.now + this.#slowApplying.stepMs;

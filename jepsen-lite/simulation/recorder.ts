@@ -15,9 +15,9 @@ import type { NodeCalls } from './node-calls.ts';
 import type { World } from './world.ts';
 
 const NS_PER_MS = 1e6;
-/** A client without further wanted calls waits this long at each of them. */
+/** A client with no further scheduled calls waits this long at each call that it skips. */
 const IDLE_MS = 20;
-/** How many nodes a client of etcd may ask in the time that it waits for one. */
+/** An etcd client pauses for the call timeout divided by this before it tries the next node. */
 const NODES_IN_TIMEOUT = 4;
 /** If a client makes more calls than this at one moment, its workload lets no time pass. */
 const MOST_CALLS_AT_ONCE = 10_000;
@@ -75,9 +75,9 @@ export interface ContextParts {
   readonly node: string;
   /** Random numbers for the workload. They depend on the number of the client's calls so far. */
   readonly randomBy: (calls: () => number) => () => number;
-  /** The nodes that a client of etcd calls. Others may belong to another cluster. */
+  /** The nodes that an etcd client calls. Other nodes may belong to another cluster. */
   readonly initialMembers: readonly string[];
-  /** How long it waits for an answer. */
+  /** How long the client waits for a response. */
   readonly timeoutMs: number;
   /** Factor for a workload's pauses. */
   readonly pace: number;
@@ -123,7 +123,7 @@ export class RecordingContext implements LoginContext {
     return this.#parts.registry.machine(definition);
   }
 
-  /** Without a login, the client may do everything, as a node may. */
+  /** Without a login, the client has a node's full permissions. */
   actAs({ id }: Pick<TokenLogin, 'id'>): void {
     this.#parts.actAs(id);
   }

@@ -18,7 +18,7 @@ interface Hands {
 export class ReleaseOperator {
   readonly #cluster: SimulatedCluster;
   readonly #hands: Hands;
-  /** Nodes that went back to an older release, which other nodes may not know yet. */
+  /** Nodes that were downgraded to an older release, which other nodes may not know yet. */
   readonly #wentBack = new Set<string>();
 
   constructor(cluster: SimulatedCluster, hands: Hands) {

@@ -7,7 +7,7 @@ import type { SimulatedNode } from './node.ts';
 import { Dice, randomByMoment } from './random.ts';
 import { responseFaults } from './response-faults.ts';
 
-/** How often new processes are looked for, in election timeouts. */
+/** The polling interval for new processes, in election timeouts. */
 const POLL_SHARE = 0.1;
 
 /** Returns the function that stops the clients' part. Late messages end when the network heals. */

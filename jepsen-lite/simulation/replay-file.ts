@@ -1,6 +1,6 @@
 /**
- * A run as a file: everything that decides it, and its result. Plain JSON that people can read and
- * edit.
+ * A run as a file: everything that determines it, and its result. It is plain JSON that can be read
+ * and edited by hand.
  */
 import { z } from 'zod';
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/base/index.ts';
@@ -195,7 +195,7 @@ const replayFile: z.ZodType<ReplayFile> = fileFields.superRefine((file, context)
   context.addIssue({ code: 'custom', path: [...absent.path], message: absent.rule });
 });
 
-/** @throws ReplayFileError naming the place and the rule */
+/** @throws ReplayFileError naming the location and the rule */
 export function parseReplay(text: string): ReplayFile {
   let json: unknown;
   try {

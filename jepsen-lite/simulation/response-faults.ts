@@ -1,6 +1,6 @@
 /**
- * Responses to clients are lost after the node has done the work, or arrive twice. So clients send
- * every kind of call again: writes, batches, unlocks, renewals and watches.
+ * Loses responses to clients after the node has done the work, or delivers them twice. So clients
+ * retry every kind of call: writes, batches, unlocks, renewals and watches.
  */
 import { finishes, type Response } from '../../src/protocol/index.ts';
 import type { Dice } from './random.ts';

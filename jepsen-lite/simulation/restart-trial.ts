@@ -1,23 +1,23 @@
 /**
- * The last test of a run: a follower is restarted, and needs long to apply its log. Then the leader
- * ends. Another node has to lead at once, and to answer clients.
+ * The last test of a run: a follower is restarted, and applies its log slowly. Then the leader is
+ * killed. Another node has to take over at once, and serve clients.
  */
 import { HoldfastError } from '../../src/base/index.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { Dice, randomFor } from './random.ts';
 
-/** The restarted node needs so many election timeouts for its log. */
+/** The restarted node needs this many election timeouts to apply its log. */
 const APPLYING_TIMEOUTS = 80;
-/** Clients must be answered within so many of them, which are several elections. */
+/** Clients must be served within this many election timeouts, enough for several elections. */
 const PATIENCE_TIMEOUTS = 25;
-/** Each command takes less than this part of one, so that the node still answers the others. */
+/** Each command takes less than this share of an election timeout, so the node stays responsive. */
 const LONGEST_STEP = 1 / 6;
 const WRITES = 600;
 const KEY = 'jepsen-lite/restart';
 /**
- * Every second write has this timeout. Writes share an entry of the log only if their timeouts are
- * alike, so the log becomes long. Long values would do the same, but fill the memory of the nodes.
+ * Every second write has this timeout. Writes share a log entry only if their timeouts are similar,
+ * so the log becomes long. Long values would do the same, but fill the nodes' memory.
  */
 const ALONE = { timeout: '3s' };
 
@@ -66,7 +66,7 @@ export class RestartTrial {
     violations.report('liveness', text, [leader, late]);
   }
 
-  /** The voters that run; nobody if one is missing. */
+  /** The voters, if all of them are running; otherwise an empty list. */
   #voters(): readonly string[] {
     const { voters = [] } = this.#cluster.leader()?.raft.status().membership ?? {};
     const isUp = (id: string): boolean => this.#cluster.hosts.get(id)?.node?.isStarted === true;
@@ -80,7 +80,7 @@ export class RestartTrial {
     return (hosts.get(id)?.node?.raft.appliedIndex ?? 0) >= lastIndex;
   }
 
-  /** Returns whether the node is at work on a long log now. */
+  /** Returns whether the node is now applying a long log. */
   async #restart(id: string): Promise<boolean> {
     const { node } = this.#cluster.at(id);
     const { snapshotIndex, lastIndex } = node!.raft.status();
@@ -91,7 +91,7 @@ export class RestartTrial {
     const again = this.#cluster.at(id).node!;
     again.life.applySlowly(stepMs, APPLYING_TIMEOUTS * this.#timeoutMs);
     await this.#passes(PATIENCE_TIMEOUTS, () => again.raft.appliedIndex > snapshotIndex + 1);
-    // The others learn that it is behind.
+    // Let the other nodes learn that it is behind.
     await this.#passes(3, this.#isOver);
     return again.raft.appliedIndex < lastIndex && !this.#isOver();
   }
@@ -102,7 +102,7 @@ export class RestartTrial {
     await world.runUntil(deadline, () => until() || this.#isOver());
   }
 
-  /** Begins this many writes at once, with retries; the returned function says if all are done. */
+  /** Starts this many concurrent writes, with retries. The result reports whether all are done. */
   #write(nodes: readonly string[], count: number): () => boolean {
     const { registry } = this.#clients.add(nodes);
     let left = count;
@@ -110,7 +110,7 @@ export class RestartTrial {
       for (let done = false; !done && !this.#isOver();) {
         done = await registry.put(`${KEY}/${i}`, '', i % 2 === 0 ? {} : ALONE).then(
           () => true,
-          // Whoever refuses a write for want of memory serves clients.
+          // A node that rejects a write for lack of memory is still serving clients.
           (error: unknown) => error instanceof HoldfastError && error.code === 'state-full',
         );
       }

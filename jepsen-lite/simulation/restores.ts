@@ -42,7 +42,7 @@ class RestoredStore extends MemoryLogStore {
 export class Restores {
   readonly #cluster: SimulatedCluster;
   #backup: Uint8Array | undefined = undefined;
-  /** The users' rights in the backup, as `application.ts` describes them. */
+  /** The users' permissions in the backup, as `application.ts` describes them. */
   #rights = '';
 
   constructor(cluster: SimulatedCluster) {
@@ -106,7 +106,7 @@ export class Restores {
     }
   }
 
-  /** Nobody changes rights in a new cluster. */
+  /** The permissions in a new cluster are never changed, so they must equal those of the backup. */
   #compareRights(cluster: SimulatedCluster, name: string): void {
     const leader = cluster.leader();
     const found = leader?.application.backup?.()?.rights ?? this.#rights;
@@ -121,7 +121,7 @@ export class Restores {
     const { seed, configuration } = this.#cluster;
     const { newestLevels: _, ...known } = configuration;
     const disks = Array.from({ length: NODES }, () => configuration.disks[0]!);
-    // The data may fill the memory of the old nodes, and then there would be no room for a lock.
+    // The data may fill the old nodes' memory budget, which would leave no capacity for a lock.
     const extras = (configuration.extras ?? []).filter((extra) => extra !== 'memory');
     const own = { ...known, extras, nodes: NODES, disks, clockRates: [] };
     const stores = new Map<string, RestoredStore>();

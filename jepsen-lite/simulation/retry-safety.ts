@@ -1,6 +1,6 @@
 /**
- * Checks the numbered commands of one client, and the results that nodes return for them. It needs
- * no workload, so it notices a command that ran twice even if no history would show it.
+ * Checks the sequence-numbered commands of one client, and the results that nodes return for them.
+ * It needs no workload, so it notices a command that ran twice even if no history would show it.
  */
 import type { Response } from '../../src/protocol/index.ts';
 import {
@@ -12,7 +12,7 @@ import {
 import type { DecodedCommand } from '../../src/registry/schema/codec/command.ts';
 import type { Violations } from './violations.ts';
 
-/** The registry returns these errors without looking for a kept result, or without keeping one. */
+/** The registry returns these errors without consulting, or updating, its deduplication cache. */
 const NOT_KEPT: ReadonlySet<string> = new Set([
   'session-expired',
   'sequence-too-old',
@@ -22,7 +22,7 @@ const NOT_KEPT: ReadonlySet<string> = new Set([
 
 interface NumberedCommand {
   readonly bytes: Uint8Array;
-  /** The kept result, once a node has returned it. */
+  /** The cached result, once a node has returned it. */
   result?: string;
 }
 
@@ -46,7 +46,7 @@ function partOf(bytes: Uint8Array): SentPart {
   return { ...decodeCommand(bytes), bytes };
 }
 
-/** Returns the result of each part; undefined where the response had no room for it. */
+/** Returns the result of each part; undefined where the response had no space for it. */
 function resultsOf(
   parts: readonly SentPart[],
   payload: Uint8Array,
@@ -91,7 +91,7 @@ export class RetrySafety {
     });
   }
 
-  /** Whether a node has returned a kept result, so that a copy of the command must do nothing. */
+  /** Whether a node has returned a cached result, so that a copy of the command must do nothing. */
   isDone({ header }: SentPart): boolean {
     return this.#sessions.get(header.session)?.commands.get(header.sequence)?.result !== undefined;
   }

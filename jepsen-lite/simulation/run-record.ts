@@ -13,15 +13,15 @@ import type { TimeUnit } from '../history/unit.ts';
 export const RUN_RECORD_VERSION = 1;
 
 /**
- * The values of something over time, each valid until the next moment; sorted by time, without
- * repeated values.
+ * A time series in which each value holds until the next entry; sorted by time, without repeated
+ * values.
  */
 export type Changes<T> = readonly (readonly [atMs: number, value: T])[];
 
 /**
- * - `safety`: faults occur, and no answer may be wrong.
- * - `liveness`: a core is healed, all other failures are permanent, and the core has to make
- *   progress.
+ * - `safety`: faults occur, and no result may be wrong.
+ * - `liveness`: a core (a quorum) is healed, all other failures are permanent, and the core has to
+ *   make progress.
  * - `convergence`: everything is healed, and every replica has to reach the same state.
  * - `snapshots`: on real processes, nodes start from snapshots while clients go on, and every
  *   replica has to reach the same state again.
@@ -32,15 +32,15 @@ export interface Phase {
   readonly toMs: number;
 }
 
-/** A fault as it was carried out. */
+/** A fault as it was injected. */
 export interface InjectedFault {
   /**
    * The fault as it was drawn; its `atMs` counts from the beginning of the faults, not of the run.
    */
   readonly fault: Fault;
   /**
-   * The nodes it hit, with `leader` resolved; for a client `client-0`. Empty if it was not carried
-   * out, or was not seen to act.
+   * The nodes it hit, with `leader` resolved; for a client `client-0`. Empty if it was not
+   * injected, or had no observed effect.
    */
   readonly targets: readonly string[];
   readonly fromMs: number;
@@ -87,7 +87,7 @@ export interface Message {
   readonly text?: string;
 }
 
-/** A bounded part of the messages. */
+/** A bounded sample of the messages. */
 export interface MessageSample {
   /** The number of messages in the whole run. */
   readonly sent: number;
@@ -135,7 +135,9 @@ export interface Violation {
 export interface Explanation {
   readonly text: string;
   readonly details: readonly string[];
-  /** When the cause took effect, if this is one; the violation is often found much later. */
+  /**
+   * If this explanation is a cause, when it took effect. The violation is often found much later.
+   */
   readonly atMs?: number | undefined;
 }
 
@@ -158,14 +160,16 @@ export interface RunRecord {
   readonly faults: readonly InjectedFault[];
   /** Sorted by the time of the calls. */
   readonly history: readonly Operation[];
-  /** How many writes succeeded, if the harness knows that better than the history shows it. */
+  /**
+   * The number of successful writes, if the harness can count them better than the history shows.
+   */
   readonly writes?: number;
   readonly nodes: readonly NodeTimeline[];
   readonly messages: MessageSample;
-  /** How often each situation that should sometimes occur did; 0 shows what was not tested. */
+  /** How often each situation that runs should reach occurred; 0 shows what was not tested. */
   readonly sometimes: Readonly<Record<string, number>>;
   readonly results: readonly CheckResult[];
-  /** Absent if the run passed, or could not be judged (see `results`). */
+  /** Absent if the run passed, or reached no verdict (see `results`). */
   readonly violation?: Violation;
   /** The kinds of faults that this run could have; all if absent. */
   readonly possibleFaults?: readonly Fault['type'][];
@@ -179,6 +183,6 @@ export interface RunRecord {
   readonly wallMs: number;
   /** With `tick`, each millisecond of this record stands for 1 in the recorded history. */
   readonly timeUnit?: TimeUnit;
-  /** The value that registers had at first, if they had one. */
+  /** The initial value of the registers, if they had one. */
   readonly initial?: unknown;
 }

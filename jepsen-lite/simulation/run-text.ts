@@ -1,4 +1,4 @@
-/** A simulated run in words. */
+/** Formats a simulated run as text. */
 import { describeOperation } from '../history/describe.ts';
 import { faultCounts, rareOf } from '../report/coverage.ts';
 import { counted } from '../report/numbers.ts';
@@ -38,7 +38,7 @@ export function outcomeLine(record: RunRecord): string {
   return `${run}: ${outcome} ${nothing}; ${size}`;
 }
 
-/** The faults that did not count, with their reasons; no line if all of them acted. */
+/** The faults that had no effect, with their reasons; no line if all of them took effect. */
 export function idleFaultLines({ faults }: RunRecord): readonly string[] {
   const idle = faults.filter((fault) => !wasCarriedOut(fault)).length;
   if (idle === 0) return [];

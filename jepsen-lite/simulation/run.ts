@@ -1,6 +1,6 @@
 /**
- * A simulated run: a cluster is founded, clients work while faults occur, and the results are
- * judged.
+ * A simulated run: a cluster is bootstrapped, clients work while faults occur, and the results are
+ * checked.
  */
 import type { Fault } from '../faults/fault.ts';
 import { simulatedWorkloads } from '../workloads/index.ts';
@@ -24,7 +24,7 @@ import type { CheckResult, Phase, Restore, RunRecord } from './run-record.ts';
 import { trySlowRead } from './slow-read-trial.ts';
 import { checkNoStuckCalls } from './stuck-calls.ts';
 
-/** Everything that decides a run, as plain JSON. Absent values are drawn from the seed. */
+/** Everything that determines a run, as plain JSON. Absent values are drawn from the seed. */
 export interface Schedule {
   readonly seed: number;
   readonly configuration?: Configuration;
@@ -39,7 +39,7 @@ export type WholeSchedule = Required<Schedule>;
 export interface SimulationOptions extends Schedule {
   /** Values of the configuration that are not drawn. */
   readonly wishes?: Wishes;
-  /** The run ends, without a judgement, at this simulated time. */
+  /** The run ends, without a verdict, at this simulated time. */
   readonly endsAtMs?: number;
   /** Replaces the workload that the configuration names. */
   readonly workload?: CreateWorkload;
@@ -58,7 +58,7 @@ export interface SimulationResult {
   readonly positions: ReadonlyMap<string, number>;
 }
 
-/** The time for founding a whole cluster, in election timeouts. */
+/** The time allowed for bootstrapping a cluster, in election timeouts. */
 const SETUP_TIMEOUTS = 100;
 /** Additional time for the end of a workload, which may wait for fixed times. */
 const ALONE_MS = 120_000;
@@ -186,7 +186,7 @@ class SimulationRun {
   #recordNodes(): void {
     this.#cluster.recordNodes();
     this.#neighbour?.cluster.recordNodes();
-    // Continues everything that its own event has not woken.
+    // Resume any promise that its own event did not wake.
     this.#cluster.world.wakeFully();
     this.#cluster.world.after(this.#timeoutMs / LOOKS, () => this.#recordNodes());
   }

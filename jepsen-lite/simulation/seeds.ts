@@ -1,4 +1,4 @@
-/** Ranges of seeds as they are typed. */
+/** Parses ranges of seeds. */
 
 /** Includes both ends. */
 export interface SeedRange {

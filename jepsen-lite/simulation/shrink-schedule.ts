@@ -5,7 +5,7 @@ import { lastClient } from './configuration.ts';
 import { neighbourNames } from './neighbour.ts';
 import type { WholeSchedule } from './run.ts';
 
-/** Closed gaps keep this length. */
+/** The length to which gaps are shortened. */
 const SHORT_GAP_MS = 20;
 /** Fewer entries between snapshots than any seed draws. */
 const EAGER_ENTRIES = 4;
@@ -95,7 +95,7 @@ export function eagerSnapshots(schedule: WholeSchedule): WholeSchedule | undefin
   return { ...schedule, configuration: { ...configuration, settings: eager } };
 }
 
-/** Lets all nodes know every level from the beginning; undefined if they do already. */
+/** Lets all nodes support every level from the beginning; undefined if they do already. */
 export function withoutLevels(schedule: WholeSchedule): WholeSchedule | undefined {
   const { newestLevels, ...configuration } = schedule.configuration;
   if (newestLevels === undefined) return undefined;

@@ -19,7 +19,7 @@ import {
   withoutLevels,
 } from './shrink-schedule.ts';
 
-/** A run, and the schedule that was carried out. */
+/** A run, and the schedule that it executed. */
 export interface ShrinkRun {
   readonly record: RunRecord;
   readonly schedule: WholeSchedule;
@@ -170,8 +170,7 @@ class Shrinking {
       const { endsAtMs } = this;
       const { record, schedule: carriedOut } = await this.#options.run({ ...asked, endsAtMs });
       if (record.violation?.check !== this.#check) continue;
-      // Keeps the requested schedule, not the one that was carried out, which would give another
-      // run.
+      // Keep the requested schedule: the executed one would give a different run.
       this.reached = { record, schedule: asked };
       this.#called = carriedOut.operations;
       this.#options.onProgress?.(this.reached, this.runs);
@@ -193,13 +192,13 @@ class Shrinking {
   get endsAtMs(): number {
     const { record, schedule } = this.reached;
     const { violation, results } = record;
-    // Histories are judged only at the end of a run.
+    // Histories are checked only at the end of a run.
     if (violation === undefined || results.length > 0) return Infinity;
     const { electionTimeoutMs = 0 } = schedule.configuration.settings;
     return violation.atMs * (1 + LATER_SHARE) + LATER_TIMEOUTS * electionTimeoutMs;
   }
 
-  /** Removes everything after the violation, and faults that were not carried out. */
+  /** Removes everything after the violation, and faults that were not injected. */
   async #end(): Promise<void> {
     const { record, schedule } = this.reached;
     const carriedOut = record.faults.filter(({ note }) => note?.startsWith('not ') !== true);
@@ -303,8 +302,8 @@ class Shrinking {
   }
 
   /**
-   * The time of the violation, in milliseconds since the faults began. Histories are judged only at
-   * the end of a run, so for them it is the end of the contradicting operations.
+   * The time of the violation, in milliseconds since the faults began. Histories are checked only
+   * at the end of a run, so for them it is the end of the contradicting operations.
    */
   #foundMs(): number {
     const { history, violation } = this.reached.record;

@@ -6,7 +6,7 @@ import type { SimulatedCluster } from './cluster.ts';
 
 /** The delay in each direction, in election timeouts. */
 const DELAY_TIMEOUTS = 1.5;
-/** The follower hears its leader again within this many election timeouts. */
+/** The follower hears from its leader again within this many election timeouts. */
 const SETTLE_TIMEOUTS = 6;
 /** The follower may need many round trips to catch up before it can read. */
 const PATIENCE_TIMEOUTS = 200;
@@ -18,7 +18,7 @@ export async function trySlowRead(cluster: SimulatedCluster): Promise<void> {
   if (leader === undefined) return;
   const { voters = [] } = leader.raft.status().membership ?? {};
   const timeoutMs = configuration.settings.electionTimeoutMs ?? 1_000;
-  // The leader needs a majority without the far follower.
+  // The leader needs a majority without the slow follower.
   const isUp = (id: string): boolean => hosts.get(id)?.node?.isStarted === true;
   if (voters.length < 3 || !voters.every(isUp)) return;
   const far = hosts.get(voters.find((id) => id !== leader.id)!)!.node!;

@@ -67,7 +67,7 @@ export const SITUATIONS = {
 export type Situation = keyof typeof SITUATIONS;
 
 /**
- * Situations that one kind of fault makes. On real processes they have the count of that fault, so
+ * Situations that one kind of fault causes. On real processes they take the count of that fault, so
  * that two counters of the same thing cannot disagree.
  */
 export const SITUATIONS_OF_FAULTS: Readonly<Partial<Record<Fault['type'], Situation>>> = {
@@ -79,7 +79,7 @@ export const SITUATIONS_OF_FAULTS: Readonly<Partial<Record<Fault['type'], Situat
   transfer: 'leadershipTransferred',
 };
 
-/** Those that runs on real processes can reach, and notice. */
+/** The situations that runs on real processes can reach and observe. */
 export const REAL_SITUATIONS: readonly Situation[] = [
   'leaderElected',
   'twoLeaders',

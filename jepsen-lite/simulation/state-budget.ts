@@ -1,4 +1,4 @@
-/** The memory that simulated nodes have for the state. */
+/** The simulated nodes' memory budget for the state. */
 import type { StateBudget } from '../../src/transport/index.ts';
 import type { Configuration } from './configuration.ts';
 import type { SimulatedHost } from './host.ts';
@@ -6,12 +6,12 @@ import type { SimulatedHost } from './host.ts';
 /** Several times what the workloads need. */
 const STATE_BYTES = 1_500_000;
 /**
- * A process dies if the state takes this many times the memory that it has for it. A replica that
- * is slow to save a snapshot still holds what was deleted meanwhile, for which nodes leave room.
+ * A process dies if the state takes this many times its budget. A replica that is slow to save a
+ * snapshot still holds what was deleted meanwhile, and nodes reserve memory for that.
  */
 const DEADLY_FACTOR = 2.2;
 
-/** The memory for the state that each node has; undefined if there is no limit. */
+/** Each node's memory budget for the state; undefined if there is no limit. */
 export function stateBudgetOf({ extras = [] }: Configuration): StateBudget | undefined {
   if (!extras.includes('memory')) return undefined;
   return { heapBytes: STATE_BYTES, totalBytes: STATE_BYTES };
@@ -26,7 +26,7 @@ export function checkMemory({ node }: SimulatedHost, configuration: Configuratio
   if (usedBytes > DEADLY_FACTOR * limit) runOutOfMemory();
 }
 
-/** Fails an allocation. A `RangeError` that a program builds would only refuse the command. */
+/** Fails a real allocation. A `RangeError` constructed in code would only reject the command. */
 export function runOutOfMemory(): void {
   void new ArrayBuffer(Number.MAX_SAFE_INTEGER);
 }

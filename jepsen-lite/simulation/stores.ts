@@ -15,7 +15,7 @@ export interface RealStores {
    * the next process finds.
    */
   crashed(node: string): void;
-  /** All data of the node is gone for good. */
+  /** All data of the node is permanently lost. */
   wiped(node: string): void;
 }
 

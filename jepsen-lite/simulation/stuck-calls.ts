@@ -1,4 +1,4 @@
-/** Finds calls without an answer at the end of a run, after everything was healed. */
+/** Finds calls that are still without a result at the end of a run, after everything was healed. */
 import { PASSING } from '../../src/client/link/errors.ts';
 import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
@@ -9,8 +9,8 @@ function isStuck({ type, error = '' }: Operation): boolean {
 }
 
 /**
- * After everything is healed, every call must be answered. Checks the calls from position `from` of
- * the history on.
+ * After everything is healed, every call must get a result. Checks the calls from position `from`
+ * of the history on.
  */
 export function checkNoStuckCalls(
   history: readonly Operation[],

@@ -14,7 +14,7 @@ export interface RunCounts {
   readonly outcome: Outcome;
   readonly workload: string;
   readonly operations: number;
-  /** The faults that acted. */
+  /** The number of faults that took effect. */
   readonly faults: number;
   readonly lacks: readonly Lack[];
   readonly simulatedMs: number;
@@ -120,8 +120,8 @@ export class Tally {
   }
 
   /**
-   * With the situations that never occurred.
-   * @param where the place that lists all counts, if there is one
+   * The summary, including the situations that never occurred.
+   * @param where the location that lists all counts, if there is one
    */
   lines(where = ''): readonly string[] {
     const never = [...this.#sometimes].filter(([, count]) => count === 0).map(([what]) => what);

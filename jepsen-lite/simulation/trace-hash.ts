@@ -1,6 +1,6 @@
 /**
  * A rolling hash of all events. It is equal for a run and its repetition, unless real time or
- * chance had an influence.
+ * unseeded randomness had an influence.
  */
 export class TraceHash {
   #a = 0x9e3779b9;

@@ -55,14 +55,14 @@ export class TransferSafety {
     this.#electionTimeoutMs = electionTimeoutMs;
   }
 
-  /** A transfer was requested, which is over by then. */
+  /** Records a requested transfer, which ends by `untilMs`. */
   asked(untilMs: number): void {
     this.#looksUntilMs = untilMs;
   }
 
   /**
-   * The node holds less than it has acknowledged. Only the leader of a later term asks for its log
-   * index again.
+   * Records that the node holds less than it has acknowledged. Only the leader of a later term
+   * probes its log again.
    */
   wentBack(node: string): void {
     this.#wentBack.set(node, this.#term);

@@ -42,7 +42,7 @@ export class SimulatedTransport implements Transport, Station {
     this.observer = network.options.observer;
   }
 
-  /** What it tells its peers about itself; undefined before the start and after the end. */
+  /** The identity that it sends to its peers; undefined before the start and after the end. */
   identity(listener?: NodeId): PeerIdentity | undefined {
     const identity = this.handlers?.identity(listener);
     if (this.sendsRelease || identity === undefined) return identity;
@@ -91,7 +91,7 @@ export class SimulatedTransport implements Transport, Station {
     return [...this.#links.values()].find(({ session }) => session?.target === target);
   }
 
-  /** New connections show the new certificate. */
+  /** New connections present the new certificate. */
   renewed(): void {
     this.check?.renewed();
   }
@@ -116,7 +116,7 @@ export class SimulatedTransport implements Transport, Station {
     if (link?.session !== undefined) this.network.carry(link, link.session, message);
   }
 
-  /** Does nothing, since every message is sent by itself. */
+  /** Does nothing, since messages are not buffered. */
   flush(): void {}
 
   snapshotReady(id: NodeId): boolean {
@@ -133,7 +133,7 @@ export class SimulatedTransport implements Transport, Station {
     return Promise.resolve();
   }
 
-  /** With `silently`, peers are not told, as in a power loss. */
+  /** With `silently`, peers are not notified, as in a power loss. */
   end(silently: boolean): void {
     if (this.#closed) return;
     this.#closed = true;

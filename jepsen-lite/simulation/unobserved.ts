@@ -1,4 +1,4 @@
-/** Observers of a process that is not the node which the checks follow. */
+/** No-op observers, for a process that the checks do not treat as the node. */
 import type { HostObservers } from './host.ts';
 
 export const ignore = (): void => {};

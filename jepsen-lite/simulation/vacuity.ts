@@ -11,11 +11,11 @@ const LACK_TEXTS: Readonly<Record<Lack, string>> = {
   checks: 'nothing was checked',
 };
 
-/** If this many faults all fail to act, chance does not explain it. */
+/** If this many faults all have no effect, chance does not explain it. */
 const SEVERAL_FAULTS = 3;
 /** The first words of the names of reads. Every other call may be a write. */
 const READ = /^(get|read|query|list|range|scan|watch)$/i;
-/** A later word that makes a write of it, as in `getAndSet` or `list-push`. */
+/** A later word that makes the call a write, as in `getAndSet` or `list-push`. */
 const WRITE = /^(and|or|write|set|put|add|append|insert|push|pop|update|delete|remove)$/i;
 /** The output `false` of these calls means that they changed nothing. */
 const CONDITIONAL: ReadonlySet<string> = new Set(['cas', 'add', 'transfer']);
@@ -53,7 +53,7 @@ export function failingCalls(history: readonly Operation[]): readonly string[] {
   return [...new Set(history.map(({ f }) => f))].filter((f) => !succeeded.has(f));
 }
 
-/** A note takes no time, and is no call. */
+/** A note takes no time, and is not a call. */
 function isWrite({ type, f, value, output, call, return: end }: Operation): boolean {
   if (type !== 'ok' || end === call || (output === false && CONDITIONAL.has(f))) return false;
   if (f === 'txn' && Array.isArray(value)) return value.some((step) => Object(step)[0] !== 'r');

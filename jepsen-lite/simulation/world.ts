@@ -64,7 +64,7 @@ export class World {
     this.#deferred.push(run);
   }
 
-  /** Tells that this event may have settled a promise that other code waits for. */
+  /** Signals that this event may have settled a promise that other code waits for. */
   wake(): void {
     if (this.#woken === 'no') this.#woken = 'some';
   }
@@ -74,7 +74,7 @@ export class World {
     this.#woken = 'all';
   }
 
-  /** Virtual time stands still until this promise, which waits for something real, is settled. */
+  /** Stops virtual time until this promise, which waits for real I/O, is settled. */
   hold(promise: Promise<unknown>): void {
     const over = (): void => {
       this.#held.delete(promise);

@@ -8,15 +8,15 @@ import type { Workload, WorkloadContext } from '../workloads/workload.ts';
 import { checkerOf, counting, OWN_WORKLOAD, type CheckHistory } from './machine-workload.ts';
 
 /**
- * One client of a run. `machine` returns the calls of a state machine, and `registry` is that of
- * `connect`. The run decides time and chance: never use the platform's clock, timers or random
- * numbers here.
+ * One client of a run. `machine` returns the calls of a state machine, and `registry` is the API
+ * that `connect` returns. The run controls time and randomness: never use the platform's clock,
+ * timers or random numbers here.
  */
 export interface ClusterClient extends Pick<
   WorkloadContext,
   'registry' | 'machine' | 'random' | 'pause' | 'stopped' | 'invoke' | 'note'
 > {
-  /** Counts from 0. */
+  /** The client's number, from 0. */
   readonly client: number;
 }
 
@@ -25,23 +25,25 @@ export interface ClusterCode {
   /** State machines beside the registry, as `Holdfast.start` takes them. */
   readonly machines: Machines;
   /**
-   * `jepsen-lite real` calls it in the process of each node, once the node has started: the place
-   * for handlers of `effects`. Simulated nodes have no process.
+   * Called by `jepsen-lite real` in each node's process, once the node has started. Register the
+   * handlers of `effects` here. Simulated nodes have no process.
    */
   readonly onStart?: (node: HoldfastNode) => unknown;
 }
 
-/** What clients do under faults with a cluster as you run it, and how the result is judged. */
+/**
+ * A fault test of a cluster with the registry: the clients' workload, and the check of the result.
+ */
 export interface ClusterTest extends ClusterCode {
   /**
    * The calls of each client until `stopped()`. The history contains those made through `invoke`.
    */
   readonly workload: (client: ClusterClient) => Promise<void>;
-  /** The last calls, made by one client after everything was healed. */
+  /** The final calls, made by one client after all faults have been healed. */
   readonly finish?: (client: ClusterClient) => Promise<void>;
   /**
-   * Judges the history: a function that returns a complaint in one sentence, or a checker, such as
-   * `linearizability(model)`.
+   * Checks the history: a function that describes a violation in one sentence, or a checker, such
+   * as `linearizability(model)`.
    */
   readonly check?: CheckHistory | Checker;
   /**
@@ -51,8 +53,8 @@ export interface ClusterTest extends ClusterCode {
   readonly earlier?: ClusterCode;
   /**
    * Clocks, random numbers and parts of the environment that the state machine uses without any
-   * effect on its state or its results, such as `performance.now()` for a metric. They are named as
-   * a failing run names them, and count only if other values change an effect.
+   * effect on its state or its results, such as `performance.now()` for a metric. Name them as a
+   * failing run does. They are then reported only if other values make a difference.
    */
   readonly harmless?: readonly string[];
 }
@@ -67,7 +69,7 @@ export function checkClusterTest({ machines, earlier }: ClusterTest): void {
   checkMachines(earlier?.machines);
 }
 
-/** The time in which the newer versions come into force, once the last node has them. */
+/** The time for the newer versions to become active, once the last node has them. */
 const UPGRADE_MS = 5_000;
 
 export function clusterWorkloadOf(test: ClusterTest): Workload {
@@ -92,7 +94,7 @@ export function clusterWorkloadOf(test: ClusterTest): Workload {
   };
 }
 
-/** Every function also works when it is taken out of the object. */
+/** The functions do not depend on `this`, so the client can be destructured. */
 function clientOf(
   context: WorkloadContext,
   client: number,
@@ -108,7 +110,7 @@ function clientOf(
     client,
     registry: context.registry,
     machine: (definition) => {
-      // The client rejects a wrong argument with the remedy.
+      // Pass an invalid argument on: the client's error explains how to fix it.
       if (typeof definition?.callsOver !== 'function') return context.machine(definition);
       const { name } = definition;
       return context.machine({ name, callsOver: (raw) => definition.callsOver(counted(raw)) });

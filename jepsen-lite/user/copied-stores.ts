@@ -86,7 +86,7 @@ export class CopiedStores implements RealStores, AsyncDisposable {
 
 interface Abandonable {
   readonly store: LogStore;
-  /** Ends everything that the store waits for, and closes it. */
+  /** Aborts the store's pending snapshot saves, and closes it. */
   abandon(): Promise<void>;
 }
 

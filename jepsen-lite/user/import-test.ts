@@ -1,4 +1,4 @@
-/** Imports the module of a test, without any check: the process of each node does it as well. */
+/** Imports a test's module without validating it. Each node's process imports it as well. */
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
@@ -10,7 +10,7 @@ export function importTest<Test>(file: string): Promise<Test> {
 }
 
 /**
- * @param what the default export that the module should have, in short
+ * @param what a short description of the expected default export
  * @throws HoldfastError `invalid-argument` if there is none
  */
 export async function importDefault<T>(file: string, what: string): Promise<T> {

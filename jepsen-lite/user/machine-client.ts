@@ -4,15 +4,15 @@ import type { Consistency } from '../../src/node/index.ts';
 import type { WorkloadContext } from '../workloads/workload.ts';
 
 /**
- * One client of a run. It calls one node, and switches to another after an error. The run decides
- * time and chance: never use the platform's clock, timers or random numbers here. Every function
- * also works when it is taken out of the object.
+ * One client of a run. It calls one node, and switches to another after an error. The run controls
+ * time and randomness: never use the platform's clock, timers or random numbers here. The functions
+ * do not depend on `this`, so the client can be destructured.
  */
 export interface MachineClient extends Pick<
   WorkloadContext,
   'random' | 'pause' | 'stopped' | 'invoke' | 'note'
 > {
-  /** Counts from 0. */
+  /** The client's number, from 0. */
   readonly client: number;
   /**
    * Resolves to the result of `apply`, once the command is durable on a majority. The call is not
@@ -27,7 +27,7 @@ export interface MachineClient extends Pick<
   readonly query: (request: Uint8Array, consistency?: Consistency) => Promise<Uint8Array>;
 }
 
-/** The calls of a client to the nodes themselves, which do not serve the registry. */
+/** A client's direct calls to nodes that do not serve the registry. */
 export interface MachineCalls {
   /** The ids of the nodes. */
   nodes(): readonly string[];
@@ -45,7 +45,7 @@ export interface MachineContext extends WorkloadContext {
   readonly calls: MachineCalls;
 }
 
-/** @param timeoutMs how long a call waits for its answer */
+/** @param timeoutMs how long a call waits for its result */
 export function machineClient(
   context: MachineContext,
   client: number,

@@ -14,23 +14,23 @@ export interface MachineCode {
   /** Returns a new, empty state machine; called at each start of each node. */
   readonly stateMachine: () => StateMachine;
   /**
-   * `jepsen-lite real` calls it in the process of each node, once the node has started: the place
-   * for a handler of `effects`. Simulated nodes have no process, so their clients do such work.
+   * Called by `jepsen-lite real` in each node's process, once the node has started. Register the
+   * handler of `effects` here. Simulated nodes have no process, so their clients do such work.
    */
   readonly onStart?: (node: StateMachineNode) => unknown;
 }
 
-/** What clients do with a state machine under faults, and how the result is judged. */
+/** A fault test of a state machine: the clients' workload, and the check of the result. */
 export interface MachineTest extends MachineCode {
   /**
    * The calls of each client until `stopped()`. The history contains those made through `invoke`.
    */
   readonly workload: (client: MachineClient) => Promise<void>;
-  /** The last calls, made by one client after everything was healed. */
+  /** The final calls, made by one client after all faults have been healed. */
   readonly finish?: (client: MachineClient) => Promise<void>;
   /**
-   * Judges the history: a function that returns a complaint in one sentence, or a checker, such as
-   * `linearizability(model)`.
+   * Checks the history: a function that describes a violation in one sentence, or a checker, such
+   * as `linearizability(model)`.
    */
   readonly check?: CheckHistory | Checker;
   /**
@@ -40,8 +40,8 @@ export interface MachineTest extends MachineCode {
   readonly earlier?: MachineCode;
   /**
    * Clocks, random numbers and parts of the environment that the state machine uses without any
-   * effect on its state or its results, such as `performance.now()` for a metric. They are named as
-   * a failing run names them, and count only if other values change an effect.
+   * effect on its state or its results, such as `performance.now()` for a metric. Name them as a
+   * failing run does. They are then reported only if other values make a difference.
    */
   readonly harmless?: readonly string[];
 }
@@ -52,7 +52,7 @@ export interface MachineModule<Test = MachineTest> {
   readonly test: Test;
 }
 
-/** How long a client's call waits for its answer, in ms. */
+/** How long a client's call waits for its result, in ms. */
 const CALL_TIMEOUT_MS = 5_000;
 
 export function workloadOf({ workload, finish, check }: MachineTest): MachineWorkload {

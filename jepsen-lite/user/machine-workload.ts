@@ -29,7 +29,7 @@ export class MachineWorkload implements Workload {
   readonly name: string = OWN_WORKLOAD;
   readonly promise = 'what your check demands';
   readonly checkers: readonly Checker[];
-  /** The commands that succeeded, also those that `invoke` did not record. */
+  /** The number of successful commands, including those that `invoke` did not record. */
   writes = 0;
   readonly #parts: MachineWorkloadParts;
   readonly finish?: (context: MachineContext) => Promise<void>;
@@ -52,7 +52,7 @@ export class MachineWorkload implements Workload {
   }
 }
 
-/** Counts the write if it succeeds. The caller gets the same promise, so no run changes. */
+/** Counts the write if it succeeds. Returns the same promise, so the run's timing is unchanged. */
 export function counting<T>(write: Promise<T>, count: { writes: number }): Promise<T> {
   write.then(
     () => count.writes++,

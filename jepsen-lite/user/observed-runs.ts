@@ -32,8 +32,8 @@ interface Observed extends Pick<RunEvidence, 'commands'>, Pick<SimulationResult,
 }
 
 /**
- * A founding node begins with the earlier code. It is upgraded at its first restart, or else when
- * everything is healed. A node that joins later has the newer code at once.
+ * An initial member starts with the earlier code. It is upgraded at its first restart, or else when
+ * all faults are healed. A node that joins later starts with the newer code.
  */
 class Upgrade<Code> {
   readonly #test: Code & { readonly earlier?: Code };
@@ -88,12 +88,12 @@ export async function runInPlace(
   const { commands } = snapshots;
   const result = changed(simulated, { writes: commands.length });
   const { first } = mistakes;
-  // Other violations often follow from a command that was changed, so this explains them.
+  // A modified command often causes other violations, so it is reported in their place.
   const isCause = first?.check === 'apply-changes-command';
   if (first !== undefined && (isCause || result.record.violation === undefined)) {
     return failed(result, first.check, first.message);
   }
-  // Nodes with such snapshots come to differ, so this explains most violations of other checks.
+  // Such snapshots make nodes diverge, which explains most violations of other checks.
   const mistake = await snapshots.run(test.stateMachine());
   if (mistake !== undefined) return failed(result, 'snapshot-changes', mistake);
   const observed = { commands, seen, positions: result.positions };
@@ -124,7 +124,7 @@ export async function runBeside(
     parts: { machinesOf, isOutdated: upgrade.isOutdated },
   });
   const writes = [...logs.values()].reduce((sum, { kept }) => sum + kept, 0);
-  // Clients whose calls all work may write to the registry alone, which the history shows.
+  // If no call fails, the clients may have written only to the registry, as the history shows.
   const isKnown = writes > 0 || failingCalls(simulated.record.history).length > 0;
   const result = isKnown ? changed(simulated, { writes }) : simulated;
   const ofMachine = async ([machine, log]: [string, HostedLog]): Promise<RunEvidence> => {
@@ -171,7 +171,7 @@ async function evidenceOf(
   };
 }
 
-/** Clients of a simulation do the work of handlers, and acknowledge it. */
+/** In a simulation, clients do the work of effect handlers, and acknowledge it. */
 function callsOf(node: string, command: Uint8Array, atMs: number): HandlerCall[] {
   const ids = acknowledgedIn(command);
   const call = { node, fromMs: atMs, toMs: atMs, isDone: true, how: 'a client acknowledged it' };

@@ -1,4 +1,4 @@
-/** Rules that the options of simulations share with plans, which load no simulator. */
+/** Option rules that simulations share with plans, which do not load the simulator. */
 import { z } from 'zod';
 import { HoldfastError } from '../../src/base/index.ts';
 import { describeIssues, plainRules } from '../../src/protocol/index.ts';

@@ -66,7 +66,7 @@ const cluster = { ...shared, ...clusterCode, earlier: optionsSchema(clusterCode)
 const clusterTest = optionsSchema(cluster);
 const clusterOptions = optionsSchema({ ...cluster, ...choice });
 
-/** Whether it has state machines beside the registry. */
+/** Whether the test has state machines beside the registry. */
 function hasMachines(given: unknown): boolean {
   return typeof given === 'object' && given !== null && 'machines' in given;
 }
@@ -87,7 +87,7 @@ export function checkMachineOptions(options: unknown): void {
 }
 
 /**
- * Checks a test without any choice of runs.
+ * Validates a test that has no `RunChoice` options.
  * @throws HoldfastError `invalid-argument`
  */
 export function checkMachineTest(what: string, given: unknown): void {

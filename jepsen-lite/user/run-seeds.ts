@@ -21,7 +21,7 @@ export interface RunChoice {
   readonly seeds?: string | number;
   /** How long faults occur, in simulated time: `10s`, or milliseconds; 10 s by default. */
   readonly time?: string | number;
-  /** The number of founding nodes, up to 9; by default the seed decides. */
+  /** The number of initial members, up to 9; by default the seed decides. */
   readonly nodes?: number;
   /** The number of clients, up to 100; by default the seed decides. */
   readonly clients?: number;
@@ -44,22 +44,22 @@ export interface RunFailure {
   readonly seed: number;
   readonly violation: Violation;
   readonly record: RunRecord;
-  /** Everything that decides the run, as text. Pass it as `replay` to repeat the run. */
+  /** Everything that determines the run, as text. Pass it as `replay` to repeat the run. */
   readonly replay: string;
   /** The file with that text, which `replay` accepts too. */
   readonly path: string;
 }
 
 export interface RunsResult {
-  /** Whether no run had a violation, every run could be judged, and some write succeeded. */
+  /** True if no run had a violation, every run reached a verdict, and some write succeeded. */
   readonly passed: boolean;
   /**
-   * What every run lacked: a write that succeeded, a fault that acted, or something to check. It is
-   * absent if the runs tested something.
+   * What every run lacked: a successful write, a fault that took effect, or something to check.
+   * Absent if the runs tested something.
    */
   readonly testedNothing?: readonly Lack[];
   readonly runs: number;
-  /** The runs and their results, in lines for people. */
+  /** A human-readable summary of the runs and their results. */
   readonly summary: string;
   readonly failure?: RunFailure;
 }
@@ -144,7 +144,7 @@ function replayFor({ name }: RunCaller, replay: string): ReplayFile {
   throw new HoldfastError('invalid-argument', `replay: ${what}`);
 }
 
-/** Whether the repeated run is the same as the saved one. */
+/** Returns a warning line if the repeated run differs from the saved one. */
 function sameLines({ found }: ChosenRun, { traceHash }: RunRecord): readonly string[] {
   if (found === undefined || found.traceHash === traceHash) return [];
   return ['this is not the saved run: the code or the file has changed since'];

@@ -15,21 +15,19 @@ export interface SimulateOptions extends RunChoice, MachineTest {}
 export interface SimulateClusterOptions extends RunChoice, ClusterTest {}
 
 /**
- * Runs clusters of real nodes with your state machine on virtual time, under faults that each seed
- * draws: partitions, crashes, pauses, failing disks, membership changes. Every step is checked
+ * Runs clusters of real nodes with your state machine on virtual time, under faults drawn from each
+ * seed: partitions, crashes, pauses, failing disks, membership changes. Every step is checked
  * against Raft's guarantees. The machine must be deterministic, with equal results and equal
- * snapshots on every node, also after a restore, and `apply` must not throw. Any use of a
- * clock, of random numbers or of the environment is a violation, unless it is for logging. `check`
- * judges the history of the clients.
+ * snapshots on every node, also after a restore, and `apply` must not throw. Any use of a clock, of
+ * random numbers or of the environment is a violation, unless it is for logging. `check` verifies
+ * the clients' history.
  *
- * It stops at the first run that fails, shrinks it and saves it. `summary` describes for people
- * what was found, and how to repeat the run.
+ * It stops at the first run that fails, shrinks it and saves it. `summary` describes what was
+ * found, and how to repeat the run.
  *
  * With `machines` in place of `stateMachine`, the nodes have the registry and these state machines,
  * and each client calls `machine(definition)` and `registry`. In these, `apply` may throw.
- *
  * @throws HoldfastError `invalid-argument` for invalid options; the message names every broken rule
- *
  * @example
  * const { passed, summary } = await simulate({
  *   stateMachine: () => new Counters(),
@@ -67,10 +65,10 @@ const NO_HANDLERS: Explanation = {
   ],
 };
 
-/** Breakpoints slow down the run that follows, so they watch the runs 1, 4, 16 and so on. */
+/** Breakpoints slow down the following run, so they are set only in runs 1, 4, 16 and so on. */
 const BREAKPOINTS_GROWTH = 4;
 
-/** Makes runs, and repeats their commands on single replicas to find causes. */
+/** Executes runs, and replays their commands on single replicas to find a violation's cause. */
 class MachineRuns {
   readonly #test: MachineTest | ClusterTest;
   /** What is known of the machines of each run that failed. */
@@ -99,7 +97,7 @@ class MachineRuns {
       : runInPlace(test, simulation));
     if (evidence === undefined) return result;
     let { violation } = result.record;
-    // What comes after the end does not matter to a run that shrinks another one.
+    // A run that is cut short for shrinking skips the replay, which comes after its end.
     if (violation === undefined && (simulation.endsAtMs ?? Infinity) === Infinity) {
       violation = await this.#repeat(result.record, await evidence());
     }

@@ -28,7 +28,7 @@ export class SnapshotCheck {
     return applied.toSorted((a, b) => a.context.index - b.context.index);
   }
 
-  /** Returns a sentence about a snapshot that breaks its promise, or undefined. */
+  /** Returns a description of the first snapshot that changes or throws, or undefined. */
   async run(machine: StateMachine): Promise<string | undefined> {
     const { commands } = this;
     const rerun = new Rerun(machine, commands);
@@ -61,7 +61,7 @@ class Rerun {
     try {
       this.#machine.apply(next.command, next.context);
     } catch {
-      // An exception refuses the command. `simulate` reports it by itself.
+      // An exception rejects the command. `simulate` reports that separately.
     }
   }
 
@@ -72,7 +72,7 @@ class Rerun {
       const whole = await this.#hash();
       how = ` ${MEANWHILE}`;
       const slow = await this.#hash(() => this.applyNext());
-      // Snapshots that differ though nothing was applied are another mistake, which nodes show.
+      // Snapshots that differ with no command between them are another bug, found across nodes.
       const isChanged = slow !== whole && (await this.#hash()) === (await this.#hash());
       return isChanged ? `changed${how}` : undefined;
     } catch (error) {

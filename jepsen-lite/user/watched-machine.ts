@@ -1,4 +1,4 @@
-/** Notices what a user's state machine must not do while the nodes of a simulation run it. */
+/** Detects contract violations by a user's state machine while simulated nodes run it. */
 import { finish, isBytes, messageOf } from '../../src/base/index.ts';
 import { describeResult } from '../../src/node/disk/apply-failure.ts';
 import { applyCommand, isUnfinished } from '../../src/node/disk/machine-calls.ts';
@@ -11,7 +11,7 @@ export interface Mistake {
   readonly message: string;
 }
 
-/** What the machines of all nodes did wrong; the first mistake counts. */
+/** Records the first mistake that any node's machine makes. */
 export class Mistakes {
   first: Mistake | undefined;
 
@@ -51,7 +51,7 @@ function watchCommands(
   };
 }
 
-/** Notices results that are no bytes, or change once they were returned. */
+/** Detects results that are not bytes, or that change after they were returned. */
 function watchResults(apply: Apply, mistakes: Mistakes): Apply {
   let last: { readonly result: Uint8Array; readonly bytes: Buffer } | undefined;
   return (...command) => {
@@ -70,7 +70,7 @@ function watchResults(apply: Apply, mistakes: Mistakes): Apply {
 }
 
 /**
- * Wraps the machine of one node, to observe its commands. `onResult` gets each result that somebody
+ * Wraps one node's machine to observe its commands. `onResult` receives each result that a caller
  * needs.
  */
 export function watched(

@@ -40,7 +40,7 @@ async function appendTo(context: WorkloadContext, key: string, value: number): P
   );
 }
 
-/** A refused swap has changed nothing, so an error here is about the last attempt. */
+/** A rejected swap has changed nothing, so an error here is about the last attempt. */
 async function swapIn(registry: Registry, key: string, value: number): Promise<number> {
   for (;;) {
     const before = await registry.get(key);

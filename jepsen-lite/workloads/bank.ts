@@ -102,7 +102,7 @@ const byPut: Change = ({ giver, taker, amount, has, gets }) => [
 ];
 
 /**
- * Changes both balances if they are still as they were read; a refused transaction changes nothing.
+ * Changes both balances if they are still as they were read. A rejected transaction has no effect.
  */
 async function move(
   registry: Registry,

@@ -37,7 +37,7 @@ export abstract class OperationRecorder {
   }
 }
 
-/** What an error says about a call; undefined if it is a mistake in the program. */
+/** Classifies a call's error; undefined if it is a programming error. */
 export type FailureOf = (
   error: unknown,
 ) => { readonly type: Exclude<OperationType, 'ok'>; readonly error: string } | undefined;

@@ -1,6 +1,7 @@
 /**
- * Commands to a state machine that cannot distinguish a retry from a new command, as a user's own
- * may not. The registry recognises retries, and so hides a node that applies a command twice.
+ * Commands to a state machine that cannot distinguish a retry from a new command, as may be true of
+ * a user's machine. The registry deduplicates retries, which would hide a node that applies a
+ * command twice.
  */
 import { append } from '../checkers/append.ts';
 import { snapshotHash } from '../simulation/application.ts';

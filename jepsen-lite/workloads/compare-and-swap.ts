@@ -51,7 +51,7 @@ async function swap(context: WorkloadContext, key: string, value: string): Promi
   );
 }
 
-/** A wrapper that distinguishes an absent key from a missing answer. */
+/** A wrapper that distinguishes an absent key from a missing result. */
 interface Found {
   readonly record: RegistryRecord | undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * Locks that clients of etcd build from keys, leases and transactions, and the counters that these
- * guard. No client trusts its clock: whether a lock is still held is read.
+ * Locks that etcd clients build from keys, leases and transactions, and the counters that these
+ * guard. No client trusts its clock: each reads whether it still holds the lock.
  */
 import type { EtcdCalls } from '../etcd/calls.ts';
 import { EtcdLock } from '../etcd/lock.ts';
@@ -12,12 +12,12 @@ import { increment } from './lock.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 const KEYS = ['etcd-lock/0', 'etcd-lock/1'];
-/** The shortest that etcd has. */
+/** The shortest TTL that etcd allows. */
 const TTL_S = 2;
 const MAX_PAUSE_MS = 40;
 const POLL_MS = 25;
 const POLLS = 40;
-/** Long enough for the leases of all clients that have gone. */
+/** Long enough for the leases of all departed clients to expire. */
 const LAST_POLLS = 1_000;
 /** The share of holds that last longer than their lease. */
 const STALLS = 0.05;
@@ -50,7 +50,7 @@ interface Round {
   readonly counter: GuardedCounter;
 }
 
-/** Each has a lease of its own, so that nobody gives a lock back that he took later. */
+/** Each round has its own lease, so that a late release cannot release a later hold. */
 async function lockRound(context: WorkloadContext, { key, polls, counter }: Round): Promise<void> {
   const etcd: EtcdCalls = context.etcd!;
   const granted = await context.invoke(

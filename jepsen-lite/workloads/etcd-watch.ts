@@ -13,7 +13,7 @@ const QUIET_SHARE = 0.02;
 const KEYS = 3;
 const TTL_S = 2;
 const MAX_PAUSE_MS = 20;
-/** Watches of the quiet prefix stay away so long that they miss changes which are compacted. */
+/** Watches of the quiet prefix disconnect for so long that changes they missed are compacted. */
 const MAX_AWAY_MS = 4_000;
 
 /** Numbers the values and the leases of all clients. */

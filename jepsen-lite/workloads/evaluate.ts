@@ -1,11 +1,11 @@
-/** Judges the history of a run, for simulated clusters and for real processes. */
+/** Checks the history of a run, for simulated clusters and for real processes. */
 import type { CheckOptions, Verdict } from '../checkers/verdict.ts';
 import { DECLARED_DRIFT } from '../faults/draw-faults.ts';
 import type { Operation } from '../history/operation.ts';
 import type { CheckResult } from '../simulation/run-record.ts';
 import type { Workload } from './workload.ts';
 
-/** A promise that the history breaks. */
+/** A guarantee that the history violates. */
 export interface BrokenPromise {
   readonly checker: string;
   readonly message: string;
@@ -15,7 +15,9 @@ export interface BrokenPromise {
 
 export interface Evaluation {
   readonly results: readonly CheckResult[];
-  /** The first broken promise. The violation that a positive control must cause does not count. */
+  /**
+   * The first violated guarantee. The violation that a positive control must cause does not count.
+   */
   readonly broken?: BrokenPromise;
 }
 

@@ -10,7 +10,7 @@ import { AT_FIRST, whenActive } from './machine-activation.ts';
 import { setWorkload } from './set.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
-/** The permissions of so many deletes do not fit on the stack, even of a worker thread. */
+/** The permissions for this many deletes do not fit on the stack, even of a worker thread. */
 const DELETES = { groups: 30, each: 10_000 };
 /** Together they take several times the memory that the extra `memory` gives a node. */
 const DOCUMENTS = { count: 200, bytes: 12_000 };
@@ -46,7 +46,7 @@ export const extremesWorkload: CreateWorkload = (first) => {
   };
 };
 
-/** Clients act as nodes unless they are given a login, so this concerns the first one only. */
+/** Clients without a login have a node's permissions, so this affects only the first client. */
 async function closeAccess({ registry: { access } }: WorkloadContext): Promise<void> {
   await access.addRole('guests');
   await access.grant('guests', { kind: 'machines', prefix: '', to: 'write' });
@@ -77,7 +77,7 @@ async function clear(context: WorkloadContext): Promise<void> {
   await context.machine(documents).propose(null).catch(ignoreOurs);
 }
 
-/** These requests may fail in any way. The simulation reports a node that stops at one. */
+/** These requests may fail in any way. The simulation reports a node that crashes on one. */
 function ignoreOurs(error: unknown): void {
   if (!(error instanceof HoldfastError)) throw error;
 }

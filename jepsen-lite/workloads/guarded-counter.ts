@@ -1,6 +1,6 @@
 /**
  * A resource that a lock guards: a counter outside the registry, which the lock holder reads and
- * writes. With a fence it refuses tokens older than the newest it has seen; without one it accepts
+ * writes. With a fence it rejects tokens older than the newest it has seen; without one it accepts
  * every client.
  */
 export class GuardedCounter {

@@ -1,7 +1,6 @@
 /**
  * Features that exist from the cluster's second level on: limits that change at run time, and keys
- * that look like the former places in lock queues. Below that level, all of these calls are
- * refused.
+ * that look like the former lock queue entries. Below that level, all of these calls are rejected.
  */
 import { queueKey, type RegistryLimits, type SessionId } from '../../src/registry/index.ts';
 import { lock } from '../checkers/lock.ts';
@@ -32,12 +31,12 @@ export const levelsWorkload: CreateWorkload = () => {
     terms: () => ({}),
     alone: {},
     use: async (context, { name, session }, stall) => {
-      // The key that the holder's place had at the first level.
+      // The key that the holder's queue entry had at the first level.
       const key = queueKey(name, session as SessionId);
       const isKey = await put(context, key);
       if (isKey) keys.push(key);
       await stall();
-      // If the put was refused, the place itself may have this key.
+      // If the put was rejected, the queue entry itself may have this key.
       if (isKey) await get(context, key);
     },
   };
@@ -53,7 +52,7 @@ export const levelsWorkload: CreateWorkload = () => {
         await setLimit(context, limit);
         await getLimit(context, limit);
       }
-      // Gives the checkers something to judge if the level never rose.
+      // Gives the checkers something to check if the level never rose.
       await put(context, PLAIN_KEY);
       await get(context, PLAIN_KEY);
       for (const key of keys.slice(-KEYS_KEPT)) await get(context, key);

@@ -61,7 +61,7 @@ export async function lockRounds(context: WorkloadContext, plan: LockPlan): Prom
       await lockRound(context, plan, session, keepAlive);
       await context.pause(context.random() * MAX_PAUSE_MS);
       if (!session.signal.aborted) continue;
-      // The refusal shows in the history when its holder gave it up.
+      // The rejected renewal records in the history when the holder gave the session up.
       await renew(context, session);
       break;
     }
@@ -133,7 +133,7 @@ async function take(
   );
 }
 
-/** No client breaks locks here, so a waiting client can lose its place only with its session. */
+/** No client breaks locks here, so a waiter can lose its queue entry only with its session. */
 function checkRejection(error: unknown): never {
   if (!(error instanceof HoldfastError) || error.code !== 'not-held') throw error;
   throw new Error('a session lost its place in a queue, though no client broke the lock', {
@@ -164,8 +164,8 @@ export async function lockFinish(context: WorkloadContext, plan: LockPlan): Prom
 }
 
 /**
- * Gives up while another client holds the lock. Its session stays open, so that a place left behind
- * would show.
+ * Gives up waiting while another client holds the lock. Its session stays open, so that an orphaned
+ * queue entry would show.
  */
 async function waitInVain(
   context: WorkloadContext,

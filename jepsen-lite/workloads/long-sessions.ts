@@ -1,7 +1,7 @@
 /**
- * Sessions that stay open as long as possible and read their notices. Notices come in order. At the
- * end, an edge to an entry that is erased at once therefore shows when a keeper has read all
- * earlier notices.
+ * Keepers: sessions that stay open as long as possible and read their notices. Notices arrive in
+ * order. So at the end, the notice for an entry that is erased at once shows that a keeper has read
+ * all earlier notices.
  */
 import type { Session, Table } from '../../src/client/index.ts';
 import { inBackground, type Background } from './background.ts';
@@ -64,7 +64,7 @@ export class Keeper {
       if (this.#reported.has(connection.id)) return true;
       await context.pause(LOOK_MS);
     }
-    // After this much time without faults, no notice is still on its way.
+    // After this much time without faults, no notice is still in transit.
     return !this.isOver;
   }
 

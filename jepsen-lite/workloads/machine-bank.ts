@@ -22,14 +22,14 @@ const OUTSIDE = ['c', 'd'];
 const OPENING = 20;
 const MAX_AMOUNT = 8;
 const MAX_PAUSE_MS = 25;
-/** The share of rounds in which a client locks an account, so that the others are refused. */
+/** The share of rounds in which a client locks an account, so that other clients are rejected. */
 const LOCKED = 0.1;
 
 interface Transfer {
   readonly inside: string;
   /** Absent in a transaction, which changes the key itself. */
   readonly outside?: string;
-  /** What the account in the machine gets; below 0, it gives. */
+  /** The amount credited to the account in the machine; negative for a debit. */
   readonly amount: number;
 }
 
@@ -47,7 +47,7 @@ const vault = defineStateMachine({
     const key = PREFIX + outside;
     const left = Number(keys.get(key)?.text() ?? OPENING) - amount;
     if (has + amount < 0 || left < 0) return false;
-    // If the key is locked, the put throws, and this change has to be taken back.
+    // If the key is locked, the put throws, and this change has to be rolled back.
     balances.set(inside, has + amount);
     keys.put(key, String(left));
     return true;
@@ -112,7 +112,7 @@ function asCommand(context: WorkloadContext, command: Sent, session?: Session): 
   return context.machine(vault).propose(command, session && { session });
 }
 
-/** If the key is locked, the transaction is refused after its command was carried out. */
+/** If the key is locked, the transaction is rejected after its command was applied. */
 async function inTransaction(
   context: WorkloadContext,
   { inside, outside, amount }: Sent,
@@ -145,7 +145,7 @@ async function transferUnderLock(context: WorkloadContext): Promise<void> {
     await transfer(context, outside, session);
     await context.pause(context.random() * MAX_PAUSE_MS);
   }
-  // Also ends a lock that was taken though its answer was lost.
+  // Also releases a lock that was acquired though the response was lost.
   await closeSession(context, session);
 }
 

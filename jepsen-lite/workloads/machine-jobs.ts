@@ -1,5 +1,5 @@
 /**
- * Jobs that a state machine accepts: timers, schedules and effects. They meet full limits, quotas,
+ * Jobs that a state machine accepts: timers, schedules and effects. They run into limits, quotas,
  * locks and errors, and clients retry and discard the dead letters. Only simulated nodes run it.
  */
 import { jobsChecker } from '../checkers/jobs/checker.ts';
@@ -72,7 +72,7 @@ export const machineJobsWorkload: CreateWorkload = () => {
   };
 };
 
-/** The calls of all clients, and what they know together. */
+/** The calls of all clients, and their shared state. */
 class JobClients {
   #count = 0;
   /** The schedules that may be set, oldest first. */
@@ -142,7 +142,7 @@ class JobClients {
     schedules.push(job.name);
   }
 
-  /** Sends the command that only timers may give, alone or in a transaction. */
+  /** Sends the command that only timers may issue, alone or in a transaction. */
   async #forge(context: WorkloadContext): Promise<void> {
     const command = { type: 'run', job: this.#newJob(context, 'at') } as const;
     const machine = context.machine(jobs);

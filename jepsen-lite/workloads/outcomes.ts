@@ -14,7 +14,7 @@ import type { CreateWorkload, WorkloadContext } from './workload.ts';
 const PREFIX = 'outcomes/';
 const MAX_STEPS = 12;
 const MAX_PAUSE_MS = 400;
-/** Signals and timeouts end a write after at most this time, often while it is on its way. */
+/** Signals and timeouts end a write after at most this time, often while it is in flight. */
 const MAX_PATIENCE_MS = 40;
 
 /** Returns an element that was never added. */

@@ -1,6 +1,6 @@
 /**
  * A key that only one client writes. The writer therefore knows its exact state: each change, and
- * when it expires, by the cluster time in every answer to a write.
+ * when it expires, from the cluster time in every write's result.
  */
 import { unreachable } from '../../src/base/index.ts';
 import type { RegistryRecord } from '../../src/client/index.ts';
@@ -103,7 +103,7 @@ export class OwnKey {
     this.#now = shownOf(record);
   }
 
-  /** The key was read, after a write with this cluster time was answered. */
+  /** The key was read, after a write with this cluster time had returned. */
   read(record: RegistryRecord | undefined, time: number): void {
     if (record === undefined) this.#isGone();
     else if (this.#isDueAt(time)) this.#complain(`it is there at ${time}, and was due before`);

@@ -1,8 +1,8 @@
-/** Converts results of the registry into answers for a history. */
+/** Converts results of the registry into outputs for a history. */
 import type { RegistryRecord } from '../../src/client/index.ts';
 import type { OperationResult } from './workload.ts';
 
-/** The answer of a read: the value as text, or null if the key is absent. */
+/** The output of a read: the value as text, or null if the key is absent. */
 export function readResult(
   record: Pick<RegistryRecord, 'text' | 'modRevision'> | undefined,
 ): OperationResult {
@@ -10,7 +10,7 @@ export function readResult(
   return { output: record.text(), revision: record.modRevision };
 }
 
-/** The answer of a write. */
+/** The output of a write. */
 export function writeResult({ modRevision }: Pick<RegistryRecord, 'modRevision'>): OperationResult {
   return { output: null, revision: modRevision };
 }

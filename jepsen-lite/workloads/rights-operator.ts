@@ -1,6 +1,6 @@
 /**
- * An operator who gives and takes rights. It sends the registry's own commands, because their
- * results have the revision of the change.
+ * An operator who grants and revokes permissions. It sends the registry's own commands, because
+ * their results have the revision of the change.
  */
 import { HoldfastError } from '../../src/base/index.ts';
 import type {
@@ -42,7 +42,7 @@ const VERBS: readonly Grant['verbs'][] = [
 
 export class RightsOperator {
   readonly #context: LoginContext;
-  /** The node that answered the last read. A new one is drawn once it fails. */
+  /** The node that served the last read. A new one is drawn once it fails. */
   #serving: string | undefined = undefined;
 
   constructor(context: LoginContext) {
@@ -50,8 +50,8 @@ export class RightsOperator {
   }
 
   /**
-   * Makes the users and closes access, as far as that is missing. Returns the logins by user;
-   * undefined if something is still missing.
+   * Creates the users and closes access, unless already done. Returns the logins by user; undefined
+   * if something is still missing.
    */
   async prepare(): Promise<ReadonlyMap<string, TokenLogin> | undefined> {
     const { hasPrograms } = this.#context.connections;
@@ -71,7 +71,7 @@ export class RightsOperator {
     return undefined;
   }
 
-  /** Creates a token of the first user that ends after this time. */
+  /** Creates a token for the first user that expires after this time. */
   async createToken(lifetimeMs: number): Promise<TokenLogin | undefined> {
     const [name] = USERS;
     return await this.#context.invoke(
@@ -104,7 +104,7 @@ export class RightsOperator {
     return restored?.node;
   }
 
-  /** Replaces the rights of one user, in the role or by giving or taking the role. */
+  /** Replaces one user's permissions, by editing the role or by granting or revoking the role. */
   async change(): Promise<void> {
     const records = await this.#read();
     if (records === undefined) return;
@@ -120,7 +120,7 @@ export class RightsOperator {
     }
   }
 
-  /** Gives one user all rights, or takes them. */
+  /** Grants one user all permissions, or revokes them. */
   async set(name: string, hasRights: boolean): Promise<void> {
     const records = await this.#read();
     if (records === undefined) return;

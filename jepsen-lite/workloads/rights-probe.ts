@@ -1,4 +1,4 @@
-/** Asks one node which rights it enforces, while it restarts, lags, or is filled anew. */
+/** Probes which permissions one node enforces, while it restarts, lags, or resyncs. */
 import { prefixEnd } from '../../src/base/index.ts';
 import { ROOT, type RegistryQuery, type Revision } from '../../src/registry/index.ts';
 import { below, pick } from './chance.ts';
@@ -9,7 +9,7 @@ import type { OperationResult, LoginContext, TokenLogin } from './workload.ts';
 
 const OWN_RIGHTS = { type: 'rights', all: false } as const;
 const VALUE = Uint8Array.of(1);
-/** A caller that may do everything needs no right that could be missing. */
+/** A fully privileged caller requires no permission that could be missing. */
 const PRIVILEGED = { user: 'a node', needs: [] } as const;
 
 export class RightsProbe {
@@ -21,7 +21,7 @@ export class RightsProbe {
     this.#node = node;
   }
 
-  /** Reads the revision of the rights in the node's own state, and then keys as a guest. */
+  /** Reads the revision of the node's local permissions, and then reads keys anonymously. */
   async askAsGuest(): Promise<void> {
     const guest = this.#as('guest');
     await this.#observe(

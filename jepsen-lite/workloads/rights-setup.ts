@@ -20,7 +20,7 @@ const PREFIX = 'rights/';
 export const AREAS = ['rights/a/', 'rights/b/'] as const;
 export const QUOTA = { prefix: 'rights/quota/', maxKeys: 3, maxBytes: 0 } as const;
 
-/** What a harness needs that is a guest itself. */
+/** The role for a harness that is itself an anonymous user. */
 const HARNESS: Role = {
   ...ROOT,
   id: 0,
@@ -38,7 +38,7 @@ type WithoutAt<One> = One extends unknown ? Omit<One, 'at'> : never;
 /** By user: for example `write rights/a/`. */
 export type RightsByUser = Readonly<Record<string, readonly string[]>>;
 
-/** Secrets follow from names, so that a seed decides the whole log. */
+/** Secrets are derived from names, so that a seed determines the whole log. */
 function secretOf(name: string): Uint8Array {
   return createHash('sha256').update(name).digest();
 }
@@ -82,7 +82,7 @@ export function firstMissing(
   return { type: 'setGuest', roles, secret: Uint8Array.of(1) };
 }
 
-/** The logins without an end, by user. */
+/** The logins that do not expire, by user. */
 export function loginsIn(records: RightsRecords): ReadonlyMap<string, TokenLogin> {
   return new Map(
     [ADMIN, ...USERS].map((name) => [
@@ -122,7 +122,7 @@ export function rightsIn(records: RightsRecords): RightsByUser {
   );
 }
 
-/** The right to write includes that to lock. */
+/** The permission to write includes the permission to lock. */
 function textsOf({ verbs, start }: Grant): readonly string[] {
   const all = verbs.includes('write') ? new Set([...verbs, 'lock']) : verbs;
   return Array.from(all, (verb) => `${verb} ${start}`);

@@ -1,4 +1,6 @@
-/** A user who names the rights that each call needs. Some are there, and some are not. */
+/**
+ * A user that records the permissions each call requires. It has some of them, and lacks others.
+ */
 import { branches, op } from '../../src/client/index.ts';
 import { inBackground } from './background.ts';
 import { below, pick } from './chance.ts';
@@ -9,7 +11,7 @@ import type { WorkloadContext } from './workload.ts';
 const MAX_PAUSE_MS = 25;
 const KEYS_PER_AREA = 2;
 const LOCK_WAIT_MS = 60;
-/** Clients open a watch anew after so many events. */
+/** Clients reopen a watch after this many events. */
 const MOST_EVENTS = 80;
 
 export function anyKey(context: WorkloadContext, area: string): string {
@@ -66,7 +68,7 @@ export class RightsUser {
     await this.#context.invoke('get', what, () => registry.get(key), readResult);
   }
 
-  /** A node that is cut off goes by the rights of its state, and shows nothing newer. */
+  /** A partitioned node enforces the permissions in its own state, and shows nothing newer. */
   async #list(area: string): Promise<void> {
     const { registry } = this.#context;
     const isLocal = this.#context.random() < 0.5;
@@ -102,7 +104,7 @@ export class RightsUser {
     );
   }
 
-  /** A lock can be released after the right to take it is gone. */
+  /** A lock can be released after the permission to acquire it was revoked. */
   async #lock(area: string): Promise<void> {
     const { registry } = this.#context;
     const key = `${area}lock`;

@@ -1,6 +1,7 @@
 /**
- * Users put, get, lock and watch, while an operator gives and takes their rights. Meanwhile each
- * node is asked which rights it enforces, and whether it accepts tokens that have ended.
+ * Users put, get, lock and watch, while an operator grants and revokes their permissions. Meanwhile
+ * each node is probed for the permissions that it enforces, and for whether it accepts expired
+ * tokens.
  */
 import { enforcedRights } from '../checkers/enforced-rights.ts';
 import { revisions } from '../checkers/revisions.ts';
@@ -13,20 +14,22 @@ import { RightsUser } from './rights-user.ts';
 import type { Caller } from './single-nodes.ts';
 import type { CreateWorkload, LoginContext, TokenLogin } from './workload.ts';
 
-/** The share of the operator's steps that change rights. */
+/** The share of the operator's steps that change permissions. */
 const CHANGES = 0.4;
-/** How much of the time before access is closed goes into closing it. */
+/** Until access is closed, the share of the work that goes into closing it. */
 const PREPARING = 0.8;
 /** The share of a probe's writes after which it fills the quota. */
 const QUOTA_FILLS = 0.4;
-/** Faults may keep real processes from closing access. Enough to do so once all is healed. */
+/**
+ * Faults may keep real processes from closing access. This many steps suffice once all is healed.
+ */
 const LAST_PREPARING_STEPS = 30;
 const MAX_PAUSE_MS = 40;
 const MAX_PROBE_PAUSE_MS = 160;
 const RETRY_PAUSE_MS = 20;
 const LOOK_AGAIN_MS = 25;
 const TOKEN_LIFETIME_MS = 300;
-/** Guests may write these keys whether access is closed or not, if the harness is a guest. */
+/** Anonymous users may write these keys even with access closed, if the harness is anonymous. */
 const OUTSIDE = 'rights-';
 
 export const rightsWorkload: CreateWorkload = () => {
@@ -47,7 +50,7 @@ export const rightsWorkload: CreateWorkload = () => {
 class RightsRun {
   /** By user; undefined until access is closed. */
   #logins: ReadonlyMap<string, TokenLogin> | undefined = undefined;
-  /** The newest token with an end. */
+  /** The newest token that expires. */
   #token: TokenLogin | undefined = undefined;
 
   async work(context: LoginContext, client: number): Promise<void> {
@@ -80,7 +83,7 @@ class RightsRun {
     }
   }
 
-  /** Whenever a node is cut off, it should know a token that has yet to end. */
+  /** Whenever a node is partitioned, it should know a token that has not expired yet. */
   async #renewToken(context: LoginContext): Promise<void> {
     const operator = new RightsOperator(context);
     while (!context.stopped()) {
@@ -110,7 +113,7 @@ class RightsRun {
     }
   }
 
-  /** A node that starts is empty for a moment only, so a write that fails is soon repeated. */
+  /** A node that starts is empty for a moment only, so a write that fails is soon retried. */
   async #write(context: LoginContext, node: string): Promise<void> {
     const probe = new RightsProbe(context, node);
     while (!context.stopped()) {
@@ -140,7 +143,7 @@ class RightsRun {
     const login = this.#logins?.get(name);
     const node = pick(context, context.connections.ids);
     for (let i = 0; i < 2; i++) await new RightsProbe(context, node).askAsGuest();
-    // Some clusters never reach the level that knows rights.
+    // Some clusters never reach the level that supports permissions.
     if (login === undefined) {
       for (let i = 0; i < 2; i++) await this.#put(context, node);
       return;

@@ -106,7 +106,7 @@ async function putEphemeral(
 ): Promise<void> {
   const key = `ephemeral/${session.id}`;
   const { registry } = context;
-  // The third level lets another session put the key. Below it these puts are refused.
+  // The third cluster level lets another session put the key. Below it these puts are rejected.
   const isOwn = session.id % 2 === 0;
   const put = await context.invoke(
     'put',

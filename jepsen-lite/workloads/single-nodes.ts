@@ -1,4 +1,4 @@
-/** Calls to one chosen node, each over a connection of its own, which no client repeats. */
+/** Calls to one chosen node, each over its own connection, without retries. */
 import { HoldfastError, type Consistency } from '../../src/base/index.ts';
 import type { EndpointEvents, LinkRequest, OpenEndpoint } from '../../src/client/link/link.ts';
 import { callOnce } from '../../src/client/link/node-link.ts';
@@ -20,18 +20,20 @@ import {
 
 /** What a harness provides for such calls. */
 export interface NodeConnections {
-  /** The founding nodes: others may still belong to another cluster. */
+  /** The initial members: other nodes may still belong to another cluster. */
   readonly ids: readonly string[];
   readonly environment: ClientEnvironment;
   /**
-   * Whether a caller can be the program around a node. If not, the harness itself is a guest, and
-   * needs permissions for everything but the workload's keys.
+   * Whether a caller can be the program that embeds a node. If not, the harness is an anonymous
+   * user, and needs permissions for everything but the workload's keys.
    */
   readonly hasPrograms: boolean;
-  /** False if the run sets the calendar of a node wrong. */
+  /** False if the run skews a node's wall clock. */
   readonly hasTrueDates: boolean;
   open(id: string, events: EndpointEvents, asProgram: boolean): Channel;
-  /** How often an older copy has replaced the node's disk. No node can know what it has lost so. */
+  /**
+   * How often an older copy has replaced the node's disk. A node cannot know what that has lost.
+   */
   rollbacksOf(id: string): number;
   /**
    * Restores a backup as a new cluster, and resolves to an id for its node. Absent if the harness

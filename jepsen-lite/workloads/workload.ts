@@ -24,14 +24,14 @@ export interface OperationResult {
 }
 
 /**
- * One client of a run. The harness provides time and chance, so that a seed decides both: a
+ * One client of a run. The harness provides time and randomness, so that a seed determines both: a
  * workload never uses the platform's clock, timers or random numbers.
  */
 export interface WorkloadContext {
   readonly registry: Registry;
   /** Returns the calls of one of the state machines beside the registry. */
   machine<Calls>(definition: NamedMachine<Calls>): Calls;
-  /** The client as one of etcd; there for workloads that say `speaksEtcd`. */
+  /** The client's etcd API; present for workloads that set `speaksEtcd`. */
   readonly etcd?: EtcdCalls;
   /** The node that the client connects to first. */
   readonly node: string;
@@ -39,7 +39,7 @@ export interface WorkloadContext {
   random(): number;
   pause(ms: number): Promise<void>;
   /**
-   * The client's machine sleeps: its process and its monotonic clock stand still. Absent where all
+   * Puts the client's machine to sleep: its process and its monotonic clock stop. Absent where all
    * clients share a process.
    */
   sleep?(ms: number): Promise<void>;
@@ -49,7 +49,7 @@ export interface WorkloadContext {
    * Records `call` as one operation. Resolves to its result, or to undefined if it failed with a
    * `HoldfastError`. The outcome `not-applied` is recorded as `fail`, and `unknown` as `info`.
    * After an `info`, the client continues under another process number, since that call may still
-   * take effect. All other errors are thrown on.
+   * take effect. All other errors are rethrown.
    * @param output converts the result for the history; without it, the history has no output
    */
   invoke<T>(
@@ -88,11 +88,11 @@ export interface EditedCode {
 export interface Workload {
   /** The name that `--workload` takes. */
   readonly name: string;
-  /** The promises that it tests, in one sentence. */
+  /** The guarantees that it tests, in one sentence. */
   readonly promise: string;
   /**
-   * Whether its promises and waiting times need clocks that run at about the same rate, because it
-   * relies on leases.
+   * Whether its guarantees and waiting times need clocks that run at about the same rate, because
+   * it relies on leases.
    */
   readonly trustsClocks?: boolean;
   /** Its clients call etcd's API. */
@@ -102,7 +102,7 @@ export interface Workload {
    * and nodes are reinstalled.
    */
   readonly hasLogins?: true;
-  /** The checkers that judge its histories. */
+  /** The checkers for its histories. */
   readonly checkers: readonly Checker[];
   /**
    * For a positive control, the checker that must find a violation, because the workload does
@@ -118,7 +118,7 @@ export interface Workload {
   readonly program?: NodeProgram;
   /** At the end of a simulated run one node is restarted with this code. */
   readonly editedCode?: EditedCode;
-  /** How many writes have succeeded, if it knows that better than the history shows it. */
+  /** The number of successful writes, if it can count them better than the history shows. */
   readonly writes?: number | undefined;
   /** Called once, before the clients start and before any fault. */
   setup?(context: WorkloadContext): Promise<void>;
@@ -126,7 +126,7 @@ export interface Workload {
   run(context: WorkloadContext, client: number): Promise<void>;
   /**
    * Called once, after all clients ended and everything was healed. It repeats some of the
-   * workload's calls, so that a run in which no other call succeeded can be judged, and makes the
+   * workload's calls, so that a run in which no other call succeeded can be checked, and makes the
    * final reads. The clients' registries and contexts still exist.
    */
   finish?(context: WorkloadContext): Promise<void>;

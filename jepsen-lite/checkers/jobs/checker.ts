@@ -32,7 +32,7 @@ const wasAccepted: Rule<JobsView> = (view) => {
   return stray === undefined ? undefined : about(view, stray, 'exists, and was never accepted');
 };
 
-/** The success of an effect is no fate in this sense: a later call of its handler may fail. */
+/** An effect's success is not a final state here: a later call of its handler may fail. */
 const hasOneFate: Rule<JobsView> = (view) => {
   for (const [name, { fates }] of view.accounts) {
     if (fates.length > 1) return about(view, name, fates.join(', and '));

@@ -63,7 +63,7 @@ export function runName(schedule: string, due: number): string {
   return `${schedule}@${due}`;
 }
 
-/** Two topics alternate, so that each command comes back to its first one. */
+/** Two topics alternate, so that each command's events return to its first topic. */
 export function topicOf(number: number): string {
   return number % 2 === 0 ? 'even' : 'odd';
 }

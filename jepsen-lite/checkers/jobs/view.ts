@@ -1,10 +1,10 @@
-/** Sorts a history of jobs for the rules. */
+/** Indexes a history of jobs for the rules. */
 import type { Operation } from '../../history/operation.ts';
 import type { Audit, Job, Stamp } from './records.ts';
 
-/** What became of one timer, effect, schedule or run of a schedule. */
+/** The outcome of one timer, effect, schedule or run of a schedule. */
 export interface Account {
-  /** `ran`, `waits`, `is a dead letter` and so on: one entry for each time. */
+  /** `ran`, `waits`, `is a dead letter` and so on: one entry per occurrence. */
   readonly fates: string[];
   /** Whether a call with an unknown outcome may have removed it. */
   mayBeRemoved: boolean;
@@ -19,8 +19,8 @@ export interface JobsView {
   readonly added: ReadonlyMap<string, Operation>;
   readonly accounts: ReadonlyMap<string, Account>;
   /**
-   * The number of the first command that is known to be of level 4. Before it, timers may be lost,
-   * dates may go back, and events come by topic.
+   * The number of the first command that is known to be of cluster level 4. Before it, timers may
+   * be lost, dates may go backwards, and events are ordered by topic.
    */
   readonly strictFrom: number;
 }

@@ -1,11 +1,11 @@
 /**
- * What each operation finds and leaves, as numbers, for objects that hold one value at a time.
- * Equal numbers are equal states.
+ * The state that each operation reads and writes, as numbers, for objects that hold one value at a
+ * time. Equal numbers are equal states.
  */
 import type { Operation } from '../../history/operation.ts';
 import type { Access, Model } from '../model.ts';
 
-/** Stands where an operation finds, leaves or avoids nothing in particular. */
+/** Marks an operation that reads, writes or avoids no particular state. */
 export const NONE = -1;
 
 export class Accesses {
@@ -40,7 +40,7 @@ export class Accesses {
     this.initial = this.numberOf(initial);
   }
 
-  /** Whether the model tells what each operation finds and leaves. */
+  /** Whether the model specifies the state that each operation reads and writes. */
   get isWhole(): boolean {
     return !this.isOther.includes(true);
   }
@@ -71,7 +71,7 @@ export class Accesses {
   }
 }
 
-/** `not` is only for operations that found and changed nothing. */
+/** `not` is valid only for operations without `reads` and `writes`. */
 function isClear({ reads, writes, not }: Access): boolean {
   return not === undefined || (reads ?? writes) === undefined;
 }

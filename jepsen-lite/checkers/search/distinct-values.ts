@@ -1,8 +1,8 @@
 /**
- * Finds the order of an object that holds one value at a time, if no value that was found was
- * written twice. Then each read names its write, and no search is needed: a write and its reads
- * stand together (Gibbons and Korach: "Testing shared memories", 1997), and a compare-and-swap ties
- * its value to the one before.
+ * Finds the order of an object that holds one value at a time, if no value that was read was
+ * written twice. Then each read identifies its write, and no search is needed: a write and its
+ * reads are adjacent (Gibbons and Korach: "Testing shared memories", 1997), and a compare-and-swap
+ * links its value to the previous one.
  */
 import { describeOperation } from '../../history/describe.ts';
 import type { Operation } from '../../history/operation.ts';
@@ -14,13 +14,13 @@ import { explainConflict, explainInversion, sortRuns, type RunStory } from './ru
 import { ValueLinks, type Run } from './value-links.ts';
 
 export type SearchOutcome =
-  /** Positions in the list that was judged. */
+  /** Indexes into the checked list. */
   | { readonly type: 'order'; readonly order: readonly number[] }
   | ({ readonly type: 'none' } & Contradiction);
 
 /**
- * `operations` are sorted by the time of their calls. Returns undefined if the values do not tell
- * the order; nothing is known then.
+ * `operations` are sorted by the time of their calls. Returns undefined if the values do not
+ * determine the order, which proves nothing.
  */
 export function checkDistinct(
   operations: readonly Operation[],
@@ -64,7 +64,7 @@ class DistinctValues {
         return this.#invented(i);
       }
     }
-    // The list grows: what a certain operation found was there, so its writer happened, too.
+    // The list grows: if a certain operation read a value, its write certainly happened too.
     for (const i of this.#certain) {
       const state = reads[i]!;
       if (state === NONE) continue;
@@ -83,7 +83,7 @@ class DistinctValues {
 
   #checkRuns(links: ValueLinks): SearchOutcome | undefined {
     const { reads, writes, initial } = this.#accesses;
-    // Operations that found nothing in particular and changed nothing, such as refused swaps.
+    // Operations that read no particular state and changed nothing, such as failed swaps.
     const rejected = this.#certain.filter((i) => reads[i] === NONE && writes[i] === NONE);
     const starts = this.#certain.filter((i) => reads[i] === NONE && writes[i] !== NONE);
     const runs: Run[] = [];
@@ -95,7 +95,7 @@ class DistinctValues {
       if (run.size > 0) runs.push(run);
       left -= run.size;
     }
-    // Swaps that go round in a circle have no first value. The search explains that better.
+    // Swaps that form a cycle have no first value. The search explains that better.
     if (left > 0) return undefined;
     const conflict = sortRuns(runs);
     if (conflict !== undefined) {

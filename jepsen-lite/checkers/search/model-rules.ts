@@ -1,4 +1,4 @@
-/** The rules of any model: where it does not tell what an operation finds, each step asks it. */
+/** Search rules for any model. Where its accesses are unknown, each step calls the model. */
 import type { Operation } from '../../history/operation.ts';
 import type { Model } from '../model.ts';
 import { NONE, type Accesses } from './accesses.ts';
@@ -12,7 +12,7 @@ export class ModelRules<State> implements Rules {
   readonly #operations: readonly Operation[];
   readonly #accesses: Accesses;
   readonly #open: OpenCalls;
-  /** By number; those that nothing led to yet are missing. */
+  /** Indexed by state number; states that were not reached yet are missing. */
   readonly #states: (State | undefined)[] = [];
   /** For each operation, the last state that it was tried in, and the one after it. */
   readonly #triedIn: number[];
@@ -89,8 +89,8 @@ export class ModelRules<State> implements Rules {
   }
 
   /**
-   * Puts operations first whose result looks like the beginning of the state that the next return
-   * waits for, as that of text and lists that grow.
+   * Tries first the operations whose result looks like a prefix of the state that the next return
+   * requires. This helps with texts and lists that grow.
    */
   #towards(wanted: number, state: number, choices: readonly number[]): readonly number[] {
     const text = this.#accesses.textOf(wanted);

@@ -1,13 +1,13 @@
-/** Places operations that changed nothing, such as refused swaps, in an order of all others. */
+/** Inserts operations that changed nothing, such as failed swaps, into an order of all others. */
 import type { Operation } from '../../history/operation.ts';
 import { endOf } from '../values.ts';
 import { NONE, type Accesses } from './accesses.ts';
 
 /**
- * Puts each of `rejected` at the first place that its times allow and where the state is not the
- * one that it did not find. Numbers are positions in `operations`, which are sorted by the time of
- * their calls; so are those in `rejected`. Returns undefined if a place is missing. Another order
- * of the others may have one.
+ * Inserts each of `rejected` at the first gap that its times allow and whose state is not the one
+ * that the operation rules out. Numbers are indexes into `operations`. Both lists are sorted by
+ * call time. Returns undefined if an operation has no such gap, though another order of the other
+ * operations may have one.
  */
 export function placeRejected(
   operations: readonly Operation[],
@@ -23,7 +23,7 @@ export function placeRejected(
   for (const i of rejected) {
     const { call } = operations[i]!;
     while (gaps.firstEnd[earliest]! < call) earliest++;
-    // It also comes after the refusals that ended before its call.
+    // It also comes after the rejected operations that ended before its call.
     for (; endOf(operations[byEnd[ended]!]!) < call; ended++) {
       earliest = Math.max(earliest, gapOf.get(byEnd[ended]!)!);
     }
@@ -42,15 +42,15 @@ export function placeRejected(
 }
 
 interface Gaps {
-  /** The state there, and the next gap with another state. */
+  /** The state at the gap, and the next gap with another state. */
   readonly state: number[];
   readonly nextState: number[];
-  /** The latest call before it, and the earliest return after it. */
+  /** The latest call before the gap, and the earliest return after it. */
   readonly lastCall: number[];
   readonly firstEnd: number[];
 }
 
-/** For the places before each operation of the order, and after the last. */
+/** Describes the gaps before each operation of the order, and after the last. */
 function gapsOf(
   operations: readonly Operation[],
   { initial, writes }: Accesses,

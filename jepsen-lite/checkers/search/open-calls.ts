@@ -1,7 +1,7 @@
 /**
  * The calls of unknown outcome, some of them already placed in the order. Calls of one kind are
  * interchangeable, so only the earliest unplaced one has to be tried: if an order places a later
- * one here, the two can change places, because both had been called by now and neither has a return
+ * one here, the two can be swapped, because both had been called by now and neither has a return
  * that limits it.
  */
 import type { Operation } from '../../history/operation.ts';
@@ -16,8 +16,8 @@ export class OpenCalls {
   readonly #operations: readonly Operation[];
 
   /**
-   * `operations` are sorted by the time of their calls. Calls for which `nameOf` gives the same are
-   * of one kind.
+   * `operations` are sorted by the time of their calls. Calls with the same `nameOf` are of one
+   * kind.
    */
   constructor(operations: readonly Operation[], nameOf: (operation: number) => string | number) {
     const names = new Map<string | number, number>();
@@ -51,7 +51,7 @@ export class OpenCalls {
     return this.#kinds[kind]![0]!;
   }
 
-  /** Whether the first call of the kind was made by `time`. If not, nor was one of later kinds. */
+  /** Whether the kind's first call was made by `time`. If not, no later kind's was either. */
   isCalled(kind: number, time: number): boolean {
     return this.#operations[this.example(kind)]!.call <= time;
   }
@@ -67,7 +67,7 @@ export class OpenCalls {
     this.#taken[this.kindOf(operation)]!++;
   }
 
-  /** Takes back the last placed call of its kind. */
+  /** Undoes the last `take` of the operation's kind. */
   giveBack(operation: number): void {
     this.#taken[this.kindOf(operation)]!--;
   }

@@ -17,10 +17,10 @@ export interface Found {
 
 /** Steps between two checks of the time limit. */
 const STEPS_PER_LOOK = 4096;
-/** Stands in for the number of the choice where there was none. */
+/** The choice number of a step that had no alternative. */
 const FORCED = -1;
 
-/** A search that can go on after its time was over. */
+/** A search that can be resumed after its time slice has ended. */
 export class OrderSearch {
   readonly #operations: readonly Operation[];
   readonly #rules: Rules;
@@ -32,11 +32,11 @@ export class OrderSearch {
   readonly #before: number[] = [];
   readonly #chosen: number[] = [];
   #state: number;
-  /** Number of answered operations that are not placed yet. */
+  /** The number of completed operations that are not placed yet. */
   #left: number;
   /** Choices that were tried here. */
   #tried = 0;
-  /** Whether the search came back here, from a choice that led nowhere. */
+  /** Whether the search backtracked to this position from a dead end. */
   #isBack = false;
   /** The longest order so far, and the operation that did not fit. */
   readonly #furthest: number[] = [];
@@ -53,7 +53,7 @@ export class OrderSearch {
     this.#left = operations.reduce((sum, one) => (one.return === null ? sum : sum + 1), 0);
   }
 
-  /** The number of positions that it remembers. */
+  /** The number of cached positions. */
   get size(): number {
     return this.#met.size;
   }
@@ -78,7 +78,7 @@ export class OrderSearch {
     }
   }
 
-  /** Places what takes nothing from the operations that follow. */
+  /** Places the operations that cannot constrain those that follow. */
   #placeFree(): void {
     const pending = this.#pending;
     let node = pending.first;
@@ -126,7 +126,7 @@ export class OrderSearch {
     return this.#pending.first;
   }
 
-  /** Returns to the last position with a choice; false if there is none. */
+  /** Backtracks to the last position with a choice; false if there is none. */
   #goBack(): boolean {
     for (;;) {
       const operation = this.#order.pop();

@@ -1,4 +1,4 @@
-/** Judges the operations of one object, in the quickest way that they allow. */
+/** Checks the operations of one object, by the fastest method that applies to them. */
 import { describeOperation } from '../../history/describe.ts';
 import type { Operation } from '../../history/operation.ts';
 import type { Model } from '../model.ts';
@@ -16,7 +16,7 @@ export type PartResult =
   | ({ readonly type: 'none' } & Contradiction)
   | { readonly type: 'gaveUp' };
 
-/** The longest order found where there is no whole one. */
+/** The longest partial order found when no complete order exists. */
 export interface LongestOrder {
   readonly order: readonly Operation[];
   /** The operation that fits nowhere after it. */
@@ -27,10 +27,10 @@ export interface LongestOrder {
 const SHOWN_BEFORE = 8;
 /** Histories of at most this many operations are short. */
 const SHORT = 1_000;
-/** How often the search for the longest order looks at the time before it ends. */
+/** The search for the longest order ends after this many checks of its time limit. */
 const MOST_LOOKS = 50;
 
-/** The result, if the operations tell it themselves; otherwise a search that has not begun. */
+/** Returns the result if it needs no search, and otherwise a search that has not begun. */
 export function checkPart<State>(
   model: Model<State>,
   part: readonly Operation[],
@@ -45,13 +45,13 @@ export function checkPart<State>(
   return { type: 'order', order: checked.order.map((i) => operations[i]!) };
 }
 
-/** A search that can go on after its time was over. */
+/** A search that can be resumed after its time slice has ended. */
 export class PartSearch<State> {
   readonly type = 'search';
   readonly #model: Model<State>;
   readonly #operations: readonly Operation[];
   readonly #accesses: Accesses;
-  /** Whether the search foresees which values will be missing, and then goes no further. */
+  /** Whether the search prunes branches in which a required value will be missing. */
   #foresees: boolean;
   #search: OrderSearch;
 
@@ -59,12 +59,12 @@ export class PartSearch<State> {
     this.#model = model;
     this.#operations = operations;
     this.#accesses = accesses;
-    // A short history takes hardly longer without, and its longest order is then known, too.
+    // A short history is nearly as fast without pruning, which also yields its longest order.
     this.#foresees = accesses.isWhole && operations.length > SHORT;
     this.#search = searchOf(model, operations, accesses, this.#foresees);
   }
 
-  /** The number of positions that it remembers. */
+  /** The number of cached positions. */
   get size(): number {
     return this.#search.size;
   }
@@ -98,7 +98,7 @@ function searchOf<State>(
   return new OrderSearch(operations, rules);
 }
 
-/** The longest order of a part without a whole one, as far as a short search finds it. */
+/** The longest order that a short search finds for a part without a complete order. */
 export function longestOrder<State>(model: Model<State>, part: readonly Operation[]): LongestOrder {
   const operations = byCall(part);
   const search = searchOf(model, operations, Accesses.of(model, operations), false);

@@ -1,7 +1,7 @@
 /**
- * The calls and returns of answered operations, sorted by time. An operation is lifted out when the
- * search places it, and put back when the search returns. (This is the list of Wing and Gong's
- * search, as described by Lowe: "Testing for linearizability", 2017.)
+ * The calls and returns of completed operations, sorted by time. An operation is lifted out when
+ * the search places it, and put back when the search backtracks. (This is the list of Wing and
+ * Gong's search, as described by Lowe: "Testing for linearizability", 2017.)
  */
 import type { Operation } from '../../history/operation.ts';
 
@@ -81,7 +81,7 @@ export class PendingList {
     return this.#isReturn[node] === 1;
   }
 
-  /** Takes out the call and the return, and gives the node that now follows where the call was. */
+  /** Removes the call and the return. Returns the node that now follows the call's position. */
   lift(operation: number): number {
     const node = this.#callOf[operation]!;
     const before = this.#previous[node]!;

@@ -7,12 +7,12 @@ import { byCall } from '../values.ts';
 import type { Run } from './value-links.ts';
 
 /**
- * Sorts the runs so that their times allow the order. If none does, returns two that each had to
- * come before the other.
+ * Sorts the runs so that their times allow the order. If no order does, returns two runs that each
+ * had to come before the other.
  *
- * Run A has to come before B if an operation of A ended before one of B was called. If that goes
- * round in a circle, two runs alone do: of the runs in the circle, the one with the earliest end
- * has to come before every run that has to come before any other.
+ * Run A has to come before B if an operation of A ended before one of B was called. Any cycle of
+ * this relation contains a cycle of two runs: the run with the earliest end has to come before
+ * every run that has to come before any other.
  */
 export function sortRuns(runs: Run[]): readonly [Run, Run] | undefined {
   runs.sort(byPosition);
@@ -24,13 +24,13 @@ export function sortRuns(runs: Run[]): readonly [Run, Run] | undefined {
   return undefined;
 }
 
-/** Orders runs by their place. A run that has to come before itself is the last at its place. */
+/** Orders runs by position. A run that has to come before itself is the last at its position. */
 function byPosition(a: Run, b: Run): number {
   const difference = Math.min(a.end, a.start) - Math.min(b.end, b.start);
   return difference || Number(a.end < a.start) - Number(b.end < b.start);
 }
 
-/** A run in words. */
+/** The description of a run, for messages. */
 export interface RunStory {
   readonly isInitial: boolean;
   /** Its first and its last value; the same if nothing swapped them. */
@@ -50,7 +50,7 @@ export function explainConflict(a: RunStory, b: RunStory): Contradiction {
   return { message: staleness(a, b) ?? staleness(b, a) ?? inconsistency(a, b), operations };
 }
 
-/** For a value that was replaced by one write, and found again after that. */
+/** Explains a stale read: a value that was replaced by one write, and read again after that. */
 function staleness(old: RunStory, { first, last, isInitial }: RunStory): string | undefined {
   if (isInitial || old.from !== old.to || !(old.isInitial || first === last)) return undefined;
   const replaced = `${old.from} had been replaced by the end of ${describeOperation(first)}`;
@@ -76,8 +76,8 @@ function valuesOf({ from, to }: RunStory): string {
 }
 
 /**
- * Explains a run whose operations had other times. Each group comes before the next; they are in
- * turn a write and the operations that found its value.
+ * Explains a run whose order contradicts its operations' times. Each group comes before the next;
+ * the groups alternate between a write and the operations that read its value.
  */
 export function explainInversion(groups: readonly (readonly Operation[])[]): Contradiction {
   const { first, second } = inversionOf(groups)!;

@@ -1,6 +1,6 @@
 /**
- * The calls of unknown outcome that an order contains, as lists that share their beginnings. So the
- * search can keep one for each position that it met.
+ * The calls of unknown outcome that an order contains, as linked lists that share their prefixes.
+ * This lets the search keep one list for each visited position.
  */
 
 /** The list without any call. */
@@ -34,7 +34,7 @@ export class UsedCalls {
     this.#isPlaced.pop();
   }
 
-  /** Keeps the current list for `isWithin`. */
+  /** Keeps the current list for `contains`. */
   keep(): number {
     if (this.current > this.#kept) this.#kept = this.current;
     return this.current;

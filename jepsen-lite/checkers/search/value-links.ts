@@ -1,7 +1,7 @@
 /**
- * What follows what, for an object that holds one value at a time, where each value was written
- * once: after a write come the operations that found its value, then the swap that replaced it, and
- * so on. Such a *run* has no other operation between its own.
+ * Links the operations of an object that holds one value at a time, where each value was written
+ * once: a write is followed by the operations that read its value, then the swap that replaced it,
+ * and so on. No other operation can come between the operations of such a *run*.
  */
 import type { Operation } from '../../history/operation.ts';
 import { endOf } from '../values.ts';
@@ -15,7 +15,7 @@ export interface Run {
   /** The operation that ended first, and the one that was called last. */
   readonly first: number;
   readonly last: number;
-  /** When these were; the initial state was there before all time. */
+  /** The times of that end and that call. The initial state precedes all times. */
   readonly end: number;
   readonly start: number;
   /** How many operations it has. */
@@ -25,9 +25,7 @@ export interface Run {
 export class ValueLinks {
   readonly #operations: readonly Operation[];
   readonly #writes: number[];
-  /**
-   * For each state, the operations that found and left it, as a list, and the one that replaced it.
-   */
+  /** For each state, the list of operations that only read it, and the one that replaced it. */
   readonly #reader: number[];
   readonly #lastReader: number[];
   readonly #nextReader: number[];
@@ -85,7 +83,7 @@ export class ValueLinks {
     return { from, writer, first, last, end: writer === NONE ? -Infinity : end, start, size };
   }
 
-  /** The operations of a run: in turn, a write and those that found its value. */
+  /** The operations of a run, in groups that alternate between a write and its readers. */
   groupsOf({ from, writer }: Pick<Run, 'from' | 'writer'>): number[][] {
     const groups: number[][] = [writer === NONE ? [] : [writer]];
     for (let state = from; ;) {

@@ -1,6 +1,6 @@
 /**
- * The rules of an object that holds one value at a time. They know which values the operations that
- * are not placed yet still need, so the search leaves out most orders that lead nowhere.
+ * Search rules for an object that holds one value at a time. They track which values the unplaced
+ * operations still need, so the search can prune most dead ends.
  */
 import type { Operation } from '../../history/operation.ts';
 import { NONE, type Accesses } from './accesses.ts';
@@ -8,7 +8,7 @@ import { OpenCalls } from './open-calls.ts';
 import type { PendingList } from './pending-list.ts';
 import { IMPOSSIBLE, type Rules } from './rules.ts';
 
-/** The future of all states that no operation looks at any more. */
+/** The `futureOf` value of all states that no remaining operation reads. */
 const FORGOTTEN = -2;
 
 const NOTHING: readonly number[] = [];
@@ -23,29 +23,29 @@ export class ValueRules implements Rules {
   readonly #foresees: boolean;
   /** For each state, the kinds of open calls that lead to it. */
   readonly #openTo: (number[] | undefined)[] = [];
-  /** For each state, the answered operations without a place that find it. */
+  /** For each state, the number of unplaced completed operations that read it. */
   readonly #needed: number[];
-  /** The same, with open operations. */
+  /** Like `#needed`, but including operations of unknown outcome. */
   readonly #wanted: number[];
-  /** For each state, the operations without a place that write it. */
+  /** For each state, the number of unplaced operations that write it. */
   readonly #sources: number[];
-  /** Unplaced operations that need any other state than a certain one. */
+  /** The number of unplaced operations that accept every state but one. */
   #avoiding = 0;
   readonly #list: number[] = [];
-  /** States that operations need which may come next. */
+  /** The states required by the operations that may come next. */
   readonly #wantedNow: number[] = [];
-  /** Counts the calls of `choices`; the lists below have the last one that concerned a state. */
+  /** Counts the calls of `choices`. The lists below hold, by state, the last call that set them. */
   #look = 0;
-  /** An operation that may come next needs the state; the earliest return of those. */
+  /** Set if an operation that may come next needs the state, with the earliest return of those. */
   readonly #wantedAt: number[];
   readonly #urgency: number[];
-  /** The state is the result of a write or a swap among the choices. */
+  /** Set if the state is the result of a write or a swap among the choices. */
   readonly #writtenAt: number[];
   readonly #swappedAt: number[];
 
   /**
-   * `foresees: false` also allows steps that lead nowhere, since an operation would miss its value.
-   * So the longest order becomes longer.
+   * `foresees: false` also allows steps after which some operation can never read its value. That
+   * makes the longest partial order longer.
    */
   constructor(operations: readonly Operation[], accesses: Accesses, foresees = true) {
     const { reads, writes, avoids, initial, states } = accesses;
@@ -104,7 +104,7 @@ export class ValueRules implements Rules {
     list.length = 0;
     wanted.length = 0;
     this.#look++;
-    // Whether operations still have to find the state, though nothing can lead to it again.
+    // Whether operations still have to read the state, though nothing can write it again.
     const isLast = this.#foresees && this.#needed[state]! > 0 && this.#sources[state] === 0;
     if (isLast && this.#needed[state]! > 1) return list;
     let isAvoided = false;
@@ -135,7 +135,7 @@ export class ValueRules implements Rules {
     return list;
   }
 
-  /** Notes that an operation which may come next, and ends by then, has to find the state. */
+  /** Records that an operation which may come next, and ends by `end`, has to read the state. */
   #want(state: number, end: number): void {
     if (this.#wantedAt[state] !== this.#look) {
       this.#wantedAt[state] = this.#look;
@@ -146,7 +146,9 @@ export class ValueRules implements Rules {
     }
   }
 
-  /** A write that nothing looks at can come directly before any other, so it comes first. */
+  /**
+   * A write that nothing reads can directly precede any other write, so it is the only one tried.
+   */
   #putFirst(forgotten: number): void {
     const list = this.#list;
     let kept = 0;
@@ -166,7 +168,7 @@ export class ValueRules implements Rules {
     return this.#wantedAt[to] === this.#look ? Math.min(end, this.#urgency[to]!) : end;
   }
 
-  /** Keeps only the operation that ends first of those that do the same. */
+  /** Of equivalent operations, keeps only the one that ends first. */
   #dropEqual(): void {
     const list = this.#list;
     let kept = 0;
@@ -180,7 +182,7 @@ export class ValueRules implements Rules {
     list.length = kept;
   }
 
-  /** Adds open calls that lead to a wanted state, or to one from which others do. */
+  /** Adds open calls that lead to a wanted state, directly or through other open calls. */
   #addOpen(state: number, end: number, withWrites: boolean): void {
     // The list grows while open swaps are found that need yet another state.
     for (const wanted of this.#wantedNow) {

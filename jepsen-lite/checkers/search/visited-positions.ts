@@ -1,17 +1,17 @@
 /**
- * The positions that the search has been at: the answered calls that are placed, the state, and the
- * calls of unknown outcome used up. A position from which fewer of those were used up, all else
- * equal, could do everything that this one can. So this one need not be tried.
+ * Caches the positions that the search has visited: the placed completed calls, the state, and the
+ * calls of unknown outcome that were used. A position that used only a subset of those, all else
+ * equal, allows everything that the current one does, so the current one can be skipped.
  *
- * The answered calls are known from the few that were called before the next return and are not
- * placed yet.
+ * The placed completed calls are identified by the few unplaced ones that were called before the
+ * next return.
  */
 import type { PendingList } from './pending-list.ts';
 import type { UsedCalls } from './used-calls.ts';
 
 const FIRST_SLOTS = 1 << 6;
 const FIRST_NUMBERS = 1 << 9;
-/** Numbers of an entry before its key: the next entry of the slot, its hash, its used calls. */
+/** The offsets of an entry's fields before its key: the slot's next entry, hash, used calls. */
 const [NEXT, HASH, USED, LENGTH, KEY] = [0, 1, 2, 3, 4];
 
 export class VisitedPositions {
@@ -22,7 +22,7 @@ export class VisitedPositions {
   #key: number[] = [];
   size = 0;
 
-  /** Whether the position need not be tried; notes it otherwise. */
+  /** Returns true if the position can be skipped, and otherwise records it. */
   covers(state: number, pending: PendingList, used: UsedCalls): boolean {
     const hash = this.#readKey(state, pending);
     const slot = hash & (this.#slots.length - 1);
@@ -33,7 +33,7 @@ export class VisitedPositions {
     return false;
   }
 
-  /** Numbers for the state and the calls that may come next: 32 operations in each, by place. */
+  /** Encodes the state and the calls that may come next, as bit sets of 32 operations by index. */
   #readKey(state: number, pending: PendingList): number {
     const key = this.#key;
     key.length = 0;

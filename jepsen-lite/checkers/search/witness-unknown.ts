@@ -9,7 +9,7 @@ import type { Model } from '../model.ts';
 export interface WitnessParts {
   /** In the order of their revisions. */
   readonly dated: readonly Operation[];
-  /** Answered operations without a revision, sorted by the time of their calls. */
+  /** Completed operations without a revision, sorted by the time of their calls. */
   readonly undated: readonly Operation[];
   /** Operations of unknown outcome, sorted by the time of their calls. */
   readonly open: readonly Operation[];

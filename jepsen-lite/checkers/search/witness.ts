@@ -3,7 +3,7 @@ import type { Model } from '../model.ts';
 import { orderWithUnknown, type WitnessParts } from './witness-unknown.ts';
 
 /**
- * The order that the revisions of the operations suggest, if it explains them all. Answered reads
+ * The order that the revisions of the operations suggest, if it explains them all. Completed reads
  * come after the write whose revision they return; operations without a revision are placed by the
  * time of their calls. An operation with neither an outcome nor a revision may not have happened,
  * so it is placed only where another operation shows its effect. A returned order proves
@@ -13,7 +13,7 @@ export function orderOfWitness<State>(
   model: Model<State>,
   operations: readonly Operation[],
 ): readonly Operation[] | undefined {
-  // Calls that were never answered need no explanation.
+  // Calls that never returned need no explanation.
   if (operations.every(({ return: end }) => end === null)) return [];
   if (operations.every(({ revision }) => revision === undefined)) return undefined;
   const { dated, undated, open } = apart(model, operations);
@@ -48,7 +48,7 @@ function apart<State>(model: Model<State>, operations: readonly Operation[]): Wi
   const open: Operation[] = [];
   for (const operation of operations) {
     if (operation.revision !== undefined) {
-      // A refused operation carries the revision that it saw.
+      // A rejected operation carries the revision that it saw.
       const onlySaw = operation.output === false || model.readsOnly(operation);
       (onlySaw ? reads : writes).push(operation);
     } else {

@@ -83,8 +83,8 @@ export class Findings {
   }
 
   /**
-   * Those that the weakest levels forbid come first. Later ones about the same transactions are
-   * left out.
+   * The findings, with those that the weakest levels forbid first. Later ones about the same
+   * transactions are omitted.
    */
   get all(): readonly Finding[] {
     const kinds = Object.keys(KINDS) as AnomalyKind[];
@@ -98,7 +98,7 @@ export class Findings {
   }
 }
 
-/** A value in a sentence: shortened, if it is long. */
+/** Formats a value for a message, shortened if it is long. */
 export function shown(value: unknown): string {
   const text = JSON.stringify(value);
   return text.length <= 60 ? text : `${text.slice(0, 60)} ...`;

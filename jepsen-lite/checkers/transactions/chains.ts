@@ -4,8 +4,8 @@ import { longestRead } from './reads.ts';
 import { idOf, type Transaction } from './transaction.ts';
 
 /**
- * Transactions that each read a key and replaced what the one before had written. From snapshot
- * isolation on, no other write comes between them. Most chains have one transaction.
+ * Transactions that each read a key and replaced what the previous one had written. At snapshot
+ * isolation and above, no other write comes between them. Most chains have one transaction.
  */
 export interface Chain {
   readonly key: string;

@@ -1,4 +1,4 @@
-/** Finds transactions that would each have to come before the other. */
+/** Finds dependency cycles: transactions that would each have to come before the other. */
 import type { AnomalyKind } from './anomaly.ts';
 import { EVERY, RW, WR, WW, type Edges } from './graph.ts';
 import { nodeOf, strongParts, type State, type Ways } from './strong-parts.ts';
@@ -10,7 +10,7 @@ export interface Cycle {
   readonly way: readonly number[];
 }
 
-/** From those that weak levels forbid to those that only strong ones do. */
+/** Ordered from the anomalies that weak levels forbid to those that only strong levels forbid. */
 const SEARCHES: readonly { readonly kind: AnomalyKind; readonly ways: Ways }[] = [
   { kind: 'G0', ways: { kinds: WW, apart: false } },
   { kind: 'G1c', ways: { kinds: WW | WR, apart: false } },

@@ -16,7 +16,7 @@ export function linkKey(graph: Graph, history: KeyHistory, committed: Committed)
   else linkRegister(graph, history, committed);
 }
 
-/** The write of a value, if it was committed. Others have no place in the order. */
+/** The write of a value, if it was committed. Uncommitted writes are not part of the order. */
 function writeOf({ writes }: KeyHistory, value: unknown, committed: Committed): Write | undefined {
   const write = writes.get(idOf(value));
   return write !== undefined && committed.has(write.by) ? write : undefined;
@@ -45,7 +45,9 @@ function linkList(graph: Graph, history: KeyHistory, committed: Committed): void
   linkAll(graph, whole, unread);
 }
 
-/** The first value comes before all writes, and what a transaction read before what it wrote. */
+/**
+ * The initial value precedes all writes, and a value that a transaction read precedes its write.
+ */
 function linkRegister(graph: Graph, history: KeyHistory, committed: Committed): void {
   const happened = lastWrites(history, committed);
   const readersOf = new Map<unknown, Read[]>();
@@ -68,8 +70,8 @@ function linkRegister(graph: Graph, history: KeyHistory, committed: Committed): 
 }
 
 /**
- * Updates that replaced the first value, then each other's, come before all other writes. So do the
- * readers of the last one.
+ * The chain of updates that begins at the initial value comes before all other writes. So do the
+ * readers of its last update.
  */
 function linkAfterUpdates(
   graph: Graph,
@@ -105,7 +107,7 @@ function linkAll(graph: Graph, readers: readonly Read[], writers: readonly Write
   for (const { by } of readers) {
     if (!writing.has(by)) graph.link(by.at, junction, RW, writers[0]);
     else if (!hasUpdate) {
-      // Two of them would have lost an update, which is found without these links.
+      // Two updaters would be a lost update, which is detected without these links.
       hasUpdate = true;
       for (const write of writers) graph.link(by.at, write.by.at, RW, write);
     }
@@ -113,8 +115,8 @@ function linkAll(graph: Graph, readers: readonly Read[], writers: readonly Write
 }
 
 /**
- * In the order of time a register's value is older than what was written by transactions that began
- * after its own had ended. So its readers come before these.
+ * In real-time order, a register's value is older than the writes of transactions that began after
+ * its writer had ended. So its readers come before those transactions.
  */
 export function linkInTime(
   graph: Graph,
@@ -128,7 +130,7 @@ export function linkInTime(
     (a, b) => a.by.operation.call - b.by.operation.call,
   );
   const positionOf = new Map(later.map((write, position) => [write.by, position]));
-  // Each junction leads to the write of its place, and to the next junction.
+  // Each junction leads to the write at its index, and to the next junction.
   const junctions = later.map(() => graph.junction());
   for (const [position, write] of later.entries()) {
     graph.link(junctions[position]!, write.by.at, RW_ON, write);
@@ -141,7 +143,7 @@ export function linkInTime(
     let position = countWhile(calls, (call) => call <= endOf(source.by.operation) + skewNs);
     const own = positionOf.get(by);
     if (own !== undefined && own >= position) {
-      // Writes before its own are linked one by one, up to one that ended before it began.
+      // Writes before the reader's own are linked one by one, up to one that ended before it began.
       for (; position < own; position++) {
         const write = later[position]!;
         graph.link(by.at, write.by.at, RW, write);

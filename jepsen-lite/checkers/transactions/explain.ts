@@ -1,4 +1,4 @@
-/** Puts into words why transactions fit into no order. */
+/** Describes why no order of the transactions exists. */
 import { shown, type Anomaly } from './anomaly.ts';
 import { WR, WW, type Edges } from './graph.ts';
 import type { KeyHistory, Write } from './key-history.ts';
@@ -6,7 +6,7 @@ import type { LateWay } from './time-order.ts';
 import { idOf, type Transaction } from './transaction.ts';
 import type { Conflict } from './write-order.ts';
 
-/** A longer way has some steps in the middle left out, and counted. */
+/** In a longer path, the middle steps are only counted. */
 const MOST_SHOWN = 12;
 
 interface Step {
@@ -19,14 +19,14 @@ interface Step {
   readonly source?: Transaction | undefined;
 }
 
-/** What the steps of a way are told from. */
+/** The data from which the steps of a path are described. */
 interface Known {
   readonly edges: Edges;
   readonly all: readonly Transaction[];
   readonly keys: ReadonlyMap<string, KeyHistory>;
 }
 
-/** A cycle, told from its transaction that was called first. */
+/** Describes a cycle, starting at its transaction that was called first. */
 export function cycleAnomaly(known: Known, cycle: readonly number[]): Anomaly {
   const { edges } = known;
   const last = cycle.findLastIndex((edge) => edges.to[edge]! < edges.transactions);
@@ -42,7 +42,7 @@ export function cycleAnomaly(known: Known, cycle: readonly number[]): Anomaly {
   return { text: explanation(inOrder), transactions: inOrder.flatMap(namedIn) };
 }
 
-/** A way to a transaction that had ended before the first one on it began. */
+/** Describes a path to a transaction that had ended before the path's first transaction began. */
 export function lateAnomaly(known: Known, { from, way }: LateWay): Anomaly {
   const steps = stepsOf(known, from, way);
   const [first, last] = [steps[0]!.from, steps.at(-1)!.to];
@@ -50,7 +50,7 @@ export function lateAnomaly(known: Known, { from, way }: LateWay): Anomaly {
   return { text, transactions: steps.flatMap(namedIn) };
 }
 
-/** Writes that fit into no order, though the reads leave it open. */
+/** Describes writes for which every order fails, though the reads do not fix their order. */
 export function writeOrderAnomaly({ pairs, transactions }: Conflict): Anomaly {
   const choices = pairs.slice(0, MOST_SHOWN).map((pair) => {
     const [a, b] = pair.map(({ first }) => first).toSorted((x, y) => x.at - y.at);
@@ -71,7 +71,7 @@ function stepsOf({ edges, all, keys }: Known, start: number, way: readonly numbe
   const steps: Step[] = [];
   let from = all[start]!;
   for (const edge of way) {
-    // What leads into a junction is told with the edge that leads out of it.
+    // An edge into a junction is described together with the edge out of it.
     const next = all[to[edge]!];
     if (next === undefined) continue;
     const step = { from, to: next, kind: kinds[edge]!, cause: causes[edge] };

@@ -1,4 +1,4 @@
-/** Which transaction must come before which, and why. */
+/** The dependency graph: which transaction must come before which, and why. */
 import type { Write } from './key-history.ts';
 
 /**
@@ -15,8 +15,8 @@ export const PROCESS = 16;
 export const EVERY: number = WW | WR | RW | RW_ON | PROCESS;
 
 /**
- * Nodes are numbers: first the transactions, then *junctions*. Many readers that come before many
- * writers are linked through one, or there would be an edge for each pair.
+ * Nodes are numbers: first the transactions, then *junctions*. A junction links many readers to the
+ * many writers that they precede, which avoids an edge for each pair.
  */
 export class Graph {
   readonly transactions: number;

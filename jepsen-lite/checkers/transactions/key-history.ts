@@ -6,13 +6,13 @@ export interface Write {
   readonly key: string;
   readonly value: unknown;
   readonly isAppend: boolean;
-  /** Whether the same transaction wrote to the key again, so that others may not see this value. */
+  /** Whether the same transaction overwrote it, so that no other transaction may see this value. */
   isReplaced: boolean;
   /** The same transaction's write to the key before this one. */
   readonly previous: Write | undefined;
 }
 
-/** What a transaction saw of a key that others had written. */
+/** A transaction's read of what other transactions had written to a key. */
 export interface Read {
   readonly by: Transaction;
   readonly key: string;
@@ -32,18 +32,18 @@ export interface KeyHistory {
   readonly reads: Read[];
 }
 
-/** A transaction that contradicts itself, whatever others did. */
+/** A transaction that contradicts itself, whatever other transactions did. */
 export interface Misread {
   readonly by: Transaction;
   readonly access: Access;
-  /** Its last step on the same key before. */
+  /** Its previous step on the same key. */
   readonly before: Access;
 }
 
 export interface Observations {
   readonly keys: ReadonlyMap<string, KeyHistory>;
   readonly misreads: readonly Misread[];
-  /** Why the history cannot be judged, if so. */
+  /** Why the history cannot be checked, if so. */
   readonly unusable?: string;
 }
 
@@ -60,7 +60,7 @@ export function observationsOf(transactions: readonly Transaction[]): Observatio
   return { keys, misreads };
 }
 
-/** Returns why the writes cannot be told apart, if so. */
+/** Returns why the writes cannot be distinguished, if so. */
 function collectWrites(by: Transaction, keys: Map<string, KeyHistory>): string | undefined {
   const last = new Map<string, Write>();
   for (const { f, key, value } of by.accesses) {
@@ -134,7 +134,7 @@ function follow(known: Known, { f, value }: Access, history: KeyHistory, by: Tra
   const whole = valuesOf(history, value);
   const others = withoutOwn(whole, written);
   if (others !== undefined) {
-    // A register that the transaction has written shows nothing of others.
+    // A register that the transaction has written reveals nothing about other transactions.
     if (written.length > 0 && !history.isList) return true;
     if (reads.length > 0 && areSame(others, reads.at(-1)!.values)) return true;
   }
@@ -155,7 +155,9 @@ function valuesOf({ isList, writes }: KeyHistory, value: unknown): readonly unkn
   return mayBeList && Array.isArray(value) ? (value as unknown[]) : [value];
 }
 
-/** What is left without the transaction's own writes; undefined unless just these end it. */
+/**
+ * The values without the transaction's own writes; undefined unless exactly those are the suffix.
+ */
 function withoutOwn(
   values: readonly unknown[],
   written: readonly Write[],

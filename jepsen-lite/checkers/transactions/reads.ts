@@ -16,7 +16,7 @@ export function misread({ by, access, before }: Misread): Anomaly {
   return { text, transactions: [by] };
 }
 
-/** The read that shows most of a list. Its order is the list's. */
+/** The longest read of a list. It determines the order of the elements. */
 export function longestRead({ reads }: KeyHistory): Read | undefined {
   let longest = reads[0];
   for (const read of reads) if (read.values.length > longest!.values.length) longest = read;
@@ -38,7 +38,7 @@ export function findInReads(history: KeyHistory, findings: Findings): void {
         return { text, transactions: [by] };
       });
     }
-    // Other reads of a list are beginnings of the longest one.
+    // Other reads of a list are prefixes of the longest one.
     for (const value of read === longest ? values : values.slice(-1)) {
       findSource(read, value, history.writes.get(idOf(value)), findings);
     }

@@ -14,7 +14,7 @@ import type { Transaction } from './transaction.ts';
 export class Schedule {
   readonly order: TopologicalOrder;
   readonly #all: readonly Transaction[];
-  /** The node of a start is this much above that of its commit. */
+  /** The offset from the node of a transaction's commit to the node of its start. */
   readonly #startOffset: number;
 
   /** The level must allow the dependencies. */

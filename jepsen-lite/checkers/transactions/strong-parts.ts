@@ -1,15 +1,15 @@
-/** Finds groups of nodes that can all reach each other: Tarjan's algorithm, without recursion. */
+/** Finds strongly connected components: Tarjan's algorithm, without recursion. */
 import { RW, RW_ON, type Edges } from './graph.ts';
 
 /** The edges that count for a kind of anomaly. */
 export interface Ways {
   readonly kinds: number;
-  /** Whether no `RW` may follow another at once. */
+  /** Whether two consecutive `RW` edges are forbidden. */
   readonly apart: boolean;
 }
 
 /**
- * A place on a way: `2 * node`, and one more if the way came by an `RW` that no other may follow.
+ * A position on a path: `2 * node`, plus 1 if it was reached by an `RW` that no other may follow.
  */
 export type State = number;
 
@@ -40,7 +40,7 @@ class Search {
   readonly parts: State[][] = [];
   readonly #edges: Edges;
   readonly #ways: Ways;
-  /** When each state was met, from 1 on. */
+  /** The discovery index of each state, from 1. */
   readonly #met: Int32Array;
   /** The earliest state that each one reaches; 0 once its group is known. */
   readonly #low: Int32Array;
@@ -80,7 +80,7 @@ class Search {
     this.#open.push(state);
   }
 
-  /** The next state that was not met before; undefined if no edge is left. */
+  /** The next unvisited state; undefined if no edge is left. */
   #advance(state: State): State | undefined {
     const end = this.#edges.first[nodeOf(state) + 1]!;
     while (this.#nextEdge[state]! < end) {

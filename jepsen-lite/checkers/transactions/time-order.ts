@@ -1,11 +1,11 @@
-/** Compares the order that transactions depend on with the times of their calls and returns. */
+/** Compares the dependency order of transactions with the times of their calls and returns. */
 import { endOf } from '../values.ts';
 import { EVERY, type Edges } from './graph.ts';
 import { nodeOf } from './strong-parts.ts';
 import type { Transaction } from './transaction.ts';
 import { WaySearch } from './way-search.ts';
 
-/** A way from a transaction to one that had ended before the first was called. */
+/** A path from a transaction to one that had ended before the first was called. */
 export interface LateWay {
   readonly from: number;
   readonly way: readonly number[];
@@ -15,8 +15,8 @@ export interface LateWay {
 const MOST_COMPARED = 100;
 
 /**
- * For each transaction, the latest call among all that must come before it decides: if that call
- * came after its own return, there is no order. The dependencies must have no cycles.
+ * For each transaction, takes the latest call among all that must precede it. If that call came
+ * after the transaction's own return, there is no order. The dependencies must have no cycles.
  */
 export function lateWay(
   edges: Edges,
@@ -49,7 +49,7 @@ export function lateWay(
   return shortest;
 }
 
-/** All nodes, each after those that it depends on. */
+/** All nodes in topological order. */
 function inOrder({ nodes, first, to }: Edges): Int32Array {
   const waitsFor = new Int32Array(nodes);
   for (const node of to) waitsFor[node]!++;

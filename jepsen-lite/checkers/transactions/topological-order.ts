@@ -54,7 +54,7 @@ export class TopologicalOrder {
     this.#in.push(to);
   }
 
-  /** Places the preferred nodes in turn and then all others, each after its predecessors. */
+  /** Places the preferred nodes in order and then all others, each after its predecessors. */
   sort(preferred: readonly number[]): void {
     const { position } = this;
     const pending = this.#in.first.slice();
@@ -77,7 +77,7 @@ export class TopologicalOrder {
     for (let node = 0; node < position.length; node++) place(node);
   }
 
-  /** Adds an edge after `sort`. If it would close a cycle, returns the other edges of that. */
+  /** Adds an edge after `sort`. If it would close a cycle, returns the cycle's other edges. */
   insert(from: number, to: number): readonly number[] | undefined {
     const { position } = this;
     if (position[from]! >= position[to]!) {

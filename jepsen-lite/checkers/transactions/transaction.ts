@@ -10,7 +10,7 @@ export interface Access {
 }
 
 export interface Transaction {
-  /** Its place among the transactions of the history. */
+  /** Its index among the transactions of the history. */
   readonly at: number;
   /** `T7` is the seventh operation of the history. */
   readonly name: string;

@@ -1,6 +1,6 @@
 /**
- * Transactions over lists and registers, judged by their dependencies: after Adya's definition of
- * isolation levels, and Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from
+ * Checks transactions over lists and registers by their dependencies, following Adya's definition
+ * of isolation levels, and Kingsbury and Alvaro, "Elle: Inferring Isolation Anomalies from
  * Experimental Observations". If the dependencies have no forbidden cycle but leave the order of
  * some writes open, a history passes only once a search has found such an order.
  */
@@ -87,8 +87,8 @@ function check(history: readonly Operation[], options: CheckOptions): Verdict {
 }
 
 /**
- * Looks for transactions that fit into no order, and then into none that their times allow. Returns
- * the dependencies.
+ * Looks for dependency cycles, and then for violations of real-time order. Returns the
+ * dependencies.
  */
 function findInOrder({ all, keys, committed, skewNs }: Facts, findings: Findings): Edges {
   const graph = new Graph(all.length);
@@ -114,8 +114,8 @@ function findInOrder({ all, keys, committed, skewNs }: Facts, findings: Findings
 }
 
 /**
- * The chains of the keys on whose order of writes the verdict still depends. Below snapshot
- * isolation, any order that keeps the dependencies will do. Above it, that holds for lists.
+ * The chains of the keys whose write order can still change the verdict. Below snapshot isolation,
+ * any order that keeps the dependencies is valid. Above it, that holds for lists.
  */
 function openChains({ keys, committed }: Facts, level: IsolationLevel): Chain[][] {
   if (level === 'read-uncommitted' || level === 'read-committed') return [];

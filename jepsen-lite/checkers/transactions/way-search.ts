@@ -1,8 +1,8 @@
-/** Finds short ways through the dependencies, breadth first. */
+/** Finds short paths through the dependencies, breadth first. */
 import type { Edges } from './graph.ts';
 import { follow, nodeOf, type State, type Ways } from './strong-parts.ts';
 
-/** After so many edges, a way that is known already has to do. */
+/** After following this many edges, the search settles for a path that it has already found. */
 const MANY_FOLLOWED = 2e7;
 
 export class WaySearch {
@@ -11,7 +11,7 @@ export class WaySearch {
   /** By which edge, and from which state, the present search came to each state. */
   readonly #cameBy: Int32Array;
   readonly #cameFrom: Int32Array;
-  /** The number of the search that met each state last. */
+  /** The number of the search that last visited each state. */
   readonly #metIn: Int32Array;
   #searches = 0;
   #followed = 0;
@@ -29,8 +29,8 @@ export class WaySearch {
   }
 
   /**
-   * The edges of a shortest way from `start` to a state that is the goal; undefined if there is
-   * none with fewer than `limit` edges.
+   * The edges of a shortest path from `start` to a goal state; undefined if there is none with
+   * fewer than `limit` edges.
    */
   find(
     start: State,

@@ -13,7 +13,7 @@ type Pair = readonly [Chain, Chain];
 
 /** The proof that some decisions cannot hold together. */
 export interface Conflict {
-  /** Their places on the stack. With none left, no order exists. */
+  /** The decisions' indexes on the stack. With none left, no order exists. */
   readonly decisions: Set<number>;
   /** The pairs that were tried in both orders, and the transactions on the cycles. */
   readonly pairs: Pair[];
@@ -123,7 +123,7 @@ class Search {
   }
 }
 
-/** Adds to the conflict of one order of a pair that of the opposite order. */
+/** Merges the conflict of a pair's opposite order into `conflict`. */
 function merge(conflict: Conflict, opposite: Conflict, pair: Pair): void {
   for (const decision of opposite.decisions) conflict.decisions.add(decision);
   for (const transaction of opposite.transactions) conflict.transactions.add(transaction);

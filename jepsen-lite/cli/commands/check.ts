@@ -1,4 +1,4 @@
-/** The command check: checks whether a recorded history, from any program, keeps a promise. */
+/** The `check` command: checks a recorded history, from any program, against a guarantee. */
 import type { Command } from 'commander';
 import { unreachable } from '../../../src/base/index.ts';
 import { durationOption } from '../../../src/cli/option-values.ts';
@@ -251,7 +251,7 @@ function verdictLines(
   }
 }
 
-/** The operations of a contradiction, each with its name in the sentence and its line. */
+/** The operations of a contradiction, each with its name in the message and its line. */
 function listed(
   { operations, names }: Contradiction,
   history: readonly Operation[],

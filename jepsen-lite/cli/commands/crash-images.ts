@@ -1,4 +1,4 @@
-/** The command crash-images: checks that a store recovers from a crash at any moment. */
+/** The `crash-images` command: checks that a store recovers from a crash at any moment. */
 import type { Command } from 'commander';
 import { numberOption } from '../../../src/cli/option-values.ts';
 import { examples } from '../../../src/cli/help.ts';

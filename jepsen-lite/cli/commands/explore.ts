@@ -1,4 +1,4 @@
-/** The command explore: tries all orders of events in a small cluster. */
+/** The `explore` command: tries all orders of events in a small cluster. */
 import type { Command } from 'commander';
 import { durationOption, numberOption } from '../../../src/cli/option-values.ts';
 import { usageError } from '../../../src/cli/exit.ts';

@@ -1,4 +1,4 @@
-/** The command mutants: plants known bugs, and checks whether the harness finds them. */
+/** The `mutants` command: plants known bugs, and checks whether the harness finds them. */
 import { cpus } from 'node:os';
 import type { Command } from 'commander';
 import { durationOption } from '../../../src/cli/context.ts';

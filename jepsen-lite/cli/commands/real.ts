@@ -1,4 +1,4 @@
-/** The command real: clusters of real processes under faults, on this machine. */
+/** The `real` command: clusters of real processes under faults, on this machine. */
 import { join, parse } from 'node:path';
 import type { Command } from 'commander';
 import { durationOption, numberOption } from '../../../src/cli/context.ts';
@@ -200,7 +200,7 @@ function faultsOf({ faults }: RealFlags, test: OwnTest): readonly FaultGroup[] {
   return groupsOf(faults, MACHINE_GROUPS, ' with --machine');
 }
 
-/** With several workloads each history has the name of its own in that of its file. */
+/** With several workloads, each history's file name includes the name of its workload. */
 function historyFile(record: RunRecord, { history, workload }: RealFlags): string | undefined {
   if (history === undefined || workload !== ALL) return history;
   const { dir, name, ext } = parse(history);

@@ -1,4 +1,4 @@
-/** The command replay: repeats one simulated run, from its file or its seed. */
+/** The `replay` command: repeats one simulated run, from its file or its seed. */
 import type { Command } from 'commander';
 import { usageError } from '../../../src/cli/exit.ts';
 import { examples } from '../../../src/cli/help.ts';

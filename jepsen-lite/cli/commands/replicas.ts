@@ -1,4 +1,4 @@
-/** The command replicas: identical replicas on virtual time, under an orchestrator and faults. */
+/** The `replicas` command: identical replicas on virtual time, under an orchestrator and faults. */
 import type { Command } from 'commander';
 import { examples } from '../../../src/cli/help.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';

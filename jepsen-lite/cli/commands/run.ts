@@ -1,4 +1,4 @@
-/** The command run: any program under faults, as the user's plan says. */
+/** The `run` command: any program under faults, as the user's plan describes. */
 import type { Command } from 'commander';
 import { HoldfastError } from '../../../src/base/index.ts';
 import { durationOption, numberOption } from '../../../src/cli/context.ts';

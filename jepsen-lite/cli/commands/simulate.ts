@@ -1,4 +1,4 @@
-/** The command simulate: whole clusters on virtual time, under faults that each seed draws. */
+/** The `simulate` command: whole clusters on virtual time, under faults drawn from each seed. */
 import { availableParallelism } from 'node:os';
 import type { Command } from 'commander';
 import { durationOption, numberOption } from '../../../src/cli/context.ts';

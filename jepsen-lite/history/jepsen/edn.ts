@@ -1,6 +1,6 @@
 /**
- * Reads EDN, the notation of Clojure's data, as JSON has it: keywords, symbols and characters
- * become text, sets and lists arrays, and maps objects. A tag is left out, and its value stays.
+ * Parses EDN, Clojure's data notation, into JSON values: keywords, symbols and characters become
+ * strings, sets and lists arrays, and maps objects. A tag is dropped, and its value is kept.
  */
 import { HistoryError } from '../format.ts';
 import { exactNumber } from '../large-numbers.ts';
@@ -31,14 +31,14 @@ const CONSTANTS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ['true', true],
   ['false', false],
 ]);
-/** What `#_` leaves behind: nothing. */
+/** The result of `#_`, which discards a value. */
 const NOTHING = Symbol('nothing');
 
 export class EdnReader {
   readonly #text: string;
   #at = 0;
   #line: number;
-  /** The place where `#line` ends. */
+  /** The offset at which `#line` ends. */
   #lineEnd: number;
 
   constructor(text: string, firstLine = 1) {
@@ -88,7 +88,7 @@ export class EdnReader {
     return atom(token);
   }
 
-  /** What begins with `#`: a set, a value to leave out, or a tag before a value. */
+  /** Parses a form that begins with `#`: a set, a discarded value, or a tagged value. */
   #dispatched(): unknown {
     const after = this.#text[this.#at + 1];
     if (after === '{') {
@@ -186,7 +186,7 @@ function atom(token: string): unknown {
   return NUMBER.test(token) ? exactNumber(token.replace(/[NM]$/, '')) : token;
 }
 
-/** JSON has only text as keys. */
+/** Converts a map key to a string, since JSON has no other keys. */
 export function nameOf(value: unknown): string {
   return typeof value === 'string' ? value : JSON.stringify(value);
 }

@@ -3,14 +3,14 @@ import { HistoryError } from '../format.ts';
 import { EdnReader, nameOf, type Located } from './edn.ts';
 
 const TYPES = ['invoke', 'ok', 'fail', 'info'] as const;
-/** A line of a log: process, type, operation, and what else there is, with spaces between them. */
+/** A log line: process, type, operation and the rest, separated by spaces. */
 const LOGGED = /(?:^|\s)(\S+)\s+:(invoke|ok|fail|info)\s+:(\S+)(?:\s+(.*))?$/;
-/** EDN begins with a map whose first key is a keyword, or with what holds such maps. */
+/** EDN begins with a map whose first key is a keyword, or with a collection of such maps. */
 const BEGINS_EDN = /^\s*(?:[[(]\s*)?(?:[;#)\]]|\{\s*:|$)/;
 
 export interface Event {
   readonly type: (typeof TYPES)[number];
-  /** A number for clients. What injects faults has a name. */
+  /** A number for a client, a name for a fault injector. */
   readonly process: unknown;
   readonly f: string;
   readonly key?: string;
@@ -21,7 +21,7 @@ export interface Event {
   readonly line: number;
 }
 
-/** Whether a file whose first line with any text is this one holds events of Jepsen's. */
+/** Whether a file with this first non-empty line holds Jepsen events. */
 export function beginsJepsen(line: string): boolean {
   return BEGINS_EDN.test(line) || LOGGED.test(line);
 }
@@ -36,7 +36,7 @@ function* writtenEvents(text: string): Generator<Event> {
   for (const element of new EdnReader(text).elements()) yield eventOf(element);
 }
 
-/** @throws HistoryError if the value is no event */
+/** @throws HistoryError if the value is not an event */
 export function eventOf({ value: element, line }: Located): Event {
   if (typeof element !== 'object' || element === null || Array.isArray(element)) {
     const example = '{:type :invoke, :process 0, :f :read, :value nil}';

@@ -9,7 +9,7 @@ import type { Event } from './events.ts';
 
 /** Events without a time are a millisecond apart. */
 const STEP_NS = 1e6;
-/** Calls whose result may equal what they were called with. For others that means no result. */
+/** Calls whose result may equal their argument. For other calls, equality means no result. */
 const READS: ReadonlySet<string> = new Set(['read', 'get', 'txn']);
 
 export interface LocatedOperation {
@@ -21,7 +21,7 @@ export interface LocatedOperation {
 interface Call {
   readonly event: Event;
   readonly at: number;
-  /** Its place among the calls. */
+  /** Its index among the calls. */
   readonly position: number;
 }
 
@@ -39,7 +39,7 @@ function operationsOf(events: readonly Event[]): LocatedOperation[] {
   const operations: LocatedOperation[] = [];
   let now = 0;
   for (const event of events) {
-    // The order of the events counts: their times may be equal, or were taken a little earlier.
+    // Keep the order of the events: their times may be equal, or measured slightly early.
     now = Math.max(now + 1, event.time ?? now + STEP_NS);
     const call = open.get(event.process);
     const who = `process ${String(event.process)}`;
@@ -81,7 +81,7 @@ function ended({ event, at }: Call, end?: Event, now = at): Operation {
 
 function resultOf(f: string, called: unknown, result: unknown): unknown {
   if (READS.has(f)) return result;
-  // A transfer that lacks the money is a `fail`, so an `ok` only repeats the call, in any form.
+  // A transfer without sufficient funds is a `fail`, so an `ok` only echoes the call in some form.
   if (f === 'transfer') return result === false ? false : null;
   return JSON.stringify(called) === JSON.stringify(result) ? null : result;
 }

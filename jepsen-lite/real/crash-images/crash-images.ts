@@ -66,7 +66,7 @@ export interface CrashImagesResult {
 export async function crashImages(options: CrashImagesOptions): Promise<CrashImagesResult> {
   const home = await mkdtemp(join(tmpdir(), 'holdfast-crash-'));
   try {
-    // Finds out first whether the driver is installed.
+    // Check first whether the driver is installed.
     await createStore(options.store, join(home, 'driver'));
     const recorder = findRecorder(home, options.recorder);
     return await new CrashImages(options, home, recorder).run();

@@ -32,7 +32,7 @@ export class FileContents {
     if (reaches(undefined)) this.#length = Math.max(this.#length, end);
   }
 
-  /** Bytes that are cut off must not reappear when the file grows again. */
+  /** Truncated bytes must not reappear when the file grows again. */
   #truncate(length: number, reaches: Reaches): void {
     for (const { sector, from, to } of this.#sectors(length, this.#contents.length)) {
       if (reaches(sector)) this.#contents.fill(0, from, to);

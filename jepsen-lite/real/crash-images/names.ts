@@ -1,4 +1,4 @@
-/** The names of files in a recorded run, and what a crash leaves of their changes. */
+/** The file names in a recorded run, and which of their changes survive a crash. */
 import { dirname } from 'node:path';
 import type { Dice } from '../../simulation/random.ts';
 import type { Loss } from './loss.ts';

@@ -14,7 +14,7 @@ export async function loadStores(
     const { SqliteMedium } = await import('../../../adapters/sqlite/sqlite-medium.ts');
     return (directory, safety) => {
       const synchronous = safety === 'safe' ? 'full' : 'normal';
-      // Small, so that the journal starts again over old frames several times.
+      // Small, so that the journal wraps around over old frames several times.
       const checkpointBytes = 256 * 1024;
       const path = `${directory}/holdfast.db`;
       const medium = new SqliteMedium({ path, synchronous, checkpointBytes });

@@ -9,8 +9,8 @@ export type Step =
   | { readonly type: 'change'; readonly path: string; readonly change: FileChange }
   /**
    * Every change of the file, or of the names in the directory, before step `before` is on the
-   * disk. A write that syncs itself says
-   * so of its own bytes only: these are the changes from step `from` on.
+   * disk. A write that syncs itself guarantees this only for its own bytes: the changes from step
+   * `from` on.
    */
   | {
       readonly type: 'sync';
@@ -60,7 +60,7 @@ export const NOT_UNDERSTOOD: readonly string[] = [
 ];
 
 /**
- * No system call: the preloaded library's name for the end of a write that syncs its own bytes.
+ * Not a system call: the preloaded library's name for the end of a write that syncs its own bytes.
  * Such a write may also end without them on the disk, if the sync fails.
  */
 const SYNCED_ITSELF = 'synced_itself';

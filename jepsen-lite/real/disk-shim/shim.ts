@@ -70,7 +70,7 @@ function runs(command: string, options: readonly string[]): boolean {
  */
 export type Trouble = DiskFault['how'] | { readonly type: 'stuckSync' };
 
-/** Sets the trouble for the process's next calls; undefined ends it. */
+/** Sets the disk fault for the process's next calls; undefined ends it. */
 export function setTrouble(troubleFile: string, how: Trouble | undefined): void {
   if (how === undefined) {
     rmSync(troubleFile, { force: true });
@@ -98,7 +98,7 @@ function wordsOf(how: Trouble): string {
   }
 }
 
-/** The number of the process's calls that the trouble has hit so far. */
+/** The number of the process's calls that the disk fault has hit so far. */
 export function troubleHits(troubleFile: string): number {
   const hits = `${troubleFile}.hits`;
   return existsSync(hits) ? statSync(hits).size : 0;

@@ -1,4 +1,4 @@
-/** Notes in the process of a node what its state machine and its handler of effects do. */
+/** Records, in a node's process, what its state machine and its effect handler do. */
 import { subscribe } from 'node:diagnostics_channel';
 import type { AppliedCommand, EffectEvent, StateMachine } from '../../../src/index.ts';
 import { knownVersion } from '../../../src/node/runtime/machine-version.ts';
@@ -15,7 +15,7 @@ export type MachineNote =
 export interface NodeState {
   /** The log index that the node has applied. */
   readonly position: number;
-  /** The newest version that its code knows. */
+  /** The newest version that its code supports. */
   readonly version: number;
   /** Absent if it is too large to be sent. */
   readonly snapshot?: Uint8Array;
@@ -28,8 +28,8 @@ export class NotedMachine {
   readonly #send: (note: MachineNote) => void;
 
   /**
-   * Changes the methods of this very machine, because `use(node)` of a defined one has to find it
-   * in the node.
+   * Patches the machine's methods in place, because `use(node)` of a defined machine has to find
+   * the same object in the node.
    */
   constructor(machine: StateMachine, send: (note: MachineNote) => void) {
     this.#machine = machine;

@@ -85,13 +85,13 @@ function send(message: RpcOpened | RpcResponse | MachineNote): void {
 
 function serveRpc(methods: NodeRpc): void {
   process.on('message', (message: RpcCall) => {
-    // The preloaded code carries out all other commands.
+    // The preloaded code executes all other commands.
     if (message.type === 'call') void responseTo(methods, message).then(send);
   });
   send({ type: 'opened' });
 }
 
-/** In one line, since the run keeps the last lines only. */
+/** Prints the error as one line, since the run keeps only the last lines. */
 function fail(error: unknown): never {
   const isKnown = error instanceof HoldfastError || !(error instanceof Error);
   const line = isKnown ? errorLine(error) : (error.stack ?? '').replaceAll(/\s*\n\s*/g, ' ');

@@ -8,7 +8,7 @@ import type { SeenStatus } from '../node-access.ts';
 import type { NodeState } from './machine-notes.ts';
 
 export interface MachineStatus extends SeenStatus {
-  /** Absent while no member knows more than version 1. */
+  /** Absent while no member supports more than version 1. */
   readonly machine?: MachineVersionStatus | undefined;
 }
 
@@ -25,7 +25,7 @@ export interface NodeRpc {
   removeMember(id: string): Promise<void>;
 }
 
-/** A call on its way to the process. */
+/** A request to the process. */
 export interface RpcCall {
   readonly type: 'call';
   readonly number: number;
@@ -38,7 +38,7 @@ export interface RpcOpened {
   readonly type: 'opened';
 }
 
-/** The answer to the call with the same number. */
+/** The response to the call with the same number. */
 export interface RpcResponse {
   readonly type: 'answer';
   readonly number: number;

@@ -95,7 +95,7 @@ export class OwnMachine {
     });
   }
 
-  /** Returns the record with what the repetition of its commands shows. */
+  /** Returns the record with the findings from replaying its commands. */
   async explained(record: RunRecord): Promise<RunRecord> {
     const evidence = this.#notes.evidence(this.#module);
     const known = record.violation;
@@ -112,7 +112,7 @@ export class OwnMachine {
     this.#notes.ended(id);
   }
 
-  /** @param timeoutMs how long a call waits for its answer */
+  /** @param timeoutMs how long a call waits for its result */
   context(
     parts: Omit<ContextParts, 'client'>,
     timeoutMs: number,

@@ -7,8 +7,8 @@ const DOWN_MS = 200;
 export class RollingUpgrade {
   readonly #now: () => number;
   /**
-   * For each founding node, its share of the faults' time with the earlier version. The last one
-   * keeps it until `finish`, so that replicas of both versions are compared.
+   * For each initial member, the share of the fault time that it spends on the earlier version. The
+   * last one keeps it until `finish`, so that replicas of both versions are compared.
    */
   readonly #shares: ReadonlyMap<string, number>;
   /** From this time of the run on, the node starts with the newer version. */
@@ -32,7 +32,7 @@ export class RollingUpgrade {
 
   /**
    * Whether the node starts with the newer version now. One that joins always does: the cluster may
-   * have gone over to that version without it.
+   * have switched to that version without it.
    */
   startsNewer(id: string, isJoining: boolean): boolean {
     if (isJoining) this.#dueMs.set(id, 0);

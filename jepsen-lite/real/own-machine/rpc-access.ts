@@ -46,7 +46,7 @@ export class RpcAccess implements NodeAccess {
     };
   }
 
-  /** A process is reached wherever its node listens. */
+  /** Does nothing: IPC reaches a process wherever its node listens. */
   addressesChanged(): void {}
 
   /** A comparison of the replicas appends an entry. Its result is not needed here. */

@@ -11,13 +11,13 @@ type Result<K extends keyof NodeRpc> = Awaited<ReturnType<NodeRpc[K]>>;
 interface OpenCall {
   readonly id: string;
   readonly settle: (response: Pick<RpcResponse, 'result' | 'error'>) => void;
-  /** Ends the call without an answer. */
+  /** Ends the call without a response. */
   readonly lose: () => void;
 }
 
 export interface Patience {
   readonly timeoutMs: number;
-  /** The outcome of a call without an answer. */
+  /** The outcome of a call without a response. */
   readonly outcome: Outcome;
 }
 
@@ -33,7 +33,7 @@ export class RpcClient {
     this.#cluster = cluster;
   }
 
-  /** Rejects with a `HoldfastError`, also if the process ends or does not answer in time. */
+  /** Rejects with a `HoldfastError`, also if the process ends or does not respond in time. */
   ask<K extends keyof NodeRpc>(
     id: string,
     { timeoutMs, outcome }: Patience,
@@ -72,7 +72,7 @@ export class RpcClient {
     for (const call of this.#calls.values()) if (call.id === id) call.lose();
   }
 
-  /** Answers nothing from now on. */
+  /** Settles no call from now on. */
   end(): void {
     this.#isOver = true;
     for (const call of this.#calls.values()) call.lose();

@@ -1,4 +1,4 @@
-/** What the processes of a run tell about their state machines, as evidence for its explanation. */
+/** Collects what the processes report about their state machines, as evidence to explain a run. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { unreachable } from '../../../src/base/index.ts';
 import type { AppliedCommand, EffectEvent } from '../../../src/index.ts';

@@ -1,4 +1,4 @@
-/** Finds out at the end of a run what became of each job. */
+/** Determines the outcome of each job at the end of a run. */
 import type { DeadLetter, ListedEffect, MachineTimer } from '../../../src/machine/index.ts';
 import { decodeQueryResponse, encodeMessage, QueryKind } from '../../../src/machine/messages.ts';
 import { runName, type Audit, type Job, type Waiting } from '../../checkers/jobs/records.ts';
@@ -28,7 +28,7 @@ export async function audit(
     const clock = before.answer.runs.find(({ name }) => name === probe)?.due ?? Infinity;
     const waiting: Waiting[] = [];
     for await (const timer of machine.timers()) {
-      // A leader whose clock was ahead leaves dates behind that are far away.
+      // A leader whose clock was ahead leaves timers with dates far in the future.
       const isDated = timer.attempts > 0 || jobIn(timer.command).type !== 'after';
       const isOverdue = !isDated || (timer.next ?? 0) < clock + SOON_MS;
       waiting.push({ name: nameOf(timer), isOverdue });

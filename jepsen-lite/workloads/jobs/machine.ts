@@ -75,7 +75,7 @@ function add(job: Job, { after, at, schedule, effect, keys, time, date }: Contex
   if (type === 'at') return at(date + delayMs, command);
   if (type === 'effect') effect(job);
   else schedule(name, { cron: '* * * * * *', missed: job.missed ?? 'once' }, command);
-  // A quota rejects this command only after `apply`, and the job has to go with it.
+  // A quota rejects this command only after `apply`, and the job has to be rolled back with it.
   if (key !== undefined) keys.put(key, name);
   return null;
 }
@@ -92,7 +92,7 @@ function run(
   if (job.trouble === 'fragile' && isFragile && state.isBroken) throw new Error('out of order');
   if (job.key !== undefined) keys.put(job.key, job.trouble === 'large' ? LARGE_VALUE : job.name);
   if (job.trouble === 'chained') {
-    // The job goes on in another timer, which `maxMachineTimers` may reject.
+    // The job continues in another timer, which `maxMachineTimers` may reject.
     const { trouble: _trouble, ...rest } = job;
     context.after(0, { type: 'run', job: rest, dueTime: time });
     return;

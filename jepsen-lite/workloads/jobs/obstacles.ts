@@ -1,4 +1,4 @@
-/** What stands in the way of jobs for a while: full limits, a quota, a lock, a broken machine. */
+/** Temporary obstacles for jobs: exhausted limits, a quota, a lock, a broken machine. */
 import { defaultLimits, type RegistryLimits } from '../../../src/registry/index.ts';
 import { below, pick } from '../chance.ts';
 import { closeSession, openSession } from '../session-use.ts';
