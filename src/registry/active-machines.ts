@@ -1,10 +1,10 @@
-/** The value of the record that says which state machines of users are in force. */
+/** Encodes the value of the record that lists the active hosted state machines. */
 import type { ByteString } from './schema/basics.ts';
 import type { ActiveMachines } from './schema/machine-types.ts';
 
 export const NONE_ACTIVE: ActiveMachines = { versions: new Map(), mayGrow: true };
 
-/** Parts end with a zero byte, which no name contains. The same machines give the same text. */
+/** Each part ends with a zero byte, which no name contains. Equal inputs give the same text. */
 export function activeText({ versions, mayGrow }: ActiveMachines): ByteString {
   const parts = Array.from(versions, ([name, version]) => `${version} ${name}\0`);
   return `${mayGrow ? 'growing' : 'full'}\0${parts.toSorted().join('')}`;

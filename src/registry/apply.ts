@@ -44,15 +44,15 @@ import { transact } from './commands/transactions.ts';
 import type { CommandHeader, RegistryCommand, RegistryResult } from './schema/types.ts';
 import { NO_SESSION } from './schema/basics.ts';
 
-/** More than the changes of one command with the default limits, so that cleaning catches up. */
+/** More changes than one command makes under the default limits, so that cleanup catches up. */
 const CLEANED_WHEN_SHORT = 4096;
 
 /**
- * Applies one command. First it cleans up some compacted history, then it removes the keys that are
- * due at `time` (cluster time in ms), then it carries out the command. It never throws because of
- * the bytes of a command. The result refers to versions in the store, which are valid until the
- * next command. A command that may take long returns the rest of its work; before that is done, no
- * other command may be applied.
+ * Applies one command. It first cleans up some compacted history, then removes the keys that have
+ * expired by `time` (cluster time in ms), then executes the command. Malformed commands never make
+ * it throw. The result refers to versions in the store, which are valid until the next command. A
+ * long-running command returns its remaining steps, which must finish before another command is
+ * applied.
  */
 export function beginCommand(
   state: RegistryState,
@@ -61,7 +61,7 @@ export function beginCommand(
   time: number,
 ): Progress {
   const { store, compaction } = state;
-  // Time is kept in whole ms, because it is written as a varint, and it never goes back.
+  // Time is stored in whole ms, because it is encoded as a varint. It never decreases.
   store.time = Math.max(store.time, Math.floor(time));
   store.index = index;
   compaction.clean(state.budget.hasMuchGarbage ? CLEANED_WHEN_SHORT : undefined);
@@ -85,7 +85,7 @@ function* limitInSteps({ compaction, limits, budget }: RegistryState): Steps<voi
   while (!compaction.enforceLimits(limits, budget)) yield;
 }
 
-/** Checks the header, and answers a retry with the answer kept from the first time. */
+/** Checks the header and deduplicates: a retry gets the cached result of the first attempt. */
 function admit(
   state: RegistryState,
   decoded: DecodedCommand | RejectedCommand,
@@ -94,7 +94,7 @@ function admit(
   const { header, command } = decoded;
   const { login = GUEST } = header;
   const { rights } = state;
-  // Nobody asks for what the leader does by itself.
+  // Commands that only the leader proposes have no caller to authorize.
   const isChecked =
     !rights.isOpen && login !== NODE && (command === undefined || !isReservedForLeader(command));
   const session = state.store.sessions.get(header.session);
@@ -149,7 +149,7 @@ function permitted(
   return denial ?? checkGrowth(context.state, command) ?? execute(context, command);
 }
 
-/** Judges by the request and the rights alone, so a refusal tells nothing of what is stored. */
+/** Depends only on the request and the permissions, so a denial reveals no stored data. */
 function authorizeCommand(
   { state, login = GUEST }: ExecutionContext,
   command: RegistryCommand,
@@ -169,14 +169,14 @@ function keepResult(
 ): RegistryResult {
   const kept = session.window.heapBytes;
   session.window.record(sequence, atLevel<RegistryResult>(result, level));
-  // A command that ended its own session has taken the answers with it.
+  // If the command ended its own session, the session's cached results are already released.
   if (store.sessions.get(session.id) === session) {
     store.memory.results(session.window.heapBytes - kept);
   }
   return result;
 }
 
-/** `acting`: the session that the header names, if it is open. */
+/** `acting` is the session that the header names, if it is open. */
 function checkHeader(
   state: RegistryState,
   header: CommandHeader,
@@ -276,9 +276,9 @@ function execute(context: ExecutionContext, command: RegistryCommand): Progress 
 }
 
 /**
- * No command makes the registry throw. So an error is particular to this replica, such as a lack of
- * memory, or a bug that has left its state incomplete. The node stops at `internal`.
- * Errors for want of a newer program are passed on as they are.
+ * No command makes the registry throw. An exception is therefore local to this replica, such as a
+ * lack of memory or a bug that left its state incomplete. It becomes an `internal` error, which
+ * stops the node. Errors that call for a newer program are passed on unchanged.
  */
 export function notApplied(error: unknown): Error {
   if (error instanceof NewerFormatError || error instanceof WrongProgramError) return error;

@@ -1,19 +1,20 @@
-/** Applies the commands of a joined one. */
+/** Applies the commands of a batch. */
 import { MIB } from '../base/index.ts';
 import type { Steps } from './steps.ts';
 
-/** A node handles messages between groups of this many commands, if they take long. */
+/** During a slow batch, the node can handle messages after each group of this many commands. */
 const COMMANDS_PER_STEP = 16;
 /**
- * Further results are left out, and their clients ask again. So the answer fits into one message
- * and into memory, although each of its results may be as long as a transaction can read.
+ * Results beyond this size are omitted, and clients retry those commands. This keeps the response
+ * within one message and within memory, although each result may be as large as a transaction can
+ * read.
  */
 const MAX_RESULTS_BYTES = 8 * MIB;
 
 /**
- * Applies commands one after another, and returns their results. Where `apply` has no room, only
- * refusals are returned, and other results are empty. `wasCostly` is asked after each command, and
- * ends the step.
+ * Applies commands in order, and returns their results. When `hasCapacity` is false, `apply`
+ * returns only errors, and other results are empty. `wasCostly` is called after each command, and
+ * ends the current step if it returns true.
  */
 export function* applyEach(
   commands: readonly Uint8Array[],

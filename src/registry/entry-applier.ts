@@ -1,4 +1,4 @@
-/** Applies the entries of the log to a state: one command, or each command of a batch. */
+/** Applies log entries to a state: one command, or each command of a batch. */
 import type { CommandOf } from './execution-context.ts';
 import { checkBatchLogin } from './login-checks.ts';
 import { beginCommand, notApplied } from './apply.ts';
@@ -111,7 +111,7 @@ export class EntryApplier {
     const { revision } = this.#state.store;
     this.#state.term = context.term;
     const result = beginCommand(this.#state, decoded, context.index, context.time);
-    // A refusal may not be kept, so its client could not ask for it again.
+    // An error is always returned: it may not be cached, so a retry could not retrieve it.
     const encode = (done: RegistryResult): Uint8Array | Steps<Uint8Array> =>
       this.#applied(decoded, revision, done, isNeeded && (hasCapacity || done.type === 'error'));
     const applied = result.type === 'unfinished' ? andThen(result.steps, encode) : encode(result);
@@ -132,7 +132,7 @@ export class EntryApplier {
     if (!isNeeded) return NO_RESULT;
     if (result.type === 'txn') return this.#encodedTxn(decoded, result);
     const isPut = 'command' in decoded && decoded.command?.type === 'put';
-    // A kept answer is written in full, because its number may have belonged to another command.
+    // A cached result is encoded in full: its sequence number may have been another command's.
     const isNew = result.type === 'key' && result.revision > before;
     const write = isPut && isNew ? writePutResult : writeResult;
     return this.#pool.encode<RegistryResult>(
@@ -145,7 +145,7 @@ export class EntryApplier {
     decoded: ParsedCommand,
     full: Extract<RegistryResult, { type: 'txn' }>,
   ): Uint8Array | Steps<Uint8Array> {
-    // A command with a sequence number may get a kept answer.
+    // A command with a sequence number may get a cached result.
     const isNew = 'command' in decoded && decoded.header.sequence === 0;
     const command = isNew && this.#state.level >= SHORT_TXN_LEVEL ? decoded.command : undefined;
     const result = command?.type === 'txn' ? shortTxnResult(command, full) : full;

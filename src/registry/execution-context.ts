@@ -11,25 +11,25 @@ export type CommandOf<Type extends RegistryCommand['type']> = Extract<
   { readonly type: Type }
 >;
 
-/** The context in which a command is carried out. */
+/** The context in which a command is executed. */
 export interface ExecutionContext {
   readonly state: RegistryState;
   /** The acting session, which is open; 0 for none. */
   readonly session: SessionId;
   readonly node: ByteString;
-  /** Who gave the command; a guest if it is left out. */
+  /** The login that sent the command. Defaults to the guest. */
   readonly login?: number;
   /** The command's log index. */
   readonly index: number;
-  /** Whether the session keeps the result for retries. */
+  /** Whether the session caches the result for retries. */
   readonly keepsResult?: boolean;
-  /** The memory that a machine's timer took, if one runs the command. */
+  /** If a machine's timer runs the command, the memory that the timer's record took. */
   readonly timerBytes?: number;
-  /** That timer. */
+  /** The timer that runs the command, if any. */
   readonly timer?: Caller;
 }
 
-/** Returns a refusal when the lock of `name` keeps the acting session from writing that key. */
+/** Returns an error if the lock `name` prevents the acting session from writing that key. */
 export function checkNotLocked(
   context: ExecutionContext,
   name: ByteString,
@@ -40,7 +40,7 @@ export function checkNotLocked(
   return mayWrite ? undefined : lockedBy(queue);
 }
 
-/** The refusal that names the holder of a lock. `queue` must not be empty. */
+/** The `locked` error, which names the lock holder. `queue` must not be empty. */
 export function lockedBy(queue: LockQueue): RegistryError {
   const { key, granted } = queue;
   const { session, token, terms } = queue.first!;
@@ -53,7 +53,7 @@ export function lockedBy(queue: LockQueue): RegistryError {
   );
 }
 
-/** The key and its lock, with the changes under way. */
+/** The key and its lock, including pending changes. */
 export function viewOf(context: ExecutionContext, key: ByteString): KeyView {
   const { store } = context.state;
   return { record: store.find(key)?.live, lock: store.locks.holder(key) };

@@ -1,6 +1,6 @@
 /**
- * State machines of users as guests of the registry's state machine: they share its log, sessions,
- * kept answers and snapshots. The registry knows of them what is described here.
+ * Users' state machines, hosted inside the registry's state machine. They share its log, sessions,
+ * cached results and snapshots. This file is the registry's whole interface to them.
  */
 import {
   byteStringToUtf8,
@@ -23,17 +23,17 @@ export type KeyChange = Extract<TxnOp, { readonly type: 'put' | 'delete' }>;
 export type Caller =
   /** `user` is undefined for a client that has not logged in. */
   | { readonly type: 'client'; readonly user: string | undefined }
-  /** The program of a node, while access is closed. */
+  /** The program that embeds a node, while authentication is enabled. */
   | { readonly type: 'node' }
   | { readonly type: 'timer'; readonly id: string; readonly due: number }
   | { readonly type: 'schedule'; readonly name: string; readonly due: number };
 
-/** The caller of a command that the program of a node has proposed. */
+/** The caller of a command that the program embedding a node has proposed. */
 export const OWN_PROGRAM: Caller = Object.freeze({ type: 'node' });
 
-/** What a machine knows of the command that it carries out: the same on every replica. */
+/** The context of the command that a machine executes. It is the same on every replica. */
 export interface MachineCall {
-  /** No other command of a machine has it, and later ones have higher ones. */
+  /** Unique among machine commands, and increasing. */
   readonly index: number;
   readonly term: number;
   /** Cluster time in ms. */
@@ -41,35 +41,35 @@ export interface MachineCall {
   /** In ms since 1970; see `RegistryState.date`. */
   readonly date: number;
   readonly caller: Caller;
-  /** The version of the machine in force. */
+  /** The active version of the machine. */
   readonly version: number;
-  /** The cluster's level, which decides by which rules a command is checked. */
+  /** The cluster's level, which selects the rules by which a command is checked. */
   readonly level: number;
   /** The acting session; 0 for none. */
   readonly session: SessionId;
   /**
-   * The key with the changes that machines made in this command, which have no revision yet: it is
-   * 0. The record is valid until the call ends.
+   * Reads a key, including machines' changes in this command, whose revision is still 0. The record
+   * is valid until the call ends.
    */
   find(key: ByteString): KeyView;
-  /** Changes a key once the command is kept. Throws `RejectedCall` where a put is refused. */
+  /** Changes a key when the command commits. Throws `RejectedCall` if the change is not allowed. */
   change(change: KeyChange): void;
   /** Throws `RejectedCall` unless a session holds the lock with this token. */
   demand(lock: ByteString, token: FencingToken): void;
-  /** Tells those who watch the topic of this event in JSON, once the command is kept. */
+  /** Sends this JSON event to the topic's watchers when the command commits. */
   emit(topic: ByteString, event: ByteString): void;
   /**
-   * Has the machine carry out another command after so many ms of cluster time, at least 1. Returns
-   * the timer's id. Throws `RejectedCall` beyond `maxMachineTimers`.
+   * Sets a timer that runs another command of the machine after `ms` of cluster time, at least 1.
+   * Returns the timer's id. Throws `RejectedCall` if `maxMachineTimers` is exceeded.
    */
   after(ms: number, body: Uint8Array): ByteString;
   /** Like `after`, for a date in ms since 1970. */
   at(date: number, body: Uint8Array): ByteString;
   /** Sets or replaces a timer that repeats. Its id is `scheduleId(name)`. */
   schedule(name: ByteString, rule: ScheduleRule, body: Uint8Array): void;
-  /** Returns false if the machine has no such timer, or no longer. */
+  /** Returns false if the timer does not exist, or no longer exists. */
   cancel(timer: ByteString): boolean;
-  /** Keeps an effect that failed for good. Returns false if there are too many dead letters. */
+  /** Stores an effect that failed permanently. Returns false if there are too many dead letters. */
   addDeadLetter(id: ByteString, letter: TimerRecord): boolean;
   /** Removes a dead letter and returns it; undefined if there is none with this id. */
   takeDeadLetter(id: ByteString): TimerRecord | undefined;
@@ -77,7 +77,7 @@ export interface MachineCall {
   restoreTimer(id: ByteString, letter: TimerRecord): void;
 }
 
-/** The registry refuses what a machine asks for. */
+/** Thrown when the registry rejects a call from a machine. */
 export class RejectedCall extends HoldfastError {
   readonly rejection: RegistryError;
 
@@ -92,76 +92,74 @@ export function throwIfRejected(rejection: RegistryError | undefined): void {
   if (rejection !== undefined) throw new RejectedCall(rejection);
 }
 
-/** A state machine of the user. */
+/** A user's state machine, as the registry sees it. */
 export interface HostedMachine {
   /** The newest version that this program knows. */
   readonly version: number;
   /** The approximate size of its part of a snapshot. It depends on the state alone. */
   readonly bytes: number;
   /**
-   * An upper estimate of the heap that its state takes, open changes included. It is a whole number
-   * that depends on the state alone, so `apply` may decide by it.
+   * An upper estimate of the heap that its state takes, including uncommitted changes. It is an
+   * integer that depends only on the state, so `apply` may base decisions on it.
    */
   readonly heapBytes: number;
-  /** How many effects wait until a handler on the leader has succeeded. */
+  /** The number of pending effects, whose handler has not yet succeeded on the leader. */
   readonly effects: number;
-  /** The id of the oldest one that waits, while this process has no handler for any. */
+  /** The id of the oldest pending effect, while this process has no effect handler. */
   readonly unhandled: string | undefined;
-  /** The date of the oldest one that waits, in ms since 1970. */
+  /** The date of the oldest pending effect, in ms since 1970. */
   readonly oldestEffectDate?: number | undefined;
   /** A 32-bit hash of what the last `run` or `migrate` did. Absent: replicas are not compared. */
   readonly digest?: number;
   /** The properties of its last snapshot that this program does not know. */
   readonly unknownProperties?: readonly string[];
   /**
-   * Carries out a command, and returns bytes that do not change later. The changes stay open until
-   * `commit` or `rollBack`; before that, further commands may follow, which see them. Throws to
-   * refuse the command: then `rollBack` follows.
+   * Executes a command, and returns bytes that do not change later. The changes stay pending until
+   * `commit` or `rollBack`. Further commands may run before that, and see them. Throws to reject
+   * the command, and `rollBack` then follows.
    */
   run(body: Uint8Array, call: MachineCall): Uint8Array;
   /** The versions that need a migration. */
   readonly migrations?: readonly number[];
-  /**
-   * Converts the state from one version to a later one. It is kept or taken back like a command.
-   */
+  /** Migrates the state to a later version. It is committed or rolled back like a command. */
   migrate?(from: number, to: number): void;
-  /**
-   * The first date after `after` that a schedule names, for the leader. Throws if there is none.
-   */
+  /** For the leader: a schedule's first run after the date `after`. Throws if there is none. */
   nextRun?(cron: string, timeZone: string, after: number): number;
   commit(): void;
-  /** Also after a command that threw, and without one. */
+  /** Also called after a command that threw, and when no command is pending. */
   rollBack(): void;
   query(body: Uint8Array): Uint8Array;
-  /** The machine is no longer used: it forgets its state, and ends the work that it asked for. */
+  /**
+   * Called when the machine is dropped: it discards its state and cancels the work it requested.
+   */
   drop(): void;
-  /** Takes a snapshot of the present state. It is encoded as it is read, while commands go on. */
+  /** Takes a snapshot of the current state. It is encoded lazily, while commands continue. */
   capture(): Iterable<Uint8Array>;
-  /** Returns the entries of the present state, which are read later, while commands go on. */
+  /** Returns the entries of the current state. They are read lazily, while commands continue. */
   entries(): Iterable<StateEntry>;
   reader(): MachineReader;
 }
 
-/** Reads a part of a snapshot, while the machine keeps its state. */
+/** Reads a machine's part of a snapshot, without changing the machine's current state. */
 export interface MachineReader {
-  /** The piece is as long as it was when it was written. It may be overwritten after the call. */
+  /** Pieces keep the boundaries with which they were written. A piece may be overwritten later. */
   push(piece: Uint8Array): void;
   /**
-   * Throws if anything is missing. The returned function gives the machine the state that was read;
-   * without any piece, its first state.
+   * Throws if anything is missing. The returned function installs the state that was read, or the
+   * initial state if no piece was pushed.
    */
   finish(): () => void;
 }
 
-/** The parts of a snapshot by the names of their machines, in the order of the names. */
+/** Each machine's part of a snapshot, sorted by machine name. */
 export type MachineParts = readonly (readonly [ByteString, Iterable<Uint8Array>])[];
 
 /** The versions of machines by their names. */
 export interface HostedVersions {
-  /** The newest ones that this program has. */
+  /** The newest version of each machine in this program. */
   readonly known: ReadonlyMap<ByteString, number>;
   readonly inForce: ReadonlyMap<ByteString, number>;
-  /** The names of those that were dropped. They never come in force again. */
+  /** The names of dropped machines. They never become active again. */
   readonly dropped: ReadonlySet<ByteString>;
 }
 
@@ -177,11 +175,11 @@ export interface MachineSize {
   readonly divergedAt: number | undefined;
 }
 
-/** Notes what machines do on this replica, for monitoring. It must not change anything. */
+/** Observes machines on this replica, for monitoring. It must not change anything. */
 export interface HostedObserver {
-  /** A machine has carried out a command, or it was refused. */
+  /** A machine has executed a command, or the command was rejected. */
   ran(machine: ByteString, isRejected: boolean): void;
-  /** A machine has thrown while it carried out a command, which was refused. */
+  /** A machine threw while it executed a command, so the command was rejected. */
   threw(machine: ByteString, error: unknown): void;
   /** Below level 4: the command of a timer was rejected, and the timer is gone. */
   timerLost(machine: ByteString, why: ByteString): void;
@@ -190,7 +188,9 @@ export interface HostedObserver {
   deadLetter(machine: ByteString, id: ByteString, header: TimerHeader): void;
   /** The machine stays at its version, since `migrate` failed. */
   migrationFailed(machine: ByteString, version: number, why: string): void;
-  /** On the leader: the date of machines is `ms` ahead of its clock, and stands still. */
+  /**
+   * On the leader: the machines' date is `ms` ahead of the leader's clock, and does not advance.
+   */
   dateIsAhead(ms: number): void;
   /** See `MachineDigests`. */
   diverged(machine: ByteString, index: number): void;
@@ -201,17 +201,17 @@ export interface HostedObserver {
 
 /** The machines of one replica. */
 export class HostedMachines {
-  /** Those that this program has. */
+  /** The machines that this program has. */
   readonly known: ReadonlyMap<ByteString, HostedMachine>;
   /**
-   * The parts of others. A program that makes one snapshot of another, such as `holdfast snapshot
-   * restore`, passes them on without the machines' code.
+   * The snapshot parts of machines that this program lacks. A program that converts a snapshot,
+   * such as `holdfast snapshot restore`, copies them without the machines' code.
    */
   readonly carried: ReadonlyMap<ByteString, readonly Uint8Array[]>;
   observer: HostedObserver | undefined;
-  /** The index that the last command of a machine had. */
+  /** The index of the last machine command. */
   lastIndex = 0;
-  /** The date that it had, from level 4 on. */
+  /** The date of the last machine command, from level 4 on. */
   lastDate = 0;
   readonly digests: MachineDigests = new MachineDigests();
   readonly #newest: ReadonlyMap<ByteString, number>;
@@ -219,7 +219,7 @@ export class HostedMachines {
   #dropped: ReadonlySet<ByteString> = new Set();
   #versions: HostedVersions;
   #hasNewer = false;
-  /** The machines in force that this program has, in the order of their names. */
+  /** The active machines that this program has, sorted by name. */
   #used: readonly (readonly [ByteString, HostedMachine])[] = [];
 
   constructor(
@@ -232,7 +232,7 @@ export class HostedMachines {
     this.#versions = this.#follow();
   }
 
-  /** What the log may use: the same on every replica, whatever their programs have. */
+  /** The active machines, which the log may use. They are the same on every replica. */
   get inForce(): ActiveMachines {
     return this.#active;
   }
@@ -263,23 +263,23 @@ export class HostedMachines {
     return { known: this.#newest, inForce: versions, dropped: this.#dropped };
   }
 
-  /** A new object after each change of the machines in force. */
+  /** A new object after each change of the active machines. */
   get versions(): HostedVersions {
     return this.#versions;
   }
 
-  /** Whether this program has machines or versions that are not in force. */
+  /** Whether this program has machines or versions that are not active yet. */
   get hasNewer(): boolean {
     return this.#hasNewer;
   }
 
-  /** Whether the state of a machine in force has to be converted for this version. */
+  /** Whether the state of an active machine must be migrated for this version. */
   needsMigration(name: ByteString, version: number): boolean {
     const from = this.#active.versions.get(name) ?? Infinity;
     return this.known.get(name)?.migrations?.some((to) => to > from && to <= version) === true;
   }
 
-  /** Throws a `WrongProgramError` that names what this program lacks of the machines in force. */
+  /** Throws a `WrongProgramError` that names the active machines or versions this program lacks. */
   checkProgram({ versions }: ActiveMachines = this.#active): void {
     const lacking = Array.from(versions).flatMap(([name, version]) => {
       const known = this.#newest.get(name) ?? 0;
@@ -302,7 +302,7 @@ export class HostedMachines {
     return bytes;
   }
 
-  /** The machines in force, by name. */
+  /** The sizes of the active machines, sorted by name. */
   sizes(store: Pick<MvccStore, 'timers' | 'deadLetters'>): readonly MachineSize[] {
     return this.#used.map(([name, { bytes, effects, oldestEffectDate }]) => {
       const [timers, deadLetters] = [store.timers.of(name), store.deadLetters.of(name)];
@@ -311,7 +311,7 @@ export class HostedMachines {
     });
   }
 
-  /** Reports what an operator has to know of a state that was read from a snapshot. */
+  /** After a snapshot is restored, reports diverged machines and unknown properties. */
   reportRestored(): void {
     for (const [name, index] of this.digests.diverged) this.observer?.diverged(name, index);
     for (const [name, { unknownProperties = [] }] of this.#used) {

@@ -1,5 +1,5 @@
 /**
- * The locking registry: the replicated state machine, and the language of its commands and queries.
+ * The locking registry: the replicated state machine, and the schema of its commands and queries.
  */
 export * from './schema/index.ts';
 export type {

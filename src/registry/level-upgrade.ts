@@ -30,8 +30,8 @@ export function recordLevel(state: RegistryState): Revision {
 }
 
 /**
- * Moves the places of lock queues from clients' keys to reserved keys. Holders, waiting sessions
- * and tokens stay the same.
+ * Moves lock queue entries from client keys to reserved keys. Holders, waiters and tokens stay the
+ * same.
  */
 function movePlaces({ store }: RegistryState): void {
   const entries = Array.from(store.locks.places(), ({ entry }) => entry);

@@ -15,10 +15,13 @@ const MAX_SHOWN = 80;
 const PRINTABLE_FROM = 0x20;
 const PRINTABLE_TO = 0x7e;
 
-/** Says how clients log in. */
+/** The hint in error messages that explains how to log in. */
 export const LOG_IN = 'log in, with --user NAME or connect({ user, password })';
 
-/** A message that names a limit comes with `limitFields`: programs never parse messages. */
+/**
+ * Creates an error result. If the message names a limit, pass `limitFields` too: programs never
+ * parse messages.
+ */
 export function checkLimits(
   code: RegistryErrorCode,
   message: string,
@@ -52,20 +55,20 @@ function isUtf8(text: ByteString): boolean {
   }
 }
 
-/** What decides whether clients may use a key. */
+/** The parts of the state that determine whether clients may use a key. */
 interface KeyRules {
   readonly limits: RegistryLimits;
   /** The cluster's level. */
   readonly level: number;
 }
 
-/** Returns a refusal when clients may not write this key. */
+/** Returns an error if clients may not write this key. */
 export function checkKey(key: ByteString, rules: KeyRules): RegistryError | undefined {
   return checkEntryKey(key, rules.limits) ?? checkUnreserved(key, rules);
 }
 
 /**
- * Returns a refusal when clients may not delete this key or remove its TTL. An existing key may be
+ * Returns an error if clients may not delete this key or remove its TTL. An existing key may be
  * longer than the limit, if that was lowered.
  */
 export function checkKnownKey(
@@ -150,7 +153,7 @@ export function checkTtl(ttlMs: number, limits: RegistryLimits): RegistryError |
   );
 }
 
-/** `longest`: the limit that the session must keep to. */
+/** `longest` names the limit that bounds the session's TTL. */
 export function checkSessionTtl(
   ttlMs: number,
   limits: RegistryLimits,

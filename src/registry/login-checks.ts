@@ -5,16 +5,16 @@ import { checkLimits } from './limit-checks.ts';
 import type { ParsedCommand } from './parse-command.ts';
 import type { RegistryError } from './schema/types.ts';
 
-/** Refuses joined commands together, so that their client logs in again and repeats them. */
+/** Rejects a whole batch for an invalid login, so that the client logs in again and retries it. */
 export function checkBatchLogin(rights: Rights, read: ParsedCommand): ParsedCommand {
   if ('code' in read || read.command?.type !== 'joined') return read;
   return checkLoggedIn(rights, read.header.login ?? GUEST) ?? read;
 }
 
 /**
- * Also refuses a login whose user did not open the acting session, which looks to others as if it
- * had ended. This comes before the kept answers, which have data. It is never kept itself: the
- * client logs in again, and repeats the command.
+ * Also rejects a login whose user does not own the acting session: to other users, a session
+ * appears to have ended. This check precedes the lookup of cached results, which contain data. Its
+ * error is never cached, because the client logs in again and retries the command.
  */
 export function checkLogin(
   rights: Rights,
@@ -24,7 +24,7 @@ export function checkLogin(
   const rejection = checkLoggedIn(rights, login);
   if (rejection !== undefined || session === undefined) return rejection;
   if (rights.isOpen || login === NODE || session.owner === rights.userOf(login)) return undefined;
-  // Its client may have opened it before it had this login. It then opens another one by itself.
+  // The client may have opened the session before this login. It then opens a new one by itself.
   const why = 'it was opened by another user, or before this client had logged in';
   return checkLimits(
     'session-expired',

@@ -1,11 +1,10 @@
 /**
- * Notices when a machine of this replica does something else with an entry of the log than it did
- * on the leader: after an edit of `apply` without a new version, or if `apply` is not
- * deterministic.
+ * Detects when a machine on this replica applies a log entry differently than it did on the leader.
+ * That happens after an edit of `apply` without a new version, or if `apply` is not deterministic.
  *
- * Each replica notes a digest of what the machine did in each entry. The leader appends its digests
- * to the log, and every replica compares them with its own, also when it replays its log. A
- * difference changes nothing in the replicated state, so it cannot stop a cluster.
+ * Each replica records a digest of what the machine did in each entry. The leader appends its
+ * digests to the log, and every replica compares them with its own, also when it replays its log. A
+ * mismatch does not change the replicated state, so it cannot stop a cluster.
  */
 import type { ByteString } from './schema/basics.ts';
 import type { EntryDigests } from './schema/machine-types.ts';
@@ -20,7 +19,7 @@ interface Unchecked {
 
 export class MachineDigests {
   readonly #unchecked = new Map<ByteString, Unchecked>();
-  /** The first log index that differed, by machine. Snapshots keep it with the state it spoiled. */
+  /** The first log index that differed, by machine. Snapshots store it with the diverged state. */
   diverged: ReadonlyMap<ByteString, number> = new Map();
 
   /** Adds the digest of one command to that of its entry. */
@@ -39,7 +38,7 @@ export class MachineDigests {
     digests.push(digest | 0);
   }
 
-  /** The digests that the log does not have yet: for `limit` entries at most. */
+  /** The digests that are not in the log yet, for at most `limit` entries. */
   unchecked(limit: number): readonly EntryDigests[] {
     const all: EntryDigests[] = [];
     let left = limit;
@@ -70,7 +69,9 @@ export class MachineDigests {
     return undefined;
   }
 
-  /** The present state of the machine counts as right, or the machine was dropped. */
+  /**
+   * Clears a machine's divergence, when its current state is accepted or the machine is dropped.
+   */
   reset(machine: ByteString): void {
     this.#unchecked.delete(machine);
     if (!this.diverged.has(machine)) return;
@@ -83,7 +84,7 @@ function forget({ indexes, digests }: Unchecked, count: number): void {
   digests.splice(0, count);
 }
 
-/** Says what happened to a machine, why, and how to go on. */
+/** The message for a diverged machine: what happened, the likely causes, and how to recover. */
 export function describeDivergence(machine: ByteString, index: number): string {
   return (
     `machine ${machine} did something else at log index ${index} than on the node that led then, ` +

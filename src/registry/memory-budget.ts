@@ -1,6 +1,6 @@
 /**
- * Compares what the state retains with the memory limit in the log. Both are the same on every
- * replica, so `apply` can keep the limit after each command. Without a limit everything fits.
+ * Compares the state's memory use with the memory limit in the log. Both are the same on every
+ * replica, so `apply` can enforce the limit after each command. Without a limit everything fits.
  */
 import { KIB, MIB } from '../base/index.ts';
 import type { MemoryLimit } from './schema/cluster-limits.ts';
@@ -14,9 +14,9 @@ export const MACHINES_SHARE = 0.9;
 export const SESSIONS_SHARE = 1.1;
 /** History that takes at most this share of the limit is never compacted for lack of memory. */
 export const SMALL_HISTORY_SHARE = 0.05;
-/** Kept results get this share of the limit even in a full state, so that deletes go on. */
+/** Cached results get this share of the limit even in a full state, so that deletes still work. */
 const RESULTS_SHARE = 0.1;
-/** A result of this size is kept whatever the memory. */
+/** A result of up to this size is cached however little memory is left. */
 const SMALL_RESULT_BYTES = 2 * KIB;
 /** Above this share of the limit, compacted history is cleaned up without waiting for watches. */
 const GARBAGE_SHARE = 0.1;
@@ -47,15 +47,15 @@ export class MemoryBudget {
     return Math.min(share * limit.heapBytes - heap, share * limit.totalBytes - total);
   }
 
-  /** The heap that further results may take while they are kept for retries. */
+  /** The heap that is available for caching further results for retries. */
   get freeResultBytes(): number {
     if (this.limit === undefined) return Infinity;
     return Math.max(this.freeBytes(), this.#freeResultReserve);
   }
 
   /**
-   * Whether sessions may keep the results of several writes. Large results of idle sessions may use
-   * up `freeResultBytes`, which must not slow down the clients that empty the state.
+   * Whether a session may have cached results of several writes. Large results of idle sessions may
+   * use up `freeResultBytes`, which must not slow down the clients that are deleting data.
    */
   get admitsConcurrentWrites(): boolean {
     return this.freeBytes(SESSIONS_SHARE + RESULTS_SHARE) > 0 || this.#freeResultReserve > 0;
@@ -66,18 +66,18 @@ export class MemoryBudget {
     return RESULTS_SHARE * Math.min(heapBytes, totalBytes) - this.#state.store.memory.resultBytes;
   }
 
-  /** Returns a rejection if a result that takes so much of the heap cannot be kept. */
+  /** Returns a rejection if a result of this heap size cannot be cached. */
   checkResult(heapBytes: number): RegistryError | undefined {
     if (heapBytes <= SMALL_RESULT_BYTES || heapBytes <= this.freeResultBytes) return undefined;
     return this.rejection('a result of this size, which is kept for retries', 'read less at once');
   }
 
-  /** Whether history may grow beyond its limits, with room left for a burst of writes. */
+  /** Whether history may exceed its limits and still leave memory for a burst of writes. */
   get hasSpareMemory(): boolean {
     return this.limit !== undefined && this.freeBytes(SPARE_SHARE) > 0;
   }
 
-  /** Whether the oldest revision has to be compacted, so that the state keeps to the limit. */
+  /** Whether the oldest revision must be compacted to keep the state within the limit. */
   get hasExcessHistory(): boolean {
     if (this.freeBytes() >= 0) return false;
     const { heapBytes, valueBytes } = this.#state.store.memory.history;

@@ -1,4 +1,4 @@
-/** What a node exchanges with its replica of the registry, beside bytes. */
+/** The types that a node exchanges with its replica of the registry, apart from encoded bytes. */
 import type { HostedMachine, HostedObserver } from './hosted-machines.ts';
 import type { ByteString, Revision } from './schema/basics.ts';
 import type { RegistryLimits } from './schema/cluster-limits.ts';
@@ -32,11 +32,9 @@ export interface RegistryCounts {
 
 /** Options of one replica of the registry. */
 export interface RegistryOptions {
-  /**
-   * The limits that this replica proposes when it leads. Those in force are part of the state.
-   */
+  /** The limits that this replica proposes when it leads. The active ones are part of the state. */
   readonly limits?: Partial<RegistryLimits>;
-  /** State machines of users by their names. They belong to this replica from now on. */
+  /** Hosted state machines by name. This replica takes ownership of them. */
   readonly machines?: ReadonlyMap<ByteString, HostedMachine> | undefined;
   readonly observer?: HostedObserver | undefined;
 }

@@ -1,4 +1,4 @@
-/** Decodes the bytes of a command for `apply`, and rejects what cannot be carried out. */
+/** Decodes a command for `apply`, and rejects commands that cannot be executed. */
 import { limitFields, MalformedBytesError, NewerFormatError } from '../base/index.ts';
 import {
   decodeWithin,
@@ -13,8 +13,8 @@ import { checkLimits } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
 
 /**
- * A command that is rejected without being decoded. Its header still counts: a retry gets the kept
- * result, which may be a success from before a limit was lowered.
+ * A command that is rejected without being decoded. Its header still counts: a retry gets the
+ * cached result, which may be a success from before a limit was lowered.
  */
 export interface RejectedCommand {
   readonly header: CommandHeader;
@@ -22,13 +22,13 @@ export interface RejectedCommand {
   readonly rejection: RegistryError;
 }
 
-/** A plain rejection stands for bytes that are no command. */
+/** A bare `RegistryError` means that the bytes are not a valid command. */
 export type ParsedCommand = DecodedCommand | RejectedCommand | RegistryError;
 
 /**
- * At the first level, commands of later levels get the rejection that release 0.1.0 gives, which
- * carries on without them. Throws `NewerFormatError` for a command that only a newer release can
- * read: a replica that skipped it would differ from replicas that carry it out.
+ * At level 1, commands of later levels are rejected exactly as by release 0.1.0, which continues
+ * without them. Throws `NewerFormatError` for a command that only a newer release can read: a
+ * replica that skipped it would diverge from the replicas that execute it.
  */
 export function parseCommand(
   { level, limits }: RegistryState,
@@ -51,7 +51,7 @@ export function parseCommand(
   }
 }
 
-/** Like `parseCommand`, for a part of a joined command, which has the login of the whole. */
+/** Like `parseCommand`, for a command in a batch, which inherits the batch's login. */
 export function parsePart(state: RegistryState, bytes: Uint8Array, login: number): ParsedCommand {
   const read = parseCommand(state, bytes, login);
   if ('code' in read || read.command === undefined || isBatchable(read.command)) return read;
@@ -62,8 +62,8 @@ export function parsePart(state: RegistryState, bytes: Uint8Array, login: number
 }
 
 /**
- * Returns a rejection for a command that should not enter the log because of its lists. A retry of
- * a command that was carried out passes, since its result is kept.
+ * Returns a rejection for a command whose lists are too long to enter the log. A retry of an
+ * executed command passes, since its result is cached.
  */
 export function checkItems(state: RegistryState, bytes: Uint8Array): RegistryError | undefined {
   try {

@@ -31,8 +31,8 @@ import type { KeyView, SessionInfo } from './schema/types.ts';
 import type { ByteString } from './schema/basics.ts';
 
 /**
- * Answers a query of a login from the present state. It never throws because of the bytes of a
- * query. For a range it returns steps: see `runRangeQuery`.
+ * Runs a query for a login on the current state. Malformed queries never make it throw. For a range
+ * it returns steps: see `runRangeQuery`.
  */
 export function runQuery(
   state: RegistryState,
@@ -147,7 +147,7 @@ function listSessions(
   for (const session of store.sessions.after(query.after)) {
     if (!page.add(openSession(session), sizeOfSession(session))) break;
   }
-  // A user who looks up an own session does not learn whether others follow it.
+  // A user who looks up its own session must not learn whether further sessions exist.
   const more = page.more && rights.may(login, { type: 'power', power: 'sessions' });
   return { type: 'sessions', revision: store.revision, sessions: page.items, more };
 }

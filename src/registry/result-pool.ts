@@ -5,7 +5,7 @@ const SLAB_BYTES = 64 * 1024;
 const MAX_POOLED = 4 * 1024;
 
 /**
- * Makes small, short-lived byte arrays cheap: they are cut from a shared slab, which is freed with
+ * Makes small, short-lived byte arrays cheap: they are slices of a shared slab, which is freed with
  * the last of them.
  */
 export class ResultPool {

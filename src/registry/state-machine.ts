@@ -47,12 +47,12 @@ import { NO_SESSION, type ByteString, type Revision, type SessionId } from './sc
 
 /** Bytes that a hash tree hashes in one slice. */
 const TREE_SLICE_BYTES = 128 * 1024;
-/** Changes cleaned at each call while there is little room. */
+/** The number of changes that each call of `freeMemory` cleans up. */
 const CLEANED_TOGETHER = 1024;
 
 /**
- * The locking registry as a deterministic state machine. It fits the node's `StateMachine` by
- * shape. Commands, results, queries and answers are bytes; see the codecs.
+ * The locking registry as a deterministic state machine. It structurally matches the node's
+ * `StateMachine`. Commands, results, queries and responses are bytes; see the codecs.
  */
 export class RegistryStateMachine {
   readonly leaderSide: RegistryLeaderSide;
@@ -60,13 +60,13 @@ export class RegistryStateMachine {
   readonly joinedIn: typeof commandsInBatch = commandsInBatch;
   readonly sentAs: typeof withoutLogin = withoutLogin;
   /**
-   * The limits in this node's options, as release 0.1.0 reports them. That release refuses nodes
-   * that report others.
+   * The limits in this node's options, as release 0.1.0 reports them. That release rejects nodes
+   * that report different limits.
    */
   readonly configuration: string;
   /**
-   * The limits in this node's options for later releases. These follow the log, so the limits of
-   * two nodes may differ.
+   * The limits in this node's options, for later releases. Those take the limits from the log, so
+   * two nodes' options may differ.
    */
   readonly proposedConfiguration: string;
   #state: RegistryState;
@@ -108,8 +108,8 @@ export class RegistryStateMachine {
   }
 
   /**
-   * False while a command is unfinished: then the state shows half of it, and nobody may query it
-   * or take a snapshot.
+   * False while a command is unfinished. The state is then partly updated, and must not be queried
+   * or snapshotted.
    */
   get isWhole(): boolean {
     return this.#entries.isWhole;
@@ -125,7 +125,7 @@ export class RegistryStateMachine {
     return this.#state.store.time;
   }
 
-  /** Only those of users' machines: keys are compared by their hash trees. */
+  /** Only the entries of hosted machines: keys are compared by their hash trees. */
   entriesToCompare(): Iterable<StateEntry> {
     return this.#state.machines.entries();
   }
@@ -145,12 +145,12 @@ export class RegistryStateMachine {
     return this.#state.compaction.changedBytes;
   }
 
-  /** Commands clean up, too, but there may be none while all are refused, or afterwards. */
+  /** Cleans up compacted history. Commands do so too, but all may be rejected, or none sent. */
   freeMemory(): void {
     if (this.isWhole) this.#state.compaction.clean(CLEANED_TOGETHER);
   }
 
-  /** What the state takes in memory, about; see `StateMachine.memory`. */
+  /** The approximate memory that the state takes; see `StateMachine.memory`. */
   get memory(): { readonly heapBytes: number; readonly valueBytes: number } {
     return this.#state.memory;
   }
@@ -175,7 +175,7 @@ export class RegistryStateMachine {
     return this.#entries.counts;
   }
 
-  /** What the state machines of users hold. */
+  /** The sizes of the hosted state machines. */
   get machineSizes(): readonly MachineSize[] {
     const { machines: hosted, store } = this.#state;
     return hosted.sizes(store);
@@ -211,34 +211,34 @@ export class RegistryStateMachine {
     return skippedEntries(this.#state);
   }
 
-  /** One of the `machines` that it was made with. */
+  /** Looks up one of the `machines` that were passed to the constructor. */
   machineOf(name: ByteString): HostedMachine | undefined {
     return this.#state.machines.known.get(name);
   }
 
-  /** Says who may do what, as of the last applied command. */
+  /** The permissions as of the last applied command. */
   get rights(): Rights {
     return this.#state.rights;
   }
 
-  /** When logins end by the calendar. */
+  /** The wall-clock dates at which logins expire. */
   get loginEnds(): Pick<LoginEnds, 'dateOf' | 'sorted'> {
     return this.#state.loginEnds;
   }
 
-  /** What the keys of quotas and the users take now. */
+  /** The current usage of quotas, and each user's session count. */
   get use(): LimitedUse {
     return this.#state.store;
   }
 
-  /** The limits in force. */
+  /** The active limits. */
   get limits(): RegistryLimits {
     return this.#state.limits;
   }
 
   /**
-   * Applies an encoded command and returns the result for `decodeResult`. A refusal is a result.
-   * Any error that this throws must stop the replica.
+   * Applies an encoded command and returns the result for `decodeResult`. A rejection is returned
+   * as a result. Any error that this throws must stop the replica.
    */
   apply(command: Uint8Array, context: RegistryContext): Uint8Array {
     const applied = this.applyInSteps(command, context, true);
@@ -246,8 +246,8 @@ export class RegistryStateMachine {
   }
 
   /**
-   * Like `apply`, but returns the rest of a command that may take long. Unless the result
-   * `isNeeded`, it is empty.
+   * Like `apply`, but returns the remaining steps of a long-running command. The result is empty
+   * unless `isNeeded`.
    */
   applyInSteps(
     command: Uint8Array,
@@ -257,7 +257,7 @@ export class RegistryStateMachine {
     return this.#entries.apply(command, context, isNeeded);
   }
 
-  /** Answers about earlier moments carry dates by this clock. */
+  /** Sets the clock that gives the dates in responses about the past. */
   datedBy(clock: WallClock): void {
     this.#state.clock = clock;
   }
@@ -269,7 +269,7 @@ export class RegistryStateMachine {
   /** See `StateMachine.levelRaised`. */
   levelRaised(level: number, { index, time }: RegistryContext): void {
     const state = this.#state;
-    // After a restore the node reports the level again, to this replica alone: no change then.
+    // After a restore the node reports the level again, only to this replica. Ignore that.
     if (level <= state.level) return;
     state.store.time = Math.max(state.store.time, Math.floor(time));
     state.store.index = index;
@@ -277,15 +277,15 @@ export class RegistryStateMachine {
     raiseLevel(state, level);
   }
 
-  /** Answers an encoded query with an encoded `QueryResponse`, which may be an error. */
+  /** Runs an encoded query and returns an encoded `QueryResponse`, which may be an error. */
   query(request: Uint8Array, login: number = NODE): Uint8Array {
     return finish(this.#querySteps(request, login));
   }
 
   /**
-   * Like `query`, if that takes one step. Otherwise returns steps that begin anew, so a query takes
-   * no memory while it waits. Commands may be applied between the steps, but none may be unfinished
-   * during one. A caller that gives up has to call `return`.
+   * Like `query`, if that takes one step. Otherwise returns steps that restart the query, so it
+   * takes no memory while it waits. Commands may be applied between the steps, but none may be
+   * unfinished during one. A caller that gives up has to call `return`.
    */
   queryInSteps(request: Uint8Array, login: number): Uint8Array | Steps<Uint8Array> {
     const response = runQuery(this.#state, this.leaderSide.leases, request, login);
@@ -317,12 +317,12 @@ export class RegistryStateMachine {
     return this.#state.store.sessions;
   }
 
-  /** What an open session was opened with. This never changes, so a command may be unfinished. */
+  /** An open session's label and metadata. They never change, so a command may be unfinished. */
   openedWith(session: SessionId): Pick<Session, 'label' | 'metadata'> | undefined {
     return this.#state.store.sessions.get(session);
   }
 
-  /** The lease id of a session, which may have ended within history. */
+  /** The lease id of a session that is open, or that ended within the retained history. */
   shownLease(session: SessionId): NonNullable<Session['lease']> {
     return this.#state.shownLease(session);
   }
@@ -352,7 +352,7 @@ export class RegistryStateMachine {
     return checkItems(this.#state, command);
   }
 
-  /** Returns a refusal when no lock can have this name. */
+  /** Returns an error if no lock can have this name. */
   checkLockName(name: ByteString): RegistryError | undefined {
     return checkLockName(this.#state, name);
   }
@@ -389,11 +389,11 @@ export class RegistryStateMachine {
   }
 
   /**
-   * Returns the revisions made since the last call, up to the first with many changes: to be called
-   * after every batch of applied entries, and again while revisions are left. `takeLarge` returns
-   * those that have too many changes for this. The events are valid until the next command, which
-   * reuses their records. Revisions may be missing before the first one: after a restore, or when a
-   * batch was longer than history keeps. A watch that needs them continues with `eventsSince`.
+   * Returns the revisions since the last call, up to the first with many changes. Call it after
+   * every batch of applied entries, and again while revisions are left. `takeLarge` returns those
+   * that have too many changes for this. The events are valid until the next command, which reuses
+   * their records. Revisions may be missing before the first one: after a restore, or when a batch
+   * was longer than history keeps. A watch that needs them continues with `eventsSince`.
    */
   takeEvents(): RevisionEvents[] {
     const { history } = this.#state.store;

@@ -18,8 +18,8 @@ import type { RegistryLimits } from './schema/cluster-limits.ts';
 import type { CommandHeader } from './schema/types.ts';
 
 /**
- * Knows the dates of cluster times; see `ClockStep`. `now` is the present cluster time as far as
- * the node knows it. On a follower that is the time of the last entry.
+ * Maps cluster times to dates; see `ClockStep`. `now` is the current cluster time as far as the
+ * node knows it. On a follower that is the time of the last log entry.
  */
 export interface WallClock {
   steps(now: number): readonly ClockStep[];
@@ -27,17 +27,17 @@ export interface WallClock {
   present(now: number): number;
 }
 
-/** Users, roles and logins take about so many times their size in a snapshot. */
+/** Users, roles and logins take about this many times their snapshot size in the heap. */
 const HEAP_PER_BYTE = 8;
 const UNDATED: WallClock = { steps: () => [], present: (now) => now };
 
-/** The whole replicated state, including the limits in force. */
+/** The whole replicated state, including the active limits. */
 export class RegistryState {
-  /** The limits in force. `setLimits` and `changeLimits` replace the whole object. */
+  /** The active limits. `setLimits` and `changeLimits` replace the whole object. */
   limits: RegistryLimits;
   /**
-   * The nodes' options when the log last followed them. If one of `limits` differs from these, an
-   * operator has changed it, and it stays until the nodes are started with another value of it.
+   * The limits from the nodes' options, as last written to the log. If one of `limits` differs, an
+   * operator has changed it, and it stays until the nodes are started with another value for it.
    */
   configuredLimits: RegistryLimits;
   #level: number = FIRST_LEVEL;
@@ -54,9 +54,9 @@ export class RegistryState {
   clock: WallClock = UNDATED;
   /** State machines of users. */
   readonly machines: HostedMachines;
-  /** The term of the log entry that is applied. */
+  /** The term of the log entry that is being applied. */
   term = 0;
-  /** The parts of that entry, and which of them is the command under way: see `skips.ts`. */
+  /** The parts of that entry, and which of them is the current command: see `skips.ts`. */
   parts: RegistryContext['parts'];
   commandPart = 0;
 
@@ -84,7 +84,7 @@ export class RegistryState {
     return this.#rights;
   }
 
-  /** Quotas that are new count keys from now on: see `countKeys` of the store's `quotas`. */
+  /** New quotas count changes from now on. `countKeys` in `quotas.ts` adds the existing keys. */
   set rights(rights: Rights) {
     this.#rights = rights;
     this.store.quotas.follow(rights.records.quotas);
@@ -95,7 +95,9 @@ export class RegistryState {
     return this.store.time + this.dates.origin;
   }
 
-  /** The date that machines get: the leader's clock, but never before one that they have seen. */
+  /**
+   * The date that machines see: the leader's clock, but never earlier than a date they have seen.
+   */
   get date(): number {
     return Math.max(this.leaderClock, this.machines.lastDate);
   }
@@ -111,7 +113,7 @@ export class RegistryState {
     return this.store.calendar.nextAt - this.dates.origin;
   }
 
-  /** The cluster's level, which decides by which rules commands are carried out. */
+  /** The cluster's level, which selects the rules by which commands are executed. */
   get level(): number {
     return this.#level;
   }
@@ -132,7 +134,7 @@ export class RegistryState {
     return ofKeys + machines.bytes + rights.bytes;
   }
 
-  /** What it takes in memory, about; see `StateMachine.memory`. */
+  /** The approximate memory that the state takes; see `StateMachine.memory`. */
   get memory(): { readonly heapBytes: number; readonly valueBytes: number } {
     const { store, heapBesideStore } = this;
     if (heapBesideStore === 0) return store.memory;
@@ -146,7 +148,7 @@ export class RegistryState {
     return machines.heapBytes + (rights.at === 0 ? 0 : HEAP_PER_BYTE * rights.bytes);
   }
 
-  /** Whether the command with this header was carried out, and its result is still kept. */
+  /** Whether the command with this header was executed, and its result is still cached. */
   hasResultFor({ session, sequence }: CommandHeader): boolean {
     const window = sequence === 0 ? undefined : this.store.sessions.get(session)?.window;
     return window?.classify(sequence, this.limits).type === 'answered';

@@ -1,22 +1,22 @@
 /**
- * Commands that may take long are carried out in steps, so that a node can do other things in
- * between. The state shows half of the command until the last step.
+ * Long-running commands are executed in steps, so that the node can do other work in between. The
+ * state is only partly updated until the last step.
  */
 import type { RegistryResult } from './schema/types.ts';
 
 /** Work that pauses at each `yield`. */
 export type Steps<T> = Generator<undefined, T, undefined>;
 
-/** The rest of a command. */
+/** The remaining steps of a command. */
 export interface Unfinished {
   readonly type: 'unfinished';
   readonly steps: Steps<RegistryResult>;
 }
 
-/** What carrying out a command returns: its result, or the rest of the work. */
+/** What executing a command returns: its result, or its remaining steps. */
 export type Progress = RegistryResult | Unfinished;
 
-/** Items that a loop handles between two pauses when each costs next to nothing. */
+/** The number of cheap items that a loop handles between two pauses. */
 export const ITEMS_PER_STEP = 256;
 
 /** Continues with `next` once the steps are done. */
@@ -29,7 +29,7 @@ function* chain<T>(steps: Steps<T>, next: (value: T) => Progress): Steps<Registr
   return progress.type === 'unfinished' ? yield* progress.steps : progress;
 }
 
-/** The same steps, and then those of `encode` if it takes any. */
+/** Runs `steps`, then encodes their value, in further steps if `encode` returns any. */
 export function* andThen<T>(
   steps: Steps<T>,
   encode: (value: T) => Uint8Array | Steps<Uint8Array>,
@@ -38,7 +38,7 @@ export function* andThen<T>(
   return encoded instanceof Uint8Array ? encoded : yield* encoded;
 }
 
-/** Takes the first step. Most work ends with it, and returns its value at once. */
+/** Runs the first step. Returns the value if that finishes the work, as it usually does. */
 export function begun<T>(steps: Steps<T>): T | Steps<T> {
   const first = steps.next();
   return first.done === true ? first.value : steps;
@@ -52,8 +52,8 @@ export function sortByKey<T extends { readonly key: string }>(items: Iterable<T>
 type Order<T> = (a: T, b: T) => number;
 
 /**
- * A stable sort: items that are equal in this order stay in theirs. An item that takes long to
- * compare has a weight above 1, and counts as so many items of a step.
+ * A stable sort in steps. An item that is slow to compare has a weight above 1, and counts as that
+ * many items of a step.
  */
 export function* sortInSteps<T>(
   items: Iterable<T>,

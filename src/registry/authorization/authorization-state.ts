@@ -7,7 +7,7 @@ export interface OpenSessions {
   isOpen(session: SessionId): boolean;
 }
 
-/** The parts of the state on which the needs of a few requests depend. */
+/** The parts of the state that the required permissions of a few requests depend on. */
 export interface AuthorizationState extends OpenSessions {
   hasMap(name: ByteString): boolean;
   /** Whether the session is in the lock's queue with this token. */

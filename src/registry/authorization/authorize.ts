@@ -1,4 +1,4 @@
-/** Refuses what a login may not do. */
+/** Authorization: rejects requests for which a login lacks permission. */
 import { prefixEnd, unreachable } from '../../base/index.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
@@ -8,7 +8,7 @@ import { LOG_IN, checkLimits, show } from '../limit-checks.ts';
 import { GUEST, NODE, type Rights } from '../store/rights.ts';
 import type { Requirement, Requirements } from './permissions.ts';
 
-/** Refuses a login that has ended, and guests while they have no role. */
+/** Rejects a login that has ended, and anonymous clients while the guest has no role. */
 export function checkLoggedIn(rights: Rights, login: number): RegistryError | undefined {
   if (rights.isOpen || login === NODE) return undefined;
   if (rights.userOf(login) === undefined) {
@@ -19,8 +19,8 @@ export function checkLoggedIn(rights: Rights, login: number): RegistryError | un
 }
 
 /**
- * Returns a refusal for the first right that is missing. It depends on the request and the rights
- * alone, so it tells nothing about what the registry holds.
+ * Returns an error for the first missing permission. The error depends only on the request and the
+ * permissions, so it reveals nothing about the stored data.
  */
 export function authorize(
   rights: Rights,
@@ -57,7 +57,7 @@ function missingOf(
   return anyOf.some((permission) => rights.may(login, permission)) ? undefined : anyOf[0];
 }
 
-/** What the user may not do, and how that can change. */
+/** The parts of a denial's message: what the user may not do, and how to get the permission. */
 interface Missing {
   readonly may: string;
   readonly remedy: string;
@@ -109,7 +109,7 @@ function givenBy(right: string, kind: NameKind = 'keys'): string {
   return `an admin gives this right with \`holdfast role grant ROLE ${right}${of}\``;
 }
 
-/** The first part of a path, to which a team usually gets its rights. */
+/** The first segment of a path, which is the prefix that a team is usually granted. */
 function prefixOf(name: ByteString): string {
   return /^[\w.:-]+\//.exec(name)?.[0] ?? 'PREFIX';
 }

@@ -1,4 +1,4 @@
-/** What a command of a client needs. */
+/** The permissions that each client command requires. */
 import { unreachable } from '../../base/index.ts';
 import type { CommandOf } from '../execution-context.ts';
 import { sessionIn } from '../schema/lease-id.ts';
@@ -23,8 +23,8 @@ import {
 import { readKey, readRange } from './raw-key-permissions.ts';
 
 /**
- * The acting session has to be the user's own, too. That is checked earlier, before the kept
- * answers.
+ * The acting session must also belong to the user. That is checked earlier, before cached results
+ * are looked up.
  */
 // oxlint-disable-next-line max-lines-per-function -- one case for each command
 export function permissionsForCommand(
@@ -33,7 +33,7 @@ export function permissionsForCommand(
 ): Requirements {
   switch (command.type) {
     case 'put':
-      // The right to write includes the lock. `apply.ts` has a shortcut for this case.
+      // Write permission includes locking. `apply.ts` has a fast path for this case.
       return [named('keys', 'write', command.key)];
     case 'delete':
     case 'persist':
@@ -89,9 +89,9 @@ export function permissionsForCommand(
     case 'openSession':
     case 'openLease':
       return NOTHING;
-    // The parts of a joined command are judged one by one.
+    // The commands in a batch are authorized one by one.
     case 'joined':
-    // Nodes refuse these from clients.
+    // Nodes reject these commands when a client sends them.
     case 'expireSessions':
     case 'claimSessions':
     case 'tick':
@@ -107,7 +107,7 @@ export function permissionsForCommand(
   }
 }
 
-/** Users change their own passwords and tokens. Whose a certificate is, an admin knows. */
+/** Users may change their own passwords and tokens. Only an admin may assign a certificate. */
 function permissionsForLogin({ login }: CommandOf<'putLogin'>): Requirements {
   return login.way.type === 'certificate' ? ADMIN : [{ type: 'user', user: login.user }];
 }
@@ -120,14 +120,15 @@ function permissionsForDropLogin(
   return user === undefined ? ADMIN : [{ type: 'user', user }];
 }
 
-/** The answer has the value that was there. */
+/** Read permission is required too, because the result contains the existing value. */
 function writeAndRead(key: ByteString): Requirements {
   return [named('keys', 'write', key), named('keys', 'read', key)];
 }
 
 /**
- * A refusal names the present holder. So unless the session has this place, it takes the right to
- * see the lock. During the lock-delay a place has outlived its session, and is nobody's.
+ * A failed unlock names the current holder. So unless the session has this place in the queue, the
+ * caller needs permission to see the lock. During the lock-delay a place has outlived its session,
+ * and belongs to no user.
  */
 function permissionsForUnlock(command: CommandOf<'unlock'>, now: AuthorizationState): Requirements {
   const { name, session } = command;
@@ -177,7 +178,7 @@ function permissionsForTable(command: TableCommand): Requirements {
   }
 }
 
-/** Both branches count at all depths, so that the refusal does not tell which one would run. */
+/** Checks both branches at every depth, so that a denial does not reveal which one would run. */
 function permissionsForTxn(
   txn: TxnCommand,
   now: AuthorizationState,
@@ -192,8 +193,8 @@ function permissionsForTxn(
 }
 
 /**
- * Clients check that they still hold a lock by comparing the revision of their place with its
- * token. Who may take the lock may do so.
+ * A client checks that it still holds a lock by comparing the `createRevision` of its queue entry
+ * with its fencing token. Permission to take the lock is enough for that comparison.
  */
 function permissionsForCompare(compare: TxnCompare, now: AuthorizationState): Requirements {
   const { start, target, operator, operand } = compare;
@@ -204,7 +205,7 @@ function permissionsForCompare(compare: TxnCompare, now: AuthorizationState): Re
   return [{ type: 'either', anyOf: [named('keys', 'read', start), lock] }];
 }
 
-/** The answer has the value, also where the key keeps it. The session will own the key. */
+/** A put that keeps the value returns it, so it reads the key. The session will own the key. */
 function permissionsForLeasePut(put: LeasePut, now: AuthorizationState): Requirements {
   const { key, value, lease, isSession } = put;
   const required = value === undefined ? writeAndRead(key) : [named('keys', 'write', key)];

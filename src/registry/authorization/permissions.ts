@@ -1,10 +1,10 @@
-/** What requests need, in the words that the files of this folder share. */
+/** Types and helpers that describe required permissions, shared by the files of this folder. */
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
 import type { NameKind, RequiredPermission, Verb } from '../schema/rights-types.ts';
 import type { KeyRange } from '../schema/types.ts';
 
-/** A request needs all of its requirements. Of those in `anyOf`, one is enough. */
+/** A request must meet all of its requirements. One permission of `anyOf` is enough. */
 export type Requirement =
   RequiredPermission | { readonly type: 'either'; readonly anyOf: readonly RequiredPermission[] };
 
@@ -20,14 +20,14 @@ export function named(kind: NameKind, verb: Verb, name: ByteString): RequiredPer
   return { type: 'names', kind, verb, start: name, end: `${name}\0` };
 }
 
-/** Names of clients' keys and locks. The registry's own keys, which sort before, do not count. */
+/** Covers the client keys and locks in a range. Reserved keys, which sort first, are excluded. */
 export function keysIn(verb: Verb, { start, end }: KeyRange): readonly RequiredPermission[] {
   if (end !== undefined && (end <= start || end <= FIRST_CLIENT_KEY)) return NOTHING;
   const first = start < FIRST_CLIENT_KEY ? FIRST_CLIENT_KEY : start;
   return [{ type: 'names', kind: 'keys', verb, start: first, end }];
 }
 
-/** To see locks takes the right to read the keys of their names, or to take the locks. */
+/** Seeing a lock requires permission to read the key of the same name, or to take the lock. */
 export function seeLock(name: ByteString): Requirement {
   return { type: 'either', anyOf: [named('keys', 'read', name), named('keys', 'lock', name)] };
 }
@@ -37,7 +37,7 @@ export function seeLocks(range: KeyRange): Requirements {
   return anyOf.length === 0 ? NOTHING : [{ type: 'either', anyOf }];
 }
 
-/** The session has to be the user's own; operators may use all. */
+/** The session must belong to the user. Operators may use any session. */
 export function own(session: SessionId): RequiredPermission {
   return { type: 'session', session };
 }

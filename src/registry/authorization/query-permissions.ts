@@ -1,4 +1,4 @@
-/** What a query of a client needs. */
+/** The permissions that each client query requires. */
 import { unreachable } from '../../base/index.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import type { SessionId } from '../schema/basics.ts';
@@ -20,11 +20,11 @@ import {
 import { READ_ALL, readKey, readRange } from './raw-key-permissions.ts';
 import type { AuthorizationState } from './authorization-state.ts';
 
-/** Present rights also decide about earlier revisions. */
+/** The current permissions also apply to reads of earlier revisions. */
 export function permissionsForQuery(query: RegistryQuery, now: AuthorizationState): Requirements {
   switch (query.type) {
     case 'get':
-      // `query.ts` has a shortcut for the keys of clients.
+      // `query.ts` has a fast path for client keys.
       return readKey(query.key, now);
     case 'range':
       return readRange(query, now);
@@ -42,14 +42,14 @@ export function permissionsForQuery(query: RegistryQuery, now: AuthorizationStat
         ? READ_ALL
         : keysIn('read', query);
     case 'sessions': {
-      // The next session may be one of the user's own, which clients look up in this way.
+      // Clients look up their own session as a page of one, so owning that session is enough.
       const next = (query.after + 1) as SessionId;
       if (query.limit !== 1 || !now.isOpen(next)) return SEE_SESSIONS;
       return [{ type: 'either', anyOf: [...SEE_SESSIONS, own(next)] }];
     }
     case 'session': {
       const session = query.session === 0 ? now.sessionWith(query.lease) : query.session;
-      // The answer has names of keys. Operators see these in hash trees, too.
+      // The response contains key names. Operators can also see those in hash trees.
       return session === undefined ? NOTHING : [own(session)];
     }
     case 'pastSessions':

@@ -1,6 +1,6 @@
 /**
- * What it takes to read keys as they are stored. Clients read maps, tables and notices in this way,
- * so the names in reserved keys decide.
+ * The permissions required to read raw keys. Clients read maps, tables and notices through their
+ * reserved keys, so the name inside a reserved key determines the permission.
  */
 import {
   FIRST_CLIENT_KEY,
@@ -16,7 +16,7 @@ import type { KeyRange } from '../schema/types.ts';
 import type { OpenSessions } from './authorization-state.ts';
 import { NOTHING, own, seeLock, type Requirements } from './permissions.ts';
 
-/** Whose names stand in reserved keys. All other kinds are judged one by one. */
+/** The kind of name inside each kind of reserved key. Other kinds are authorized separately. */
 const NAMES_IN: Partial<Record<ReservedKind, NameKind>> = {
   table: 'tables',
   tableEntry: 'tables',
@@ -33,7 +33,7 @@ const NAMES_IN: Partial<Record<ReservedKind, NameKind>> = {
   dropped: 'machines',
 };
 
-/** Reading everything, the registry's own records included. */
+/** The permissions to read everything, including the registry's own records. */
 export const READ_ALL: Requirements = (['keys', 'maps', 'tables', 'machines'] as const).map(
   (kind): RequiredPermission => ({ type: 'names', kind, verb: 'read', start: '', end: undefined }),
 );
@@ -42,7 +42,7 @@ export function readKey(key: ByteString, now: OpenSessions): Requirements {
   return readRange({ start: key, end: `${key}\0` }, now);
 }
 
-/** A range that is within no kind of reserved keys, but has some, takes the right to read all. */
+/** A range that includes reserved keys, but is not within one kind, requires `READ_ALL`. */
 export function readRange(range: KeyRange, now: OpenSessions): Requirements {
   const { start, end } = range;
   if (end !== undefined && end <= start) return NOTHING;
@@ -67,8 +67,8 @@ function reservedRange({ start, end }: KeyRange, now: OpenSessions): Requirement
 }
 
 /**
- * The end of the names whose keys sort before `bound`. Names contain no zero byte, so none is
- * between `name\0` and `name\x01`, where the keys under a name end.
+ * The exclusive end of the range of names whose keys sort before `bound`. Names contain no zero
+ * byte, so no name lies between `name\0` and `name\x01`, where the keys under a name end.
  */
 function lastName(bound: ByteString): ByteString {
   const zero = bound.indexOf('\0');
@@ -76,7 +76,7 @@ function lastName(bound: ByteString): ByteString {
   return bound.endsWith('\x01') ? `${bound.slice(0, -1)}\0` : bound;
 }
 
-/** Notices of a session that has ended are in history only, and are nobody's. */
+/** The notices of an ended session exist only in history, and belong to no user. */
 function noticesIn(
   start: ByteString,
   end: ByteString,

@@ -5,9 +5,10 @@ import { checkLimits } from '../limit-checks.ts';
 import type { RegistryResult } from '../schema/types.ts';
 
 /**
- * Puts the limits in force that have changed in the nodes' options. What is stored beyond them
- * stays. So do the other limits, which operators may have changed: a leader proposes its options
- * again before it has applied its whole log, and new ones once the cluster's level has risen.
+ * Activates the limits that have changed in the nodes' options. Stored data that exceeds them is
+ * kept. The other limits keep their values, which operators may have changed. This matters because
+ * a leader proposes its options again before it has applied its whole log, and proposes new ones
+ * after the cluster's level has risen.
  */
 function setLimits(
   { state }: ExecutionContext,
@@ -27,7 +28,7 @@ function changesBetween(before: RegistryLimits, after: RegistryLimits): Partial<
   return Object.fromEntries(changed.map((name) => [name, after[name]]));
 }
 
-/** What is stored beyond a lowered limit stays. */
+/** Stored data that exceeds a lowered limit is kept. */
 export function changeLimits(
   context: ExecutionContext,
   command: CommandOf<'setLimits' | 'setMemoryLimit' | 'changeLimits'>,

@@ -4,7 +4,7 @@ import { checkLimits } from '../limit-checks.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
 import type { Compaction } from '../store/compaction.ts';
 
-/** Kubernetes compacts every five minutes. After a single compaction the limits return. */
+/** Kubernetes compacts every 5 minutes. After a one-off compaction, the limits must resume. */
 const TAKEOVER_MS = 3_600_000;
 
 export function compact(
@@ -19,7 +19,7 @@ export function compact(
       `revision ${revision} is yet to come: the latest is ${store.revision}`,
     );
   }
-  // A client that takes over does not notice how far the cluster has compacted by itself.
+  // A client that manages history must not notice the cluster's automatic compactions.
   const reached = takesOver ? compaction.takeover.revision : compaction.compactRevision;
   if (revision <= reached) {
     return checkLimits('compacted', `history is compacted to revision ${reached} already`);
@@ -27,7 +27,8 @@ export function compact(
   if (takesOver) compaction.takeover = { revision, until: store.time + TAKEOVER_MS };
   const last = (takesOver ? revision - 1 : revision) as Revision;
   return after(compactTo(compaction, last), () => {
-    // The leader's own commands name no node. Only its compactions are hidden from quiet watches.
+    // The leader's own commands have no node name. Only its compactions are hidden from idle
+    // watches.
     if (node !== '') compaction.deletes.forgetUpTo(last);
     return { type: 'done', revision: store.revision };
   });

@@ -1,4 +1,4 @@
-/** Keeps the timers and effects that failed for good, until someone retries or discards them. */
+/** Stores timers and effects that failed permanently, until they are retried or discarded. */
 import type { ExecutionContext } from '../execution-context.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { MAX_BATCH } from '../schema/machine-kinds.ts';
@@ -11,7 +11,7 @@ import {
 } from '../schema/timer-record.ts';
 import { MachineRecordChanges } from './machine-records.ts';
 
-/** The changes of dead letters in one command. A batch of `MAX_BATCH` fits any `maxTxnOps`. */
+/** The dead letter changes of one command. `MAX_BATCH` changes are allowed for any `maxTxnOps`. */
 export class DeadLetters {
   readonly #context: ExecutionContext;
   readonly #records: MachineRecordChanges;
@@ -49,7 +49,7 @@ export class DeadLetters {
     return letter;
   }
 
-  /** Makes the changes as part of the revision under way. */
+  /** Applies the changes as part of the pending revision. */
   keep(): void {
     this.#records.keep();
     for (const added of this.#added) this.#context.state.machines.observer?.deadLetter(...added);

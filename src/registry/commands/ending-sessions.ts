@@ -11,14 +11,14 @@ export interface Ending {
 }
 
 /**
- * The sessions that end in the revision under way. This is a queue, because the end of one session
- * may end others, in chains of any length. A session in it counts as ended: it gets no more
- * notices.
+ * The sessions that end in the pending revision. This is a queue, because the end of one session
+ * may end other sessions, in chains of any length. A queued session counts as ended, and gets no
+ * more notices.
  */
 export class EndingSessions {
   readonly state: RegistryState;
   readonly node: ByteString;
-  /** Places in lock queues that stay for their lock-delay. */
+  /** Lock queue entries that remain until their lock-delay is over. */
   readonly delayed: Set<KeyEntry> = new Set();
   readonly #queue: Ending[] = [];
   #taken = 0;
@@ -54,8 +54,8 @@ export class EndingSessions {
   }
 
   /**
-   * Must run before any session ends: a lock that a session gets only through another's end was
-   * never reported to its client, so it needs no delay.
+   * Must run before any session ends. A lock that a session gets only because another session ends
+   * was never reported to its client, so it needs no delay.
    */
   #delayPlaces(session: Session): void {
     for (const entry of session.keys) {

@@ -1,4 +1,4 @@
-/** Deletes the keys whose time has come, before a command is carried out. */
+/** Deletes expired keys before a command is executed. */
 import { FIRST_LEVEL } from '../../base/index.ts';
 import { placeInKey } from '../schema/lock-queue-keys.ts';
 import { isTimer } from '../schema/reserved-keys.ts';
@@ -11,19 +11,20 @@ import type { RegistryCommand, TxnCommand } from '../schema/types.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 
 /**
- * At most this many keys expire in one revision. When more are due they take several revisions, so
- * that a watch never has to send one that is too large.
+ * At most this many keys expire in one revision. More are spread over several revisions, so that a
+ * watch never has to send an oversized one.
  */
 const MAX_PER_REVISION = 1024;
 /**
- * From the second level on, at most so many of the due keys go before a command, so that none waits
- * for all. With a `tick`, of which the leader proposes one after the other, a whole revision goes.
+ * From level 2 on, at most this many expired keys are deleted before a command, so that no command
+ * waits for the whole backlog. A `tick`, which the leader proposes repeatedly, deletes up to
+ * `MAX_PER_REVISION`.
  */
 const MAX_BEFORE_COMMAND = 16;
 
 /**
- * Commands that depend on no key. The end of a session deletes what the session owns, due or not. A
- * machine names its keys later; see `expireNamed`.
+ * Commands that depend on no key. The end of a session deletes the session's keys, expired or not.
+ * A machine names its keys only while it runs; see `expireNamed`.
  */
 const NAMELESS: ReadonlySet<RegistryCommand['type']> = new Set([
   'tick',
@@ -55,9 +56,9 @@ const NAMELESS: ReadonlySet<RegistryCommand['type']> = new Set([
 ]);
 
 /**
- * Deletes the oldest keys that are due, then those that the command names. The command does not
- * depend on the others. Only the end of a session may delete some of them, with its own cause. Of a
- * timer, `fire` also carries out the command, in revisions of its own.
+ * Deletes the oldest expired keys, then the expired keys that the command names. The command does
+ * not depend on the remaining ones, though the end of a session may delete some of them with its
+ * own cause. For a timer, `fire` also executes the timer's command, in separate revisions.
  */
 export function* expireDue(
   state: RegistryState,
@@ -84,8 +85,8 @@ export function* expireDue(
 }
 
 /**
- * The oldest `most` entries that are due, then those that `names` name. The caller must delete each
- * before it asks for the next, because `due` returns the oldest that is still there.
+ * Yields the oldest `most` expired entries, then the expired entries for `names`. The caller must
+ * delete each entry before it requests the next, because `due` returns the oldest remaining one.
  */
 function* dueEntries(
   state: RegistryState,
@@ -100,19 +101,20 @@ function* dueEntries(
   for (const name of names) yield* dueOf(state.store, name);
 }
 
-/** A key and the places in its lock's queue, as far as they are due. */
+/** Yields the key, and the queue entries of the lock with the same name, if they have expired. */
 function* dueOf(store: MvccStore, name: ByteString): Generator<KeyEntry> {
   const isDue = ({ live }: KeyEntry): boolean => live !== undefined && store.isDue(live);
   const entry = store.find(name);
   if (entry !== undefined && isDue(entry)) yield entry;
-  // Places of dead holders, whose lock-delay is over.
+  // The queue entries of dead lock holders whose lock-delay is over.
   const holders = store.locks.queue(name)?.granted.values() ?? [];
   yield* Array.from(holders, ({ entry: place }) => place).filter(isDue);
 }
 
 /**
- * Deletes what is due of a key and its lock, for a command that names the key only as it is carried
- * out. The command must not have changed them yet. Timers stay until `expireDue` fires them.
+ * Deletes a key and its lock's queue entries if they have expired. This is for a command that names
+ * the key only during execution, and it must not have changed them yet. Timers remain until
+ * `expireDue` fires them.
  */
 export function expireNamed(state: RegistryState, name: ByteString): void {
   const { store } = state;
@@ -125,8 +127,8 @@ export function expireNamed(state: RegistryState, name: ByteString): void {
 }
 
 /**
- * The keys and locks that a command names. Undefined if it may depend on others too, of which some
- * may be due.
+ * The keys and locks that a command names. Undefined if the command may also depend on other keys,
+ * which may have expired.
  */
 function namesIn(command: RegistryCommand | undefined): readonly ByteString[] | undefined {
   if (command === undefined || NAMELESS.has(command.type)) return [];

@@ -1,15 +1,15 @@
-/** Estimates by how much a command may let the state grow, before it is carried out. */
+/** Estimates how much a command may grow the state, before it is executed. */
 import { unreachable } from '../../base/index.ts';
 import { contentBytes } from '../schema/codec/command.ts';
 import type { RegistryCommand, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
 import { SESSIONS_SHARE } from '../memory-budget.ts';
 import type { RegistryState } from '../state.ts';
 
-/** What one new record takes, with the answer that is kept for a retry, beside its contents. */
+/** The memory overhead of one new record, including the result that is cached for a retry. */
 export const RECORD_BYTES = 800;
 const LOCK_BYTES = 2400;
 const SESSION_BYTES = 1200;
-/** The share of the limit that sessions get however full the state is, and the size of each. */
+/** The share of the limit that is reserved for sessions in a full state, and the size of each. */
 const SESSION_RESERVE = 0.02;
 const RESERVED_SESSION_BYTES = 2 * SESSION_BYTES;
 
@@ -26,8 +26,8 @@ export function checkGrowth(
 }
 
 /**
- * Whether the command opens one of the few sessions that even a state far beyond its limit admits,
- * such as one that grew below level 4. Without a session no client could shrink that state.
+ * Whether the command opens one of the few sessions that are admitted even when the state is far
+ * over its limit, as when it grew before level 4. Without a session no client could shrink it.
  */
 export function fitsSessionReserve(
   state: RegistryState,
@@ -44,7 +44,7 @@ export function shareFor({ type }: RegistryCommand): number {
   return type === 'openSession' || type === 'openLease' ? SESSIONS_SHARE : 1;
 }
 
-/** 0 for a command that goes on in a full state. */
+/** The estimated growth in bytes; 0 for a command that is allowed in a full state. */
 export function growthOf(state: RegistryState, command: RegistryCommand): number {
   switch (command.type) {
     case 'put':
@@ -80,9 +80,9 @@ export function growthOf(state: RegistryState, command: RegistryCommand): number
     case 'migrateMachine':
     case 'acceptMachine':
     case 'resetMachineDate':
-    // Each of its commands is checked by itself.
+    // Each command in a batch is checked separately.
     case 'joined':
-    // Rights have limits of their own.
+    // Permissions have their own limits.
     case 'putRole':
     case 'dropRole':
     case 'putUser':
@@ -91,7 +91,7 @@ export function growthOf(state: RegistryState, command: RegistryCommand): number
     case 'dropLogin':
     case 'setGuest':
     case 'putQuota':
-    // `apply` takes it back if it lets the machine grow while memory is short.
+    // `apply` rolls this command back if it grows the machine while memory is short.
     case 'machine':
     case 'dropTable':
     case 'tableErase':
@@ -122,7 +122,7 @@ function growthOfBranch(state: RegistryState, ops: readonly TxnOp[]): number {
     } else if (op.type === 'increment') {
       bytes += RECORD_BYTES + 2 * op.key.length;
     } else if (op.type === 'put' || op.type === 'leasePut') {
-      // A value that is kept is stored once more, since history has the earlier version.
+      // A put that keeps the value stores it again, since history holds the earlier version.
       const length = op.value?.length ?? state.store.find(op.key)?.live?.valueLength ?? 0;
       bytes += RECORD_BYTES + 2 * (op.key.length + length);
     }

@@ -8,9 +8,8 @@ import type { RegistryResult } from '../schema/types.ts';
 import { NO_SESSION } from '../schema/basics.ts';
 
 /**
- * The lock of the hash trees is a record owned by the session that holds it. So it is removed with
- * the session, or when it expires, like any other key. Its value is the log index that all trees
- * are to show.
+ * The hash tree lock is a record that its holder's session owns. Like any other key, it is removed
+ * when the session ends or its TTL expires. Its value is the log index that all trees must reflect.
  */
 export function changeTree(context: ExecutionContext, command: TreeCommand): RegistryResult {
   if (context.session === 0) {
@@ -37,7 +36,7 @@ export function changeTree(context: ExecutionContext, command: TreeCommand): Reg
   }
 }
 
-/** Has all trees show the state at this command. */
+/** Moves the trees of all replicas to the state at this command. */
 function moveTo({ state, session, node, index }: ExecutionContext): RegistryResult {
   const { store, limits } = state;
   const stored = bytesToByteString(new ByteWriter().varint(index).finish());

@@ -32,8 +32,8 @@ export function put(context: ExecutionContext, command: CommandOf<'put'>): Regis
 }
 
 /**
- * Returns a refusal for what is wrong with a put whatever the stored keys. `lock`: the put also
- * takes the key's lock.
+ * Validates a put independently of the stored keys. `lock` is true if the put also takes the key's
+ * lock.
  */
 export function checkPut(
   { state, session }: ExecutionContext,
@@ -47,7 +47,7 @@ export function checkPut(
   return checkLimits('invalid-argument', `put with "${option}" needs a session to act for`);
 }
 
-/** Writes the key as part of the revision under way, and decides its expiry and its owner. */
+/** Writes the key as part of the pending revision, and sets its expiry time and its owner. */
 export function putKey(
   { state: { store }, session, node }: ExecutionContext,
   { key, value, ttlMs, ephemeral }: PutRequest,
@@ -86,7 +86,7 @@ export function persist(context: ExecutionContext, command: CommandOf<'persist'>
   if (rejection !== undefined) return rejection;
   if (record?.expiresAt !== undefined) {
     const { session } = record;
-    // The value is stored again, because two versions must not share a place in a slab.
+    // The value is stored again, because two versions must not share memory in a slab.
     const stored = state.store.values.store(record.value);
     state.store.put({ key, stored, session, expiresAt: undefined, node });
   }

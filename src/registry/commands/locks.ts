@@ -5,7 +5,7 @@ import { checkKey, checkLabel, checkTerms, checkLimits, show } from '../limit-ch
 import type { FencingToken, LockTerms, RegistryError, RegistryResult } from '../schema/types.ts';
 import type { ByteString } from '../schema/basics.ts';
 
-/** Adds the acting session to the lock's queue, as part of the revision under way. */
+/** Adds the acting session to the lock's queue, as part of the pending revision. */
 export function joinQueue(
   context: ExecutionContext,
   name: ByteString,
@@ -33,14 +33,13 @@ export function lock(context: ExecutionContext, command: CommandOf<'lock'>): Reg
   const place = queue?.find(session);
   const held =
     place === undefined ? queue?.admits(terms) !== false : queue?.granted.has(session) === true;
-  // With `wait: false`, a session that joined the queue earlier keeps its place but gets a
-  // refusal.
+  // With `wait: false`, a session that is already waiting keeps its place but gets an error.
   if (!wait && !held && queue !== undefined) return lockedBy(queue);
   const token = place?.token ?? joinQueue(context, name, terms, metadata);
   return { type: 'lock', revision: state.commit(), token, held };
 }
 
-/** Returns a refusal when the terms conflict with the session's own place, or with other places. */
+/** Returns an error if the terms conflict with the session's own queue entry, or with another. */
 export function conflictOf(
   context: ExecutionContext,
   name: ByteString,
@@ -106,7 +105,7 @@ export function breakLock(
   return { type: 'done', revision: state.commit() };
 }
 
-/** Returns a refusal unless a session holds the lock with this token. */
+/** Returns an error unless a session holds the lock with this token. */
 export function checkHeld(
   context: ExecutionContext,
   name: ByteString,

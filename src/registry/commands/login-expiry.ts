@@ -1,4 +1,4 @@
-/** What ends a login from level 4 on: a date, and the end of the token that created it. */
+/** From level 4 on, a login ends at its end date, or when the token that created it ends. */
 import type { ExecutionContext } from '../execution-context.ts';
 import { LOGIN_TERMS_LEVEL } from '../schema/codec/rights.ts';
 import { RIGHTS_KEY } from '../schema/reserved-keys.ts';
@@ -26,7 +26,7 @@ export function withTerms(
   };
 }
 
-/** Returns the earlier of two ends, where 0 stands for no end. */
+/** Returns the earlier of two end times, where 0 means no end. */
 function earlier(a = 0, b = 0): number {
   return a === 0 || b === 0 ? a + b : Math.min(a, b);
 }
@@ -40,12 +40,12 @@ export function withoutOrphans(logins: Logins): Logins {
   return left;
 }
 
-/** The cluster time of the last change of rights. No login was created later. */
+/** The cluster time of the last permission change. No login was created later. */
 export function rightsChangedAt({ store }: RegistryState): number {
   return store.find(RIGHTS_KEY)?.live?.time ?? 0;
 }
 
-/** Gives the logins of level 3 the latest end date that they can have, on all replicas alike. */
+/** Gives each login from level 3 its latest possible end date, identically on all replicas. */
 export function storeEndDates(state: RegistryState): void {
   const changedAt = rightsChangedAt(state);
   const logins = new Map(state.rights.records.logins);

@@ -12,7 +12,7 @@ import type { MachineTimerChanges } from './machine-timers.ts';
 
 const ANONYMOUS: Caller = Object.freeze({ type: 'client', user: undefined });
 
-/** Gathers what the machines of one command change in the registry. */
+/** Collects the changes that machines make to the registry during one command. */
 interface OpenChanges {
   readonly keys: MachineKeyChanges;
   readonly events: MachineEventBuffer;

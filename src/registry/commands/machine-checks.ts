@@ -1,6 +1,4 @@
-/**
- * The commands that compare what machines did with the leader's digests, and accept a difference.
- */
+/** The commands that compare machines' results with the leader's digests, or accept a mismatch. */
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import type { RegistryResult } from '../schema/types.ts';
 import { checkActive } from './machines.ts';

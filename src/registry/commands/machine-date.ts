@@ -1,4 +1,4 @@
-/** Takes the date of machines back to the leader's clock, after a clock that was far ahead. */
+/** Resets the machines' date to the leader's clock, after a clock has been far ahead. */
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { datedTimerKey } from '../schema/reserved-keys.ts';
 import { checkLimits } from '../limit-checks.ts';
@@ -12,8 +12,8 @@ import { putDated, readTimer } from './timer-firing.ts';
 const TOLERANCE_MS = 60_000;
 
 /**
- * The operator's clock has to confirm the leader's. A leader whose clock is far behind would
- * otherwise have schedules repeat all their runs since then.
+ * The operator's clock must confirm the leader's. Otherwise a leader whose clock is far behind
+ * would make schedules repeat all their runs since that date.
  */
 export function resetMachineDate(
   { state }: ExecutionContext,
@@ -40,7 +40,7 @@ function* resetTimers(state: RegistryState): Steps<void> {
   }
 }
 
-/** A timer that waits for the date that the machine gave it stays as it is. */
+/** A timer that still waits for the date that its machine set is left unchanged. */
 function resetTimer(state: RegistryState, entry: KeyEntry): void {
   const now = state.leaderClock;
   const timer = readTimer(state, entry);

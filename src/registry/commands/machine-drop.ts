@@ -1,4 +1,4 @@
-/** Removes a state machine of users, for ever. */
+/** Permanently removes a hosted state machine. */
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import {
   datedTimerKey,
@@ -15,8 +15,8 @@ import { useMachines } from './machine-versions.ts';
 import { checkActive } from './machines.ts';
 
 /**
- * The machine's name is taken for ever. Otherwise the log could use another machine under it, and a
- * replica that is behind would need the code of both.
+ * The machine's name can never be reused. Otherwise the log could refer to two machines by one
+ * name, and a lagging replica would need the code of both.
  */
 export function dropMachine(
   context: ExecutionContext,
@@ -32,10 +32,10 @@ function prefixesOf(machine: ByteString): readonly ByteString[] {
   return [eventsKey, timerKey, datedTimerKey, deadLetterKey].map((keyOf) => keyOf(machine, ''));
 }
 
-/** Keys that the machine has written among those of users stay. */
+/** Ordinary keys that the machine has written are kept. */
 function* drop({ state, node }: ExecutionContext, machine: ByteString): Steps<void> {
   const { machines, store } = state;
-  // First, because history shows the first changes of a revision with very many.
+  // Written first, because history listings show only the first changes of a very large revision.
   const key = droppedKey(machine);
   store.put({ key, stored: 'dropped', session: NO_SESSION, expiresAt: undefined, node });
   for (const prefix of prefixesOf(machine)) {

@@ -11,14 +11,14 @@ import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import type { RegistryError } from '../schema/types.ts';
 
 /**
- * Gathers events until the command is kept. Those of one machine and topic become one record, which
- * replaces the one of an earlier command. So watches deliver them as they deliver changes of keys.
+ * Buffers events until the command commits. The events of one machine and topic become one record,
+ * which replaces the record of an earlier command. Watches then deliver them like key changes.
  */
 export class MachineEventBuffer {
   readonly #context: ExecutionContext;
-  /** Events in JSON, separated by commas, by the keys of their records. */
+  /** Comma-separated JSON events, by record key. */
   readonly #lists = new Map<ByteString, ByteString>();
-  /** The keys of those records for each event, by machine. */
+  /** For each machine, the record key of every event, in the order of emission. */
   readonly #orders = new Map<ByteString, ByteString[]>();
   /** The size of all records. */
   #bytes = 0;
@@ -54,7 +54,7 @@ export class MachineEventBuffer {
     else order.push(key);
   }
 
-  /** By how much the records of the topics grow in memory. */
+  /** How much the topics' records grow in memory. */
   get addedBytes(): number {
     let bytes = 0;
     for (const [key, list] of this.#records()) {
@@ -65,8 +65,8 @@ export class MachineEventBuffer {
   }
 
   /**
-   * The lists of the topics, in the order of their first events. If a machine came back to a topic,
-   * one more list has the number of the topic for each of its events.
+   * The event list of each topic, ordered by first event. If a machine returned to an earlier
+   * topic, an additional list holds the topic number of each of its events.
    */
   #records(): Iterable<readonly [key: ByteString, list: ByteString]> {
     if (this.#lists.size < 2 || this.#context.state.level < CALENDAR_LEVEL) return this.#lists;
@@ -81,13 +81,13 @@ export class MachineEventBuffer {
     return records;
   }
 
-  /** The record of a topic that is known is replaced, and history makes room by itself. */
+  /** An existing topic is always allowed: its record is replaced, and history compacts itself. */
   #checkNewTopic(key: ByteString): RegistryError | undefined {
     const isKnown = this.#context.state.store.find(key)?.live !== undefined;
     return isKnown || mayGrow(this.#context) ? undefined : growthError('the number of its topics');
   }
 
-  /** Makes the records as part of the revision under way. */
+  /** Writes the records as part of the pending revision. */
   keep(): void {
     const { state, node } = this.#context;
     const { store } = state;

@@ -6,15 +6,15 @@ import { RECORD_BYTES } from './growth-estimate.ts';
 import { checkLimits } from '../limit-checks.ts';
 import type { RegistryError } from '../schema/types.ts';
 
-/** Whether the leader lets the command grow the state. It does not hold timers back. */
+/** Whether the leader allows the command to grow the state. Timers are exempt. */
 export function mayGrow({ state, timerBytes }: ExecutionContext): boolean {
   return timerBytes !== undefined || state.machines.inForce.mayGrow;
 }
 
 /**
- * Whether the state keeps to the memory limit with the open changes of its machines, and with
- * records of `addedBytes`. Timers may use all of the limit, so that they can make room. So may the
- * failures of effects: until these are dead letters, nobody can retry or discard them.
+ * Whether the state stays within the memory limit, given its machines' uncommitted changes and
+ * `addedBytes` of new records. Timers may use the whole limit, so that they can free memory. So may
+ * failure reports of effects, which cannot be retried or discarded until they are dead letters.
  */
 export function fitsInMemory(
   context: ExecutionContext,
@@ -25,7 +25,7 @@ export function fitsInMemory(
   return addedBytes <= context.state.budget.freeBytes(share);
 }
 
-/** The memory of a record, about; 0 for none. */
+/** The approximate memory of a record; 0 for an absent one. */
 export function bytesOfRecord(key: ByteString, valueLength: number | undefined): number {
   return valueLength === undefined ? 0 : RECORD_BYTES + key.length + valueLength;
 }

@@ -10,23 +10,23 @@ import { bytesOfRecord, mayGrow, growthError } from './machine-growth.ts';
 import { checkPut, putKey } from './keys.ts';
 import { checkHeld } from './locks.ts';
 
-/** The fields of a record that a change decides. */
+/** The fields of a record that a change determines. */
 type Draft = Pick<KeyRecord, 'key' | 'value' | 'session' | 'expiresAt'>;
 
 /**
- * Gathers changes of keys until the command is kept. By then all rules are checked, so nothing can
- * refuse them any more. A key that is changed again gets the last change only, since a revision
- * shows one.
+ * Buffers key changes until the command commits. By then all rules have been checked, so the
+ * changes can no longer be rejected. If a key is changed several times, only the last change
+ * applies, since a revision holds one change per key.
  */
 export class MachineKeyChanges {
   readonly #context: ExecutionContext;
   readonly #changes = new Map<ByteString, KeyChange>();
-  /** Those of `#changes` that are not in the store yet. */
+  /** The items of `#changes` that are not in the store yet. */
   readonly #left: Iterator<KeyChange> = this.#changes.values();
   #kept = 0;
   /** Bytes of the keys and values in `#changes`. */
   #bytes = 0;
-  /** By how much the changes let the keys grow in memory. */
+  /** How much the changes grow the keys in memory. */
   addedBytes = 0;
 
   constructor(context: ExecutionContext) {
@@ -48,17 +48,17 @@ export class MachineKeyChanges {
     return { record: change.type === 'put' ? this.drafted(change, before) : undefined, lock };
   }
 
-  /** The record without the changes of machines. */
+  /** The key's record without the machines' buffered changes. */
   protected recordBefore(key: ByteString): KeyRecord | undefined {
     return this.#context.state.store.find(key)?.live;
   }
 
-  /** Returns a refusal if no machine may change the key any more. */
+  /** Returns an error if machines may no longer change the key. */
   protected checkChange(_key: ByteString): RegistryError | undefined {
     return undefined;
   }
 
-  /** The record that a put will make. */
+  /** The record that a put will create. */
   protected drafted(
     put: Extract<KeyChange, { type: 'put' }>,
     before: KeyRecord | undefined,
@@ -68,7 +68,7 @@ export class MachineKeyChanges {
     return this.follower({ key: put.key, value: put.value, session: owner, expiresAt }, before);
   }
 
-  /** When a key with this TTL ends. */
+  /** The expiry time of a key with this TTL. */
   protected endOf(ttlMs: number): number | undefined {
     return ttlMs === 0 ? undefined : this.#context.state.store.time + ttlMs;
   }
@@ -118,7 +118,7 @@ export class MachineKeyChanges {
     }
   }
 
-  /** A watch sends all changes of a revision at once. A single value has a limit of its own. */
+  /** Bounds a revision, which a watch sends at once. A single value has its own limit. */
   #checkSize(count: number, bytes: number): RegistryError | undefined {
     const { maxTxnOps, maxTxnReadBytes } = this.#context.state.limits;
     if (count > maxTxnOps) {
@@ -139,7 +139,7 @@ export class MachineKeyChanges {
     throwIfRejected(checkHeld(this.#context, lock, token));
   }
 
-  /** The change of a key by a machine. */
+  /** The buffered change that a machine made to a key, if any. */
   changeOf(key: ByteString): KeyChange | undefined {
     return this.#changes.get(key);
   }
@@ -149,7 +149,7 @@ export class MachineKeyChanges {
     return this.#changes;
   }
 
-  /** Makes the first `count` changes, as part of the revision under way. */
+  /** Applies the first `count` changes, as part of the pending revision. */
   keep(count: number = this.count): void {
     for (; this.#kept < count; this.#kept++) this.#make(this.#left.next().value);
   }

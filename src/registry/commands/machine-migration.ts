@@ -1,7 +1,7 @@
 /**
- * Converts the state of a machine when a version comes in force. The leader tries that first, and
- * proposes only a migration that works: one that failed in the log would succeed when corrected
- * code replays that entry, and so change history.
+ * Migrates a machine's state when a new version becomes active. The leader does a dry run first,
+ * and proposes only a migration that works. A migration that failed in the log would succeed when
+ * corrected code replays that entry, and so change history.
  */
 import { byteStringToUtf8 } from '../../base/index.ts';
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
@@ -11,7 +11,7 @@ import type { RegistryState } from '../state.ts';
 import { useMachines } from './machine-versions.ts';
 import { noteDigest, rejectionOf } from './machines.ts';
 
-/** Returns whether the migration works on the present state, which stays as it is. */
+/** Returns whether the migration works on the current state, which is left unchanged. */
 export function tryMigration(state: RegistryState, machine: ByteString, to: number): boolean {
   const isDone = convert(state, machine, to);
   state.machines.known.get(machine)!.rollBack();

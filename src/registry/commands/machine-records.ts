@@ -1,4 +1,4 @@
-/** The changes of machines' timers and dead letters in one command, until the command is kept. */
+/** Buffers one command's changes to machine timers and dead letters, until the command commits. */
 import { limitFields } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import { RejectedCall } from '../hosted-machines.ts';
@@ -19,9 +19,9 @@ export class MachineRecordChanges {
   readonly #counts: RecordCounts;
   readonly #put = new Map<ByteString, NewRecord>();
   readonly #removed = new Set<ByteString>();
-  /** By how many the command changes the number of each machine's records. */
+  /** The net change in each machine's record count. */
   readonly #countChanges = new Map<ByteString, number>();
-  /** By how much the changes let the records grow in memory. */
+  /** How much the changes grow the records in memory. */
   addedBytes = 0;
 
   constructor(context: ExecutionContext, counts: RecordCounts) {
@@ -43,9 +43,8 @@ export class MachineRecordChanges {
   }
 
   /**
-   * Throws `RejectedCall` for one change too many: a watch sends those of a revision at once.
-   *
-   * @param allowed so many changes are accepted however low `maxTxnOps` is
+   * Throws `RejectedCall` if one more change is too many, since a watch sends a revision at once.
+   * @param allowed this many changes are accepted however low `maxTxnOps` is
    */
   checkChangeCount(allowed = 0): void {
     const { maxTxnOps } = this.#context.state.limits;
@@ -79,7 +78,7 @@ export class MachineRecordChanges {
     this.#countChanges.set(machine, (this.#countChanges.get(machine) ?? 0) + change);
   }
 
-  /** Makes the changes as part of the revision under way. */
+  /** Applies the changes as part of the pending revision. */
   keep(): void {
     const { state, node } = this.#context;
     const { store } = state;

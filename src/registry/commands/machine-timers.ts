@@ -19,7 +19,7 @@ import { MachineRecordChanges, type NewRecord } from './machine-records.ts';
 
 /**
  * A timer is a record that expires, so it survives restarts, snapshots and backups. `fireTimer`
- * carries out its command. Each method throws `RejectedCall` beyond a limit.
+ * executes its command. Each method throws `RejectedCall` when a limit is exceeded.
  */
 export class MachineTimerChanges {
   readonly #context: ExecutionContext;
@@ -31,14 +31,14 @@ export class MachineTimerChanges {
     this.#records = new MachineRecordChanges(context, context.state.store.timers);
   }
 
-  /** By how much the changes let the timers grow in memory. */
+  /** How much the changes grow the timers in memory. */
   get addedBytes(): number {
     return this.#records.addedBytes;
   }
 
   /**
-   * Sets a timer and returns its id. `index` is that of the machine's command, which no other one
-   * has. `ms` is at least 1, so a timer never fires in the entry that set it.
+   * Sets a timer and returns its id. `index` is the unique index of the machine's command. `ms` is
+   * at least 1, so a timer never fires in the log entry that set it.
    */
   after(machine: ByteString, index: number, ms: number, body: Uint8Array): ByteString {
     const { limits, store } = this.#context.state;
@@ -49,7 +49,7 @@ export class MachineTimerChanges {
     return id;
   }
 
-  /** Like `after`, for a date. One that has passed means now. */
+  /** Like `after`, for a date. A date in the past fires as soon as possible. */
   at(machine: ByteString, index: number, due: number, body: Uint8Array): ByteString {
     this.#checkDated('at', body);
     const id = timerId(index, this.#count);
@@ -90,7 +90,7 @@ export class MachineTimerChanges {
     return records.remove(timerKey(machine, id)) || records.remove(datedTimerKey(machine, id));
   }
 
-  /** The first date that is not due in this entry. */
+  /** The earliest date that is not yet due in this log entry. */
   get #soon(): number {
     return this.#context.state.leaderClock + 1;
   }
@@ -123,7 +123,7 @@ export class MachineTimerChanges {
     records.put(key, record);
   }
 
-  /** Makes the changes as part of the revision under way. */
+  /** Applies the changes as part of the pending revision. */
   keep(): void {
     this.#records.keep();
   }

@@ -1,4 +1,4 @@
-/** Puts state machines of users in force, each in a version that every member has. */
+/** Activates hosted state machines, each in a version that every member has. */
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { activeText } from '../active-machines.ts';
 import { MACHINES_KEY } from '../schema/reserved-keys.ts';
@@ -9,9 +9,9 @@ import { checkName, checkLimits, show } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
 
 /**
- * Versions never go back, and what was dropped stays dropped: a leader may propose before it has
- * applied its whole log. For that reason it also leaves out versions that `migrateMachine` has to
- * put in force. Throws a `WrongProgramError` when this program lacks what comes in force.
+ * Versions never decrease and dropped machines stay dropped, because a leader may propose this
+ * before it has applied its whole log. For the same reason, versions that `migrateMachine` must
+ * activate are skipped. Throws a `WrongProgramError` if this program lacks an activated version.
  */
 export function setMachines(
   { state }: ExecutionContext,
@@ -32,7 +32,7 @@ export function setMachines(
   return { type: 'done', revision: state.commit() };
 }
 
-/** Records the machines in force, as part of the revision under way. */
+/** Records the active machines, as part of the pending revision. */
 export function useMachines({ machines, store }: RegistryState, active: ActiveMachines): void {
   const stored = activeText(active);
   if (stored === activeText(machines.inForce)) return;

@@ -28,10 +28,10 @@ import { MachineKeyChanges, lengthOf } from './machine-keys.ts';
 import { type LengthChange, checkQuota } from './quotas.ts';
 import { MachineTimerChanges } from './machine-timers.ts';
 
-/** Refusals are kept for repetitions, so what a machine throws is cut to this length. */
+/** Errors are cached for retries, so the message that a machine throws is truncated to this. */
 const MAX_MESSAGE_CHARS = 1000;
 
-/** What a rejected command adds to the digest of its entry. Its changes are taken back. */
+/** What a rejected command adds to the digest of its log entry. Its changes are rolled back. */
 const REJECTED_DIGEST = 0x5bd1e995;
 
 const SEE_STATUS = '`holdfast status` shows what the cluster waits for';
@@ -43,8 +43,8 @@ interface ActiveMachine {
 }
 
 /**
- * The only place that decides whether a machine exists, and in which version. The record of the
- * machines in force says so, never the program, which may differ between replicas.
+ * The only function that decides whether a machine exists, and in which version. It relies on the
+ * record of active machines, never on the program, which may differ between replicas.
  */
 function activeMachine(state: RegistryState, name: ByteString): ActiveMachine | RegistryError {
   const { machines } = state;
@@ -70,15 +70,15 @@ export function checkActive(state: RegistryState, name: ByteString): RegistryErr
 }
 
 /**
- * The machines that one command of a client has changed, and what they change in the registry. All
- * of it is kept, or nothing.
+ * The machines that one client command has changed, and their changes to the registry. These are
+ * committed or rolled back together.
  */
 export class OpenMachines {
   readonly #context: ExecutionContext;
   readonly #machines: HostedMachine[] = [];
   #keys: MachineKeyChanges | undefined;
   #lastIndex: number;
-  /** The heap of all machines before the command. */
+  /** The heap bytes of all machines before the command. */
   readonly #heapBefore: number;
   #events: MachineEventBuffer | undefined;
   #timers: MachineTimerChanges | undefined;
@@ -91,7 +91,7 @@ export class OpenMachines {
     this.#heapBefore = context.state.machines.heapBytes;
   }
 
-  /** The log index. Commands that share an entry, and some after them, get the next numbers. */
+  /** The log index, or the next unused number when several commands have shared a log entry. */
   nextIndex(): number {
     this.#lastIndex = Math.max(this.#context.index, this.#lastIndex + 1);
     return this.#lastIndex;
@@ -113,7 +113,7 @@ export class OpenMachines {
     return (this.#deadLetters ??= new DeadLetters(this.#context));
   }
 
-  /** Has a machine carry out a command. After a refusal, `rollBack` must follow. */
+  /** Runs a command on a machine. After an error, the caller must call `rollBack`. */
   run(command: MachineCommand): Uint8Array | RegistryError {
     const { state } = this.#context;
     const machine = activeMachine(state, command.machine);
@@ -170,7 +170,7 @@ export class OpenMachines {
     }
   }
 
-  /** Makes all changes, as part of the revision under way. */
+  /** Commits all changes, as part of the pending revision. */
   keep(): void {
     const { machines, level, date } = this.#context.state;
     machines.lastIndex = this.#lastIndex;
@@ -207,7 +207,7 @@ export function checkDiverged(
   return checkLimits('wrong-version', describeDivergence(machine, index));
 }
 
-/** Returns a refusal of a command that takes too much. One that frees memory is carried out. */
+/** Returns an error if the machine or its result gets too large. A machine may always shrink. */
 function sizeFault(
   context: ExecutionContext,
   machine: ByteString,
@@ -233,7 +233,10 @@ function sizeFault(
   );
 }
 
-/** Throws errors that the other replicas may not have met: then this one stops. */
+/**
+ * Converts a machine's exception to an error result. Throws if other replicas may not have had the
+ * same exception, which stops this replica.
+ */
 export function rejectionOf(machine: ByteString, error: unknown): RegistryError {
   if (error instanceof RejectedCall) {
     const { code, message, fields } = error.rejection;
@@ -246,7 +249,7 @@ export function rejectionOf(machine: ByteString, error: unknown): RegistryError 
   return checkLimits('invalid-command', `${show(machine)} threw: ${shown(error)}`);
 }
 
-/** Checks quotas and the memory for the result. Neither holds for the command of a timer. */
+/** Checks quotas and the memory for the result. Neither applies to a timer's command. */
 function checkOutcome(
   context: ExecutionContext,
   open: OpenMachines,

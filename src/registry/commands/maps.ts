@@ -135,8 +135,8 @@ function mapRemove(context: ExecutionContext, command: CommandOf<'mapRemove'>): 
 }
 
 /**
- * Returns how to drop the map if it does not persist and this was its last opener. To be called
- * after the record of an opener was removed, for whatever reason.
+ * Returns the steps that drop the map, if it is not persistent and this was its last opener. Call
+ * it after an opener's record was removed, for whatever reason.
  */
 export function openerLeft(
   state: RegistryState,
@@ -151,9 +151,9 @@ export function openerLeft(
 }
 
 /**
- * Removes the map, its entries and its openers as part of the revision under way. The mark goes
- * first, so that a client that follows the map learns at once that all of it goes. A session's end
- * cannot be refused, so `maxMapEntries` bounds this work at each put.
+ * Removes the map, its entries and its openers as part of the pending revision. The mark is removed
+ * first, so that a watching client learns at once that the whole map is dropped. The end of a
+ * session cannot be rejected, so each put bounds this work by checking `maxMapEntries`.
  */
 function* drop(
   state: RegistryState,

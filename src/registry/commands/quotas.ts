@@ -1,4 +1,4 @@
-/** Limits of what the keys under a prefix take together. */
+/** Quotas: limits on the number and total size of the keys under a prefix. */
 import { limitFields } from '../../base/index.ts';
 import type { ByteString } from '../schema/basics.ts';
 import type { RegistryError } from '../schema/types.ts';
@@ -14,8 +14,8 @@ export interface LengthChange {
 }
 
 /**
- * Counts the keys that a new quota finds. No other command is carried out meanwhile, so they stay
- * as they are.
+ * Counts the existing keys under a new quota. No other command runs between the steps, so the keys
+ * do not change.
  */
 export function* countKeys(store: MvccStore, prefix: ByteString): Steps<void> {
   // Reserved keys sort first.
@@ -38,7 +38,7 @@ export function* countKeys(store: MvccStore, prefix: ByteString): Steps<void> {
   }
 }
 
-/** Returns a refusal if the keys under a prefix would grow beyond its quota by this put. */
+/** Returns an error if this put would exceed the quota of a prefix. */
 export function checkPutQuota(
   store: MvccStore,
   key: ByteString,
@@ -53,7 +53,7 @@ export function checkPutQuota(
   return undefined;
 }
 
-/** The same for all changes of a command together. Only the first change of a key counts. */
+/** Like `checkPutQuota`, for all changes of a command. Only the first change of a key counts. */
 export function* checkQuota(
   store: MvccStore,
   changes: () => Iterable<LengthChange>,
@@ -91,7 +91,7 @@ function growthBy(store: MvccStore, key: ByteString, length: number | undefined)
   return { keys, bytes: keys * key.length + (length ?? 0) - (before ?? 0) };
 }
 
-/** Where a quota was lowered, what does not make it worse is still allowed. */
+/** If usage exceeds a lowered quota, changes that do not increase the usage are still allowed. */
 function checkGrowth(
   { quota, keys, bytes }: QuotaTally,
   growth: Growth,

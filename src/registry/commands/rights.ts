@@ -20,24 +20,23 @@ import { GUEST, type Rights, ROOT } from '../store/rights.ts';
 import { withoutOrphans, withTerms } from './login-expiry.ts';
 import { countKeys } from './quotas.ts';
 
-/** Each change copies its list, and snapshots begin with all of them. */
+/** These lists are bounded because each change copies one, and snapshots begin with all of them. */
 const MAX_ROLES = 1_000;
 const MAX_GRANTS = 100;
 const MAX_USERS = 10_000;
-/** Users make logins of their own without an admin. */
+/** Per user. Users can create their own logins without an admin. */
 const MAX_LOGINS = 100;
 /** A password, a certificate and a token. */
 const MAX_WAYS = 3;
 const MAX_QUOTAS = 1_000;
 /**
- * From level 4 on, all permissions together may take so many bytes, or this share of the
- * memory limit if that is less. They have a reserve of their own, so that admins can log in to a
- * full cluster.
+ * From level 4 on, all permissions together may take this many bytes, or this share of the memory
+ * limit if that is less. They have their own reserve, so that admins can log in to a full cluster.
  */
 const MAX_BYTES = 4 * MIB;
 const MEMORY_SHARE = 0.01;
 const MIN_BYTES = 64 * KIB;
-/** Of what proofs are checked by. */
+/** The length of the hashes that verify a password or token proof. */
 const HASH_BYTES = 32;
 const MAX_SALT_BYTES = 64;
 /**
@@ -45,7 +44,7 @@ const MAX_SALT_BYTES = 64;
  * eight times as long as usual.
  */
 const MAX_HASH_WORK = 2 ** 21;
-/** From this level on a user's name may have a colon, as `system:master` in Kubernetes has. */
+/** From this level on, a user name may contain a colon, like `system:master` in Kubernetes. */
 const COLONS_FIRST_LEVEL = 4;
 const ROOT_STAYS = 'the role "root" is built in, and never changes';
 
@@ -56,8 +55,8 @@ interface Change {
 }
 
 /**
- * Changes who may do what. Each change also writes a record with a digest of all rights, by which
- * replicas are compared, and which gives the change a revision.
+ * Changes users, roles, logins or quotas. Each change also writes a record with a digest of all
+ * permissions. Replicas are compared by that record, and it gives the change a revision.
  */
 export function changeRights(context: ExecutionContext, command: RightsCommand): Progress {
   const { state } = context;
@@ -187,7 +186,7 @@ function checkColon({ name }: User): RegistryError | undefined {
   return checkLimits('invalid-argument', `a user's name has no colon, unlike ${show(name)}`);
 }
 
-/** A changed password is a new login, so whoever came in by the old one has to log in again. */
+/** A changed password is a new login, so clients that used the old one must log in again. */
 function putLogin(
   context: ExecutionContext,
   records: RightsRecords,
@@ -228,8 +227,8 @@ function putLogin(
 }
 
 /**
- * Browsers and scripts make a login for some hours each time. So one that would end before the new
- * one makes room for it, unless other logins would end with it.
+ * Picks a login to evict when a user has too many, since browsers and scripts create one for a few
+ * hours on each use. It must end no later than the new login, and have no child logins.
  */
 function firstToEnd(logins: readonly Login[], added: Login): Login | undefined {
   const parents = new Set([...logins, added].map(({ parent }) => parent));
@@ -311,7 +310,7 @@ function putQuota(
   return rejection ?? { id: 0, records: { quotas: changed } };
 }
 
-/** An id that no record had before, not even in the cluster whose backup this one began with. */
+/** An id that no record has had before, not even in the cluster that this one was restored from. */
 function newId({ lastId }: RightsRecords, index: number): number {
   return Math.max(index, lastId + 1);
 }

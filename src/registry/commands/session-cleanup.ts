@@ -10,9 +10,9 @@ import { peerEnded, removeTable } from './table-cleanup.ts';
 import { NO_SESSION } from '../schema/basics.ts';
 
 /**
- * Ends the sessions in the queue as part of the revision under way, in the order in which they were
- * added, and removes what each owns in key order. Sessions that end because of that join the queue,
- * so chains of any length need no recursion.
+ * Ends the queued sessions in order, as part of the pending revision, and removes the records of
+ * each in key order. Sessions that end as a consequence are appended to the queue, so chains of any
+ * length need no recursion.
  */
 export function* endSessions(endings: EndingSessions): Steps<void> {
   for (let ending = endings.next(); ending !== undefined; ending = endings.next()) {
@@ -21,7 +21,7 @@ export function* endSessions(endings: EndingSessions): Steps<void> {
   yield* remember(endings);
 }
 
-/** Keeps the sessions for queries about earlier moments. */
+/** Remembers the ended sessions for queries about earlier revisions. */
 function* remember({ all, state }: EndingSessions): Steps<void> {
   const { store, ended, compaction } = state;
   const revision = store.isChanging ? store.nextRevision : store.revision;
@@ -46,7 +46,7 @@ function* endSession(endings: EndingSessions, ending: Ending): Steps<void> {
   endings.state.store.sessions.delete(session.id);
 }
 
-/** Removes a key, or returns how to remove it with all that goes with it. */
+/** Removes a key, or returns the steps that remove it together with its dependent records. */
 function endOwned(
   endings: EndingSessions,
   ending: Ending,
@@ -86,8 +86,8 @@ function endOwned(
 }
 
 /**
- * A place with a lock-delay stays, with its token, as a key without a session that expires by
- * itself.
+ * A lock queue entry with a lock-delay keeps its token, and becomes a key that has no session and
+ * expires after the delay.
  */
 function removeOwned({ state: { store }, node, delayed }: EndingSessions, entry: KeyEntry): void {
   if (!delayed.has(entry)) {
@@ -96,7 +96,7 @@ function removeOwned({ state: { store }, node, delayed }: EndingSessions, entry:
   }
   const { key, latest } = entry;
   const expiresAt = store.time + readStoredTerms(latest.stored).terms.delayMs;
-  // Stored again, because two versions must not share a place in a slab.
+  // Stored again, because two versions must not share memory in a slab.
   const stored = store.values.store(latest.value);
   store.put({ key, stored, session: NO_SESSION, expiresAt, node });
 }

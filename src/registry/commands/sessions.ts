@@ -12,8 +12,8 @@ import type { RegistryError, RegistryResult, SessionRequest } from '../schema/ty
 import type { LeaseId, SessionId } from '../schema/basics.ts';
 
 /**
- * Opens a session with a lease id that its client chose. It may also live as long as a key with a
- * TTL, since that is what leases are for.
+ * Opens a session with a lease id that its client chose. Its TTL may be as long as a key's, since
+ * leases exist to expire keys.
  */
 export function openLease(
   context: ExecutionContext,
@@ -65,7 +65,7 @@ export function openSession(
   return { type: 'session', revision: state.commit(), session: id, ttlMs };
 }
 
-/** Returns a refusal if the user has as many sessions as it may have. */
+/** Returns an error if the user has reached its session limit. */
 function checkOwner({ rights, store }: RegistryState, owner: number): RegistryError | undefined {
   const user = rights.records.users.get(owner);
   if (user === undefined || user.maxSessions === 0) return undefined;

@@ -1,8 +1,7 @@
 /**
- * Leaves out the commands and timers that an operator has had skipped, and keeps a record of each.
- *
- * This needs no level. The record is an ordinary key, which every release carries along. Only nodes
- * with the same token take part in a skip, and all others get the state by a snapshot.
+ * Skips the commands and timers that an operator has marked, and writes a record for each. This
+ * works at every level, because the record is an ordinary key that every release preserves. Only
+ * nodes with the same skip token perform a skip. The other nodes get the state from a snapshot.
  */
 import { byteStringToBytes, crc32, finish } from '../../base/index.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
@@ -16,16 +15,16 @@ import type { KeyEntry } from '../store/key-version.ts';
 import { liveWithPrefix } from './live-keys.ts';
 import { fireTimer } from './timer-firing.ts';
 
-/** The tokens on record, in the order of their keys. */
+/** The recorded skip tokens, in key order. */
 export function skippedEntries({ store }: RegistryState): readonly string[] {
   const records = finish(liveWithPrefix(store, SKIPPED_PREFIX));
   return records.map(({ key }) => key.slice(SKIPPED_PREFIX.length));
 }
 
 /**
- * Begins a command: part 0 of its entry, or from 1 on a command of a batch. If it is to be skipped,
- * records that, and returns what takes its place. The rejection passes through the session's
- * window, so a retry gets it, too, and is not carried out.
+ * Begins a command, which is part 0 of its log entry, or part 1 and up in a batch. If the command
+ * is marked, records the skip and returns a rejection in its place. The rejection is cached in the
+ * session's window, so a retry gets it too and is not executed.
  */
 export function skipIfNamed(
   state: RegistryState,
@@ -42,7 +41,7 @@ export function skipIfNamed(
   store.time = Math.max(store.time, Math.floor(time));
   store.index = index;
   const header = headerOf(bytes, loginOfBatch);
-  // The command itself may hold secrets, and its client learns that it was not applied.
+  // The command is not stored: it may hold secrets, and its client learns that it was not applied.
   const text = `command of ${bytes.length} bytes, session ${header?.session ?? NO_SESSION}`;
   record(state, token, byteStringToBytes(text));
   const rejection = checkLimits(
@@ -71,7 +70,7 @@ export function fireOrSkipTimer(state: RegistryState, timer: KeyEntry): void {
   parts?.begin(state.commandPart);
 }
 
-/** A token takes letters and digits only, and the id of a schedule contains its name. */
+/** A token may contain only letters and digits, but a schedule's id contains its name. */
 function partOf(id: ByteString): string {
   return /^[\da-f]+$/.test(id) ? `t${id}` : `s${crc32(byteStringToBytes(id)).toString(16)}`;
 }

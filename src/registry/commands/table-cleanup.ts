@@ -44,7 +44,7 @@ function causeOf(reason: DisconnectReason): KeyEvent['cause'] {
   return asked ? 'request' : 'sessionEnded';
 }
 
-/** Handles the end of the peer of the edge in `entry`. Returns what is left to do. */
+/** Handles the end of the peer session of the edge in `entry`. Returns the remaining steps. */
 export function peerEnded(
   endings: EndingSessions,
   entry: KeyEntry,
@@ -62,7 +62,7 @@ export function peerEnded(
   return undefined;
 }
 
-/** Removes a table with its entries. `entry` is the table's own record, which goes last. */
+/** Removes a table with its entries. `entry` is the table's own record, which is removed last. */
 export function* removeTable(
   endings: EndingSessions,
   entry: KeyEntry,

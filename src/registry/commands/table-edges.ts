@@ -26,7 +26,7 @@ export function bindsEntry({ edge }: Edge): boolean {
   return edge === 'link' || edge === 'backward_link';
 }
 
-/** Writes an edge's record as part of the revision under way. */
+/** Writes an edge's record as part of the pending revision. */
 export function putEdge(store: MvccStore, edge: Edge, node: ByteString): void {
   const key = edgeKey(edge.table, edge.key, edge.connection);
   const stored = String.fromCharCode(edgeNumber(edge.edge));

@@ -115,8 +115,8 @@ function connect(context: ExecutionContext, command: CommandOf<'tableConnect'>):
 }
 
 /**
- * Makes an edge, if there is one to make, before the result. If its entry or its peer is gone
- * already, the edge has the effect of that at once.
+ * Creates the edge, if any, and then computes the result. If the edge's entry or peer is already
+ * gone, the edge is triggered immediately.
  */
 function withEdge(
   context: ExecutionContext,
@@ -222,7 +222,7 @@ function removeNotice(
   if (notice?.live !== undefined) state.store.remove(notice, 'request', node);
 }
 
-/** After the removals, ends the sessions that they caused to end. */
+/** Runs the removals, then ends the sessions that they have queued. */
 function done(
   context: ExecutionContext,
   endings: EndingSessions,
@@ -301,7 +301,7 @@ function checkTableCapacity(
 }
 
 /**
- * An edge leaves at most one notice behind, so a session with room for the edge has room for its
+ * An edge leaves at most one notice behind, so capacity for the edge is also capacity for its
  * notice.
  */
 function checkSessionCapacity(

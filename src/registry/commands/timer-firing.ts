@@ -21,18 +21,18 @@ import { bytesOfRecord } from './machine-growth.ts';
 import { callMachine } from './machines.ts';
 
 /**
- * A postponed timer is due again after a second, or after 5 ms for each timer of its machine: an
- * attempt takes two revisions, and 200 a second leave history to others. A lock seldom holds up
- * many timers, so there the pause doubles from a second up to that.
+ * The retry delay of a postponed timer is one second, or 5 ms per timer of its machine if that is
+ * longer. An attempt takes two revisions, and 200 attempts a second leave history for other writes.
+ * A lock rarely blocks many timers, so after `locked` the delay doubles from one second up to that.
  */
 const RETRY = { firstMs: 1000, perTimerMs: 5 };
-/** Rejections whose cause can pass without a change of the program. */
+/** Rejections whose cause can disappear without a change to the program. */
 const TEMPORARY: ReadonlySet<RegistryError['code']> = new Set([
   'state-full',
   'overloaded',
   'locked',
 ]);
-/** With `missed: 'skip'`, a run that is later than this does not take place. */
+/** With `missed: 'skip'`, a run that is later than this is skipped. */
 const MISSED_MS = 60_000;
 
 /** A timer that is due. */
@@ -41,7 +41,7 @@ interface DueTimer extends TimerRecord {
   readonly id: ByteString;
 }
 
-/** Removes a timer that is due, or moves a schedule on, and applies its command. */
+/** Removes a due timer, or advances a schedule, and applies its command. */
 export function fireTimer(state: RegistryState, entry: KeyEntry): void {
   const { store } = state;
   const timer = readTimer(state, entry);
@@ -65,7 +65,7 @@ export function readTimer(state: RegistryState, { key, latest }: KeyEntry): DueT
   const ref = { machine: nameIn(key), id: behindName(key) };
   if (isDatedTimer(key)) return { ...ref, ...decodeTimer(latest.value) };
   const due = state.leaderClock - (state.store.time - latest.expiresAt!);
-  // The machine may keep the bytes, and the store uses their memory again.
+  // Copied, because the machine may keep the bytes and the store reuses their memory.
   return { ...ref, header: { due }, body: new Uint8Array(latest.value) };
 }
 
@@ -75,8 +75,8 @@ function callerOf({ id, header: { schedule, due = 0 } }: DueTimer): Caller {
 }
 
 /**
- * Leaves the schedule to the leader, which computes its next run. The command that follows may
- * replace or cancel it. Returns whether the run that is due takes place.
+ * Marks the schedule as unplanned, so that the leader computes its next run. The command that
+ * follows may replace or cancel it. Returns whether the due run should execute.
  */
 function advanceSchedule(state: RegistryState, timer: DueTimer): boolean {
   const { attempts, due, error: _error, ...header } = timer.header;
@@ -96,7 +96,7 @@ function keepFailed(state: RegistryState, timer: DueTimer, { code, message }: Re
     const maxMs = Math.max(RETRY.firstMs, RETRY.perTimerMs * store.timers.of(machine));
     const pauseMs =
       code === 'locked' ? backoffMs({ firstMs: RETRY.firstMs, maxMs }, attempts - 1) : maxMs;
-    // Only the code: a state that is full has no memory for messages.
+    // Only the error code is stored, because a full state has no memory for messages.
     const postponed = { ...timer, header: { ...header, attempts, error: code } };
     putDated(state, postponed, state.leaderClock + pauseMs);
     const why = TEMPORARY.has(code) ? message : `${message}; there is no space for a dead letter`;
@@ -105,7 +105,7 @@ function keepFailed(state: RegistryState, timer: DueTimer, { code, message }: Re
   state.commit();
 }
 
-/** The run that failed. That of a schedule gets an id of its own, since the schedule goes on. */
+/** The run that failed. A schedule's run gets its own id, since the schedule continues. */
 function runOf(timer: DueTimer, attempts: number): DueTimer {
   const { rule, after: _after, ...header } = timer.header;
   const id = rule === undefined ? timer.id : `${header.due}${timer.id}`;
@@ -133,7 +133,7 @@ export function putDated(
 }
 
 /**
- * Takes the next runs of schedules from the leader, whose time zone data thus hold for all
+ * Stores the next runs of schedules as the leader computed them, so its time zone data apply to all
  * replicas. A schedule without a next run becomes a dead letter.
  */
 export function planSchedules(
@@ -148,7 +148,7 @@ export function planSchedules(
     const timer = readTimer(state, entry);
     if (error === '') putDated(state, { ...timer, header: { ...timer.header, due } }, due);
     else if (addDeadLetter(state, timer, error)) store.remove(entry, 'request', '');
-    // Without a date in its header it does not run then, and is only planned again.
+    // With no due date in its header, the schedule does not run then and is only planned again.
     else putDated(state, timer, state.leaderClock + MISSED_MS);
   }
   return { type: 'done', revision: state.commit() };

@@ -21,8 +21,8 @@ import type {
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 
 /**
- * Carries out a transaction. All that can refuse it is checked before the first change, so it is
- * done completely or not at all.
+ * Executes a transaction. Every check that can reject it runs before the first change, so it is
+ * atomic.
  */
 export function transact(context: ExecutionContext, command: TxnCommand): Progress {
   const malformed = checkTxn(context, command);
@@ -57,7 +57,7 @@ function* changesOf({ steps }: Plan, machines?: OpenMachines): Generator<LengthC
       for (const { key } of step.entries) yield { key, length: undefined };
     } else if (step.type === 'delete') yield { key: step.key, length: undefined };
     else if (step.type === 'increment') yield { key: step.key, length: `${step.sum}`.length };
-    // A put without a value keeps that which is there.
+    // A put without a value keeps the existing value.
     else if ('value' in step && step.value !== undefined) {
       yield { key: step.key, length: step.value.length };
     }
@@ -115,7 +115,7 @@ class Transaction {
       case 'put':
         return { type: 'put', view: this.#viewOf(putKey(this.#context, step)) };
       case 'leasePut': {
-        // The value is stored again, because two versions must not share a place in a slab.
+        // The value is stored again, because two versions must not share memory in a slab.
         const { key, value = store.find(key)!.live!.value, ttlMs, session } = step;
         const stored = store.values.store(value);
         const expiresAt = ttlMs === 0 ? undefined : store.time + ttlMs;
@@ -155,7 +155,7 @@ class Transaction {
     return view;
   }
 
-  /** The plan has already charged the keys that ranges visit. */
+  /** The planner has already charged the scan budget for the keys that ranges visit. */
   *#range(query: RangeQuery): Steps<TxnOpResult> {
     yield;
     const { state } = this.#context;

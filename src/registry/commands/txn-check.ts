@@ -9,9 +9,7 @@ import { checkPut } from './keys.ts';
 import type { KeyRange, LeasePut, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
 import type { ByteString } from '../schema/basics.ts';
 
-/**
- * Checks all branches, whichever will run, so that the same transaction is refused in every state.
- */
+/** Checks all branches, whichever will run, so that the outcome does not depend on stored keys. */
 export function checkTxn(context: ExecutionContext, txn: TxnCommand): RegistryError | undefined {
   return checkSize(context, txn) ?? checkParts(context, txn);
 }
@@ -107,9 +105,9 @@ interface Changes {
 }
 
 /**
- * Refuses two changes of one key: one revision could show only one of them, or would need an order
- * between them. What machines change is checked as they run; see `TxnKeys`. Each range is compared
- * with each put, so there are pauses if there are ranges.
+ * Rejects two changes of one key: a revision could show only one of them, or would need an order
+ * between them. Machines' changes are checked as they run; see `TxnKeys`. Each range is compared
+ * with each put, so this yields between operations if there are ranges.
  */
 export function* checkRepeats(txn: TxnCommand): Steps<RegistryError | undefined> {
   const changes = yield* changesOf(txn);
@@ -146,7 +144,7 @@ function* changesOfBranch(ops: readonly TxnOp[]): Steps<Changes | ByteString> {
   return all;
 }
 
-/** Returns a key that the operation changes after another has, unless both delete it. */
+/** Returns a key that this and an earlier operation both change, unless both delete it. */
 function addOp(all: Changes, op: Exclude<TxnOp, TxnCommand>): ByteString | undefined {
   switch (op.type) {
     case 'put':

@@ -9,16 +9,16 @@ import { changedTwice, covers } from './txn-check.ts';
 /** An operation of a transaction that reads or changes keys by itself. */
 export type KeyStep =
   | Exclude<TxnOp, TxnCommand | { type: 'increment' | 'leasePut' | 'machine' }>
-  /** With the session that its lease id names. */
+  /** A put whose lease id has been resolved to a session. */
   | (Omit<LeasePut, 'lease' | 'isSession'> & { readonly session: SessionId })
   | { readonly type: 'increment'; readonly key: ByteString; readonly sum: number };
 
 type KeyChangeStep = Exclude<KeyStep, { type: 'get' | 'range' | 'deleteRange' }>;
 
 /**
- * Machines see the operations before theirs, which are planned but not carried out. A revision
- * shows one change of a key. So a key is changed by operations or by machines, not by both, and by
- * machines only until an operation reads it.
+ * Machines see the preceding operations, which are planned but not yet executed. A revision holds
+ * one change per key. So a key may be changed by operations or by machines, but not by both, and
+ * machines may change it only until an operation reads it.
  */
 export class TxnKeys extends MachineKeyChanges {
   /** The operations that change single keys. There is one for each key. */
@@ -26,7 +26,7 @@ export class TxnKeys extends MachineKeyChanges {
   readonly #deleted: KeyRange[] = [];
   readonly #read = new Set<ByteString>();
 
-  /** Takes note of a planned operation, or returns a refusal if it cannot follow the machines. */
+  /** Records a planned operation. Returns an error if it conflicts with a machine's change. */
   note(step: KeyStep): RegistryError | undefined {
     const isRead = step.type === 'get' || step.type === 'range';
     if (this.count > 0) {

@@ -82,8 +82,8 @@ export class Planner {
   rejection: RegistryError | undefined;
   readonly #keys: TxnKeys | undefined;
   /**
-   * The machines that the transaction changes. They have carried out their commands already, so
-   * they must be kept or taken back.
+   * The machines that the transaction changes. They have already run their commands, so they must
+   * be committed or rolled back.
    */
   readonly machines: OpenMachines | undefined;
 
@@ -125,7 +125,7 @@ export class Planner {
   }
 
   #call(command: MachineCommand): Step {
-    // Without any machine in force this is a refusal.
+    // If no machine is active, this returns an error.
     const result = (this.machines ?? new OpenMachines(this.#context)).run(command);
     const payload = 'code' in result ? NO_PAYLOAD : result;
     if ('code' in result) this.rejection = result;
@@ -183,7 +183,7 @@ export class Planner {
         `key ${show(key)} is absent: it has no ${what} to keep`,
       );
     }
-    // The answer has the value, also if the command has not.
+    // The result contains the value even if the command does not.
     if (value === undefined) this.#willRead(key);
     else this.#putBytes.set(key, value.length);
     let session = NO_SESSION;
@@ -216,7 +216,7 @@ export class Planner {
     );
   }
 
-  /** The live keys of a range, without the places in lock queues and the registry's own records. */
+  /** The live keys of a range, without lock queue entries and the registry's own records. */
   *#deletable({ start, end }: KeyRange): Steps<KeyEntry[]> {
     const { state } = this.#context;
     const { maxTxnDeletes } = state.limits;
@@ -279,8 +279,8 @@ export class Planner {
   }
 
   /**
-   * Reads a range in advance if there may be no memory to keep its records for a retry. Also if it
-   * is of an earlier revision: the keys that it skips are bounded by nothing but `maxTxnScanned`.
+   * Reads a range in advance if there may be no memory to cache its records for a retry. Also does
+   * so for an earlier revision, where only `maxTxnScanned` bounds the keys that the scan skips.
    */
   *#readAhead(query: RangeQuery): Steps<void> {
     const { state, keepsResult } = this.#context;
@@ -324,7 +324,7 @@ function holdsForKey(state: RegistryState, compare: TxnCompare): boolean {
   return place !== undefined && holdsFor(state, place, compare);
 }
 
-/** The same for a range. The result must not be used if the budget is spent. */
+/** Like `holdsForKey`, for a range. The result must not be used if the budget is spent. */
 function* holdsForRange(
   state: RegistryState,
   compare: TxnCompare,
@@ -345,7 +345,8 @@ function* holdsForRange(
 
 /**
  * Clients check that a session is still in a lock's queue by comparing the `createRevision` of its
- * place with its token. They name the place by `queueKey` at every level, wherever its record is.
+ * queue entry with its token. They name the entry by `queueKey` at every level, wherever it is
+ * stored.
  */
 function placeNamed(state: RegistryState, compare: TxnCompare): KeyVersion | undefined {
   const { start, target, operator, operand } = compare;

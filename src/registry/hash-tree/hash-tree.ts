@@ -13,13 +13,13 @@ import type { TreePath, TreeState } from '../schema/tree-types.ts';
 import type { ByteString, Revision, SessionId } from '../schema/basics.ts';
 import type { RegistryLimits } from '../schema/cluster-limits.ts';
 
-/** What rehashing a key costs of the budget, beside the bytes hashed. */
+/** The budget cost of rehashing a key, in addition to the bytes hashed. */
 const ITEM_BYTES = 128;
 /** Keys hashed between two checks of the budget, during a scan. */
 const KEYS_PER_BATCH = 64;
 /** A tree is discarded when the history after its point exceeds `historyBytes` by this factor. */
 const MAX_HISTORY = 2;
-/** A query works on a listing for this long before it answers `ongoing_update`. */
+/** A query spends this much budget on a listing before it returns `ongoing_update`. */
 const QUERY_BUDGET = 128 * 1024;
 
 interface Limited {
@@ -27,14 +27,14 @@ interface Limited {
 }
 
 /**
- * The hash tree of one replica: sums of the hashes of all keys and sessions at one point of the
+ * The hash tree of one replica: sums of the hashes of all keys and sessions at one point in the
  * log. It is not part of the replicated state, and it is built only when a client requests it.
  *
- * `moveOn` sets the point, between two commands. From then on the history at that revision is kept
- * (*pinned*), so that `step` can hash `entry.at(revision)` piece by piece while commands go on.
- * Keys that change after the point are noted once for the next point. The first tree scans all
- * keys; a later one rehashes only the noted keys. Afterwards the history is released, unless the
- * tree is locked: a locked tree can also list its keys.
+ * `moveOn` sets the point, between two commands. History is then pinned at that revision, so that
+ * `step` can hash `entry.at(revision)` incrementally while commands continue. Keys that change
+ * after the point are queued once for the next point. The first tree scans all keys, and later ones
+ * rehash only the queued keys. Afterwards history is unpinned, unless the tree is locked: a locked
+ * tree can also list its keys.
  */
 export class HashTree implements HistoryPin {
   readonly #store: MvccStore;
@@ -105,8 +105,8 @@ export class HashTree implements HistoryPin {
   }
 
   /**
-   * Sets the point of the tree to the present state; to be called between two commands. This is
-   * quick, except that a new tree copies the list of sessions.
+   * Sets the tree's point to the current state. Call it between two commands. It is fast, except
+   * that a new tree copies the list of sessions.
    */
   moveOn(): void {
     if (this.#root === undefined || this.#notes.overflowed || this.#resetWanted) this.#begin();
@@ -153,8 +153,8 @@ export class HashTree implements HistoryPin {
   }
 
   /**
-   * Discards the tree, so that the next one is built by a scan. For a locked tree this waits until
-   * the lock ends or its holder moves the trees on.
+   * Discards the tree, so that the next one is built by a scan. For a locked tree this is deferred
+   * until the lock ends or its holder updates the trees.
    */
   reset(): void {
     this.#resetWanted = true;
@@ -163,8 +163,8 @@ export class HashTree implements HistoryPin {
   }
 
   /**
-   * Notes that a key must be hashed again at the next point. With `ifMissing`, only a key whose
-   * hash is not in the tree is noted.
+   * Queues a key for rehashing at the next point. With `ifMissing`, the key is queued only if its
+   * hash is not in the tree.
    */
   insert(item: TreeItem, ifMissing: boolean = false): void {
     if (ifMissing && isHashed(item)) return;
@@ -172,10 +172,10 @@ export class HashTree implements HistoryPin {
     if (this.#notes.overflowed && !this.#pinned) this.#forget();
   }
 
-  /** To be called when a key got a new version in the revision under way. */
+  /** To be called when a key got a new version in the pending revision. */
   changed(entry: KeyEntry, version: KeyVersion): void {
     const { previous } = version;
-    // Only a key's first change after the point needs a note.
+    // Only a key's first change after the point must be queued.
     if (previous === undefined || previous.modRevision <= this.#revision) this.insert(entry);
     if (this.#pinned && this.#holdsTooMuch()) this.#forget();
     if (version.deleted && entry.key === TREE_LOCK_KEY) this.#unlocked();
@@ -205,7 +205,7 @@ export class HashTree implements HistoryPin {
     if (this.hasWork) this.onWork?.();
   }
 
-  /** Releases history and notes that are no longer needed. */
+  /** Releases the history and the queued changes that are no longer needed. */
   #settle(): void {
     if (!this.#pinned || this.#rehashing || this.locked) return;
     this.#unpin();
@@ -247,7 +247,7 @@ export class HashTree implements HistoryPin {
     return left;
   }
 
-  /** Updates the sums to the item's hash at the point, and returns what that cost of the budget. */
+  /** Updates the sums with the item's hash at the point, and returns the budget cost. */
   #rehash(item: TreeItem): number {
     const hasher = this.#hasher;
     this.#hash(item);

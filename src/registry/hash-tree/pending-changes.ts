@@ -1,17 +1,17 @@
 import type { TreeItem } from './tree-hash.ts';
 
 /**
- * When more changes are noted than this number, and than this part of all keys, a new scan is
- * cheaper than the notes. So a tree that is no longer used stops costing anything.
+ * When the queued changes exceed both this number and this share of all keys, a new scan is cheaper
+ * than tracking them. So an unused tree stops costing anything.
  */
 const MIN_NOTED = 65_536;
 const NOTED_PART = 1 / 4;
 
-/** The keys to hash again: those due at the present point, and those noted for the next one. */
+/** The keys to rehash: those due at the current point, and those queued for the next one. */
 export class PendingChanges {
   /** Keys due at the present point. They are taken from the end of the last list. */
   readonly #due: TreeItem[][] = [];
-  /** Also due, but not counted, because they are no changes. */
+  /** Keys that are also due, but do not count towards the limit because they are not changes. */
   readonly #first: TreeItem[];
   #dueCount = 0;
   /** Keys that changed after the point. */
@@ -23,7 +23,7 @@ export class PendingChanges {
     this.#first = [...first];
   }
 
-  /** There were more changes than are noted, so the next point needs a scan. */
+  /** Whether there were too many changes to queue, so that the next point needs a scan. */
   get overflowed(): boolean {
     return this.#overflowed;
   }
@@ -32,7 +32,7 @@ export class PendingChanges {
     return this.#due.length > 0 || this.#first.length > 0;
   }
 
-  /** Notes a key for the next point. `keys` is the number of all keys. */
+  /** Queues a key for the next point. `keys` is the total number of keys. */
   add(item: TreeItem, keys: number): void {
     if (this.#overflowed) return;
     this.#noted.push(item);
@@ -42,7 +42,7 @@ export class PendingChanges {
     this.#overflowed = true;
   }
 
-  /** Makes all noted keys due, for the next point. */
+  /** Makes all queued keys due, when the tree moves to the next point. */
   freeze(): void {
     if (this.#noted.length > 0) this.#due.push(this.#noted);
     this.#dueCount += this.#noted.length;

@@ -25,10 +25,10 @@ const HIGH_SEED = 0x165667b1;
 const DIGITS = 16;
 const BUCKET_SHIFT = 32 - Math.log2(TREE_BUCKETS);
 
-/** A key in the tree, with its hash that the sums include. */
+/** A key in the tree, with the hash that it currently contributes to the sums. */
 export interface TreeItem {
   readonly key: ByteString;
-  /** Both parts are 0 when the sums include none. */
+  /** Both halves are 0 when the sums include no hash of this key. */
   hashLow: number;
   hashHigh: number;
 }
@@ -61,7 +61,7 @@ export class Hasher {
   session(session: Session): void {
     this.#writer.reset();
     writeSessionFields(this.#writer, session);
-    // Nothing for other sessions, whose hashes may be of a time before the level rose.
+    // Nothing is added for other sessions, whose hashes may date from before the level rose.
     if (session.lease !== undefined) writeLease(this.#writer, session.lease);
     if (session.opener !== 0) this.#writer.varint(session.opener);
     this.#hash(this.#writer.finish());

@@ -6,15 +6,15 @@ import type { ByteString } from '../schema/basics.ts';
 
 /** Keys visited between two checks of the budget. */
 const KEYS_PER_BATCH = 128;
-/** What visiting a key costs of the budget, in bytes. */
+/** The budget cost of visiting a key, in bytes. */
 const LOOK_BYTES = 64;
-/** The number of listings kept. Each has a place for every key of its sub-prefix. */
+/** The number of cached listings. Each holds a reference to every key of its sub-prefix. */
 const MAX_LISTINGS = 2;
 
 /**
- * The keys of one sub-prefix by segment, with their hashes in the tree. It is made on demand and in
- * slices: only replicas that differ need segments, and keeping them would cost memory for every
- * key. It is valid while the tree shows the same point.
+ * The keys of one sub-prefix by segment, with their hashes in the tree. It is built on demand and
+ * incrementally: only replicas that differ need segments, and maintaining them would cost memory
+ * for every key. It is valid while the tree stays at the same point.
  */
 export class TreeListing {
   readonly prefix: ByteString;
@@ -78,7 +78,7 @@ export class TreeListing {
   }
 }
 
-/** The listings used last, the latest first. */
+/** A cache of listings, the most recently used first. */
 export class TreeListings {
   #listings: TreeListing[] = [];
 

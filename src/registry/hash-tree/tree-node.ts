@@ -142,8 +142,8 @@ class ManyChildren {
 }
 
 /**
- * Children by bucket. A query for one bucket need not look at all children, and no map grows so
- * large that doubling it stops the node.
+ * Children by bucket. A query for one bucket need not visit all children, and no map grows so large
+ * that resizing it stalls the node.
  */
 class SpreadChildren {
   readonly #maps: (Map<ByteString, TreeNode> | undefined)[] = [];

@@ -26,7 +26,7 @@ export function subPrefixOf(key: ByteString): ByteString {
 
 /**
  * The range that contains the keys of a sub-prefix. If `subPrefix` is '', the range contains other
- * keys too: those without a second slash stand among the keys of all sub-prefixes.
+ * keys too, because keys without a second slash sort among the keys of all sub-prefixes.
  */
 export function rangeOf(prefix: ByteString, subPrefix: ByteString): KeyRange {
   if (isReserved(prefix)) {

@@ -1,6 +1,4 @@
-/**
- * Decides which commands may enter the log while the state is nearly full, or a machine differs.
- */
+/** Admission control for the log, while the state is nearly full or a machine has diverged. */
 import { HoldfastError, MalformedBytesError } from '../../base/index.ts';
 import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth-estimate.ts';
 import { checkDiverged } from '../commands/machines.ts';
@@ -10,9 +8,9 @@ import type { RegistryCommand, TxnOp } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
 
 /**
- * Returns by how many bytes a command may let the state grow, 0 for one that goes on in a full
- * state; undefined when there is no room for it. `left` bytes of `limit` are left, fewer than 0
- * when the state has outgrown its limit.
+ * Returns how many bytes a command may add to the state: 0 if it is allowed in a full state, and
+ * undefined if it does not fit. `left` is the remaining part of `limit`, and is negative when the
+ * state exceeds its limit.
  */
 export function growthWithin(
   state: RegistryState,

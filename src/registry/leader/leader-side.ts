@@ -14,7 +14,7 @@ import type { RegistryCommand } from '../schema/types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 import type { MemoryLimit, RegistryLimits } from '../schema/cluster-limits.ts';
 
-/** Fits the node's contract by shape. */
+/** Structurally matches the node's interface. */
 interface ClusterView {
   readonly isAgreed: boolean;
   readonly level: number;
@@ -24,8 +24,8 @@ interface ClusterView {
 }
 
 /**
- * From this share of the memory for the state on, history makes room for keys: before the node
- * warns, so that a warning means that there are many keys.
+ * From this share of the state's memory on, history is compacted to free memory for keys. That
+ * happens before the node warns, so that a warning means that there are many keys.
  */
 const NEARLY_FULL = 0.75;
 const COMPACT_AGAIN_MS = 200;
@@ -33,7 +33,7 @@ const NONE_ENDED = { id: 0, at: -Infinity };
 
 /** Once the state has reached `MACHINES_SHARE`, machines may not grow until it is below this. */
 const MACHINES_ROOMY = 0.8;
-/** During an upgrade it takes some time to see what all members have. */
+/** The polling interval. During an upgrade it takes a while to learn all members' versions. */
 const LOOK_AGAIN_MS = 100;
 
 /**
@@ -47,7 +47,7 @@ export class RegistryLeaderSide {
   /** A function, because a restore replaces the state. */
   readonly #state: () => RegistryState;
   readonly #configured: Partial<RegistryLimits>;
-  /** The configured limits with the defaults of each level. `due` needs them at every tick. */
+  /** The configured limits with each level's defaults, cached because `due` runs at every tick. */
   readonly #wantedByLevel: RegistryLimits[] = [];
   #leading = false;
   #machinesGoFirst = false;
@@ -55,11 +55,11 @@ export class RegistryLeaderSide {
    * Cluster time of the last proposal of limits; -Infinity when there was none since the election.
    */
   #proposedAt = -Infinity;
-  /** Cluster time at which the machines in force are looked at again. */
+  /** Cluster time at which the active machines are checked again. */
   #machinesDueAt = -Infinity;
-  /** Cluster time of the last compaction for want of room. */
+  /** Cluster time of the last compaction for lack of memory. */
   #compactedAt = -Infinity;
-  /** The last login whose end was proposed, and the cluster time of that. */
+  /** The last login whose removal was proposed, and the cluster time of that proposal. */
   #endedLogin = NONE_ENDED;
 
   /** `configured`: the limits from this node's options, without defaults. */
@@ -71,9 +71,9 @@ export class RegistryLeaderSide {
   }
 
   /**
-   * The commands that set the limits and the machines in force, if they must change. They are
-   * proposed before any client's command, so that a restarted cluster judges its first command by
-   * the new limits, and a new one has its machines from the beginning.
+   * The commands that set the limits and the active machines, if these must change. They are
+   * proposed before any client command, so that a restarted cluster checks its first command
+   * against the new limits, and a new cluster has its machines from the start.
    */
   opening(cluster: ClusterView = this.#alone): readonly Uint8Array[] {
     const commands = [this.#limits(cluster), this.#memoryLimit(cluster), this.#machines(cluster)];
@@ -89,7 +89,7 @@ export class RegistryLeaderSide {
     return encodeCommand(BARE_HEADER, { type: 'setLimits', limits: wanted });
   }
 
-  /** The command that sets the memory of the smallest member; undefined if that is in force. */
+  /** The command that sets the memory limit to the smallest member's; undefined if unchanged. */
   #memoryLimit({ level, memoryLimit }: ClusterView): Uint8Array | undefined {
     const { limit } = this.#state().budget;
     if (level < MEMORY_LIMIT_LEVEL || memoryLimit === undefined) return undefined;
@@ -99,8 +99,8 @@ export class RegistryLeaderSide {
   }
 
   /**
-   * The command that puts newer machines in force, or that tells them whether they may grow;
-   * undefined if there is nothing to change.
+   * The command that activates newer machines, or changes whether machines may grow; undefined if
+   * there is nothing to change.
    */
   #machines(cluster: ClusterView): Uint8Array | undefined {
     const { machines, level } = this.#state();
@@ -125,7 +125,7 @@ export class RegistryLeaderSide {
     return encodeCommand(BARE_HEADER, command);
   }
 
-  /** The cluster as this replica sees it without information from others. */
+  /** The cluster as this replica sees it without information from other nodes. */
   get #alone(): ClusterView {
     const { level, machines } = this.#state();
     return { isAgreed: true, level, machines: machines.versions.known };
@@ -172,9 +172,7 @@ export class RegistryLeaderSide {
     );
   }
 
-  /**
-   * Timers and the tasks for machines take turns, so that a backlog of one cannot stop the other.
-   */
+  /** Alternates between timers and machine tasks, so that neither backlog starves the other. */
   #upkeepDue(time: number): Uint8Array | undefined {
     if (!this.#leading) return undefined;
     this.#machinesGoFirst = !this.#machinesGoFirst;
@@ -197,8 +195,8 @@ export class RegistryLeaderSide {
   }
 
   /**
-   * Deleted keys and old values stay in history for minutes. When room is short, its older half
-   * goes at once, and again until it is small: so writes go on soon after keys were deleted.
+   * Deleted keys and old values stay in history for minutes. When memory is short, the older half
+   * of history is compacted repeatedly until it is small, so writes resume soon after deletes.
    */
   #compactionDue(time: number, stateShare: number): Uint8Array | undefined {
     if (!this.#leading || stateShare < NEARLY_FULL) return undefined;
@@ -209,13 +207,13 @@ export class RegistryLeaderSide {
     if (!compaction.holdsMoreThan(SMALL_HISTORY_SHARE * limit)) return undefined;
     this.#compactedAt = time;
     const { compactRevision } = compaction;
-    // The newest revision goes, too, if it is the only one: it may have deleted all keys at once.
+    // If only one revision is left, it is compacted too: it may have deleted all keys at once.
     const half = Math.ceil((store.revision - compactRevision) / 2);
     const revision = (compactRevision + half) as Revision;
     return this.#ordered({ type: 'compact', revision });
   }
 
-  /** The command that ends the first login whose time is over. */
+  /** The command that removes the first expired login. */
   #loginDue(time: number): Uint8Array | undefined {
     if (!this.#leading) return undefined;
     const [nextToEnd] = this.#state().loginEnds.sorted;
@@ -227,7 +225,9 @@ export class RegistryLeaderSide {
     return this.#ordered({ type: 'dropLogin', at: 0 as Revision, id });
   }
 
-  /** Encodes a command that clients can send, too, so that it takes the rights of a node. */
+  /**
+   * Encodes a command that clients can also send, so it needs the node's login to be authorized.
+   */
   #ordered(command: RegistryCommand): Uint8Array {
     const mayHaveLogin = this.#state().level >= RIGHTS_LEVEL;
     return encodeCommand(mayHaveLogin ? { ...BARE_HEADER, login: NODE } : BARE_HEADER, command);

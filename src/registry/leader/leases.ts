@@ -13,29 +13,29 @@ import { sessionIn } from '../schema/lease-id.ts';
 import type { LeaseQuery, LeaseState } from '../schema/types.ts';
 import type { SessionId } from '../schema/basics.ts';
 
-/** A proposal without effect is repeated after this much cluster time. */
+/** A proposal that had no effect is retried after this much cluster time. */
 export const PROPOSE_AGAIN_MS = 1000;
 /**
- * While a key waits for its end and nothing is logged, a tick notes the time after a quarter of
- * what the key has left, within these bounds. A cluster that restarts as a whole goes on from it.
+ * While a key has a TTL and the log is idle, a tick records the cluster time after a quarter of the
+ * key's remaining time, within these bounds. After a full restart, time resumes from there.
  */
 const NOTED_SHARE = 1 / 4;
 const NOTED_AFTER_MS = [1_000, 60_000] as const;
 /** At most this many sessions are ended by one command. */
 const MAX_EXPIRED_TOGETHER = 512;
-/** Leases of closed sessions that are tolerated, in addition to one for each open session. */
+/** How many stale leases of closed sessions are tolerated, plus one for each open session. */
 const STALE_LEASES = 1024;
 
 /** Bounds the work of one lease query. Further keys count as readable. */
 const MAX_KEYS_CHECKED = 10_000;
 
-/** For a session that has ended. */
+/** The lease state of a session that has ended. */
 const NO_TIME: LeaseState = { ttlMs: 0, remainingMs: 0 };
 
 interface Lease {
   readonly session: SessionId;
   readonly ttlMs: number;
-  /** Renewals move it. */
+  /** The cluster time at which the session expires. Renewals extend it. */
   deadline: number;
   /** The time by which the queue is ordered; never after the deadline. */
   queuedAt: number;
@@ -112,10 +112,9 @@ export class SessionLeases {
   }
 
   /**
-   * Answers an encoded lease query, which may renew sessions from `time` on. For other bytes the
-   * answer is empty. Sessions of others than the user who asks look as if they had ended, but for
-   * the time left of leases. A login that has ended gets a refusal, which is encoded like
-   * that of a command.
+   * Serves an encoded lease query, which may renew sessions from `time` on. Malformed bytes get an
+   * empty response. Other users' sessions appear to have ended, except that the remaining time of
+   * leases can be read. A login that has ended gets an error, encoded like a command's.
    */
   query(request: Uint8Array, time: number): Uint8Array {
     const { rights, store, limits, level } = this.#state();
@@ -132,7 +131,7 @@ export class SessionLeases {
     }
     const { sessions } = store;
     const seesAll = rights.may(login, { type: 'power', power: 'sessions' });
-    // A key shows its lease to its readers, who must not take a live lease for ended.
+    // Readers of a key see its lease id, and must not mistake a live lease for an ended one.
     let checksLeft = MAX_KEYS_CHECKED;
     const mayRead = ({ key }: KeyEntry): boolean =>
       --checksLeft < 0 || (!isReserved(key) && rights.mayUseKey(login, 'read', key));
@@ -179,7 +178,7 @@ export class SessionLeases {
     return encodeCommand(BARE_HEADER, { type: 'tick' });
   }
 
-  /** A session is proposed again after a pause if it has not ended by then. */
+  /** The sessions to expire. One that still exists after `PROPOSE_AGAIN_MS` is proposed again. */
   #overdue(time: number): SessionId[] {
     const { sessions } = this.#state().store;
     const overdue: SessionId[] = [];
@@ -200,7 +199,7 @@ export class SessionLeases {
   }
 }
 
-/** When the log has to go on, so that keys end in time: with the next one, or to note the time. */
+/** When the next tick is due: when the next key expires, or earlier to record the cluster time. */
 function nextTickAt({ expiry, time }: RegistryState['store']): number {
   const { nextAt } = expiry;
   if (nextAt === Infinity) return Infinity;

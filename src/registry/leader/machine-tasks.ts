@@ -11,11 +11,11 @@ import type { RegistryState } from '../state.ts';
 /** A date takes about 0.3 ms to compute, and up to 10 ms if there is none. */
 const PLANS_PER_COMMAND = 64;
 const MAX_ERROR_CHARS = 500;
-/** Each command with digests costs a sync. A crash leaves the entries of so long without any. */
+/** Each digest command costs a sync. After a crash, the entries of this period have no digests. */
 const DIGESTS_EVERY_MS = 250;
 const DIGESTS_PER_COMMAND = 10_000;
 const MIGRATE_AGAIN_MS = 60_000;
-/** The leader warns of a date that is so far ahead of its clock, and repeats that. */
+/** The leader warns, repeatedly, when the machines' date is this far ahead of its clock. */
 const DATE_WARNING = { aheadMs: 60_000, againMs: 600_000 };
 
 type Versions = ReadonlyMap<ByteString, number>;
@@ -37,7 +37,7 @@ export class MachineTasks {
     return this.#digestsDue(time) ?? this.#plans();
   }
 
-  /** The date never goes back, so a clock that was ahead once holds up all schedules. */
+  /** The date never decreases, so a clock that was once ahead delays all schedules. */
   #checkDate(time: number): void {
     const { machines, dates } = this.#state();
     const aheadMs = machines.lastDate - (time + dates.origin);
@@ -46,7 +46,7 @@ export class MachineTasks {
     machines.observer?.dateIsAhead(aheadMs);
   }
 
-  /** The command that converts a machine to a version that all members have, if that works. */
+  /** The command that migrates a machine to a version that all members have, if a dry run works. */
   migration(time: number, cluster: { readonly machines?: Versions }): Uint8Array | undefined {
     const state = this.#state();
     const { machines, level } = state;

@@ -62,7 +62,7 @@ class ChangeReader {
   readonly revisions: PastRevision[] = [];
   readonly #state: RegistryState;
   readonly #range: KeyRange;
-  /** Whether entries of maps and tables, events and timers are wanted, too. */
+  /** Whether map entries, table entries, events and timers are included too. */
   readonly #isWhole: boolean;
   readonly #budget = new ScanBudget(MAX_QUERY_SCANNED, false);
   readonly #lockBudget = new ScanBudget(MAX_QUERY_SCANNED, false);
@@ -79,13 +79,14 @@ class ChangeReader {
     this.#locks = new LockHistory(state, this.#lockBudget);
   }
 
-  /** Adds a revision if anything in it is wanted. Returns false when there is no room for it. */
+  /** Adds a revision if it has matching changes. Returns false if it does not fit in the page. */
   read(revision: number): boolean {
     if (this.#budget.spent || this.#lockBudget.spent || this.#bytesLeft <= 0) return false;
     const { history } = this.#state.store;
     const all = history.at(revision)!;
     const { changes, left } = this.#changesOf(all, revision);
-    // A revision is cut only where a page begins with it: otherwise the next page can have it all.
+    // Only a page's first revision is truncated. A later one moves to the next page, where it may
+    // fit.
     const isFirst = !this.#hasBegun;
     this.#hasBegun = true;
     if (left > 0 && !isFirst) return false;
@@ -113,7 +114,7 @@ class ChangeReader {
     return findSessions(this.#state, new Set([...this.#named].filter(isShown)));
   }
 
-  /** `left`: the number of places in queues that were not looked at. */
+  /** `left` is the number of changed lock queue entries that were not processed. */
   #changesOf(all: Changes, revision: number): { changes: PastChange[]; left: number } {
     const { locks } = this.#state.store;
     const changes: PastChange[] = [];

@@ -48,14 +48,14 @@ export function* countAtRevision(
   return { count, next: undefined };
 }
 
-/** Whether the query is for the same keys, or for what a page at either end has left of them. */
+/** Whether the query covers the same range, or the remainder after a page from either end. */
 function isNarrowedBy(known: KnownCount, { start, end, revision }: RangeQuery): boolean {
   if (known.revision !== revision) return false;
   if (known.end === end) return known.start <= start;
   return known.start === start && end !== undefined && (known.end === undefined || end < known.end);
 }
 
-/** Subtracts the page from the count before it. Undefined if the index takes less work. */
+/** Subtracts the page from the previous count. Undefined if using the index is cheaper. */
 function* countByDifference(
   state: RegistryState,
   query: RangeQuery,

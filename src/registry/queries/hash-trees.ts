@@ -13,9 +13,9 @@ import {
 import type { QueryResponse } from '../schema/query-types.ts';
 import type { ByteString } from '../schema/basics.ts';
 
-/** An answer ends before the name that would exceed this; it has at least one. */
+/** A response ends before the name that would exceed this size, but has at least one name. */
 const MAX_RESPONSE_BYTES = 512 * 1024;
-/** The size of a hash in an answer, without its name. */
+/** The size of a hash in a response, without its name. */
 const HASH_BYTES = 16;
 /** The length of a path with a prefix and a sub-prefix, whose children are keys. */
 const WHOLE_PATH = 2;
@@ -23,7 +23,7 @@ const WHOLE_PATH = 2;
 type Children = TreeState | readonly NamedHash[];
 const NONE: readonly NamedHash[] = [];
 
-/** Answers from this replica's own tree. */
+/** Serves a query from this replica's own tree. */
 export function runTreeQuery({ store, tree }: RegistryState, query: TreeQuery): QueryResponse {
   const rule = faultOf(query);
   if (rule !== undefined) return checkLimits('invalid-argument', rule);
@@ -61,7 +61,7 @@ function faultOfBucket(bucket: number): string | undefined {
   return `buckets and segments count from 0 to ${TREE_BUCKETS - 1}, not ${bucket}`;
 }
 
-/** The hashes that a ready tree returns, or the state that keeps it from answering. */
+/** The hashes that a ready tree returns, or the tree state that prevents the query. */
 function hashesOf(tree: HashTree, query: TreeQuery, locked: boolean): Children {
   if (query.type === 'resetTree') return NONE;
   const node = tree.find(query.path);
@@ -94,7 +94,7 @@ function afterOf(query: TreeQuery): ByteString | undefined {
   return query.type === 'treeKeys' ? query.after : undefined;
 }
 
-/** The hashes with names above `after`, as many as fit into an answer. */
+/** The hashes with names above `after`, as many as fit into a response. */
 function pageOf(
   all: readonly NamedHash[],
   after: ByteString | undefined,

@@ -1,6 +1,6 @@
 /**
- * Limits the length of keys, names and bounds in queries to that of keys that can exist. A key that
- * does exist may be longer, if the limit was lowered. Also limits the length of an answer.
+ * Limits the length of keys, names and bounds in queries to that of keys that can exist. An
+ * existing key may be longer, if the limit was lowered. Also limits the size of a response.
  */
 import { FIRST_LEVEL, limitFields, MIB } from '../../base/index.ts';
 import { placeInKey } from '../schema/lock-queue-keys.ts';
@@ -10,17 +10,15 @@ import type { RegistryState } from '../state.ts';
 import type { KeyRange, RegistryError } from '../schema/types.ts';
 import type { ByteString } from '../schema/basics.ts';
 
-/** A page of an answer ends before the item that would exceed this; it has at least one. */
+/** A response page ends before the item that would exceed this size, but has at least one item. */
 export const MAX_PAGE_BYTES: number = MIB;
 
-/** The most bytes that a reserved key has beside the client's key: a kind, a name and numbers. */
+/** The most bytes that a reserved key adds to the client's key: a kind, a name and numbers. */
 const AROUND_KEY_BYTES = MAX_NAME_BYTES + 25;
 
 type IsThere = (key: ByteString) => boolean;
 
-/**
- * For queries and watches. Returns a refusal when one of the range's bounds is too long for a key.
- */
+/** For queries and watches. Returns an error if a bound of the range is too long for a key. */
 export function checkBounds(state: RegistryState, range: KeyRange): RegistryError | undefined {
   if (isShort(state, range)) return undefined;
   return checkLongRange(state, range, (key) => state.store.find(key) !== undefined);
@@ -76,8 +74,8 @@ function isBeyond(bound: ByteString, maxKeyBytes: number, isThere: IsThere): boo
 }
 
 /**
- * Transactions and watches name a place in a lock's queue by `queueKey`, which is longer than the
- * lock's name.
+ * Transactions and watches name a lock queue entry by `queueKey`, which is longer than the lock's
+ * name.
  */
 function lengthWithoutPlace(key: ByteString): number {
   return placeInKey(key)?.name.length ?? key.length;

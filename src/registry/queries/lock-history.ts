@@ -7,7 +7,7 @@ import type { RegistryState } from '../state.ts';
 import type { ChangeType, PastChange } from '../schema/past-types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 
-/** Rebuilding a queue, and each place in it, takes this many times as long as visiting a key. */
+/** Rebuilding a queue, and each entry in it, costs this many times as much as visiting a key. */
 export const PLACE_UNITS = 10;
 
 /** A lock's queue after the last revision that was read, and the places in it. */
@@ -18,9 +18,9 @@ interface PastQueue {
 }
 
 /**
- * Tells what the changes of places in queues meant for locks: a lock also passes to the next
- * session when a place before it goes. Revisions are read from newer to older ones, without gaps,
- * so each queue is rebuilt from history once and then follows the changes backwards.
+ * Derives lock events from the changes of queue entries: a lock also passes to the next session
+ * when an earlier entry is removed. Revisions are read from newest to oldest, without gaps, so each
+ * queue is rebuilt from history once and then updated by undoing the changes.
  */
 export class LockHistory {
   readonly #state: RegistryState;
@@ -33,9 +33,9 @@ export class LockHistory {
   }
 
   /**
-   * `changed`: all changes of places in a revision. `wants` selects locks by their names. Ends
-   * after `limit` changes, or when the budget is spent. `left` is the number of wanted places in
-   * the remaining locks.
+   * `changed` holds all changes of queue entries in a revision. `wants` selects locks by name.
+   * Stops after `limit` changes, or when the budget is spent. `left` is the number of selected
+   * changes in the remaining locks.
    */
   changes(
     changed: readonly KeyVersion[],
@@ -83,7 +83,7 @@ export class LockHistory {
   }
 }
 
-/** The places that went, then those that came or were granted. */
+/** The changes between two queues: first removed places, then added or granted ones. */
 function compare(
   before: LockQueue,
   after: LockQueue,
@@ -114,7 +114,7 @@ function compare(
   return changes;
 }
 
-/** The place stays for its lock-delay only. */
+/** Whether the place remains only because of its lock-delay. */
 function isDelayed({ entry }: QueuePlace): boolean {
   return entry.latest.expiresAt !== undefined;
 }

@@ -13,7 +13,7 @@ const MAX_SHOWN_HOLDERS = 16;
 /** The assumed size of an entry, without its name and metadata. */
 const ENTRY_BYTES = 64;
 
-/** Knowledge of sessions that only the leader has. */
+/** Information about sessions that only the leader has. */
 export interface Leases {
   /** The latest known cluster time in ms; never in the future. */
   readonly now: number;
@@ -77,8 +77,8 @@ export function lockPlace(
 
 /**
  * Whether a place waits, holds the lock or is gone. `waits` can change to `held` or `gone`, and
- * `held` to `gone`, but never back. So `held` and `gone` are true events even when this replica
- * lags. A place that stays for its lock-delay only is gone for its session.
+ * `held` to `gone`, but never back. So `held` and `gone` report real events even when this replica
+ * lags. A place that remains only for its lock-delay counts as gone for its session.
  */
 export function standingOf(
   state: RegistryState,
@@ -112,7 +112,8 @@ export function listLocks(
     return page.add(info, sizeOf(info));
   });
   const { items: locks, more } = page;
-  // The time only tells how old places are. A follower's own time stands still between entries.
+  // The time only serves to compute the age of places. A follower's own time advances only with log
+  // entries.
   return { type: 'locks', revision: store.revision, time: state.clock.present(time), locks, more };
 }
 
@@ -121,7 +122,7 @@ export function timeOf(state: RegistryState, leases: Leases): number {
   return Math.max(state.store.time, leases.now);
 }
 
-/** The approximate size of a lock in an answer. */
+/** The approximate size of a lock in a response. */
 export function sizeOf({ name, holders }: LockInfo): number {
   return holders.reduce(
     (size, { metadata }) => size + ENTRY_BYTES + metadata.length,

@@ -1,26 +1,24 @@
 import { MAX_PAGE_BYTES } from './key-limits.ts';
 
-/**
- * One page of an answer. It ends before the item that would exceed a limit, and has at least one.
- */
+/** One response page. It ends before the item that would exceed a limit, but has at least one. */
 export class Page<Item> {
   readonly items: Item[] = [];
-  /** Whether an item found no room. */
+  /** Whether an item did not fit. */
   more = false;
   readonly #limit: number;
   #bytesLeft = MAX_PAGE_BYTES;
 
-  /** `limit`: the greatest number of items; 0 for any. */
+  /** `limit` is the maximum number of items; 0 for no limit. */
   constructor(limit: number) {
     this.#limit = limit === 0 ? Infinity : limit;
   }
 
-  /** Whether it has as many items as it may have. */
+  /** Whether the page has reached its item limit. */
   get isFull(): boolean {
     return this.items.length >= this.#limit;
   }
 
-  /** Returns whether there was room for the item. */
+  /** Returns whether the item fit. */
   add(item: Item, bytes: number): boolean {
     this.#bytesLeft -= bytes;
     this.more = this.isFull || (this.#bytesLeft < 0 && this.items.length > 0);

@@ -18,7 +18,7 @@ import type { ByteString, Revision } from '../schema/basics.ts';
 
 type QueryOf<Type extends PastQuery['type']> = Extract<PastQuery, { type: Type }>;
 
-/** History does not say how much time was left to a session. */
+/** History does not record how much time a session had left. */
 function noLeases(now: number): Leases {
   return { now, remainingMs: () => undefined };
 }
@@ -79,7 +79,7 @@ export function queueOf(name: ByteString, places: Iterable<QueuePlace>): LockQue
   return queue;
 }
 
-/** The place that a record stood for. */
+/** The place that a stored version represents. */
 export function placeIn(version: KeyVersion): QueuePlace {
   const { terms } = readStoredTerms(version.stored);
   return placeOf(new KeyEntry(version), sessionOfPlace(version.key), terms);

@@ -1,4 +1,4 @@
-/** Sessions at an earlier revision, and those that made changes. */
+/** Queries for the sessions at an earlier revision, and for the sessions that made changes. */
 import { MAX_PAGE_BYTES } from './key-limits.ts';
 import { checkRevision, resolveRevision, timeOfRevision } from './revision-times.ts';
 import { Page } from './page.ts';
@@ -20,7 +20,7 @@ export function sizeOfSession({ label, metadata }: Pick<Session, 'label' | 'meta
   return SESSION_BYTES + label.length + metadata.length;
 }
 
-/** Those of the sessions that this replica knows, as many as there is room for in an answer. */
+/** Looks up the sessions that this replica knows, as many as fit in a response. */
 export function findSessions(state: RegistryState, ids: ReadonlySet<SessionId>): PastSession[] {
   const sessions: PastSession[] = [];
   let bytesLeft = MAX_PAGE_BYTES;
@@ -34,7 +34,7 @@ export function findSessions(state: RegistryState, ids: ReadonlySet<SessionId>):
   return sessions;
 }
 
-/** Whether a login may see a session, open or ended: one of its own user, or any with the right. */
+/** Whether a login may see an open or ended session: its user's own, or any with `sessions`. */
 export function maySeeSession(
   { store, ended, rights }: RegistryState,
   login: number,
@@ -46,7 +46,7 @@ export function maySeeSession(
   return user !== GUEST && (store.sessions.get(id) ?? ended.get(id))?.owner === user;
 }
 
-/** Tells which session made each revision. */
+/** Returns the session that made each revision. */
 export function authors(
   state: RegistryState,
   { revisions }: Extract<PastQuery, { type: 'authors' }>,
@@ -60,13 +60,13 @@ export function authors(
   return { type: 'authors', revision: state.store.revision, authors: found, sessions };
 }
 
-/** Who made a revision, as far as this replica knows it. */
+/** The session or user that made a revision, as far as this replica knows it. */
 function actorOf({ store }: RegistryState, revision: Revision): Actor {
   const changes = store.history.at(revision);
   return changes === undefined ? 0 : changeAt(changes, 0).actor;
 }
 
-/** Tells which users own sessions or made revisions, as far as this replica knows them. */
+/** Returns the users that own sessions or made revisions, as far as this replica knows them. */
 export function owners(
   state: RegistryState,
   { sessions, revisions }: Extract<PastQuery, { type: 'owners' }>,
@@ -139,7 +139,7 @@ export function pastSessions(
   return { type: 'pastSessions', revision: store.revision, sessions: page.items, more: page.more };
 }
 
-/** Both kinds of sessions together, by id. */
+/** Merges open and ended sessions, ordered by id. */
 function* inOrder(open: Iterable<Session>, gone: readonly Ended[]): Generator<PastSession> {
   let next = 0;
   for (const session of open) {

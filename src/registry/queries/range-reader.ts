@@ -26,8 +26,8 @@ export class RangeReader {
   #isReleased = false;
 
   /**
-   * @param revisions those of all queries that it will read
-   * @param isCurrent false once a snapshot has replaced the state
+   * @param revisions the revisions of all queries that it will serve
+   * @param isCurrent returns false once a snapshot has replaced the state
    */
   constructor(state: RegistryState, revisions: readonly Revision[], isCurrent: () => boolean) {
     this.revision = state.store.revision;
@@ -66,7 +66,7 @@ export class RangeReader {
     return (yield* countAtRevision(this.#state, ...this.#fixed(query))).count;
   }
 
-  /** For a reader that was opened at the compact revision. */
+  /** Resumes a watch. The reader must have been opened at the compact revision. */
   resume(watch: OutdatedWatch): Steps<Resumption | undefined> {
     return findResumption(this.#state, watch, this.#oldest);
   }

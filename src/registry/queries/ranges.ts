@@ -13,7 +13,7 @@ import type { ByteString, Revision } from '../schema/basics.ts';
 /** The assumed size of a record, without its key and value. */
 export const RECORD_BYTES = 64;
 
-/** How large an answer may be, and how many keys may be visited for it. */
+/** How large a response may be, and how many keys may be visited for it. */
 export interface ReadAllowance {
   readonly bytes: number;
   readonly budget: ScanBudget;
@@ -38,7 +38,7 @@ export interface RangeCount {
   readonly next: ByteString | undefined;
 }
 
-/** The bytes of an answer that a record takes. */
+/** The bytes that a record takes in a response. */
 export function bytesOfRead(record: KeyVersion): number {
   return RECORD_BYTES + record.key.length + record.valueLength + record.node.length;
 }
@@ -48,15 +48,12 @@ export function checkKeyRange({ start, end }: KeyRange): RegistryError | undefin
   return checkLimits('invalid-argument', 'the end of a range must not be before its start');
 }
 
-/** Returns a refusal when the range is invalid or its revision cannot be read. */
+/** Returns an error if the range is invalid or its revision cannot be read. */
 export function checkRange(state: RegistryState, query: RangeQuery): RegistryError | undefined {
   return checkRevision(state, query.revision) ?? checkKeyRange(query);
 }
 
-/**
- * Reads the records of a range. If the range asks for the latest revision, changes under way are
- * included.
- */
+/** Reads the records of a range. A read of the latest revision includes pending changes. */
 export function* readRange(
   state: RegistryState,
   query: RangeQuery,
@@ -80,7 +77,7 @@ export function* readRange(
     const next = yield* scanInSteps(state, query, query.revision, allowance.budget, take);
     return { views, more: more || next !== undefined, bytes, next };
   }
-  // The one after the last shows that there are more.
+  // One extra record shows whether there are more.
   const wanted = Math.min(limit, Math.max(1, Math.floor(allowance.bytes / RECORD_BYTES))) + 1;
   const size = (found: KeyVersion): number =>
     bytesOfRead(found) - (query.keysOnly ? found.valueLength : 0);
@@ -93,7 +90,7 @@ export function* readRange(
   return { views, more: next !== undefined, bytes, next };
 }
 
-/** Ends a scan in key order with the record that follows once so many bytes were found. */
+/** Stops a scan in key order one record after this many bytes were found. */
 interface SizeLimit {
   readonly bytes: number;
   readonly size: (record: KeyVersion) => number;
@@ -137,7 +134,7 @@ export function* firstRecords(
   return { records: yield* found.sorted(), next };
 }
 
-/** Counts for a transaction, with its changes under way. */
+/** Counts for a transaction, including its pending changes. */
 export function* countRange(
   state: RegistryState,
   query: RangeQuery,
@@ -162,7 +159,7 @@ export function* countByScan(
 
 /**
  * Charges the budget for a range that a transaction will read. Counts from the index are free, and
- * so are plain ranges (see `isPlainRange`), which the size of the answer limits.
+ * so are plain ranges (see `isPlainRange`), which the size of the result limits.
  */
 export function* spendOnRange(
   state: RegistryState,
@@ -180,7 +177,7 @@ export function* spendOnRange(
   );
 }
 
-/** Whether a transaction reads all keys in their order, or from level 4 on in the reverse one. */
+/** Whether the range is an unfiltered read in key order, or from level 4 on in reverse order. */
 export function isPlainRange({ level }: RegistryState, { select }: RangeQuery): boolean {
   if (select === undefined) return true;
   return level >= SIZES_FIRST_LEVEL && isByKey(select) && !select.countOnly && !hasFilter(select);

@@ -1,4 +1,4 @@
-/** Finds the result of a range in history, if it consists of the keys that changed last. */
+/** Serves a range query from history, if its result consists of the most recently changed keys. */
 import { changeAt, changeCount } from '../store/history.ts';
 import { isDueAt, type KeyVersion } from '../store/key-version.ts';
 import { isByKey, matches } from './ordering.ts';
@@ -7,9 +7,9 @@ import { ITEMS_PER_STEP, sortByKey, type Steps } from '../steps.ts';
 import type { RangeQuery } from '../schema/types.ts';
 
 /**
- * Returns versions of the range in key order, among which are its first `wanted`. That works for a
- * lower bound of revisions, and for the newest revisions first. Returns undefined if history is
- * too short, or if a scan of the range costs less.
+ * Returns versions in key order that include the range's first `wanted`. This works for queries
+ * with a minimum revision, and for those sorted by descending revision. Returns undefined if
+ * history is too short, or if scanning the range is cheaper.
  */
 export function* recentVersions(
   { store, compaction }: RegistryState,

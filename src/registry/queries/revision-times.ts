@@ -7,7 +7,7 @@ import type { QueryResponse } from '../schema/query-types.ts';
 import type { RegistryError } from '../schema/types.ts';
 import type { Revision } from '../schema/basics.ts';
 
-/** Returns a refusal when a revision cannot be read; 0 stands for the latest. */
+/** Returns an error if a revision cannot be read; 0 means the latest. */
 export function checkRevision(
   { store, compaction }: RegistryState,
   revision: Revision,

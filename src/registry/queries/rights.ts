@@ -10,7 +10,7 @@ import type { RegistryError } from '../schema/types.ts';
 
 const NO_BYTES = new Uint8Array(0);
 
-/** Answers who asks, and what rights there are. What logins are checked by is never shown. */
+/** Returns the caller's identity and the permissions. Secrets and verifiers are never included. */
 export function shownRights(
   { rights, store, clock, loginEnds }: RegistryState,
   now: number,

@@ -5,8 +5,7 @@ import type { KeyRange } from '../schema/types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 
 /**
- * After visiting this many keys, a query returns what it has, so that other requests get their
- * turn.
+ * After visiting this many keys, a query returns a partial result, so that other requests can run.
  */
 export const MAX_QUERY_SCANNED = 100_000;
 
@@ -51,7 +50,7 @@ export class ScanBudget {
   }
 }
 
-/** For scans that something else bounds. */
+/** For scans that are bounded in another way. */
 export const UNLIMITED: ScanBudget = new ScanBudget(Infinity, false);
 
 export interface ScannedRange extends KeyRange {
@@ -60,9 +59,9 @@ export interface ScannedRange extends KeyRange {
 }
 
 /**
- * Passes the keys of a range as of `revision` (0: now, with the changes under way) to `take`, in
- * key order, until that returns false. When the budget is spent, returns the first key that was not
- * visited; the first key of the range is always visited. It pauses after some units of work.
+ * Passes the keys of a range as of `revision` (0: now, with pending changes) to `take`, in key
+ * order, until that returns false. When the budget is spent, returns the first key that was not
+ * visited; the first key of the range is always visited. It yields after some units of work.
  *
  * With a replicated budget, all replicas at the same log index spend the same. So a deleted key
  * counts only while it is in readable history: each replica removes it at its own pace after that.

@@ -10,7 +10,7 @@ import { openSession } from './past-sessions.ts';
 
 /** The assumed size of a name, without its bytes. */
 const NAME_BYTES = 8;
-/** At most this many names are in one answer. */
+/** The maximum number of names in one response. */
 const MAX_NAMES = 8192;
 
 export function sessionWithKeys(
@@ -41,8 +41,8 @@ export function sessionWithKeys(
 }
 
 /**
- * The first names behind `after`, in order. A session may own very many keys, which have no order,
- * so only as many as an answer can have are ever sorted.
+ * The first names after `after`, in order. A session may own very many keys, which are unordered,
+ * so the list is repeatedly sorted and trimmed to what a response can hold.
  */
 function namesBehind(
   { store }: RegistryState,
@@ -50,7 +50,7 @@ function namesBehind(
   after: ByteString,
 ): { readonly names: readonly ByteString[]; readonly more: boolean } {
   let names: ByteString[] = [];
-  /** Names from here on have no room. */
+  /** Names from this one on do not fit. */
   let end: ByteString | undefined;
   for (const { key, latest } of keys) {
     if (key <= after || key < FIRST_CLIENT_KEY || store.locks.isPlace(latest)) continue;

@@ -9,8 +9,7 @@ import { ScanBudget, scanInSteps } from './scan.ts';
 
 /**
  * Returns undefined if the watch may have lost an event.
- *
- * @param pinned the compact revision when the steps began, from which on history must be pinned
+ * @param pinned the compact revision when the steps began; history must be pinned from there on
  */
 export function* findResumption(
   state: RegistryState,
@@ -19,7 +18,7 @@ export function* findResumption(
 ): Steps<Resumption | undefined> {
   const { start, end, from, wantsPuts } = watch;
   if (from <= state.compaction.deletes.knownAfter) return undefined;
-  // Clients of Go resume at the revision that they have seen, not behind it. Its puts are known.
+  // Go clients resume at the last revision they saw, not after it. Its puts are still known.
   const events: KeyEvent[] = [];
   let [hasLostPut, hasOldKey] = [false, false];
   yield* scanInSteps(state, watch, pinned, new ScanBudget(Infinity, false), (record) => {
@@ -39,7 +38,10 @@ export function* findResumption(
   return { next, payload: events.length === 0 ? undefined : payload };
 }
 
-/** A watch that began at the oldest revision would be overtaken by the next compaction. */
+/**
+ * Skips to the range's next change. A watch that began at the oldest revision would be overtaken by
+ * the next compaction.
+ */
 function* nextChange(
   { store }: RegistryState,
   { start, end }: KeyRange,

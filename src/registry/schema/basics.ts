@@ -1,4 +1,4 @@
-/** The types that the rest of the registry's language is built from. */
+/** The basic types of the registry's schema. */
 import type { Brand } from '../../base/index.ts';
 
 export type ByteString = string;
@@ -11,8 +11,8 @@ export type Revision = Brand<number, 'Revision'>;
 export type SessionId = Brand<number, 'SessionId'>;
 export const NO_SESSION: SessionId = 0 as SessionId;
 /**
- * Names a session by a number of 64 bits, which its client may have chosen: 16 lowercase hex
- * digits. See `lease-id.ts`.
+ * A 64-bit name for a session, as 16 lowercase hex digits. The client may have chosen it. See
+ * `lease-id.ts`.
  */
 export type LeaseId = Brand<string, 'LeaseId'>;
 

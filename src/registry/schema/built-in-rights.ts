@@ -1,12 +1,12 @@
 import type { Role } from './rights-types.ts';
 
-/** The login of those who have not logged in, and the id of their user. */
+/** The login and the user id of anonymous clients. */
 export const GUEST = 0;
-/** The login of nodes and of programs around embedded nodes, and the id of their user. */
+/** The login and the user id of nodes, and of the programs that embed them. */
 export const NODE = 1;
 /** A certificate login whose name begins with this matches common names only. */
 export const COMMON_NAME_PREFIX = 'CN=';
-/** The role that has all rights. It is built in and never changes. */
+/** The role that has all permissions. It is built in and never changes. */
 export const ROOT: Role = {
   id: 1,
   name: 'root',

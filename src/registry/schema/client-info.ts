@@ -42,7 +42,7 @@ const Field = { name: 1, host: 2, pid: 3, address: 4 } as const;
  * metadata, and the registry stores both kinds alike.
  */
 export function encodeSessionMetadata({ client, metadata }: SessionMetadata): Uint8Array {
-  // An empty description keeps metadata that begins like one from being taken for one.
+  // User metadata that begins with the mark gets an empty description, so it is not misread as one.
   if (client === undefined && !isMarked(metadata)) return metadata;
   const fields = new FieldWriter();
   if (client !== undefined) {
@@ -57,7 +57,7 @@ export function encodeSessionMetadata({ client, metadata }: SessionMetadata): Ui
   return writer.bytes(fields.finish()).raw(metadata).finish();
 }
 
-/** Never throws: bytes that are no description are the user's metadata. */
+/** Never throws: bytes that are not a valid description count as the user's metadata. */
 export function decodeSessionMetadata(stored: Uint8Array): SessionMetadata {
   if (!isMarked(stored)) return { metadata: stored };
   try {

@@ -1,6 +1,6 @@
 /**
  * Converts between cluster time and dates. Cluster time stands still while there is no leader, so
- * its distance from a clock on the wall grows in steps.
+ * its offset from the wall clock grows in steps.
  */
 
 /** Up to the cluster time `until`, in ms, dates are `origin` ms above cluster time. */
@@ -10,9 +10,9 @@ export interface ClockStep {
 }
 
 /**
- * Returns ms since 1970. `steps` are in order; after the last one its distance goes on. Without any
- * the result is the cluster time itself. A later time never has an earlier date: where a clock was
- * behind the one before, dates stand still until it has caught up.
+ * Converts a cluster time to ms since 1970. `steps` are in order, and the offset of the last one
+ * also applies after it. Without steps, the result is the cluster time itself. Dates never
+ * decrease: if a clock was behind the previous one, dates stand still until it has caught up.
  */
 export function dateOf(steps: readonly ClockStep[], time: number): number {
   let reached = 0;
@@ -26,7 +26,7 @@ export function dateOf(steps: readonly ClockStep[], time: number): number {
 
 /** Returns the last cluster time with this date, in ms since 1970, or with an earlier one. */
 export function timeAt(steps: readonly ClockStep[], date: number): number {
-  // Between the end of a step and the beginning of the next one cluster time stood still.
+  // Cluster time stood still between the end of one step and the beginning of the next.
   const next = steps.findIndex((_, i) => i > 0 && date < dateOf(steps, steps[i - 1]!.until + 1));
   const last = steps.at(next === -1 ? -1 : next - 1);
   if (last === undefined) return date;

@@ -11,29 +11,29 @@ import {
 import { LONGEST_KEY_BYTES } from './reserved-keys.ts';
 
 /**
- * Limits that `apply` enforces. They are part of the replicated state: the log sets them, and the
- * last ones it set are in force. `registry.limits` changes those of a running cluster.
+ * Limits that `apply` enforces. They are part of the replicated state: log entries set them, and
+ * the latest values are active. `registry.limits` changes them in a running cluster.
  */
 export interface RegistryLimits {
-  /** The size of a key, and of the name of a lock. */
+  /** The maximum size of a key or a lock name. */
   readonly maxKeyBytes: number;
-  /** The size of a value. A key and a value together have to fit in `maxCommandBytes`. */
+  /** The maximum size of a value. A key and its value together must fit in `maxCommandBytes`. */
   readonly maxValueBytes: number;
-  /** The size of a label, a reason, a node name, and the metadata of a session or a lock. */
+  /** The maximum size of a label, a reason, a node name, or the metadata of a session or lock. */
   readonly maxLabelBytes: number;
-  /** The number of open sessions. Opening one more fails with `overloaded`. */
+  /** The maximum number of open sessions. Opening one more fails with `overloaded`. */
   readonly maxSessions: number;
   /**
-   * The number of edges (connections to table entries) and unacknowledged notices of one session.
-   * One more fails with `overloaded`.
+   * The maximum number of edges (connections to table entries) and unacknowledged notices per
+   * session. One more fails with `overloaded`.
    */
   readonly maxSessionEdges: number;
   /**
-   * The number of entries and edges of one table. Dropping a table removes them all in one
-   * revision, which at the default takes some tenths of a second on every node.
+   * The maximum number of entries and edges per table. Dropping a table removes them all in one
+   * revision, which at the default takes a few tenths of a second on every node.
    */
   readonly maxTableRecords: number;
-  /** The number of entries of one map. Dropping a map removes them all in one revision. */
+  /** The maximum number of entries per map. Dropping a map removes them all in one revision. */
   readonly maxMapEntries: number;
   /** The shortest TTL of a session. It is at most `maxSessionTtlMs`. */
   readonly minSessionTtlMs: number;
@@ -41,62 +41,68 @@ export interface RegistryLimits {
   readonly maxSessionTtlMs: number;
   /** The longest TTL of a key. */
   readonly maxTtlMs: number;
-  /** The longest `lockDelay`: how long a lock stays taken after its holder's session expired. */
+  /** The longest `lockDelay`: how long a lock stays held after its holder's session expires. */
   readonly maxLockDelayMs: number;
   /**
-   * The time for which `verify` keeps hash trees locked, and history for them, after the last lock
-   * or update.
+   * How long the hash trees that `verify` uses stay locked after the last lock or update. History
+   * is retained for them during that time.
    */
   readonly maxTreeLockMs: number;
   /**
-   * The number of compares and operations of one transaction, in both branches and in nested
-   * transactions. It also limits the keys that state machines change in one command.
+   * The maximum number of compares and operations per transaction, counting both branches and
+   * nested transactions. It also limits the keys that state machines change in one command.
    */
   readonly maxTxnOps: number;
-  /** The depth to which transactions may be nested, the outermost included. */
+  /** The maximum nesting depth of transactions, counting the outermost one. */
   readonly maxTxnDepth: number;
-  /** The number of keys that one transaction may delete by prefix or range. */
+  /** The maximum number of keys that one transaction may delete by prefix or range. */
   readonly maxTxnDeletes: number;
   /**
-   * The number of keys that one transaction may visit in compares of ranges, in range deletes, and
-   * in ranges that are sorted, filtered, counted or read at an earlier revision. Deleted keys count
-   * while history still holds them.
+   * The maximum number of keys that one transaction may scan in range compares, in range deletes,
+   * and in ranges that are sorted, filtered, counted or read at an earlier revision. Deleted keys
+   * count while history still holds them.
    */
   readonly maxTxnScanned: number;
   /**
-   * The size of the keys and values that one transaction may read, or get back from its deletes. It
-   * also limits what state machines write in one command.
+   * The maximum size of the keys and values that one transaction may read, or return from its
+   * deletes. It also limits what state machines write in one command.
    */
   readonly maxTxnReadBytes: number;
-  /** The number of unacknowledged writes of one session. Their results are kept for retries. */
+  /**
+   * The maximum number of unacknowledged writes per session. Their results are cached to
+   * deduplicate retries.
+   */
   readonly maxWindow: number;
   /**
-   * The size of the results that are kept for one session. Above it, the writes of the session are
-   * rejected until it acknowledges some.
+   * The maximum size of the cached results per session. Above it, the session's writes are rejected
+   * until it acknowledges some results.
    */
   readonly maxWindowBytes: number;
-  /** The number of revisions that history keeps for watches and reads of the past. */
+  /** The maximum number of revisions that history keeps for watches and reads of the past. */
   readonly historyRevisions: number;
-  /** The age of the revisions that history keeps, in cluster time. */
+  /** The maximum age of the revisions that history keeps, in cluster time. */
   readonly historyMs: number;
-  /** The size of the keys and values in history. The tightest of its three limits applies. */
+  /**
+   * The maximum size of the keys and values in history. The tightest of the three history limits
+   * applies.
+   */
   readonly historyBytes: number;
   /**
-   * The size of each state machine beside the registry, as JSON. A command that would make it
-   * larger fails with `state-full`.
+   * The maximum size of each state machine that runs beside the registry, as JSON. A command that
+   * would exceed it fails with `state-full`.
    */
   readonly maxMachineBytes: number;
-  /** The size of the result of one command of a state machine. */
+  /** The maximum size of the result of one state machine command. */
   readonly maxMachineResultBytes: number;
-  /** The number of timers that one state machine has set. One more fails with `overloaded`. */
+  /** The maximum number of pending timers per state machine. One more fails with `overloaded`. */
   readonly maxMachineTimers: number;
 }
 
 /** The memory that the smallest member has for the state. */
 export interface MemoryLimit {
-  /** In the heap of JavaScript. */
+  /** The limit for the JavaScript heap. */
   readonly heapBytes: number;
-  /** Together with the values that lie outside of the heap. */
+  /** The limit for the heap and the off-heap values together. */
   readonly totalBytes: number;
 }
 
@@ -107,8 +113,8 @@ interface LimitDeclaration {
    */
   readonly level: number;
   /**
-   * The value until the first `setLimits` in the log. It never changes: with another number, this
-   * release would replay an old log to another state than the release that wrote it.
+   * The value until the first `setLimits` in the log. Never change it: this release would then
+   * replay an old log to a different state than the release that wrote it.
    */
   readonly initial: number;
   /** The value that nodes propose from level 2 on, if it is not the initial one. */
@@ -123,7 +129,7 @@ function limit(declared: LimitDeclaration): ClusterLimit {
   return { default: declared.initial, range: POSITIVE_INTEGER, ...declared };
 }
 
-/** Deeper transactions cannot be decoded, so that no input makes the decoder run out of stack. */
+/** The decoder rejects deeper transactions, so that no input can overflow its stack. */
 export const MAX_TXN_DEPTH = 32;
 
 const SECOND_MS = 1000;
@@ -162,7 +168,7 @@ export const CLUSTER_LIMIT_TABLE: Readonly<Record<keyof RegistryLimits, ClusterL
 /** The names in their stored order. */
 export const LIMIT_NAMES = Object.keys(CLUSTER_LIMIT_TABLE) as readonly (keyof RegistryLimits)[];
 
-/** The limits that every log begins under. */
+/** The limits that apply at the start of every log. */
 export const INITIAL_LIMITS: RegistryLimits = mapSettings(
   CLUSTER_LIMIT_TABLE,
   ({ initial }) => initial,

@@ -1,7 +1,7 @@
 /**
- * What clients, servers and the log share of the registry: its types, the keys of its records, and
- * the encoding of commands, queries and answers. Of the registry, clients and the protocol import
- * only this.
+ * The schema that clients, servers and the log share: the registry's types, the keys of its
+ * records, and the encoding of commands, queries and responses. Clients and the protocol import no
+ * other part of the registry.
  */
 export * from './codec/index.ts';
 export type * from './basics.ts';

@@ -1,15 +1,15 @@
 /**
- * Lease ids: a second name for sessions, of 64 bits. A client may choose it; otherwise it is
- * derived from the session's id. They are text, because numbers of JavaScript have 53 bits.
+ * Lease ids: a second, 64-bit name for sessions. A client may choose it; otherwise it is derived
+ * from the session's id. Lease ids are strings, because JavaScript numbers have 53 bits.
  */
 import type { ByteReader, ByteWriter } from '../../base/index.ts';
 import type { LeaseId, SessionId } from './basics.ts';
 
-/** The level from which on the log may name sessions by lease ids. */
+/** The first level whose log may name sessions by lease ids. */
 export const LEASES_LEVEL = 3;
 /**
- * The level from which on derived lease ids are far from the small numbers that clients choose, and
- * the ids of ended leases are replicated.
+ * The first level at which derived lease ids are far from the small numbers that clients choose,
+ * and the ids of ended leases are replicated.
  */
 export const LEASE_SPACE_LEVEL = 4;
 /** Stands for no session. */
@@ -41,13 +41,13 @@ export function derivedLease(session: SessionId, level: number): LeaseId {
   return level < LEASE_SPACE_LEVEL ? own : ((DERIVED + own.slice(1)) as LeaseId);
 }
 
-/** The only session that can have this lease id without a choice; 0 if none can. */
+/** The session whose derived lease id is `lease`; 0 if no session id gives it. */
 export function sessionDeriving(lease: LeaseId, level: number): SessionId {
   if (level < LEASE_SPACE_LEVEL) return sessionIn(lease);
   return sessionIn(lease.startsWith(DERIVED) ? (`0${lease.slice(1)}` as LeaseId) : NO_LEASE);
 }
 
-/** Below 0, 0 or above 0, as the ids differ as signed numbers. */
+/** Compares two ids as signed numbers, and returns a negative number, 0 or a positive number. */
 export function compareLeases(one: LeaseId, other: LeaseId): number {
   if (one === other) return 0;
   const isNegative = one >= FIRST_NEGATIVE;

@@ -22,8 +22,8 @@ export function sameLimits(one: RegistryLimits, other: RegistryLimits): boolean 
 }
 
 /**
- * The limits as text, one on each line, which nodes compare with each other's. Older releases do
- * not know those that it leaves out.
+ * The limits as text, one per line, which nodes compare with each other. Unused limits that older
+ * releases do not know are omitted.
  */
 export function limitsText(limits: RegistryLimits): string {
   return LIMIT_NAMES.filter((name) => !isUnused(name, limits))

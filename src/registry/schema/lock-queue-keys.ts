@@ -1,6 +1,6 @@
 /**
- * Keys of places in lock queues. At the first level they are made by `queueKey` and stand among
- * clients' keys; from the second level on they are made by `placeKey` and are reserved.
+ * The keys of lock queue entries (places). At level 1, `queueKey` makes them and they are stored
+ * among client keys. From level 2 on, `placeKey` makes them and they are reserved.
  */
 import type { ByteString, SessionId } from './basics.ts';
 import { digits, isReserved, NUMBER_DIGITS } from './reserved-keys.ts';
@@ -46,8 +46,8 @@ export function hasQueueShape(key: ByteString): boolean {
 }
 
 /**
- * Whether a key may stand for a place. A client's key can look like one of `queueKey` by chance;
- * `LockTable.isPlace` tells them apart.
+ * Whether a key may be that of a place. A client's key can look like a `queueKey` by chance;
+ * `LockTable.isPlace` distinguishes them.
  */
 export function mayBePlace(key: ByteString): boolean {
   return isPlaceKey(key) || hasQueueShape(key);

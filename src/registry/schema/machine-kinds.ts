@@ -30,7 +30,7 @@ export const QueryKind = {
   decode: 0x64,
 } as const;
 
-/** Whether a query only shows what a machine holds, which also a diverged replica does. */
+/** Whether a query only inspects a machine's contents. A diverged replica serves those too. */
 export function isInspection([kind]: Uint8Array): boolean {
   return kind === QueryKind.state || kind === QueryKind.effects || kind === QueryKind.decode;
 }

@@ -1,4 +1,4 @@
-/** State machines of users that are carried out by the registry's log. */
+/** The commands and queries of users' state machines, which share the registry's log. */
 import type { ByteString, Revision } from './basics.ts';
 
 /** What is sent to a machine. Only the machine's own code reads `body`. */
@@ -9,24 +9,21 @@ export interface MachineRequest {
   readonly body: Uint8Array;
 }
 
-/** Needs the third level. */
+/** Needs level 3. */
 export type MachineCommand = MachineRequest & {
-  /** The version of the machine without which its code cannot read `body`. */
+  /** The oldest version of the machine that can read `body`. */
   readonly needs: number;
 };
 
 /**
- * The leader puts machines in force, or newer versions of them, once every member has the code.
- * What is in force already stays.
+ * The leader activates machines, or newer versions of them, once every member has the code.
+ * Machines that are already active stay active.
  */
 export interface SetMachinesCommand extends ActiveMachines {
   readonly type: 'setMachines';
 }
 
-/**
- * An operator removes a machine for ever, with its state, its timers and its events. Needs the
- * third level.
- */
+/** An operator permanently removes a machine, with its state, timers and events. Needs level 3. */
 export interface DropMachineCommand {
   readonly type: 'dropMachine';
   readonly machine: ByteString;
@@ -43,7 +40,7 @@ export interface SchedulePlan {
   readonly error: ByteString;
 }
 
-/** What a machine did in some entries of the log: a digest for each index, in rising order. */
+/** Digests of what a machine did in some log entries: one for each index, in ascending order. */
 export interface EntryDigests {
   readonly machine: ByteString;
   readonly indexes: readonly number[];
@@ -51,14 +48,14 @@ export interface EntryDigests {
   readonly digests: readonly number[];
 }
 
-/** These need the fourth level. */
+/** These need level 4. */
 export type MachineMaintenanceCommand =
   | { readonly type: 'planSchedules'; readonly plans: readonly SchedulePlan[] }
   | { readonly type: 'checkMachines'; readonly machines: readonly EntryDigests[] }
   | { readonly type: 'migrateMachine'; readonly machine: ByteString; readonly version: number }
-  /** An operator has nodes serve a machine again that differed from the leader's digests. */
+  /** An operator accepts the state of a diverged machine, so that nodes serve it again. */
   | { readonly type: 'acceptMachine'; readonly machine: ByteString }
-  /** An operator takes the date of machines back to the leader's clock. */
+  /** An operator resets the machines' date to the leader's clock. */
   | { readonly type: 'resetMachineDate'; readonly clientDate: number };
 
 /** The machines that the log may use. */
@@ -71,7 +68,7 @@ export interface ActiveMachines {
 
 export type MachineQuery = MachineRequest;
 
-/** The result of a command, and the answer to a query. */
+/** The result of a machine's command or query. */
 export interface MachineReply {
   readonly type: 'machine';
   readonly revision: Revision;

@@ -11,7 +11,7 @@ export interface MapOptions {
 /** Names a map. With `created` above 0, only the map created at that revision is meant. */
 export interface MapRef {
   readonly map: ByteString;
-  /** If the map was dropped and created again since, the command is refused. */
+  /** If the map was dropped and created again since, the command is rejected. */
   readonly created: Revision;
 }
 
@@ -19,7 +19,7 @@ export interface MapRef {
 export type MapCommand =
   /**
    * Opens the map for the acting session. With `created` 0, a missing map is created. An existing
-   * map must have the same options, or the command is refused.
+   * map must have the same options, or the command is rejected.
    */
   | ({ readonly type: 'openMap' } & MapRef & MapOptions)
   /** Closes the map for the acting session. */
@@ -41,6 +41,6 @@ export type MapResult = {
   readonly type: 'map';
   readonly revision: Revision;
   readonly existed: boolean;
-  /** The revision at which the map was created. It tells maps apart that had the same name. */
+  /** The revision at which the map was created. It distinguishes maps that had the same name. */
   readonly created: Revision;
 };

@@ -1,5 +1,5 @@
 /**
- * Finds users, roles and certificates by a name that somebody has typed. An accented name has a
+ * Finds users, roles and certificates by a name that a person has typed. An accented name has a
  * composed and a decomposed Unicode form, and both mean the same record. Older clients can add both
  * forms as two records, so the exact spelling wins.
  */

@@ -1,15 +1,15 @@
-/** Queries about earlier moments, which history answers, and about the changes since. */
+/** Queries about earlier revisions and the changes since then. They are served from history. */
 import type { ByteString, KeyRecord, Revision, SessionId } from './basics.ts';
 import type { ClockStep } from './clock-steps.ts';
 import type { SessionEnd } from './table-types.ts';
 import type { KeyEvent, KeyRange, LockInfo, SessionInfo } from './types.ts';
 
-/** At most so many revisions or sessions are named in one query. */
+/** The maximum number of revisions or sessions that one query may name. */
 export const MAX_ASKED = 1000;
 
 /**
  * "As of `revision`" means the last moment at which that revision was the latest. `limit` is 0 for
- * no limit; the size of an answer is limited all the same.
+ * no limit, but the size of a response is always limited.
  */
 export type PastQuery =
   /** The locks that were held, by name. */
@@ -18,7 +18,7 @@ export type PastQuery =
       readonly revision: Revision;
       readonly limit: number;
     })
-  /** A lock's queue; the answer is that of `lockQueue`. */
+  /** A lock's queue. The response is that of `lockQueue`. */
   | {
       readonly type: 'pastQueue';
       readonly name: ByteString;
@@ -52,7 +52,7 @@ export type PastQuery =
     })
   /** The sessions that made these revisions: at most `MAX_ASKED`. */
   | { readonly type: 'authors'; readonly revisions: readonly Revision[] }
-  /** The users to whom these sessions belong, and who made these revisions: at most `MAX_ASKED`. */
+  /** The users that own these sessions, and that made these revisions: at most `MAX_ASKED`. */
   | {
       readonly type: 'owners';
       readonly sessions: readonly SessionId[];
@@ -72,8 +72,8 @@ export interface RevisionTime {
 }
 
 /**
- * `waits`: a session joined the queue of a lock. `left`: it left the queue before its turn came.
- * `delayed`: the holder's session ended, and the lock stays taken for its lock-delay.
+ * `waits`: a session joined the queue of a lock. `left`: it left the queue before it got the lock.
+ * `delayed`: the holder's session ended, and the lock stays held for its lock-delay.
  */
 export type ChangeType = 'put' | 'delete' | 'locked' | 'waits' | 'unlocked' | 'left' | 'delayed';
 
@@ -87,7 +87,7 @@ export interface PastChange {
   readonly session: SessionId;
   /** The fencing token, for a lock; otherwise 0. */
   readonly token: number;
-  /** The operator's reason for breaking the lock, or nothing. */
+  /** The operator's reason for breaking the lock; otherwise empty. */
   readonly reason: ByteString;
   /** The key after a put. */
   readonly record: KeyRecord | undefined;
@@ -96,18 +96,18 @@ export interface PastChange {
 export interface PastRevision extends RevisionTime {
   /** The session that sent the command; 0 for none. */
   readonly session: SessionId;
-  /** The node that received the command; nothing for what expired. */
+  /** The node that received the command; empty for an expiry. */
   readonly node: ByteString;
   readonly changes: readonly PastChange[];
-  /** The number of changes that had no room in the answer. */
+  /** The number of changes that did not fit in the response. */
   readonly omitted: number;
 }
 
-/** What this replica knows beside the replicated state. */
+/** What this replica knows in addition to the replicated state. */
 interface LocalKnowledge {
   /**
-   * Up to this revision the replica does not know which session made a revision, and which sessions
-   * have ended: it started or restored a snapshot there.
+   * The revision at which the replica started or restored a snapshot. Up to it, the replica does
+   * not know which session made a revision, or which sessions have ended.
    */
   readonly knownAfter: Revision;
   /** The node's clock at earlier cluster times. */
@@ -121,7 +121,7 @@ export type PastResponse =
       /** Cluster time in ms at which the revision that was asked for was made. */
       readonly time: number;
       readonly locks: readonly LockInfo[];
-      /** The list was cut: continue from this name. */
+      /** Set if the list was truncated: continue from this name. */
       readonly next: ByteString | undefined;
     }
   | {
@@ -147,13 +147,13 @@ export type PastResponse =
       readonly revisions: readonly PastRevision[];
       /** The sessions that the revisions name, as far as the replica knows them. */
       readonly sessions: readonly PastSession[];
-      /** The list was cut: continue before this revision. 0: history has no more. */
+      /** If the list was truncated, continue before this revision. 0 if history has no more. */
       readonly next: Revision;
     })
   | {
       readonly type: 'authors';
       readonly revision: Revision;
-      /** In the order of the question; 0 for none, and where this replica does not know it. */
+      /** In the order of the query; 0 for no session, or if this replica does not know it. */
       readonly authors: readonly SessionId[];
       /** These sessions, as far as the replica knows them. */
       readonly sessions: readonly PastSession[];
@@ -161,15 +161,15 @@ export type PastResponse =
   | {
       readonly type: 'owners';
       readonly revision: Revision;
-      /** In the order of the question, sessions first. */
+      /** In the order of the query, sessions first. */
       readonly owners: readonly SessionOwner[];
     };
 
-/** The user to whom a session belongs, or who made a revision. */
+/** The user that owns a session, or that made a revision. */
 export interface SessionOwner {
   /** 0 for a guest, and for what the replica does not know; 1 for a node. */
   readonly id: number;
-  /** '' for these, and once the user was removed. */
+  /** Empty for ids 0 and 1, and once the user was removed. */
   readonly name: ByteString;
 }
 
@@ -179,7 +179,7 @@ export interface OutdatedWatch extends KeyRange {
   readonly wantsPuts: boolean;
 }
 
-/** How a watch from a compacted revision goes on without a loss. */
+/** How a watch from a compacted revision resumes without losing events. */
 export interface Resumption {
   /** The encoded events of the watch's first revision, if it has any. */
   readonly payload: Uint8Array | undefined;

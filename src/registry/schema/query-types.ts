@@ -1,4 +1,4 @@
-/** All queries of the registry, and their answers. */
+/** All queries of the registry, and their responses. */
 import type { ByteString, LeaseId, Revision, SessionId } from './basics.ts';
 import type { RegistryLimits } from './cluster-limits.ts';
 import type { MachineQuery, MachineReply } from './machine-types.ts';
@@ -25,9 +25,7 @@ export type RegistryQuery =
       readonly name: ByteString;
       /** Only places with a higher token; 0 for all. */
       readonly after: number;
-      /**
-       * 0: no limit on their number. The answer is also cut at a size limit; `more` is set then.
-       */
+      /** 0: no limit on the count. The response is also truncated by size, which sets `more`. */
       readonly limit: number;
     }
   /** Whether one place in a lock's queue holds the lock. */
@@ -40,9 +38,7 @@ export type RegistryQuery =
       readonly type: 'locks';
       readonly start: ByteString;
       readonly end: ByteString | undefined;
-      /**
-       * 0: no limit on their number. The answer is also cut at a size limit; `more` is set then.
-       */
+      /** 0: no limit on the count. The response is also truncated by size, which sets `more`. */
       readonly limit: number;
     }
   /** Open sessions by id, with limits as above. */
@@ -58,15 +54,13 @@ export type RegistryQuery =
    */
   | {
       readonly type: 'session';
-      /** 0: the session with the lease id. */
+      /** If 0, the session is looked up by `lease`. */
       readonly session: SessionId;
       /** Not used unless `session` is 0. */
       readonly lease: LeaseId;
-      /** Only names behind this one; '' for all. */
+      /** Only names after this one; '' for all. */
       readonly after: ByteString;
-      /**
-       * 0: no limit on their number. The answer is also cut at a size limit; `more` is set then.
-       */
+      /** 0: no limit on the count. The response is also truncated by size, which sets `more`. */
       readonly limit: number;
     }
   | { readonly type: 'stats' }
@@ -81,24 +75,24 @@ export type QueryResponse =
   | {
       readonly type: 'get';
       readonly revision: Revision;
-      /** Cluster time in ms at which the query was answered. */
+      /** Cluster time in ms at which the query was served. */
       readonly time: number;
       readonly view: KeyView;
     }
   | {
       readonly type: 'range';
       readonly revision: Revision;
-      /** Cluster time in ms at which the query was answered. */
+      /** Cluster time in ms at which the query was served. */
       readonly time: number;
       readonly views: readonly KeyView[];
       readonly more: boolean;
       /**
-       * The query visited too many keys for one answer: continue from this key, at the same
-       * revision.
+       * Set if the query visited too many keys for one response: continue from this key, at the
+       * same revision.
        */
       readonly next: ByteString | undefined;
     }
-  /** The answer to a range query with `countOnly`. */
+  /** The response to a range query with `countOnly`. */
   | {
       readonly type: 'count';
       readonly revision: Revision;
@@ -109,15 +103,15 @@ export type QueryResponse =
   | {
       readonly type: 'lockQueue';
       readonly revision: Revision;
-      /** Cluster time in ms at which the query was answered. */
+      /** Cluster time in ms at which the query was served. */
       readonly time: number;
       readonly queue: readonly LockQueueEntry[];
       readonly more: boolean;
     }
   /**
-   * The answer for a place that is in the queue. For one that is not, the answer is the error
-   * `not-held`, or `session-expired` once its session has ended. These errors never change again,
-   * and `held` stays true until the place leaves.
+   * The response for a place that is in the queue. Otherwise the response is the error `not-held`,
+   * or `session-expired` once the session has ended. These errors are final, and `held` stays true
+   * until the place is removed.
    */
   | { readonly type: 'lockPlace'; readonly revision: Revision; readonly held: boolean }
   | {

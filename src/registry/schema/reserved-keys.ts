@@ -15,14 +15,14 @@
  *   \0v machine \0 topic             the latest events of a user's state machine: a JSON list
  *   \0w machine \0 id                a timer of such a machine, with the command that it runs
  *   \0c machine \0 id                a timer or schedule whose `expiresAt` is a date
- *   \0d machine \0 id                a dead letter: a timer or an effect that failed for good
+ *   \0d machine \0 id                a dead letter: a timer or an effect that failed permanently
  *   \0h                              the lock of the hash trees; owned by the session that holds it
  *   \0q name session                 a place in the queue of the lock `name`; owned by the session
- *   \0L                              the cluster's level, from the second on
- *   \0V                              the state machines of users that are in force
- *   \0D machine                      says that such a machine was dropped, for ever
- *   \0X token                        a command or timer that an operator had skipped, for ever
- *   \0A                              the last change of rights, and a digest of them
+ *   \0L                              the cluster's level, from level 2 on
+ *   \0V                              the active hosted state machines
+ *   \0D machine                      a permanent record that such a machine was dropped
+ *   \0X token                        a permanent record that an operator skipped a command or timer
+ *   \0A                              the last change of permissions, and a digest of them
  *   \0s session                      no record: the key of a session in hash trees
  *
  * When a session ends, the records that it owns are removed. The names of tables, maps and machines
@@ -238,12 +238,12 @@ export function deadLetterKey(machine: ByteString, id: ByteString): ByteString {
   return `\0d${machine}\0${id}`;
 }
 
-/** Timers that are due at the same time fire in the order of their ids, which is that of age. */
+/** Timers that are due at the same time fire in id order, which is their order of creation. */
 export function timerId(index: number, number: number): ByteString {
   return counted(index) + counted(number);
 }
 
-/** Few digits behind their count, so that texts have the order of the numbers. */
+/** Hex digits prefixed with their count, so that the strings sort like the numbers. */
 function counted(number: number): string {
   const text = number.toString(16);
   return text.length.toString(16) + text;

@@ -1,14 +1,17 @@
 /**
- * The records of who may do what: roles give rights, users have roles, and a login is one way in
- * for a user. Everybody has the roles of guests, whether logged in or not.
+ * The records of access control. Roles grant permissions, users have roles, and a login is one
+ * credential of a user. Every client has the guest's roles, whether logged in or not.
  */
 import type { ByteString, Revision, SessionId } from './basics.ts';
 
-/** What names stand for. Locks share the names of keys. */
+/** The namespaces that grants apply to. Locks share the namespace of keys. */
 export type NameKind = 'keys' | 'maps' | 'tables' | 'machines';
 /** `write` includes `lock`, because a lock stops the writers of its key. */
 export type Verb = 'read' | 'write' | 'lock';
-/** See sessions and clients; operate the cluster; take backups; change rights and members. */
+/**
+ * Cluster-wide permissions: see sessions and clients; operate the cluster; take backups; change
+ * permissions and members.
+ */
 export type Power = 'sessions' | 'operate' | 'backup' | 'admin';
 
 /** Names from `start` (included) to `end` (excluded); to the last one if `end` is undefined. */
@@ -27,7 +30,7 @@ export interface Role {
   readonly id: number;
   readonly name: ByteString;
   readonly powers: readonly Power[];
-  /** Whether nodes that keep an audit file write down what its users read. */
+  /** Whether nodes with an audit file log the reads of this role's users. */
   readonly auditsReads: boolean;
   readonly grants: readonly Grant[];
 }
@@ -43,7 +46,7 @@ export interface User {
   readonly writesPerSecond: number;
 }
 
-/** What the keys that begin with a prefix may take together. 0: as much as there is room for. */
+/** Limits the number and total size of the keys under a prefix. 0 means no limit. */
 export interface Quota {
   readonly prefix: ByteString;
   readonly maxKeys: number;
@@ -80,7 +83,7 @@ export interface Login {
   readonly id: number;
   /** The user's id. */
   readonly user: number;
-  /** Cluster time in ms; 0: it has no end. */
+  /** The cluster time in ms at which the login expires; 0 for never. */
   readonly endsAt: number;
   readonly way: LoginWay;
   /** The end in ms since 1970. Like `parent`, it is set by `apply` from level 4 on. */
@@ -89,15 +92,15 @@ export interface Login {
   readonly parent?: number;
 }
 
-/** All that is stored. The built-in role is not in the list of roles. */
+/** All stored access control records. `roles` does not include the built-in role. */
 export interface RightsRecords {
   /** The revision of the last change; 0 before the first. */
   readonly at: Revision;
   /** The highest id that was ever given to a role, a user or a login. */
   readonly lastId: number;
-  /** Makes the salts of unknown users. */
+  /** The secret from which the salts of unknown users are derived. */
   readonly secret: Uint8Array;
-  /** The ids of the roles that everybody has. */
+  /** The ids of the roles that every client has. */
   readonly guest: readonly number[];
   /** The records by their ids, in the order in which they were made. */
   readonly roles: ReadonlyMap<number, Role>;
@@ -107,33 +110,33 @@ export interface RightsRecords {
   readonly quotas: ReadonlyMap<ByteString, Quota>;
 }
 
-/** One thing that a request needs. */
+/** One permission that a request requires. */
 export type RequiredPermission =
   | ({ readonly type: 'names'; readonly kind: NameKind; readonly verb: Verb } & NameRange)
   | { readonly type: 'power'; readonly power: Power }
-  /** The session must belong to the login's user. `operate` stands in for that. */
+  /** The session must belong to the login's user, unless that user has `operate`. */
   | { readonly type: 'session'; readonly session: SessionId }
-  /** The login must be one of this user. `admin` stands in for that. */
+  /** The login must belong to this user, unless the login's user has `admin`. */
   | { readonly type: 'user'; readonly user: number };
 
 /**
- * Changes of rights. Each replaces or removes one record, and is refused if `at` is neither 0 nor
- * the revision of the last change. A new record has the id 0, and gets one that was never used.
+ * Changes of permissions. Each replaces or removes one record, and is rejected if `at` is neither 0
+ * nor the revision of the last change. A new record has the id 0, and gets one that was never used.
  */
 export type RightsCommand = { readonly at: Revision } & (
   | { readonly type: 'putRole'; readonly role: Role }
-  /** Also takes the role from all who have it. */
+  /** Also revokes the role from all users and from the guest. */
   | { readonly type: 'dropRole'; readonly id: number }
-  /** `ways` become logins of the user, without an end. They need level 4. */
+  /** `ways` become logins of the user that never expire. They need level 4. */
   | { readonly type: 'putUser'; readonly user: User; readonly ways?: readonly LoginWay[] }
   /** Also ends the user's logins. */
   | { readonly type: 'dropUser'; readonly id: number }
-  /** Always makes a new login. One that it replaces, by its id, ends. */
+  /** Always creates a new login. If the id names an existing login, that one ends. */
   | { readonly type: 'putLogin'; readonly login: Login }
   | { readonly type: 'dropLogin'; readonly id: number }
-  /** `secret` makes the salts of unknown users. The first one stays. */
+  /** The salts of unknown users are derived from `secret`. Only the first secret is stored. */
   | { readonly type: 'setGuest'; readonly roles: readonly number[]; readonly secret: Uint8Array }
-  /** Takes the quota away if it limits nothing. */
+  /** Removes the quota if both of its limits are 0. */
   | { readonly type: 'putQuota'; readonly quota: Quota }
 );
 
@@ -144,7 +147,7 @@ export interface RightsResult {
   readonly id: number;
 }
 
-/** Asks for all rights, or for those of whoever asks. */
+/** Requests all permissions, or only the caller's. */
 export interface RightsQuery {
   readonly type: 'rights';
   readonly all: boolean;
@@ -153,15 +156,15 @@ export interface RightsQuery {
 export interface RightsResponse {
   readonly type: 'rights';
   readonly revision: Revision;
-  /** Cluster time in ms at which the query was answered. */
+  /** Cluster time in ms at which the query was served. */
   readonly time: number;
-  /** Who asks: 0 for guests, 1 for nodes. */
+  /** The caller's login: 0 for guests, 1 for nodes. */
   readonly login: number;
   /** The id of the login's user. */
   readonly user: number;
-  /** Without the secret, and without what logins are checked by. */
+  /** Without the secret, and without the logins' verifiers. */
   readonly rights: RightsRecords;
-  /** What the keys of each quota take now, in the order of `rights.quotas`. */
+  /** The current usage of each quota, in the order of `rights.quotas`. */
   readonly taken: readonly Taken[];
   /** The number of open sessions of each user, in the order of `rights.users`. */
   readonly sessions: readonly number[];

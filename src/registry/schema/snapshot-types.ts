@@ -33,7 +33,7 @@ export interface ReadSnapshot {
   seed(index: number, raiseBy: number): RegistrySeed;
 }
 
-/** The data of another system, with which a cluster is to begin. */
+/** Data imported from another system, as the initial state of a cluster. */
 export interface ImportedState {
   readonly revision: Revision;
   /** In any order. */

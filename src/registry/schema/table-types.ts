@@ -36,7 +36,7 @@ export type DisconnectReason =
   /** The table was dropped, or the session that it was linked to ended. */
   | { readonly type: 'tableDown'; readonly why: 'dropped' | SessionEnd };
 
-/** Tells the peer of an edge, once, that the edge was removed. */
+/** Notifies the peer of an edge, once, that the edge was removed. */
 export interface TableNotice {
   readonly type: 'exit' | 'down';
   readonly table: ByteString;
@@ -49,7 +49,7 @@ export interface TableNotice {
 
 export interface EdgeRequest {
   readonly edge: EdgeType;
-  /** The session may have ended. One that cannot have been opened yet is refused. */
+  /** The session may have ended. One that cannot have been opened yet is rejected. */
   readonly peer: SessionId;
 }
 

@@ -5,7 +5,7 @@
 import { bytesToByteString, byteStringToBytes, MalformedBytesError } from '../../base/index.ts';
 import type { ByteString } from './basics.ts';
 
-/** The level that brought dated timers, schedules, dead letters and digests of machines. */
+/** The level that introduced dated timers, schedules, dead letters and machine digests. */
 export const CALENDAR_LEVEL = 4;
 
 /** What happens to runs of a schedule whose date passed while the cluster could not run them. */
@@ -21,7 +21,7 @@ export interface ScheduleRule {
 export interface TimerHeader {
   /** The name of the schedule that this is, or that this is a run of. */
   readonly schedule?: ByteString;
-  /** Only a schedule has it. */
+  /** Set only for a schedule. */
   readonly rule?: ScheduleRule;
   /** The next run of a schedule is the first one after this date. */
   readonly after?: number;
@@ -42,7 +42,7 @@ export interface TimerRecord {
 
 const NEWLINE = 0x0a;
 
-/** No id of another timer begins like that of a schedule. */
+/** No other timer id begins with `@`. */
 export function scheduleId(name: ByteString): ByteString {
   return `@${name}`;
 }

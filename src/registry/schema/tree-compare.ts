@@ -39,7 +39,7 @@ export class TreeNotComparable extends Error {
   }
 }
 
-/** The answers of both replicas to one query. */
+/** The responses of both replicas to one query. */
 export interface ResponsePair {
   readonly local: TreeResponse;
   readonly remote: TreeResponse;
@@ -61,7 +61,7 @@ type Asking<Result> = Generator<TreeQuery, Result, ResponsePair>;
  * over them. Only parts whose hashes differ are queried: equal trees take one query.
  *
  * This is a generator, so it needs neither promises nor a network. The caller sends each query to
- * both replicas, repeats it while one answers `ongoing_update`, and passes the answers in. It may
+ * both replicas, retries while one returns `ongoing_update`, and passes the responses in. It may
  * stop as soon as it knows enough. Throws `TreeNotComparable` when a tree is not ready or not
  * locked, or when the trees have different indexes.
  *
@@ -202,7 +202,7 @@ function byName(hashes: readonly NamedHash[]): Map<ByteString, string> {
   return new Map(hashes.map(({ name, hash }) => [name, hash]));
 }
 
-/** The last name up to which both answers are complete; undefined when both are complete. */
+/** The last name up to which both responses are complete; undefined if neither is truncated. */
 function lastOfBoth({ local, remote }: ResponsePair): ByteString | undefined {
   const lasts = [local, remote].filter(({ more }) => more).map(({ hashes }) => hashes.at(-1)!.name);
   return lasts.toSorted((a, b) => (a < b ? -1 : 1))[0];

@@ -1,10 +1,10 @@
 /**
- * Hash trees over the registry: by them replicas are compared, and the keys that differ are found.
+ * Hash trees over the registry, used to compare replicas and to find the keys that differ.
  *
  * A tree has four layers: the root, prefixes, sub-prefixes and keys. The key `a/b/c` has the prefix
  * `a` and the sub-prefix `b`; `a/b` has the prefix `a` and the sub-prefix ''; `a` has '' for both.
  * For a reserved key the prefix is its kind and the sub-prefix the name of its table or map.
- * Sessions stand in the tree as keys of a reserved kind. The hash of a node is the sum of the
+ * Sessions appear in the tree as keys of a reserved kind. The hash of a node is the sum of the
  * hashes of its keys.
  */
 import type { ByteString, Revision, SessionId } from './basics.ts';
@@ -28,14 +28,11 @@ export const TREE_BUCKETS = 1024;
 export type TreeCommand =
   /**
    * Locks every replica's tree, at the state of this command, for the acting session. If that
-   * session holds the lock already, it gets the first answer again. The lock ends with the session,
-   * and after `maxTreeLockMs` without an update, because history is kept for it.
+   * session already holds the lock, it gets the first result again. The lock ends with the session,
+   * or after `maxTreeLockMs` without an update, because it pins history.
    */
   | { readonly type: 'lockTree' }
-  /**
-   * Moves every replica's tree on to the state of this command; for the session that holds the
-   * lock.
-   */
+  /** Advances every replica's tree to the state at this command. Only the lock holder may do so. */
   | { readonly type: 'updateTree' }
   | { readonly type: 'releaseTree' };
 
@@ -57,7 +54,7 @@ export type TreeResult =
       readonly holder: SessionId;
     };
 
-/** Queries that a replica answers from its own tree; they are never forwarded. */
+/** Queries that a replica serves from its own tree. They are never forwarded. */
 export type TreeQuery =
   /**
    * Returns the hash of one node, under the last name of `path` ('' for the root), or nothing when
@@ -85,8 +82,8 @@ export type TreeQuery =
       readonly after: ByteString | undefined;
     }
   /**
-   * Discards this replica's tree and builds it anew from all keys. While the tree is locked, this
-   * waits.
+   * Discards this replica's tree and rebuilds it from all keys. While the tree is locked, this is
+   * deferred.
    */
   | { readonly type: 'resetTree' };
 
@@ -119,7 +116,7 @@ export interface TreeResponse {
   readonly state: TreeState;
   /** Children or keys, in the order of their names. */
   readonly hashes: readonly NamedHash[];
-  /** Not all fit into the answer: repeat the query with `after` set to the last name. */
+  /** The response was truncated: repeat the query with `after` set to the last name. */
   readonly more: boolean;
 }
 

@@ -1,7 +1,7 @@
 /**
- * The registry's vocabulary: records, commands, queries and their answers. All keys, names and
- * labels are byte strings (one char for each byte; see `base/bytes.ts`), because those can be
- * hashed and compare in the order of bytes.
+ * The registry's types: records, commands, queries and their results. All keys, names and labels
+ * are byte strings (one char for each byte; see `base/bytes.ts`), because those can be hashed and
+ * compare in byte order.
  */
 import type { Brand, ErrorFields } from '../../base/index.ts';
 import type { ByteString, KeyRecord, LeaseId, Revision, SessionId } from './basics.ts';
@@ -19,10 +19,10 @@ import type { TableCommand, TableResult } from './table-types.ts';
 import type { TreeCommand, TreeResult } from './tree-types.ts';
 
 /**
- * The `createRevision` of the holder's place in the queue. It grows with every grant, whatever the
- * mode. A resource that refuses tokens smaller than one it has seen is safe under exclusive locks.
- * Where readers share it, only writers' tokens count: a reader's token is above those of all
- * writers before it and below those of all writers after it.
+ * The `createRevision` of the holder's queue entry. It grows with every grant, whatever the mode. A
+ * resource that rejects tokens smaller than one it has seen is safe under exclusive locks. With
+ * shared locks, only writers' tokens count: a reader's token is above those of all earlier writers
+ * and below those of all later writers.
  */
 export type FencingToken = Brand<number, 'FencingToken'>;
 
@@ -69,8 +69,8 @@ export interface KeyView {
 
 /**
  * Precedes every command. `session` is the acting session: it owns the keys that the command
- * creates, and its locks count. A retry with the same `session` and a `sequence` above 0 gets the
- * first answer again. Answers up to `acknowledged` may be forgotten.
+ * creates, and its locks apply. A retry with the same `session` and `sequence` (above 0) gets the
+ * cached result of the first attempt. Results up to `acknowledged` may be discarded.
  */
 export interface CommandHeader {
   readonly session: SessionId;
@@ -78,13 +78,13 @@ export interface CommandHeader {
   readonly acknowledged: number;
   readonly node: ByteString;
   /**
-   * Who asks: 0 for guests, who have not logged in, and 1 for nodes. Clients leave it out: the node
-   * that serves them writes it.
+   * The caller: 0 for guests, which have not logged in, and 1 for nodes. Clients omit it, and the
+   * node that serves them sets it.
    */
   readonly login?: number;
 }
 
-/** The fields that a put has alone and in a transaction. */
+/** The fields that a standalone put shares with a put in a transaction. */
 export interface PutRequest {
   readonly key: ByteString;
   readonly value: Uint8Array;
@@ -108,7 +108,7 @@ export type RegistryCommand =
       readonly type: 'put';
       /**
        * Also take the lock of the same name for the acting session. If that fails, the whole put is
-       * refused.
+       * rejected.
        */
       readonly lock: boolean;
     })
@@ -147,14 +147,14 @@ export type RegistryCommand =
       readonly reason: ByteString;
     }
   | ({ readonly type: 'openSession' } & SessionRequest)
-  /** Opens a session with a lease id that no other has. Needs the third level. */
+  /** Opens a session with a lease id that no other session has. Needs level 3. */
   | ({ readonly type: 'openLease'; readonly lease: LeaseId } & SessionRequest)
   | { readonly type: 'closeSession'; readonly session: SessionId }
   /** Proposed by the leader: these sessions were not kept alive. */
   | { readonly type: 'expireSessions'; readonly sessions: readonly SessionId[] }
   /**
-   * Proposed by a node for a client that has opened or renewed sessions of guests: they pass to the
-   * user of the command's login. Needs the fourth level.
+   * Proposed by a node for a client that has opened or renewed guest sessions. Transfers them to
+   * the user of the command's login. Needs level 4.
    */
   | {
       readonly type: 'claimSessions';
@@ -165,22 +165,22 @@ export type RegistryCommand =
   | { readonly type: 'tick' }
   /** Proposed by the leader: the limits that the nodes were started with. */
   | { readonly type: 'setLimits'; readonly limits: RegistryLimits }
-  /** Proposed by the leader: what the smallest member has. Needs the fourth level. */
+  /** Proposed by the leader: the memory limit of the smallest member. Needs level 4. */
   | { readonly type: 'setMemoryLimit'; readonly limit: MemoryLimit | undefined }
-  /** An operator's change of some limits; the others stay. Needs the second level. */
+  /** An operator's change of some limits; the others stay. Needs level 2. */
   | { readonly type: 'changeLimits'; readonly limits: Partial<RegistryLimits> }
   | {
       readonly type: 'compact';
       readonly revision: Revision;
       /**
-       * The client manages history, as those of etcd do: the changes of `revision` stay, and the
-       * limits of history pause for an hour. Needs level 4.
+       * The client manages history, as etcd's clients do: the changes of `revision` are kept, and
+       * the history limits are suspended for an hour. Needs level 4.
        */
       readonly takesOver?: true;
     }
   /**
-   * Commands that a client sent together, each encoded with its own header. They are carried out
-   * one after another, and none depends on the success of another. Needs the third level.
+   * A batch: commands that a client sent together, each encoded with its own header. They are
+   * executed in order, and none depends on the success of another. Needs level 3.
    */
   | { readonly type: 'joined'; readonly commands: readonly Uint8Array[] }
   | TxnCommand
@@ -200,10 +200,10 @@ export interface KeyRange {
 }
 
 /**
- * Carries out the `success` operations if all compares hold, and the `failure` operations
- * otherwise; all of them in one revision, or none. Compares, also those of nested transactions, see
- * the registry as it was before the transaction. Reads see the operations before them. On no way
- * through the branches may a key be put twice, or both put and deleted.
+ * Executes the `success` operations if all compares hold, and the `failure` operations otherwise,
+ * atomically in one revision. Compares, also those of nested transactions, see the registry as it
+ * was before the transaction. Reads see the operations before them. No path through the branches
+ * may put a key twice, or both put and delete it.
  */
 export interface TxnCommand {
   readonly type: 'txn';
@@ -224,26 +224,26 @@ export type TxnCompare = KeyRange & { readonly operator: CompareOperator } & (
         readonly target: 'version' | 'createRevision' | 'modRevision' | 'session';
         readonly operand: number;
       }
-    /** The lease id of the key's session. Needs the third level. */
+    /** The lease id of the key's session. Needs level 3. */
     | { readonly target: 'lease'; readonly operand: LeaseId }
     /** Values compare in the order of their bytes. */
     | { readonly target: 'value'; readonly operand: Uint8Array }
   );
 
 /**
- * A put that names the session that owns the key, mostly by its lease id, whichever session acts.
- * Needs the third level.
+ * A put that names the key's owning session, usually by lease id, independently of the acting
+ * session. Needs level 3.
  */
 export interface LeasePut {
   readonly type: 'leasePut';
   readonly key: ByteString;
-  /** Undefined: the key keeps its value. It must be there. */
+  /** If undefined, the key keeps its value, and must exist. */
   readonly value: Uint8Array | undefined;
   /** 0: the key does not expire by itself. */
   readonly ttlMs: number;
-  /** `NO_LEASE`: no session owns the key. Undefined: the key keeps its owner. It must be there. */
+  /** `NO_LEASE`: no session owns the key. If undefined, the key keeps its owner, and must exist. */
   readonly lease: LeaseId | undefined;
-  /** The id is that of a session, whatever lease id this has. */
+  /** Whether `lease` holds a session id instead of a lease id. */
   readonly isSession: boolean;
 }
 
@@ -251,8 +251,8 @@ export type TxnOp =
   | ({ readonly type: 'put' } & PutRequest)
   | LeasePut
   /**
-   * Adds to a whole number that is stored as decimal text; an absent key counts as 0. The key keeps
-   * its TTL and session. Any other value, or a sum beyond 2^53 - 1, refuses the transaction.
+   * Adds to an integer that is stored as decimal text; an absent key counts as 0. The key keeps its
+   * TTL and session. Any other value, or a sum beyond 2^53 - 1, fails the transaction.
    */
   | { readonly type: 'increment'; readonly key: ByteString; readonly by: number }
   | { readonly type: 'delete'; readonly key: ByteString }
@@ -260,7 +260,7 @@ export type TxnOp =
   | ({ readonly type: 'deleteRange' } & KeyRange)
   | { readonly type: 'get'; readonly key: ByteString }
   | RangeQuery
-  /** Has a machine carry out a command. Its changes of keys count like operations. */
+  /** Runs a command on a machine. The machine's key changes count as operations. */
   | MachineCommand
   | TxnCommand;
 
@@ -288,12 +288,12 @@ export type RegistryErrorCode =
   | 'not-logged-in'
   | 'rights-changed';
 
-/** The error in a result or an answer. */
+/** The error in a command's result or a query's response. */
 export interface RegistryError {
   readonly type: 'error';
   readonly code: RegistryErrorCode;
   readonly message: ByteString;
-  /** Absent below level 4, where they follow from the message. */
+  /** Absent below level 4, where the fields are derived from the message. */
   readonly fields?: ErrorFields;
 }
 
@@ -334,7 +334,7 @@ export type TxnOpResult =
   | { readonly type: 'put' | 'delete' | 'get'; readonly view: KeyView }
   | { readonly type: 'deleteRange'; readonly deleted: number }
   /**
-   * The list is cut, even to an empty one, when the transaction's reads exceed `maxTxnReadBytes`.
+   * The list is truncated, even to nothing, if the transaction's reads exceed `maxTxnReadBytes`.
    */
   | { readonly type: 'range'; readonly views: readonly KeyView[]; readonly more: boolean }
   | { readonly type: 'count'; readonly count: number }
@@ -356,7 +356,7 @@ export interface SessionInfo {
 
 export interface RangeQuery extends KeyRange {
   readonly type: 'range';
-  /** 0: no limit on their number. The answer is also cut at a size limit; `more` is set then. */
+  /** 0: no limit on the count. The response is also truncated by size, which sets `more`. */
   readonly limit: number;
   readonly keysOnly: boolean;
   /** 0: the latest. */
@@ -397,7 +397,7 @@ export interface LockQueueEntry extends LockHolder {
   readonly since: number;
   readonly terms: LockTerms;
   readonly held: boolean;
-  /** The session has expired, and the place stays for its lock-delay only. */
+  /** The session has expired, and the place remains only for its lock-delay. */
   readonly delayed: boolean;
   /**
    * Ms until the place is removed: when the session's lease ends unless renewed, or, for a delayed
@@ -426,18 +426,18 @@ export interface RegistryStats {
   readonly time: number;
 }
 
-/** Queries that only the leader answers. */
+/** Queries that only the leader serves. */
 export type LeaseQuery =
   /** Renews the sessions. */
   | { readonly type: 'keepAlive'; readonly sessions: readonly SessionId[] }
   /**
-   * Looks at leases, and renews them if `renew` is set. Leaders of releases before 0.3.0 answer it
-   * with a `keepAlive` of no sessions.
+   * Reads leases, and renews them if `renew` is set. Leaders of releases before 0.3.0 respond with
+   * an empty `keepAlive`.
    */
   | {
       readonly type: 'leases';
       readonly renew: boolean;
-      /** The ids are those of sessions, whatever lease ids these have. */
+      /** Whether `leases` holds session ids instead of lease ids. */
       readonly areSessions: boolean;
       readonly leases: readonly LeaseId[];
     };
@@ -449,7 +449,7 @@ export type LeaseResponse =
     }
   | { readonly type: 'leases'; readonly leases: readonly LeaseState[] };
 
-/** Both numbers are 0 if no session has the lease id any more, or if its end is under way. */
+/** Both numbers are 0 if no session has the lease id any more, or if the session is expiring. */
 export interface LeaseState {
   readonly ttlMs: number;
   /** Ms until the session ends unless it is renewed. */

@@ -1,4 +1,4 @@
-/** What a snapshot has about compacted history, from level 4 on. */
+/** The snapshot item that describes compacted history, from level 4 on. */
 import type { ByteReader, ByteWriter } from '../../base/index.ts';
 import { CompactedDeletes, type DeletedSpan } from '../store/compacted-deletes.ts';
 import type { Compaction, Takeover } from '../store/compaction.ts';

@@ -24,7 +24,7 @@ const REMEDY = 'change that in etcd, and take another snapshot';
 export function importedState(data: ImportedState): { state: RegistryState; index: number } {
   const state = new RegistryState(limitsFor(data), data.revision);
   raiseLevel(state, NEWEST_LEVEL);
-  // Limits that differ from these stay in force, like those that an operator has changed.
+  // Limits that differ from these stay active, like those that an operator has changed.
   state.configuredLimits = defaultLimits;
   const context: ExecutionContext = { state, session: NO_SESSION, node: '', index: 0 };
   const sessions = new Map<LeaseId | undefined, SessionId>();

@@ -7,7 +7,7 @@ import { DROPPED_PREFIX, MACHINES_KEY } from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
 import { byteStringOf } from '../store/key-version.ts';
 
-/** The records say which machines there are, and which were dropped. */
+/** Loads the active and the dropped machines from their records. */
 export function readMachines({ machines, store }: Pick<RegistryState, 'machines' | 'store'>): void {
   const active = store.find(MACHINES_KEY)?.live;
   if (active !== undefined) machines.inForce = readActive(byteStringOf(active.stored));
@@ -15,7 +15,7 @@ export function readMachines({ machines, store }: Pick<RegistryState, 'machines'
   machines.dropped = new Set(dropped.map(({ key }) => key.slice(DROPPED_PREFIX.length)));
 }
 
-/** What a snapshot of level 4 has of machines beside their states and records. */
+/** What a level 4 snapshot stores about machines in addition to their states and records. */
 export interface MachineMarks {
   readonly lastDate: number;
   readonly diverged: ReadonlyMap<ByteString, number>;
@@ -45,7 +45,7 @@ export class MachinePartsReader {
   readonly #readers = new Map<ByteString, MachineReader>();
   readonly #carried = new Map<ByteString, Uint8Array[]>();
 
-  /** Parts of machines that `known` lacks are carried as they are. */
+  /** The parts of machines that `known` lacks are preserved as opaque bytes. */
   constructor(known: ReadonlyMap<ByteString, HostedMachine>) {
     for (const [name, hosted] of known) this.#readers.set(name, hosted.reader());
     this.machines = new HostedMachines(known, this.#carried);
@@ -64,8 +64,8 @@ export class MachinePartsReader {
   }
 
   /**
-   * Gives all machines the states that were read. If one of them cannot be read, none gets its.
-   * Throws a `WrongProgramError` when this program lacks a machine in force.
+   * Installs the states that were read in all machines, or in none if one state is unreadable.
+   * Throws a `WrongProgramError` if this program lacks an active machine.
    */
   finish(): void {
     this.machines.checkProgram();

@@ -1,14 +1,14 @@
 /**
- * Seeds: the state with which a new cluster begins when it is made from the snapshot of another.
+ * Seeds: the initial state of a new cluster that is created from another cluster's snapshot.
  *
  * A seed keeps the leases of etcd's clients with their keys: these clients know no cluster ids, and
- * go on renewing. No client could keep another session alive, so those end as if they had expired,
+ * keep renewing. No client could keep any other session alive, so those end as if they had expired,
  * with all that they owned.
  *
- * A seed also has a higher revision than its snapshot. The old cluster may have gone on after the
- * snapshot, and given out revisions and fencing tokens that the snapshot does not contain. If the
- * new cluster gave them out again, a resource could accept an old holder of a lock as the new one,
- * and a watch could resume in a history that it never saw.
+ * A seed also has a higher revision than its snapshot. The old cluster may have continued after the
+ * snapshot, and issued revisions and fencing tokens that the snapshot does not contain. If the new
+ * cluster issued them again, a resource could accept an old lock holder as the new one, and a watch
+ * could resume in a history that it never saw.
  */
 import { finish, FIRST_LEVEL } from '../../base/index.ts';
 import { liveWithin } from '../commands/live-keys.ts';
@@ -46,18 +46,24 @@ export class SnapshotImage implements ReadSnapshot {
     return { image, index };
   }
 
-  /** Reads the next bytes; they may be cut anywhere. @throws MalformedBytesError that says where */
+  /**
+   * Reads the next bytes, which may be split anywhere.
+   * @throws MalformedBytesError with the location of the damage
+   */
   push(chunk: Uint8Array): void {
     this.#reader.push(chunk);
   }
 
-  /** To be called after the last bytes. @throws MalformedBytesError that says where */
+  /**
+   * To be called after the last bytes.
+   * @throws MalformedBytesError with the location of the damage
+   */
   finish(): SnapshotSummary {
     this.#state = this.#reader.finish();
     return summaryOf(this.#state);
   }
 
-  /** Uses up the image. */
+  /** Consumes the image. */
   seed(index: number, raiseBy: number): RegistrySeed {
     const state = this.#state;
     if (state === undefined) throw new Error('a seed is made once, of a finished image');
@@ -82,11 +88,11 @@ export function* beginningAt(index: number, reader: SnapshotReader): Generator<U
   yield* writeSnapshot(new SnapshotView(step.value));
 }
 
-/** Makes the seed's state out of `state`, which is used up. */
+/** Builds the seed's state from `state`, which it consumes. */
 function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<RegistryState> {
   const { store } = state;
   const sessions = [...store.sessions.values()].flatMap(({ id, lease }) => (lease ? [] : id));
-  // Keys and timers that are due wait for the new cluster, which has the machines' code.
+  // Expired keys and due timers are left to the new cluster, which has the machines' code.
   store.index = index;
   const context = { state, session: NO_SESSION, node: '', index };
   const progress = expireSessions(context, { type: 'expireSessions', sessions });
@@ -122,8 +128,8 @@ function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<Re
 }
 
 /**
- * An empty state. From the second level on it leaves room for the revision of the level's record,
- * which ends every seed.
+ * An empty state. From level 2 on it starts one revision lower, because every seed ends with a
+ * revision that writes the level's record.
  */
 function raisedState(
   { limits, configuredLimits, level, dates, store, machines, rights }: RegistryState,

@@ -34,7 +34,7 @@ import type {
 import type { ByteString, KeyRecord, Revision, SessionId } from '../schema/basics.ts';
 import type { RegistryLimits } from '../schema/cluster-limits.ts';
 
-/** Its message names the block already. */
+/** An error whose message already names the block. */
 class DamagedBlockError extends MalformedBytesError {}
 
 /** The longest block. A greater length means that the snapshot is damaged. */
@@ -47,9 +47,9 @@ const RANKS = new Map<number, number>([
 ]);
 
 /**
- * Builds a state from the chunks of a snapshot, which may be cut anywhere. When anything is
- * damaged, missing or out of place, `push` or `finish` throws a `MalformedBytesError` that says
- * where.
+ * Builds a state from the chunks of a snapshot, which may be split anywhere. When anything is
+ * damaged, missing or out of order, `push` or `finish` throws a `MalformedBytesError` with the
+ * location.
  */
 export class SnapshotReader {
   readonly #buffered = new ByteWriter();
@@ -61,13 +61,13 @@ export class SnapshotReader {
   #session: Session | undefined;
   /** Changes of the current revision that are still to come. */
   #changesLeft = 0;
-  /** The last item's place in the order of items. */
+  /** The last item's rank in the required order of items. */
   #lastRank: number = ItemTag.meta;
   #lastKey: ByteString = '';
   #ended = false;
   readonly #machines: MachinePartsReader;
 
-  /** `machines`: those that get the states in the snapshot. The states of others are carried. */
+  /** `machines` receive their states from the snapshot. Other states are kept as opaque bytes. */
   constructor(machines: ReadonlyMap<ByteString, HostedMachine> = new Map()) {
     this.#machines = new MachinePartsReader(machines);
   }
@@ -103,8 +103,8 @@ export class SnapshotReader {
   }
 
   /**
-   * The same for a replica, whose machines get their states now. Throws a
-   * `WrongProgramError` when this program lacks one of them.
+   * Like `finish`, but also installs the machines' states, for a replica. Throws a
+   * `WrongProgramError` if this program lacks an active machine.
    */
   finishWithMachines(): RegistryState {
     const state = this.finish();

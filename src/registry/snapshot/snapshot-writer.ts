@@ -41,11 +41,11 @@ import type { ByteString, Revision } from '../schema/basics.ts';
 /** The header and a payload of `BLOCK_BYTES`. */
 const FULL_BYTES = BLOCK_HEADER_BYTES + BLOCK_BYTES;
 const EMPTY_HEADER = new Uint8Array(BLOCK_HEADER_BYTES);
-/** The chunk between two pieces of work that have made nothing to write. */
+/** The empty chunk that is yielded after a step of work that produced no output. */
 export const PAUSE: Uint8Array = new Uint8Array(0);
 /**
- * After so many keys there is a pause, though they have not filled a block: all changes of a key
- * may be in history, and then there is nothing to write for the key itself.
+ * The writer pauses after this many keys, even if they have not filled a block. All changes of a
+ * key may be in history, and then there is nothing to write for the key itself.
  */
 const KEYS_PER_PAUSE = 4096;
 
@@ -56,9 +56,9 @@ interface CapturedSession {
 }
 
 /**
- * The state at one moment, without a copy of it. Keys and history have versions and are only
- * pinned. The window of a session is copied when it next changes. Only the lists of sessions and
- * of ended leases are copied now.
+ * A point-in-time view of the state, without a copy of it. Keys and history are versioned and only
+ * pinned. A session's window is copied on write. Only the lists of sessions and of ended leases are
+ * copied now.
  */
 export class SnapshotView {
   readonly revision: Revision;
@@ -73,13 +73,13 @@ export class SnapshotView {
   readonly placesMovedAt: number;
   readonly sessions: readonly CapturedSession[];
   readonly endedLeases: readonly EndedLease[];
-  /** None below the level from which on machines can have a state. */
+  /** Empty below `MACHINES_LEVEL`. */
   readonly machines: MachineParts;
   readonly machineMarks: MachineMarks;
   readonly lastMachineIndex: number;
   readonly rights: RightsRecords;
   readonly state: RegistryState;
-  /** Why the cut can no longer be read; undefined while it can. */
+  /** Why the view can no longer be read; undefined while it is open. */
   #closed: string | undefined;
 
   constructor(state: RegistryState) {
@@ -110,7 +110,7 @@ export class SnapshotView {
     return this.#closed === undefined;
   }
 
-  /** Throws when the cut was closed, because the store may have reused what it pinned. */
+  /** Throws if the view is closed, because the store may have reused the memory that it pinned. */
   assertOpen(): void {
     if (this.#closed !== undefined) throw new Error(`the snapshot was given up: ${this.#closed}`);
   }
@@ -123,7 +123,7 @@ export class SnapshotView {
 }
 
 /**
- * Encodes a cut piece by piece, as chunks are requested, and closes it at the end. An empty chunk
+ * Encodes a view incrementally, as chunks are requested, and closes it at the end. An empty chunk
  * is a pause in long work.
  */
 export function* writeSnapshot(view: SnapshotView): Generator<Uint8Array, void, undefined> {
@@ -234,8 +234,8 @@ function* writeKeys(view: SnapshotView, items: ByteWriter): Generator<undefined>
 }
 
 /**
- * Writes the next keys, and stops when the block is full. Returns where to go on; undefined after
- * the last key.
+ * Writes the next keys, and stops when the block is full. Returns the key to continue from;
+ * undefined after the last key.
  */
 function writeNextKeys(
   { state: { store }, compactRevision }: SnapshotView,
@@ -273,12 +273,12 @@ function* writeHistory(view: SnapshotView, items: ByteWriter): Generator<undefin
 }
 
 /**
- * Packs items into blocks, and cuts blocks into chunks. All blocks are written into the same
- * memory: new memory for each would keep the garbage collector busy.
+ * Packs items into blocks, and splits blocks into chunks. All blocks reuse one buffer, because a
+ * new buffer for each would keep the garbage collector busy.
  */
 class BlockWriter {
   /**
-   * The current block: room for its header, then its items. The buffer grows on demand, because
+   * The current block: space for its header, then its items. The buffer grows on demand, because
    * many states are far smaller than a block.
    */
   readonly items: ByteWriter = new ByteWriter().raw(EMPTY_HEADER);

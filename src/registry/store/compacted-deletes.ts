@@ -8,9 +8,9 @@ export interface DeletedSpan {
   readonly revision: number;
 }
 
-/** With so many spans, the more similar half of all neighbours is merged. */
+/** At this many spans, the most similar half of all neighbouring pairs is merged. */
 const MAX_SPANS = 2048;
-/** Only the beginning of a longer key is kept. */
+/** Longer keys are truncated to this length. */
 const MAX_KEY_BYTES = 128;
 
 /**
@@ -63,7 +63,7 @@ export class CompactedDeletes {
     return false;
   }
 
-  /** The index of the first span that ends at `key` or behind it. */
+  /** The index of the first span that ends at or after `key`. */
   #firstReaching(key: ByteString): number {
     let low = 0;
     for (let high = this.#spans.length; low < high;) {
@@ -80,7 +80,9 @@ function shortened(key: ByteString): ByteString {
   return key.length <= MAX_KEY_BYTES ? key : key.slice(0, MAX_KEY_BYTES).split('').join('');
 }
 
-/** Closes the gaps with the longest common prefix, so that other prefixes stay uncovered. */
+/**
+ * Merges the neighbours with the longest common prefixes, so that other prefixes stay uncovered.
+ */
 function merged(spans: readonly DeletedSpan[]): DeletedSpan[] {
   const shared = spans.map(({ first }, i) =>
     i === 0 ? -1 : sharedBytes(spans[i - 1]!.last, first),

@@ -19,14 +19,14 @@ const REVISIONS_PER_STEP = 256;
 /** The approximate memory of a change, without its key and value. */
 const CHANGE_OVERHEAD_BYTES = 256;
 
-/** A time that was not noted, below all others. */
+/** An unknown time, which compares below all others. */
 const UNKNOWN = -Infinity;
 
 /** The last compaction of a client that manages history itself. */
 export interface Takeover {
   /** The oldest revision that the client keeps; 0 if there was no such compaction. */
   readonly revision: number;
-  /** Until this cluster time in ms, the limits of history pause while memory is spare. */
+  /** Until this cluster time in ms, history limits are suspended while there is spare memory. */
   readonly until: number;
 }
 
@@ -45,10 +45,10 @@ export class Compaction {
   readonly #pins: Set<HistoryPin> = new Set();
   /**
    * Whether the newest revision is kept whatever its age, so that a watch can begin at the revision
-   * of a read that was just answered. True from the second level on.
+   * of a read that was just served. True from level 2 on.
    */
   keepsNewest = false;
-  /** Whether `deletes` follows the compaction. True from level 4 on. */
+  /** Whether compacted deletes are recorded in `deletes`. True from level 4 on. */
   notesDeletes = false;
   /** Part of the replicated state, as is `takeover`. */
   deletes: CompactedDeletes;
@@ -61,13 +61,13 @@ export class Compaction {
   /** What compacting the changes up to this revision would free; see `holdsMoreThan`. */
   #heldBytes = 0;
   #heldThrough = 0;
-  /** The changes of all revisions up to this one are cleaned up, or taken out of history for it. */
+  /** All revisions up to this one have been removed from history for cleanup. */
   #taken: number;
   /** The changes of the last revision that was taken, while some are still to be cleaned up ... */
   #cleaning: Changes | undefined;
   /** ... and how many of them are cleaned up. */
   #cleanedOfIt = 0;
-  /** Changes to clean up beyond `EVENTS_PER_STEP`. */
+  /** The backlog of changes to clean up in addition to `EVENTS_PER_STEP`. */
   #owed = 0;
 
   constructor(store: MvccStore) {
@@ -82,8 +82,8 @@ export class Compaction {
   }
 
   /**
-   * Cluster time in ms at which `compactRevision` was made. Undefined unless this replica compacted
-   * it for its age: then it may have been the latest revision for long.
+   * Cluster time in ms at which `compactRevision` was made. Defined only if this replica compacted
+   * it because of its age, in which case it may have been the latest revision for a long time.
    */
   get compactTime(): number | undefined {
     return this.#compactTime === UNKNOWN ? undefined : this.#compactTime;
@@ -102,7 +102,7 @@ export class Compaction {
   }
 
   /**
-   * Whether compacting all history would free more than so many bytes. The leader asks often while
+   * Whether compacting all history would free more than `bytes`. The leader calls this often while
    * memory is short, so only the changes since the last call are counted.
    */
   holdsMoreThan(bytes: number): boolean {
@@ -187,7 +187,7 @@ export class Compaction {
       if (stop === count) this.#cleaning = undefined;
     }
     this.#store.sessions.endedLeases.trim(this.#taken);
-    // All that can be cleaned up is.
+    // Cleanup has caught up.
     if (budget > 0) this.#owed = 0;
   }
 

@@ -10,23 +10,23 @@ import type { KeyRecord } from '../schema/basics.ts';
 import type { RegistryLimits } from '../schema/cluster-limits.ts';
 
 const FIRST_CAPACITY = 8;
-/** The assumed size of a kept answer, without its contents. */
+/** The assumed size of a cached result, without its contents. */
 const RESULT_BYTES = 96;
-/** The assumed size of a lock holder in an answer, or of the result of one operation. */
+/** The assumed size of a lock holder in a result, or of the result of one operation. */
 const PART_BYTES = 16;
 /** A larger ring is replaced once it is mostly empty. */
 const IDLE_CAPACITY = 64;
-/** The heap for each sequence number above the floor, with the ring's spare places. */
+/** The heap for each sequence number above the floor, including the ring's spare slots. */
 const SLOT_HEAP_BYTES = 64;
 /** The heap for the objects of a result, of one of its operations, or of a record in a range. */
 const PART_HEAP_BYTES = 200;
 
-/** The heap of kept results that `maxWindowBytes` counts as `bytes`, with so many parts. */
+/** The heap size of cached results that `maxWindowBytes` counts as `bytes`, with `parts` parts. */
 export function heapOfResults(bytes: number, parts: number): number {
   return bytes + PART_HEAP_BYTES * parts;
 }
 
-/** Whether a sequence number is new, has a kept answer, or is refused. */
+/** Whether a sequence number is new, has a cached result, or is rejected. */
 export type Verdict =
   | { readonly type: 'new' }
   | { readonly type: 'answered'; readonly result: RegistryResult }
@@ -40,19 +40,19 @@ export type Verdict =
 const NEW: Verdict = { type: 'new' };
 
 /**
- * The kept answers of one session, for retries. Sequence numbers up to `floor` are acknowledged,
- * and their answers removed. Above it a ring has one place for each number. Answers are kept as
- * results, not as bytes, so that they share values with the store.
+ * The cached results of one session, which deduplicate retries. Sequence numbers up to `floor` are
+ * acknowledged, and their results removed. Above it, a ring buffer has one slot for each number.
+ * Results are cached as objects, not as bytes, so that they share values with the store.
  */
 export class DedupWindow {
   #ring: (RegistryResult | undefined)[] = [];
-  /** The size of each answer in the ring, so that removing an answer need not measure it again. */
+  /** The size of each result in the ring, so that removing one need not measure it again. */
   #costs: number[] = [];
   #floor = 0;
-  /** The highest sequence number answered or acknowledged. */
+  /** The highest sequence number that has a result or was acknowledged. */
   #highest = 0;
   #bytes = 0;
-  /** The number of answers, with the parts of transactions in them; see `countKept`. */
+  /** The number of results, including the parts of transaction results; see `countKept`. */
   #parts = 0;
   /** A snapshot reads this window, so the next change must be made to a copy. */
   shared = false;
@@ -61,7 +61,7 @@ export class DedupWindow {
     return this.#floor;
   }
 
-  /** What the kept answers cost, as `maxWindowBytes` counts it. */
+  /** The size of the cached results, as `maxWindowBytes` counts it. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -83,13 +83,13 @@ export class DedupWindow {
     copy.#highest = this.#highest;
     copy.#bytes = this.#bytes;
     copy.#parts = this.#parts;
-    // Counted again and never taken back, because this window does not report when the snapshot
-    // is done with the answers.
+    // These references are counted again and never released, because this window does not report
+    // when the snapshot is done with the results.
     for (const [, result] of this.results()) countKept(result, 1);
     return copy;
   }
 
-  /** Removes answers up to `acknowledged`. */
+  /** Removes the results up to `acknowledged`. */
   acknowledge(acknowledged: number): void {
     if (acknowledged <= this.#floor) return;
     const last = Math.min(acknowledged, this.#highest);
@@ -132,7 +132,7 @@ export class DedupWindow {
     return NEW;
   }
 
-  /** Keeps the answer to a number that `classify` found new. */
+  /** Caches the result for a sequence number that `classify` found new. */
   record(sequence: number, result: RegistryResult): void {
     if (sequence > this.#floor + this.#ring.length) this.#resize(sequence);
     const slot = sequence % this.#ring.length;
@@ -144,7 +144,7 @@ export class DedupWindow {
     if (sequence > this.#highest) this.#highest = sequence;
   }
 
-  /** The kept answers in the order of their numbers. */
+  /** The cached results, ordered by sequence number. */
   *results(): Generator<readonly [sequence: number, result: RegistryResult]> {
     for (let sequence = this.#floor + 1; sequence <= this.#highest; sequence++) {
       const result = this.#get(sequence);
@@ -157,7 +157,7 @@ export class DedupWindow {
     return sequence > this.#floor + capacity ? undefined : this.#ring[sequence % capacity];
   }
 
-  /** Makes the smallest ring that has a place for `sequence`, which is not below the highest. */
+  /** Allocates the smallest ring with a slot for `sequence`, which is not below `#highest`. */
   #resize(sequence: number): void {
     let capacity = FIRST_CAPACITY;
     while (sequence > this.#floor + capacity) capacity *= 2;
@@ -173,8 +173,8 @@ export class DedupWindow {
 }
 
 /**
- * Adds `by` to the count of kept answers in every version that the result contains. Returns the
- * number of its parts: the results of a transaction's operations, and the records in its ranges.
+ * Adds `by` to the reference count (`results`) of every version in the result. Returns the number
+ * of its parts: the results of a transaction's operations, and the records in its ranges.
  */
 function countKept(result: RegistryResult, by: 1 | -1): number {
   switch (result.type) {
@@ -221,8 +221,8 @@ function count(record: KeyRecord | undefined, by: 1 | -1): void {
 }
 
 /**
- * The size depends on the contents alone, so that it is the same on a replica that got the answer
- * from a snapshot.
+ * The size depends only on the contents, so that it is the same on a replica that restored the
+ * result from a snapshot.
  */
 function costOf(result: RegistryResult): number {
   switch (result.type) {

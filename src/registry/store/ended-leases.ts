@@ -7,7 +7,7 @@ export interface EndedLease {
   readonly releasedAt: number;
 }
 
-/** Removed leases that may stay at the front of the list before the list is moved up. */
+/** How many removed leases may stay at the front of the array before it is shifted. */
 const SLACK = 1024;
 
 /**

@@ -23,7 +23,7 @@ interface EndedSession extends Pick<
 
 /** The oldest sessions are forgotten when all take more memory than this. */
 const MAX_BYTES = 16 * MIB;
-/** The assumed size of one, without its label and metadata. */
+/** The assumed size of an ended session, without its label and metadata. */
 const SESSION_BYTES = 512;
 
 /**
@@ -37,7 +37,7 @@ export class EndedSessions {
   /** Sessions that ended up to this revision may be missing. */
   knownAfter = 0 as Revision;
 
-  /** `revision`: the revision that the end made, or the latest if it changed no key. */
+  /** `revision` is the revision that the session's end made, or the latest if it changed no key. */
   add(session: Session, why: SessionEnd, revision: Revision, time: number): void {
     const { id, ttlMs, label, metadata, openedAt, openedAfter, trapExits, lease, owner } = session;
     const fields = { id, ttlMs, label, metadata, openedAt, openedAfter, trapExits, lease, owner };

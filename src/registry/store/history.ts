@@ -3,11 +3,11 @@ import { eventOf, type KeyVersion } from './key-version.ts';
 import type { KeyEvent, RevisionEvents } from '../schema/types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 
-/** Removed revisions that may stay at the front of the list before the list is moved up. */
+/** How many removed revisions may stay at the front of the array before it is shifted. */
 const SLACK = 1024;
-/** Sending a revision with so many changes to watches takes a while. */
+/** Sending a revision with this many changes to watches takes a while. */
 const MANY_CHANGES = 512;
-/** Revisions with more changes than this are told of in parts. */
+/** Revisions with more changes than this are sent to watches in parts. */
 const MAX_CHANGES = 4096;
 const CHANGES_PER_PART = 2048;
 /** One call of `since` looks at no further revision once it has looked at this many changes. */
@@ -98,9 +98,9 @@ export class History {
   }
 
   /**
-   * The kept revisions from `from` on, up to the first that has many changes, or to the one before
-   * it if those are too many even for one call: see `large`. They are valid until the next command
-   * is applied.
+   * The retained revisions from `from` on. Stops after the first that has `MANY_CHANGES`, or before
+   * one with more than `MAX_CHANGES`: see `large`. They are valid until the next command is
+   * applied.
    */
   slice(from: number): RevisionEvents[] {
     const events: RevisionEvents[] = [];
@@ -125,8 +125,8 @@ export class History {
   /**
    * Changes of keys from `start` (included) to `end` (excluded), for at most `limit` revisions
    * between `from` and `through` that have any. All changes of a revision within the range are
-   * returned together, unless the caller takes parts: then `skipped` is `resumeAt` of its last
-   * call, or 0.
+   * returned together, unless the caller accepts parts. It then passes 0 as `skipped`, or the
+   * `resumeAt` of its last call.
    */
   since(
     from: number,

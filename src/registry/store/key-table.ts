@@ -50,7 +50,7 @@ export class KeyTable {
     return this.#shardOf(hash).find(hash, key);
   }
 
-  /** Like `add`, for a key out of very many; see `LOADED_TOGETHER`. */
+  /** Like `add`, for bulk loading; see `LOADED_TOGETHER`. */
   load(key: ByteString, item: PackedKey): void {
     const hash = hashOf(key);
     this.#shardOf(hash).load(hash, item);
@@ -168,7 +168,7 @@ class Shard {
     return false;
   }
 
-  /** Makes room for all items: at least twice as much as there is. */
+  /** Grows the table to fit all items, to at least twice its capacity. */
   #grow(): void {
     const [hashes, items, others] = [this.#hashes, this.#items, [...this.#others]];
     let length = hashes.length * 2;

@@ -12,10 +12,10 @@ import type { ByteString, KeyRecord, Revision, SessionId } from '../schema/basic
 import type { NodeNames } from './node-names.ts';
 
 /**
- * The longest value that is stored as a byte string when it is not in a slab. A typed array costs
- * some 200 bytes beside its content, and takes several times as long to make; a string costs 16
- * bytes. Longer values are stored as typed arrays, which lie outside the heap that the garbage
- * collector moves.
+ * The longest value that is stored as a byte string when it is not in a slab. A typed array has
+ * some 200 bytes of overhead, and takes several times as long to create; a string has 16 bytes.
+ * Longer values are stored as typed arrays, which lie outside the heap that the garbage collector
+ * moves.
  */
 const MAX_STRING_VALUE = 256;
 
@@ -24,18 +24,18 @@ export interface Slab {
   /** Empty once a new slab has taken over the memory. */
   bytes: Uint8Array;
   used: number;
-  /** Bytes of values that a permitted read may still need. */
+  /** Bytes of values that a read of a retained revision may still need. */
   wanted: number;
   /** When `wanted` falls below this, the remaining values move to another slab. */
   minWanted: number;
-  /** Values whose change is still in history. */
+  /** The number of values whose change is still in history. */
   inHistory: number;
   /**
    * Versions that have their values here, and are still the latest although their change has left
    * history.
    */
   readonly settled: KeyVersion[];
-  /** Makes versions of the keys that are packed here; see `PackedKeys`. */
+  /** Creates versions for the keys that are packed here; see `PackedKeys`. */
   unpack: (() => void) | undefined;
 }
 
@@ -134,8 +134,8 @@ function byteAt(stored: StoredValue, i: number): number {
 }
 
 /**
- * Who makes a change: the id of the session, or, if a user acts without one, that of the user with
- * a minus. 0 for guests and nodes without a session.
+ * The author of a change: the session's id or, for a user without a session, the negated user id. 0
+ * for guests and nodes without a session.
  */
 export type Actor = number;
 
@@ -164,14 +164,14 @@ export class KeyVersion implements ValueWritingRecord {
   expiresAt: number | undefined = undefined;
   node: ByteString = '';
   time = 0;
-  /** The previous version, which may be a deletion; removed once no permitted read needs it. */
+  /** The previous version, which may be a deletion. It is removed once no read can need it. */
   previous: KeyVersion | undefined = undefined;
   /** The cause of the change that made this version. */
   cause: KeyEvent['cause'] = 'request';
-  /** Who made the change; 0 after a restore. It is not part of the replicated state. */
+  /** The author of the change; 0 after a restore. It is not part of the replicated state. */
   actor: Actor = 0;
   isLatest = true;
-  /** The number of kept answers that contain this version; see `DedupWindow`. */
+  /** The number of cached results that contain this version; see `DedupWindow`. */
   results = 0;
   /** A caller still holds a reference, so the object must not be reused. */
   isLent = false;
@@ -232,7 +232,7 @@ export class KeyVersion implements ValueWritingRecord {
     writeStored(writer, this.stored);
   }
 
-  /** Whether the version is still in use although no permitted read needs it. */
+  /** Whether a cached result or a caller still refers to the version, so it must not be reused. */
   get isKept(): boolean {
     return this.isLent || this.results > 0;
   }
@@ -242,7 +242,7 @@ export class KeyVersion implements ValueWritingRecord {
   }
 }
 
-/** Whether the key had to expire by that cluster time. */
+/** Whether the key has expired at this cluster time. */
 export function isDueAt({ expiresAt }: KeyVersion, time: number): boolean {
   return expiresAt !== undefined && expiresAt <= time;
 }

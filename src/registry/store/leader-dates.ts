@@ -1,19 +1,19 @@
-/** The dates that leaders have noted in the log, which are part of the state. */
+/** The wall-clock dates that leaders have recorded in the log. They are part of the state. */
 import type { ClockStep } from '../schema/clock-steps.ts';
 
-/** The first level whose log tells dates, and whose snapshots keep them. */
+/** The first level whose log records dates, and whose snapshots keep them. */
 export const DATED_LEVEL = 3;
 
 /** A smaller difference, in ms, between the clocks of two leaders changes no date. */
 const TOLERANCE_MS = 50;
-/** A clock that was this far ahead was wrong, if it is put back to where it was before. */
+/** If the clock is set back, earlier spans that were more than this far ahead are discarded. */
 const FAR_AHEAD_MS = 24 * 3_600_000;
-/** More than this are not kept; the times of a forgotten one count to the next. */
+/** The most spans that are kept. The times of a discarded span are dated by the next one. */
 const MAX_SPANS = 64;
 
 /**
- * From the cluster time `from` on, a leader's clock was `origin` ms above cluster time. So one note
- * in the log dates all changes until the clock is set, or another node leads:
+ * From the cluster time `from` on, a leader's clock was `origin` ms above cluster time. So one such
+ * record in the log dates all changes until the clock is set, or another node leads:
  *
  *     cluster time   0 ms ──── put at 4,000 ms ──── restart, an hour later ──── put at 4,100 ms
  *     spans          from 0 ms                      from 4,001 ms
@@ -30,17 +30,17 @@ export class LeaderDates {
     this.#spans = spans;
   }
 
-  /** Oldest first. They never change: a note makes another array. */
+  /** Oldest first. The array is immutable: `note` replaces it. */
   get spans(): readonly DatedSpan[] {
     return this.#spans;
   }
 
-  /** By how many ms the clock of the last note is above cluster time. */
+  /** The offset in ms of the latest recorded leader clock from cluster time. */
   get origin(): number {
     return this.#spans.at(-1)?.origin ?? 0;
   }
 
-  /** To be called at the same place of the log on every replica. */
+  /** To be called at the same log position on every replica. */
   note({ from, origin }: DatedSpan): void {
     const right = this.#spans.findLastIndex((span) => span.origin <= origin + FAR_AHEAD_MS);
     const kept = right === -1 ? this.#spans : this.#spans.slice(0, right + 1);

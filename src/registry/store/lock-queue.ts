@@ -22,7 +22,7 @@ export function placeOf(entry: KeyEntry, session: SessionId, terms: LockTerms): 
 export class LockQueue {
   /** The lock's name. It is called `key` because `OrderedIndex` sorts by that. */
   readonly key: ByteString;
-  /** The entries of places, also of past holders while history holds them. */
+  /** The store entries of all places, including past ones while history holds them. */
   readonly entries: Set<KeyEntry> = new Set();
   /**
    * Places that hold the lock and places that wait. Both are in the order of `createRevision`,
@@ -73,7 +73,7 @@ export class LockQueue {
     return isGranted;
   }
 
-  /** Removes a session's place. `decided` hears of it, and of each place that is granted now. */
+  /** Removes a session's place. Calls `decided` with it, and with each newly granted place. */
   leave(session: SessionId, decided: (place: QueuePlace) => void): void {
     const place = this.find(session);
     if (place === undefined) return;
@@ -103,7 +103,7 @@ export class LockQueue {
     this.permits += place.terms.permits;
   }
 
-  /** Grants waiting places in order, up to the first that has to wait on. */
+  /** Grants waiting places in order, up to the first that must keep waiting. */
   #grantMore(decided: (place: QueuePlace) => void): void {
     for (const place of this.waiting.values()) {
       if (!this.#goesWithHolders(place.terms)) return;

@@ -20,15 +20,15 @@ import type { ByteString, Revision, SessionId } from '../schema/basics.ts';
  */
 export class LockTable {
   /**
-   * The revision up to which clients' keys that look like a `queueKey` are places. At the second
-   * level places moved to reserved keys, and clients may use all other keys since.
+   * Up to this revision, client keys that look like a `queueKey` are places. Level 2 moved places
+   * to reserved keys, and since then clients may use all other keys.
    */
   movedAt: number = Infinity;
-  /** Locks with at least one holder. */
+  /** The number of locks with at least one holder. */
   held = 0;
-  /** Places that wait for a lock, of all locks together. */
+  /** The number of waiting places, over all locks. */
   waiting = 0;
-  /** Hears of each place that is granted or removed. */
+  /** Called with each place that is granted or removed. */
   onDecided: (place: QueuePlace) => void = () => undefined;
   readonly #queues: Map<ByteString, LockQueue> = new Map();
   readonly #byName = new OrderedIndex<LockQueue>();
@@ -66,7 +66,7 @@ export class LockTable {
     return oldest?.mode === 'exclusive' ? oldest.holder : undefined;
   }
 
-  /** The granted place that an entry stands for; undefined for any other entry. */
+  /** The granted place that a store entry represents; undefined for any other entry. */
   heldPlace(entry: KeyEntry): QueuePlace | undefined {
     if (!this.isPlace(entry.latest)) return undefined;
     return this.queue(lockOfPlace(entry.key))?.granted.get(sessionOfPlace(entry.key));
@@ -97,9 +97,7 @@ export class LockTable {
     queue.entries.add(entry);
   }
 
-  /**
-   * The store forgets a deleted key, which may have stood for a place. Returns whether it did.
-   */
+  /** To be called when the store discards a deleted key. Returns whether the key was a place. */
   untrack(entry: KeyEntry): boolean {
     if (!mayBePlace(entry.key)) return false;
     const name = lockOfPlace(entry.key);
@@ -128,7 +126,7 @@ export class LockTable {
     this.#count(queue, 1);
   }
 
-  /** Adds the queue to `held` and `waiting`, or takes it out before it changes. */
+  /** Adds the queue to the counts `held` and `waiting`, or subtracts it before it changes. */
   #count({ granted, waiting }: LockQueue, sign: 1 | -1): void {
     if (granted.size > 0) this.held += sign;
     this.waiting += sign * waiting.size;

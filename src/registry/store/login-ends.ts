@@ -1,9 +1,9 @@
 /**
- * The dates at which logins end.
+ * The dates at which logins expire.
  *
- * Clients give the end of a login in cluster time, which stands still while no node leads. A login
- * has to end by the calendar, so its end is converted to a date when the login is created, by the
- * date that the leader has noted in the log.
+ * Clients give a login's end in cluster time, which stands still while there is no leader. A login
+ * must expire by the wall clock, so its end is converted to a date when the login is created, using
+ * the date that the leader has recorded in the log.
  */
 import type { Login } from '../schema/rights-types.ts';
 import type { DatedSpan, LeaderDates } from './leader-dates.ts';
@@ -18,7 +18,7 @@ export interface LoginEnd {
   readonly id: number;
   /** Ms since 1970; `Infinity` while the log has no dates. */
   readonly date: number;
-  /** The cluster time at which the login is due, by the latest noted date. */
+  /** The cluster time at which the login expires, according to the latest recorded date. */
   readonly time: number;
 }
 
@@ -29,8 +29,9 @@ interface SortedEnds {
 }
 
 /**
- * The date of a login's end, if it was created at the cluster time `createdAt`. A later `createdAt`
- * gives a later date by the outages in between. Undefined without an end or without noted dates.
+ * The end date of a login that was created at the cluster time `createdAt`. A later `createdAt`
+ * gives a date that is later by the outages in between. Undefined if the login has no end, or no
+ * dates are recorded.
  */
 export function endDateOf(
   { endsAt }: Login,
@@ -43,8 +44,8 @@ export function endDateOf(
 }
 
 /**
- * Not part of the replicated state, so `apply` never decides by it. Level 3 has no format for end
- * dates: there, a replica knows the exact date only of a login whose creation it has applied.
+ * Not part of the replicated state, so `apply` must never depend on it. Level 3 has no format for
+ * end dates, so there a replica knows a login's exact date only if it applied the login's creation.
  */
 export class LoginEnds {
   readonly #state: DatedRights;
@@ -62,7 +63,7 @@ export class LoginEnds {
     const login = rights.records.logins.get(id);
     if (login === undefined || login.endsAt === 0) return Infinity;
     const date = Math.min(login.endDate ?? Infinity, this.#unstored.get(id) ?? Infinity);
-    // It was created before the first date was noted.
+    // Without a date, the login was created before the first date was recorded.
     return date === Infinity ? (endDateOf(login, 0, dates) ?? Infinity) : date;
   }
 
@@ -84,9 +85,8 @@ export class LoginEnds {
   }
 
   /**
-   * Dates the logins that have no date yet, and forgets those that are gone.
-   *
-   * @param changedAt the cluster time of the last change of rights
+   * Computes the end dates of logins that have none yet, and forgets removed logins.
+   * @param changedAt the cluster time of the last permission change
    */
   update(changedAt: number): void {
     const { rights, dates } = this.#state;
@@ -100,7 +100,7 @@ export class LoginEnds {
     this.#sorted = undefined;
   }
 
-  /** A snapshot has replaced the state to which `before` belongs. No end moves to a later date. */
+  /** Takes over the dates of `before`, whose state a snapshot has replaced. No end moves later. */
   inherit(before: LoginEnds): void {
     for (const [id, date] of this.#unstored) {
       this.#unstored.set(id, Math.min(date, before.dateOf(id)));

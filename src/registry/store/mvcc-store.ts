@@ -27,7 +27,7 @@ import type { ByteString, KeyRecord, Revision, SessionId } from '../schema/basic
 /** The approximate size in a snapshot of a record's revisions, times and lengths. */
 export const RECORD_OVERHEAD_BYTES = 24;
 
-/** The fields of a record that a put decides; the others depend on the key's previous version. */
+/** The fields of a record that a put determines. The rest depend on the key's previous version. */
 export interface KeyDraft {
   readonly key: ByteString;
   readonly stored: StoredValue;
@@ -38,7 +38,7 @@ export interface KeyDraft {
 }
 
 interface ChangeListener {
-  /** `version` is now the latest of `entry`; its revision is still under way. */
+  /** `version` is now the latest of `entry`; its revision is still pending. */
   changed(entry: KeyEntry, version: KeyVersion): void;
 }
 
@@ -75,7 +75,7 @@ export class MvccStore {
     isPacked: (packed) => this.packed.isPacked(packed),
     itemAt: (packed) => this.#table.get(this.packed.keyAt(packed))!,
   });
-  /** The changes of the revision under way. */
+  /** The changes of the pending revision. */
   #changes: KeyVersion | KeyVersion[] | undefined;
   #liveKeys = 0;
   #liveBytes = 0;
@@ -85,7 +85,7 @@ export class MvccStore {
   time: number;
   /** Log index of the current command, or of the last one; 0 before the first. */
   index = 0;
-  /** Who makes the revision under way. */
+  /** The author of the pending revision. */
   actor: Actor = 0;
 
   /** Makes an empty store at `revision`. */
@@ -98,12 +98,12 @@ export class MvccStore {
     return this.history.last;
   }
 
-  /** Whether the revision under way has any changes yet. */
+  /** Whether the pending revision has any changes yet. */
   get isChanging(): boolean {
     return this.#changes !== undefined;
   }
 
-  /** The revision that the changes under way will get. */
+  /** The revision that the pending changes will get. */
   get nextRevision(): Revision {
     return (this.history.last + 1) as Revision;
   }
@@ -122,7 +122,7 @@ export class MvccStore {
     return this.#table.get(key);
   }
 
-  /** Whether a version's time has come. The next commands delete it, and reads leave it out. */
+  /** Whether a version has expired. The next commands delete it, and reads omit it. */
   isDue(version: KeyVersion): boolean {
     return isDueAt(version, this.time);
   }
@@ -134,7 +134,7 @@ export class MvccStore {
 
   /**
    * The next keys in order, beginning with the first that is not below `start`; none after the
-   * last. Packed ones stay so. The list is valid until the next command.
+   * last. Packed keys stay packed. The list is valid until the next command.
    */
   chunkFrom(start: ByteString): readonly (KeyEntry | PackedKey)[] {
     return this.#index.chunkFrom(start);
@@ -162,12 +162,12 @@ export class MvccStore {
     this.#index.scanBackwards(range.start, range.end, isLive, visit);
   }
 
-  /** The number of live keys in a range; the cost hardly depends on it. */
+  /** The number of live keys in a range. The cost hardly depends on that number. */
   countLive({ start, end }: KeyRange): number {
     return this.#index.count(start, end);
   }
 
-  /** Creates or replaces a key as part of the revision under way. */
+  /** Creates or replaces a key as part of the pending revision. */
   put(draft: KeyDraft): KeyVersion {
     const { key, session } = draft;
     const entry = this.#table.get(key);
@@ -192,7 +192,7 @@ export class MvccStore {
   }
 
   /**
-   * Deletes a live key as part of the revision under way. `stored` is the deletion's value: the
+   * Deletes a live key as part of the pending revision. `stored` is the tombstone's value: the
    * reason, if there is one.
    */
   remove(
@@ -220,9 +220,9 @@ export class MvccStore {
   }
 
   /**
-   * Moves a live key to another name, which must be free, as part of the revision under way. The
-   * record keeps its `createRevision`, which may be in use as a fencing token. Its value is stored
-   * again, because two versions must not share a place in a slab.
+   * Renames a live key to an unused name, as part of the pending revision. The record keeps its
+   * `createRevision`, which may be in use as a fencing token. Its value is stored again, because
+   * two versions must not share memory in a slab.
    */
   move(entry: KeyEntry, key: ByteString): void {
     const { createRevision, version, session, expiresAt, node, time } = entry.latest;
@@ -263,8 +263,8 @@ export class MvccStore {
   }
 
   /**
-   * Adds a record from a snapshot as the oldest version of its key. Keys must come in their order.
-   * `bytes` is the record as the snapshot has it; undefined makes an entry at once.
+   * Adds a record from a snapshot as the oldest version of its key. Keys must come in order.
+   * `bytes` is the encoded record, for packing. Without it, an entry is created at once.
    */
   load(record: KeyRecord, bytes?: Uint8Array): void {
     const packed = bytes && this.packed.add(record, bytes);
@@ -277,7 +277,7 @@ export class MvccStore {
     const { key, value } = record;
     this.#table.load(key, packed);
     this.#index.appendPacked(key, packed);
-    // Counted like an entry, since any use makes one.
+    // Counted like an entry, since any use of the key creates one.
     for (const usage of [this.memory, this.memory.live]) {
       usage.version({ key, valueLength: value.length }, 1);
       usage.entry(1);
@@ -292,7 +292,7 @@ export class MvccStore {
     if (entry !== undefined) this.#index.unpacked(entry);
   }
 
-  /** Adds a change from a snapshot's history as part of the revision under way. */
+  /** Adds a change from a snapshot's history as part of the pending revision. */
   replay(record: KeyRecord, cause: KeyEvent['cause']): void {
     const entry = this.#table.get(record.key);
     // As in `remove`, the reason of a deletion has its own memory: `forget` drops no value.
@@ -300,7 +300,7 @@ export class MvccStore {
     this.#install(entry, copyVersion(record, this.nodeNames, stored, entry?.latest, cause));
   }
 
-  /** Removes the entry of a deleted key that no permitted read can find. */
+  /** Removes the entry of a deleted key that no read can find any more. */
   forget(entry: KeyEntry): void {
     // The index first: it may have to look up the entry in the table.
     this.#index.remove(entry.key);
@@ -310,7 +310,7 @@ export class MvccStore {
     if (this.locks.untrack(entry)) this.memory.place(-1);
   }
 
-  /** Makes `version` the latest of its key, as part of the revision under way. */
+  /** Makes `version` the latest of its key, as part of the pending revision. */
   #install(known: KeyEntry | undefined, version: KeyVersion): void {
     this.#changed(version);
     if (known !== undefined) known.latest.isLatest = false;

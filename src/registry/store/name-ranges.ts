@@ -32,7 +32,9 @@ export class NameRanges {
     return end === undefined || name < end;
   }
 
-  /** The first name of a range that is in none of these; undefined if they have all of it. */
+  /**
+   * The first name in a range that these ranges do not cover; undefined if they cover all of it.
+   */
   gap(start: ByteString, end: ByteString | undefined): ByteString | undefined {
     const from = this.#begunBy(start);
     if (from > 0) {

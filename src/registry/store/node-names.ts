@@ -3,7 +3,7 @@ import type { ByteString } from '../schema/basics.ts';
 /** Clusters have few nodes. The collected names are dropped when there are more than this. */
 const MAX_NAMES = 256;
 
-/** Has all records that were written through the same node share the string of its name. */
+/** Interns node names, so that all records written through one node share a string. */
 export class NodeNames {
   readonly #names = new Map<ByteString, ByteString>();
 

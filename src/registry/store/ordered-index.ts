@@ -1,14 +1,14 @@
 import type { ByteString } from '../schema/basics.ts';
 
 /**
- * The most items in a chunk. Inserting moves half of them, so it is small; with a much smaller one
- * there would be too many chunks.
+ * The most items in a chunk. It is small because an insert moves half of them. A much smaller value
+ * would give too many chunks.
  */
 const MAX_CHUNK = 128;
 /** Neighbouring chunks with at most this many items together are merged. */
 const MERGE_BELOW = MAX_CHUNK / 2;
 
-/** Lets an index hold numbers in place of items that are not made yet. */
+/** Lets an index hold numbers as placeholders for items that are created lazily. */
 export interface PackedItems<T> {
   keyAt(packed: number): ByteString;
   /**
@@ -92,7 +92,7 @@ export class OrderedIndex<T extends Keyed> {
     }
   }
 
-  /** Puts an item in the place of the number that stood for it. */
+  /** Replaces an item's placeholder number with the item. */
   unpacked(item: T): void {
     const chunk = this.#chunks[this.#chunkOf(item.key)];
     const position = chunk === undefined ? 0 : this.#lowerBound(chunk, item.key);
@@ -140,7 +140,7 @@ export class OrderedIndex<T extends Keyed> {
 
   /**
    * The next items in order, beginning with the first key that is not below `start`; none after the
-   * last. Packed ones stay so.
+   * last. Packed items stay packed.
    */
   chunkFrom(start: ByteString): (T | number)[] {
     for (let at = Math.max(this.#chunkOf(start), 0); at < this.#chunks.length; at++) {
@@ -246,7 +246,9 @@ export class OrderedIndex<T extends Keyed> {
     return from - 1;
   }
 
-  /** Splits a chunk to make room for `key`. When keys only grow, the old chunk stays full. */
+  /**
+   * Splits a full chunk before `key` is inserted. With ascending keys, the old chunk stays full.
+   */
   #split(at: number, key: ByteString): void {
     const chunk = this.#chunks[at]!;
     const growing = at === this.#chunks.length - 1 && this.#keyOf(chunk.at(-1)!) < key;

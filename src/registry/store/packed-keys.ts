@@ -7,7 +7,7 @@ import { copyVersion, KeyEntry, SlabValue, type Slab } from './key-version.ts';
 import type { NodeNames } from './node-names.ts';
 import { fitsSlab, MAX_SLAB_VALUE, SLAB_BYTES, type ValueSlabs } from './value-slabs.ts';
 
-/** Stands for a key that is packed, or was: the number of its slab, and its place there. */
+/** The handle of a key that is or was packed: the number of its slab, and its offset there. */
 export type PackedKey = number;
 
 /** Records lie at multiples of this many bytes, so that a `PackedKey` has 31 bits at most. */
@@ -48,7 +48,7 @@ export class PackedKeys {
 
   /**
    * Packs a key whose record is encoded in `bytes`. Returns undefined for a key that needs an entry
-   * at once, because more than the two tables refer to it.
+   * at once, because structures other than `KeyTable` and `OrderedIndex` refer to it.
    */
   add(record: KeyRecord, bytes: Uint8Array): PackedKey | undefined {
     if (!mayBePacked(record) || bytes.length > MAX_RECORD_BYTES) return undefined;
@@ -107,7 +107,7 @@ export class PackedKeys {
     writer.raw(reader.readSince(offset));
   }
 
-  /** Few of the slab's values are still wanted, so it is about to be emptied. */
+  /** Unpacks all keys of a slab that is about to be emptied, since few of its values are needed. */
   #unpackSlab(number: number): void {
     const { bytes, used } = this.#slabs[number]!;
     for (let at = 0; at < used;) {

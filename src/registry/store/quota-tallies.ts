@@ -2,7 +2,7 @@ import type { ByteString } from '../schema/basics.ts';
 import { isReserved } from '../schema/reserved-keys.ts';
 import type { Quota } from '../schema/rights-types.ts';
 
-/** What the keys that begin with a quota's prefix take now. */
+/** The current number and size of the keys under a quota's prefix. */
 export interface QuotaTally {
   readonly quota: Quota;
   readonly keys: number;
@@ -10,7 +10,7 @@ export interface QuotaTally {
   readonly bytes: number;
 }
 
-/** The part of the store that counts what has limits of its own. */
+/** The parts of the store that track usage against quotas and per-user session limits. */
 export interface LimitedUse {
   readonly quotas: Pick<QuotaTallies, 'all'>;
   readonly sessions: { ownedBy(user: number): number };
@@ -20,7 +20,7 @@ class Tally implements QuotaTally {
   quota: Quota;
   keys = 0;
   bytes = 0;
-  /** That of the longest shorter prefix, which counts all keys of this one, too. */
+  /** The tally of the longest enclosing prefix, which also counts all keys of this one. */
   outer: Tally | undefined;
 
   constructor(quota: Quota) {
@@ -47,7 +47,7 @@ export class QuotaTallies {
     return this.#sorted;
   }
 
-  /** Keeps the tallies of quotas that stay. New ones begin at 0. */
+  /** Updates the set of quotas. Existing ones keep their tallies, and new ones begin at 0. */
   follow(quotas: ReadonlyMap<ByteString, Quota>): void {
     const known = this.#tallies;
     if (known.size === 0 && quotas.size === 0) return;
@@ -69,7 +69,7 @@ export class QuotaTallies {
     for (let tally = this.#innermost(key); tally !== undefined; tally = tally.outer) yield tally;
   }
 
-  /** A key's value had a length (undefined: the key was absent), and has another one now. */
+  /** Records that a key's value length has changed. Undefined means that the key is absent. */
   changed(key: ByteString, before: number | undefined, after: number | undefined): void {
     const keys = Number(after !== undefined) - Number(before !== undefined);
     const bytes = keys * key.length + (after ?? 0) - (before ?? 0);
@@ -79,7 +79,7 @@ export class QuotaTallies {
     }
   }
 
-  /** Adds keys that were there before their quota. */
+  /** Adds keys that existed before their quota. */
   add(prefix: ByteString, keys: number, bytes: number): void {
     const tally = this.#tallies.get(prefix)!;
     tally.keys += keys;

@@ -31,7 +31,7 @@ interface Size {
   readonly crc: number;
 }
 
-/** The user of a login, with that user's rights. */
+/** The user of a login, with that user's permissions. */
 interface Holder {
   readonly login: number;
   readonly user: number;
@@ -42,21 +42,21 @@ interface Holder {
 type OwnerOf = (session: SessionId) => number | undefined;
 
 /**
- * Decides who may do what, at one revision: each change makes a new object. It decides by the state
- * alone, so all replicas agree.
+ * The permissions at one revision: each change creates a new object. Decisions depend only on the
+ * replicated state, so all replicas agree.
  */
 export class Rights {
   readonly records: RightsRecords;
-  /** Guests have all rights, so nothing is refused. */
+  /** Guests have all permissions, so nothing is denied. */
   readonly isOpen: boolean;
   readonly #ownerOf: OwnerOf;
-  /** By the ids of users, made at their first use. */
+  /** A cache by user id, filled on first use. */
   readonly #accesses: Map<number, Access>;
-  /** The next three are made at their first use. */
+  /** The next three are computed on first use. */
   #usersByName: NameIndex<User> | undefined;
   #certificates: NameIndex<Login> | undefined;
   #known: Size | undefined;
-  /** One command asks several times, and most have the login of the one before. */
+  /** A cache: a command makes several checks, and usually has the login of the previous command. */
   #lastHolder: Holder | undefined = undefined;
 
   constructor(ownerOf: OwnerOf, records: RightsRecords = INITIAL, accesses?: Map<number, Access>) {
@@ -78,7 +78,7 @@ export class Rights {
     return this.records.at;
   }
 
-  /** Whether a login may do one thing. One that has ended may do nothing. */
+  /** Whether a login has a permission. A login that has ended has none. */
   may(login: number, permission: RequiredPermission): boolean {
     if (this.isOpen || login === NODE) return true;
     const holder = this.#holderOf(login);
@@ -98,21 +98,22 @@ export class Rights {
     }
   }
 
-  /** A quota shows how many keys begin with its prefix, so it takes the right to read them all. */
+  /** A quota shows how many keys are under its prefix, so it needs permission to read them all. */
   seesQuota(login: number, prefix: ByteString): boolean {
     const [start, end] = [prefix === '' ? FIRST_CLIENT_KEY : prefix, prefixEnd(prefix)];
     return this.may(login, { type: 'names', kind: 'keys', verb: 'read', start, end });
   }
 
   /**
-   * Like `may` for one key of clients, in a closed registry. Puts and gets ask this first: to list
-   * their needs made the state machine a fifth slower for puts, and a third for gets.
+   * Like `may` for one client key, with authentication enabled. Puts and gets try this first:
+   * listing their required permissions made puts a fifth slower in the state machine, and gets a
+   * third.
    */
   mayUseKey(login: number, verb: 'read' | 'write', key: ByteString): boolean {
     return this.#holderOf(login)?.access.allowsKey(verb, key) === true;
   }
 
-  /** A session that is not open is nobody's, and the command says so. */
+  /** A session that is not open passes, so that the command itself reports it as ended. */
   #isOwn(user: number, session: SessionId): boolean {
     const owner = this.#ownerOf(session);
     return owner === undefined || owner === user;
@@ -131,7 +132,7 @@ export class Rights {
     return this.#lastHolder;
   }
 
-  /** What a user may do, with what everybody may. */
+  /** A user's permissions, including those of the guest. */
   accessOf(user: number): Access {
     const known = this.#accesses.get(user);
     if (known !== undefined) return known;
@@ -154,7 +155,7 @@ export class Rights {
     return this.#usersByName.find(name);
   }
 
-  /** The ways in for a user; none if there is no such user. */
+  /** A user's logins; none if there is no such user. */
   loginsOf(name: ByteString): readonly Login[] {
     const user = this.userNamed(name)?.id;
     return [...this.records.logins.values()].filter((login) => login.user === user);
@@ -166,7 +167,7 @@ export class Rights {
     return this.#certificates.find(name);
   }
 
-  /** Whether guests or a login without an end may change rights. Otherwise nobody ever could. */
+  /** Whether guests, or a login that never expires, are admins. Prevents a permanent lockout. */
   get canChange(): boolean {
     const { guest, logins, users } = this.records;
     const isAdmin = (role: number): boolean => this.role(role)!.powers.includes('admin');
@@ -180,12 +181,12 @@ export class Rights {
     return false;
   }
 
-  /** Equal rights have equal digests, on all replicas. */
+  /** Equal permissions have equal digests, on all replicas. */
   get digest(): string {
     return `${this.at} ${this.#size.crc}`;
   }
 
-  /** The length of all rights in a snapshot. */
+  /** The size of all permissions in a snapshot. */
   get bytes(): number {
     return this.#size.bytes;
   }

@@ -13,7 +13,7 @@ import { NameRanges } from './name-ranges.ts';
 type NamesNeeded = Extract<RequiredPermission, { type: 'names' }>;
 type Uses = Readonly<Record<Verb, NameRanges>>;
 
-/** What some roles allow together. */
+/** The combined permissions of a set of roles. */
 export class Access {
   readonly powers: ReadonlySet<Power>;
   readonly auditsReads: boolean;
@@ -32,7 +32,7 @@ export class Access {
     };
   }
 
-  /** All names that may be used in one of these ways, in order. */
+  /** The ranges of names that at least one of these verbs is allowed for, in order. */
   rangesOf(kind: NameKind, ...verbs: readonly Verb[]): readonly KeyRange[] {
     return new NameRanges(verbs.flatMap((verb) => this.#names[kind][verb].all)).all;
   }
@@ -42,7 +42,7 @@ export class Access {
     return (verb === 'read' ? read : write).has(key);
   }
 
-  /** The first of the names that may not be used so; undefined if all may. */
+  /** The first name in the range for which the verb is not allowed; undefined if there is none. */
   gap({ kind, verb, start, end }: NamesNeeded): ByteString | undefined {
     return this.#names[kind][verb].gap(start, end);
   }

@@ -30,10 +30,10 @@ export interface SessionFields {
   readonly owner: number;
 }
 
-/** What a chosen lease id takes in the index of these. */
+/** The memory that a client-chosen lease id takes in the lease index. */
 const CHOSEN_BYTES = 150;
 
-/** An open session, with the keys that it owns and its kept answers. */
+/** An open session, with the keys that it owns and its cached results. */
 export class Session implements SessionFields {
   readonly id: SessionId;
   readonly ttlMs: number;
@@ -43,7 +43,7 @@ export class Session implements SessionFields {
   readonly trapExits: boolean;
   readonly lease: LeaseId | undefined;
   readonly opener: number;
-  /** The id of its user: the opener, unless a user has claimed it from guests. */
+  /** The id of the owning user: the opener, unless a user has claimed this guest session. */
   owner: number;
   window: DedupWindow = new DedupWindow();
   /**
@@ -91,13 +91,13 @@ export class Session implements SessionFields {
     if (isEdgeOrNotice(entry.key)) this.edges--;
   }
 
-  /** What the session was opened with, in bytes. */
+  /** The memory of the session's label, metadata and lease id, in bytes. */
   get ownBytes(): number {
     const chosen = this.lease === undefined ? 0 : CHOSEN_BYTES;
     return this.label.length + this.metadata.length + chosen;
   }
 
-  /** The window of kept answers, ready to be changed. */
+  /** The window of cached results, copied first if a snapshot shares it. */
   writableWindow(): DedupWindow {
     this.window = this.window.writable();
     return this.window;
@@ -114,7 +114,7 @@ interface SessionListener {
  */
 export class SessionTable {
   readonly #sessions: Map<SessionId, Session> = new Map();
-  /** The ids in order, by which a page of sessions is found. At most half have ended. */
+  /** The ids in order, for pagination. At most half of them belong to ended sessions. */
   #ids: SessionId[] = [];
   /** The sessions whose clients chose a lease id. */
   readonly #byLease = new Map<LeaseId, Session>();
@@ -144,7 +144,7 @@ export class SessionTable {
     return this.#owned.get(user) ?? 0;
   }
 
-  /** Gives an open session of guests to a user. */
+  /** Transfers an open guest session to a user. */
   claim(id: SessionId, user: number): void {
     const session = this.#sessions.get(id);
     if (session?.owner !== GUEST) return;
@@ -159,7 +159,7 @@ export class SessionTable {
     else this.#owned.set(user, count);
   }
 
-  /** The session with this lease id. A chosen id goes before the derived id of another session. */
+  /** The session with this lease id. A chosen id takes precedence over another's derived id. */
   withLease(lease: LeaseId): Session | undefined {
     const chosen = this.#byLease.get(lease);
     if (chosen !== undefined) return chosen;

@@ -7,7 +7,7 @@ export class SmallMap<K, V> {
   /** The oldest entry, unless that is in `#more`. */
   #key: K | undefined = undefined;
   #value: V | undefined = undefined;
-  /** All entries that came while another one was there. */
+  /** The entries that were added while the map was not empty. */
   #more: Map<K, V> | undefined = undefined;
 
   get size(): number {
@@ -53,7 +53,7 @@ export class SmallMap<K, V> {
     this.#more = undefined;
   }
 
-  /** The values in the order in which their keys were added. Add none meanwhile. */
+  /** The values in insertion order. The map must not get new entries during iteration. */
   *values(): Generator<V> {
     if (this.#key !== undefined) yield this.#value as V;
     if (this.#more !== undefined) yield* this.#more.values();

@@ -4,27 +4,27 @@
  */
 import type { KeyVersion } from './key-version.ts';
 
-/** A key's entry, with its places in the tables. */
+/** A key's entry, including its slots in the lookup tables. */
 const ENTRY_BYTES = 130;
-/** One version of a key, beside its key and value. */
+/** One version of a key, without its key and value. */
 const VERSION_BYTES = 230;
 /** Values up to this long may lie in the heap: those of tables and locks do. */
 const MAX_HEAP_VALUE = 256;
-/** What a longer value, which lies outside of the heap, takes within it. */
+/** The heap overhead of a longer value, whose bytes lie outside the heap. */
 const LONG_VALUE_BYTES = 180;
 const SESSION_BYTES = 900;
-/** A place in the queue of a lock, beside its key. */
+/** A lock queue entry, without its key. */
 const PLACE_BYTES = 700;
 
 type Sized = Pick<KeyVersion, 'key' | 'valueLength'>;
 
 class Usage {
-  /** Bytes in the heap of JavaScript. */
+  /** Bytes in the JavaScript heap. */
   heapBytes = 0;
   /** Bytes of values, in the heap or not. */
   valueBytes = 0;
 
-  /** A version is there from now on, or (`by` is -1) no more. */
+  /** Adds a version to the counts, or subtracts it if `by` is -1. */
   version({ key, valueLength }: Sized, by: 1 | -1): void {
     const value = valueLength <= MAX_HEAP_VALUE ? valueLength : LONG_VALUE_BYTES;
     this.heapBytes += by * (VERSION_BYTES + key.length + value);
@@ -41,16 +41,16 @@ class Usage {
 }
 
 /**
- * Counts what the state holds now, history that waits to be cleaned included. Each replica cleans
- * at its own pace, but `live`, `history` and `resultBytes` are the same on all, and `apply` decides
- * by them. So a change of the figures in this file needs a new level.
+ * Counts the memory that the state holds now, including history that awaits cleanup. Each replica
+ * cleans up at its own pace, but `live`, `history` and `resultBytes` are the same on all, and
+ * `apply` depends on them. So changing the figures in this file needs a new level.
  */
 export class StateMemory extends Usage {
   /** The keys that exist, and the sessions. */
   readonly live: Usage = new Usage();
   /** Replaced and deleted versions that are not compacted, and the records of their deletion. */
   readonly history: Usage = new Usage();
-  /** The heap of the results that sessions keep for retries. */
+  /** The heap of the results that sessions cache for retries. */
   resultBytes = 0;
 
   /** `version` is the latest of its key now. `before` was live until then. */
@@ -79,7 +79,7 @@ export class StateMemory extends Usage {
     this.live.heapBytes += by * (SESSION_BYTES + ownBytes);
   }
 
-  /** The results kept for sessions take so many more bytes of the heap, or fewer. */
+  /** Adds `heapBytes`, which may be negative, to the heap of cached results. */
   results(heapBytes: number): void {
     this.heapBytes += heapBytes;
     this.resultBytes += heapBytes;

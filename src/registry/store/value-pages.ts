@@ -5,7 +5,7 @@ import { EMPTY_VALUE, Page, SlabValue, storeValue, type KeyVersion } from './key
 export const PAGE_BYTES: number = 256 * 1024;
 /** The longest value in a page. Longer ones get their own memory. */
 export const MAX_PAGE_VALUE: number = 16 * 1024;
-/** Sizes of slots are multiples of this. An array of its own takes more beside a value. */
+/** Slot sizes are multiples of this. A separate array for a value would have more overhead. */
 const SLOT_STEP = 256;
 /**
  * The first pages of a state are ordinary arrays. V8 counts those towards a major collection, which

@@ -33,12 +33,12 @@ function newSlab(bytes: Uint8Array): Slab {
  *
  * Most slabs of a large registry are `SharedArrayBuffer`s, only because V8 does not count their
  * memory. It counts that of all other arrays, and after 64 MiB of new ones it marks the whole heap,
- * for some ms with each further array. During a snapshot no slab can be reused, so this would stop
+ * for some ms with each further array. During a snapshot no slab can be reused, so this would stall
  * a large registry for 100 ms. The first slabs are ordinary arrays, since V8 copies a value into
  * them in a third of the time.
  *
  * Reuse has two conditions: each value belongs to one version, and `wanted` must be exact. Code
- * that keeps a version for longer sets `answers` or `isLent`, and then its value is copied.
+ * that keeps a version for longer sets `results` or `isLent`, and then its value is copied.
  */
 export class ValueSlabs {
   readonly #pages = new ValuePages();
@@ -87,7 +87,7 @@ export class ValueSlabs {
     this.#tidy(slab);
   }
 
-  /** To be called once, when no permitted read needs this version any more. */
+  /** To be called once, when no read can need this version any more. */
   dropped(version: KeyVersion): void {
     const { slab } = version;
     if (slab === undefined) return;
@@ -104,7 +104,7 @@ export class ValueSlabs {
     slab.unpack?.();
     slab.unpack = undefined;
     for (const version of slab.settled.splice(0)) {
-      // A version that was replaced since is dropped soon by itself.
+      // A version that has been replaced since will soon be dropped anyway.
       if (!version.isLatest || version.slab !== slab) continue;
       this.settle(version);
       slab.wanted -= version.valueLength;
@@ -171,7 +171,7 @@ export function fitsSlab({ length }: Uint8Array): boolean {
   return length > 0 && length <= MAX_SLAB_VALUE;
 }
 
-/** Copies a value into a slab, which must have room for it. */
+/** Copies a value into a slab, which must have space for it. */
 function copyInto(slab: Slab, value: Uint8Array): SlabValue {
   const { length } = value;
   const from = slab.used;

@@ -11,12 +11,12 @@ const MIN_SPARE = 16_384;
 const KEYS_PER_SPARE = 4;
 
 /**
- * Reuses versions that are no longer needed. In a registry whose keys change but do not increase,
- * each put frees one old version. Without reuse, a new object would be made for each put, moved
- * among the old objects of the heap and collected there, and for that the garbage collector scans
- * the objects of all keys.
+ * Reuses versions that are no longer needed. In a registry with a constant number of keys, each put
+ * frees one old version. Without reuse, each put would allocate an object that is promoted to the
+ * old generation and collected there, for which the garbage collector scans the objects of all
+ * keys.
  *
- * Without this and the reuse of memory in `ValueSlabs`, three nodes on two cores took 15% fewer
+ * Without this and the memory reuse in `ValueSlabs`, three nodes on two cores handled 15% fewer
  * puts a second with 1,000 in flight, and 20% fewer with 100.
  */
 export class VersionPool {
@@ -28,7 +28,7 @@ export class VersionPool {
   }
 
   /**
-   * Takes a version that no permitted read needs. It stays unchanged until the next command.
+   * Returns a version that no read can need to the pool. It stays unchanged until the next command.
    * `keys` is the number of live keys.
    */
   give(version: KeyVersion, keys: number): void {

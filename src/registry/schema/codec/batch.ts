@@ -1,6 +1,6 @@
 /**
- * Commands that a client sends together: one request, one entry of the log and one answer for all
- * of them. Each has its own header, so it is checked, repeated and answered like one sent alone.
+ * Batches: commands that a client sends together, as one request, one log entry and one response.
+ * Each command has its own header, so it is checked, retried and given a result like a single one.
  */
 import { KIB, MalformedBytesError, type ByteReader, type ByteWriter } from '../../../base/index.ts';
 import type { RegistryCommand } from '../types.ts';
@@ -9,15 +9,15 @@ import { FIRST_VERSION, openReader, readCount, writeVersion } from './format.ts'
 
 type BatchCommand = Extract<RegistryCommand, { type: 'joined' }>;
 
-/** The level from which on the log may hold joined commands. */
+/** The first level whose log may hold batches. */
 export const BATCHING_LEVEL = 3;
 /** Commands above this length are not batched, and nodes reject a batch that has one. */
 export const MAX_PART_BYTES: number = 4 * KIB;
 /** Nodes reject longer batches. Clients put at most 60 KiB of commands into one. */
 export const MAX_BATCH_BYTES: number = 128 * KIB;
-/** The length of a result that was left out. */
+/** The encoded length of an omitted result. */
 const MIN_PART_BYTES = 1;
-/** The tag of an answer to joined commands. A refusal of all of them has that of an error. */
+/** The tag of a batch's response. If the whole batch is rejected, the tag is that of an error. */
 const RESULTS = 31;
 
 export const batchForm: CommandForm<BatchCommand> = {
@@ -45,13 +45,13 @@ export function readParts(reader: ByteReader): readonly Uint8Array[] {
   return parts;
 }
 
-/** Writes the result of each of the joined commands. */
+/** Writes the result of each command in a batch. */
 export function writeResults(writer: ByteWriter, results: readonly Uint8Array[]): void {
   writeVersion(writer);
   writeParts(writer.u8(RESULTS), results);
 }
 
-/** The results in an answer: one for each of joined commands, or else the answer itself. */
+/** The results in a response: one for each command of a batch, or else the response itself. */
 export function resultsIn(payload: Uint8Array): readonly Uint8Array[] {
   const reader = openReader(payload, 'result', FIRST_VERSION);
   if (reader.u8() !== RESULTS) return [payload];
@@ -61,9 +61,9 @@ export function resultsIn(payload: Uint8Array): readonly Uint8Array[] {
 }
 
 /**
- * Returns the results of `count` joined commands, for `decodeResult`. If they were refused
- * together, each has that refusal. A result is empty if there was no room for it: it comes when its
- * command is sent again. Throws `MalformedBytesError`.
+ * Returns the results of a batch of `count` commands, for `decodeResult`. If the whole batch was
+ * rejected, each command gets that error. A result that did not fit is empty, and is returned when
+ * its command is retried. Throws `MalformedBytesError`.
  */
 export function splitResults(payload: Uint8Array, count: number): readonly Uint8Array[] {
   const results = resultsIn(payload);

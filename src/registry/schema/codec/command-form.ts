@@ -6,30 +6,30 @@ import type { RegistryLimits } from '../cluster-limits.ts';
 export interface CommandForm<Command> {
   /** The type's number in the log and on the wire: add new ones, never change one. */
   readonly number: number;
-  /** The level that brought the command; the first if left out. */
+  /** The level that introduced the command. Defaults to the first level. */
   readonly level?: number;
-  /** The level that brought what this command contains, if some contain more than others. */
+  /** The level that this particular command needs, if that depends on its contents. */
   levelOf?(command: Command): number;
-  /** Only the leader may propose the command; a client's is refused. */
+  /** Only the leader may propose the command. It is rejected when a client sends it. */
   readonly leaderOnly?: boolean;
   /**
-   * The command may share an entry of the log with others. Nothing in it may take its identity from
+   * The command may be batched with other commands in one log entry. It must not derive an id from
    * the log index, as a session does.
    */
   readonly mayJoin?: boolean;
   /** Operators give the command, so nodes log which client sent it. */
   readonly isLogged?: boolean;
   /**
-   * The length of the command's names, keys and values, so that its buffer is made once. 0 if left
-   * out.
+   * The length of the command's names, keys and values, so that its buffer is allocated once.
+   * Defaults to 0.
    */
   bytesOf?(command: Command): number;
   /** How many items all its lists may have together; `MAX_COMMAND_ITEMS` if left out. */
   maxItems?(limits: RegistryLimits): number;
   write(writer: ByteWriter, command: Command): void;
   /**
-   * Byte arrays in the command are views of the reader's bytes. Parts that a later level than
-   * `level` brought are refused as releases without them do.
+   * Byte arrays in the command are views of the reader's bytes. Parts that were introduced after
+   * `level` are rejected, as older releases reject them.
    */
   read(reader: ByteReader, level: number): Command;
 }

@@ -49,7 +49,7 @@ export interface DecodedCommand {
 }
 
 const NEWEST_VERSION = versionOfLevel(NEWEST_LEVEL);
-/** Room for the header and for numbers. */
+/** Space for the header and for numbers. */
 const FIXED_BYTES = 64;
 /** More than the encoded limits usually take. */
 const LIMITS_BYTES = 128;
@@ -232,7 +232,7 @@ for (const form of Object.values(forms)) formsByNumber[form.number] = form;
 
 const formsOfRights = new Set<unknown>(Object.values(rightsForms));
 
-/** The header of commands in which no session acts: the leader's own, and joined ones. */
+/** The header of commands without an acting session: the leader's own commands, and batches. */
 export const BARE_HEADER: CommandHeader = {
   session: 0 as SessionId,
   sequence: 0,
@@ -241,7 +241,7 @@ export const BARE_HEADER: CommandHeader = {
 };
 
 /**
- * Encodes a command for `apply`. Values are not checked: `apply` refuses a wrong TTL, for example.
+ * Encodes a command for `apply`. Values are not checked: `apply` rejects a bad TTL, for example.
  */
 export function encodeCommand(header: CommandHeader, command: RegistryCommand): Uint8Array {
   const form: CommandForm<RegistryCommand> = forms[command.type];
@@ -255,7 +255,7 @@ export function encodeCommand(header: CommandHeader, command: RegistryCommand): 
   return withLogin(header.login ?? 0, writer.finish());
 }
 
-/** Encodes commands that are sent together; their answer is for `splitResults`. */
+/** Encodes commands as a batch. Pass the response to `splitResults`. */
 export function encodeBatch(commands: readonly Uint8Array[]): Uint8Array {
   return encodeCommand(BARE_HEADER, { type: 'joined', commands });
 }
@@ -289,8 +289,8 @@ export function decodeCommand(bytes: Uint8Array): DecodedCommand {
 }
 
 /**
- * Like `decodeCommand`, but stops at the first list that takes the command beyond its limit. A part
- * of a joined command has no login in front, but that of the whole: `loginOfBatch`.
+ * Like `decodeCommand`, but stops at the first list that exceeds the command's item limit. A
+ * command in a batch has no login prefix, and inherits `loginOfBatch`.
  */
 export function decodeWithin(
   bytes: Uint8Array,
@@ -313,7 +313,7 @@ export function decodeWithin(
     if (!(error instanceof TooManyItemsError)) throw error;
     return { header, isTxn: form === forms.txn, items: maxItems - reader.itemsLeft, maxItems };
   }
-  // A release that does not know the command refuses it under an earlier version, so all must.
+  // Releases that lack the command reject it under an earlier version byte, so all releases must.
   if (version < versionOf(form, command)) unknown(tag);
   reader.end();
   return { header, command };
@@ -360,9 +360,9 @@ function levelOfVersion(version: number): number {
 }
 
 /**
- * What a node does with a command from a client. It refuses those that are reserved for the leader,
- * those with a login, which only nodes write, and bytes without a readable header. It logs which
- * client sent a command that operators give. `apply` checks the rest of the command.
+ * How a node treats a client's command. It rejects leader-only commands, commands with a login
+ * prefix (which only nodes write), and bytes without a readable header. For operator commands, it
+ * logs which client sent them. `apply` checks the rest of the command.
  */
 export function useOfCommand(bytes: Uint8Array): 'refused' | 'passed' | 'logged' {
   const tag = ownTagOf(bytes);
@@ -374,8 +374,8 @@ export function useOfCommand(bytes: Uint8Array): 'refused' | 'passed' | 'logged'
 }
 
 /**
- * Whether a joined command keeps to the rules of batches. Nodes check the level of the whole only,
- * so a part of a later level would stop the members that do not know it.
+ * Whether a batch is valid. Nodes check only the level of the whole batch, so a command of a later
+ * level inside it would stop the members that do not know that command.
  */
 function isSoundBatch(bytes: Uint8Array): boolean {
   const mayJoin = (part: Uint8Array): boolean =>
@@ -392,17 +392,17 @@ export function rightsChangeIn(bytes: Uint8Array): 'guests' | 'users' | undefine
   return form !== forms.putQuota && formsOfRights.has(form) ? 'users' : undefined;
 }
 
-/** Whether a command may be a part of a joined one. */
+/** Whether a command may be part of a batch. */
 export function isBatchable({ type }: RegistryCommand): boolean {
   return forms[type].mayJoin === true;
 }
 
-/** Whether nodes refuse the command from clients, so that it is the leader's own. */
+/** Whether only the leader may propose the command, so that nodes reject it from clients. */
 export function isReservedForLeader({ type }: RegistryCommand): boolean {
   return forms[type].leaderOnly === true;
 }
 
-/** The parts of a joined command; undefined for other commands, and for unreadable bytes. */
+/** The commands in a batch; undefined for other commands, and for unreadable bytes. */
 export function commandsInBatch(bytes: Uint8Array): readonly Uint8Array[] | undefined {
   const start = behindLogin(bytes);
   if (levelOfVersion(bytes[start] ?? 0) < BATCHING_LEVEL) return undefined;
@@ -412,8 +412,8 @@ export function commandsInBatch(bytes: Uint8Array): readonly Uint8Array[] | unde
 }
 
 /**
- * Whether the header of a command can be read, behind its login if it has one. It is the same in
- * every version.
+ * Whether a command's header, after the login prefix if any, is readable. The header's format is
+ * the same in every version.
  */
 export function hasHeader(bytes: Uint8Array): boolean {
   return afterHeader(bytes, behindLogin(bytes), (reader) => reader.u8()) !== undefined;

@@ -2,7 +2,7 @@ import type { Revision } from '../basics.ts';
 import type { RegistryCommand } from '../types.ts';
 import type { CommandForm } from './command-form.ts';
 
-/** The level from which on clients can take compaction over, and compacted deletes are noted. */
+/** The first level at which clients can take over compaction, and compacted deletes are tracked. */
 export const TAKEOVER_LEVEL = 4;
 
 export const compactForm: CommandForm<Extract<RegistryCommand, { type: 'compact' }>> = {

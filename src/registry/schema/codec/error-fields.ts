@@ -1,10 +1,10 @@
-/** Keeps the fields of refusals from replicas and clients that cannot read them. */
+/** Strips the fields from errors, for replicas and clients that cannot read them. */
 import { ByteWriter, ERROR_FIELDS_LEVEL } from '../../../base/index.ts';
 import type { RegistryError } from '../types.ts';
 import { resultsIn, writeResults } from './batch.ts';
 import { decodeResult, encodeResult, isRejection } from './result.ts';
 
-/** Returns a result or an answer as a cluster of this level has it. */
+/** Returns a result or response in the form that a cluster of this level uses. */
 export function atLevel<T extends { readonly type: string }>(
   result: T | RegistryError,
   level: number,
@@ -20,7 +20,7 @@ function withoutFields({ type, code, message }: RegistryError): RegistryError {
   return { type, code, message };
 }
 
-/** Returns an encoded result or answer as clients before release 0.4.0 read it. */
+/** Returns an encoded result or response in the form that clients before release 0.4.0 read. */
 export function encodedWithoutFields(bytes: Uint8Array): Uint8Array {
   const result = isRejection(bytes) ? decodeResult(bytes) : undefined;
   return result?.type === 'error' ? encodeResult(withoutFields(result)) : bytes;

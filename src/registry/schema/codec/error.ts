@@ -45,8 +45,8 @@ export function writeRegistryError(
 }
 
 /**
- * The refusal in an encoded result or answer, if rights are its reason. Clients of earlier releases
- * cannot read the codes of these.
+ * The error in an encoded result or response, if it is `denied` or `not-logged-in`. Clients of
+ * earlier releases cannot read these codes.
  */
 export function denialIn(payload: Uint8Array): RegistryError | undefined {
   const isError = payload[1] === 0;

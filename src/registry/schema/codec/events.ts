@@ -32,7 +32,7 @@ export function encodeEvents(
   return finish(encodeEventsInSteps(revisions, withPrevious));
 }
 
-/** The same with pauses, since a revision may have very many events. */
+/** Like `encodeEvents`, but in steps, since a revision may have very many events. */
 export function* encodeEventsInSteps(
   revisions: readonly RevisionEvents[],
   withPrevious: boolean,
@@ -70,7 +70,7 @@ export function decodeEvents(bytes: Uint8Array): RevisionEvents[] {
   return [...decodeEventsInParts(bytes, Infinity)];
 }
 
-/** The same a revision at a time. One with more than `most` events comes in several parts. */
+/** Like `decodeEvents`, a revision at a time. One with more than `most` events comes in parts. */
 export function* decodeEventsInParts(
   bytes: Uint8Array,
   most: number,

@@ -8,12 +8,12 @@ import {
 import type { ByteString } from '../basics.ts';
 import { TooManyItemsError } from './item-limit.ts';
 
-/** The first byte of every encoded command, result, query, answer and batch of events. */
+/** The first byte of every encoded command, result, query, response and batch of events. */
 export const FIRST_VERSION = 5;
 
 /**
- * The first byte of commands that a level brings; each level adds 1. A release that does not know
- * the level stops at such a command, while all releases refuse bytes that are no command.
+ * The first byte of the commands that a level introduces; each level adds 1. A release that does
+ * not know the level stops at such a command, whereas all releases reject malformed bytes.
  */
 export function versionOfLevel(level: number): number {
   return FIRST_VERSION + level - FIRST_LEVEL;
@@ -24,7 +24,7 @@ export function writeVersion(writer: ByteWriter, version: number = FIRST_VERSION
 }
 
 /**
- * Returns a reader placed after the version byte at `start`. Throws `NewerFormatError` for a
+ * Returns a reader positioned after the version byte at `start`. Throws `NewerFormatError` for a
  * version above `newest`, and `MalformedBytesError` for one that no release wrote.
  */
 export function openReader(
@@ -53,8 +53,8 @@ export function readOptional(reader: ByteReader): ByteString | undefined {
 }
 
 /**
- * Reads the length of a list. `minBytes` is the smallest size of an item: a length that cannot fit
- * into the remaining bytes, or exceeds `itemsLeft`, is refused before anything is allocated for it.
+ * Reads the length of a list. `minBytes` is the smallest size of an item. A length that cannot fit
+ * into the remaining bytes, or exceeds `itemsLeft`, is rejected before anything is allocated.
  */
 export function readCount(reader: ByteReader, minBytes: number): number {
   const count = reader.varint();

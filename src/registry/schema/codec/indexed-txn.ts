@@ -1,6 +1,6 @@
 /**
- * Reads the result of a transaction in steps, and leaves the records of its ranges encoded. Decoded
- * at once, the largest result would hold the thread and take many times its length in the heap.
+ * Reads a transaction's result in steps, and leaves the records of its ranges encoded. Decoding the
+ * largest result at once would block the thread and take many times its length in heap.
  */
 import { ByteReader } from '../../../base/index.ts';
 import type { TxnOpResult } from '../types.ts';
@@ -25,7 +25,7 @@ export interface IndexedBranch {
   readonly results: readonly IndexedOpResult[];
 }
 
-/** @param bytes a result that this node has made for a transaction, and that is no refusal */
+/** @param bytes a successful transaction result that this node has encoded */
 export function* indexTxnResult(
   bytes: Uint8Array,
 ): Generator<undefined, IndexedBranch & { readonly revision: Revision }, undefined> {

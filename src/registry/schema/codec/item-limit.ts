@@ -2,10 +2,10 @@
 import { MalformedBytesError } from '../../../base/index.ts';
 import type { CommandHeader } from '../types.ts';
 
-/** The level from which on `apply` checks the size of a command before anything else. */
+/** The first level at which `apply` checks the size of a command before anything else. */
 export const SIZES_FIRST_LEVEL = 4;
 
-/** All lists of a command or query together, unless a limit of the cluster bounds them. */
+/** The most items in all lists of a command or query, unless a cluster limit bounds them. */
 export const MAX_COMMAND_ITEMS = 16_384;
 
 /** The lists that were read so far announce more items than the reader allows. */

@@ -4,9 +4,9 @@ import type { LeaseResponse, LeaseQuery, LeaseState } from '../types.ts';
 import type { LeaseId, SessionId } from '../basics.ts';
 import { openReader, readCount, readNumbers, writeNumbers, writeVersion } from './format.ts';
 
-/** These numbers go between clients and leaders: add new ones, never change one. */
+/** These numbers are sent between clients and leaders: add new ones, never change one. */
 const Tag = { keepAlive: 1, leases: 2 } as const satisfies Record<LeaseQuery['type'], number>;
-/** Precedes a query, with the login of the client that asks. */
+/** The tag of the prefix that carries the calling client's login. */
 const LOGIN = 3;
 const RENEW = 1;
 const ARE_SESSIONS = 2;
@@ -28,8 +28,8 @@ export function encodeLeaseQuery(query: LeaseQuery): Uint8Array {
 }
 
 /**
- * Puts the login of the client before its encoded query, so that the leader knows who asks. Guests
- * have none, so theirs is returned as it is.
+ * Prefixes an encoded query with the client's login, so that the leader knows the caller. Guests
+ * have no login, so their query is returned unchanged.
  */
 export function withLeaseLogin(login: number, query: Uint8Array): Uint8Array {
   if (login === 0) return query;
@@ -74,7 +74,7 @@ export function decodeLeaseQuery(bytes: Uint8Array, maxIds?: number): LeaseQuery
   });
 }
 
-/** Encodes an answer of the leader's side of the registry. */
+/** Encodes a response from the leader's side of the registry. */
 export function encodeLeaseResponse(response: LeaseResponse): Uint8Array {
   const writer = new ByteWriter();
   writeVersion(writer);

@@ -30,7 +30,7 @@ export function levelOfLimits(limits: RegistryLimits): number {
   return levelOf(LIMIT_NAMES.filter((name) => !isUnused(name, limits)));
 }
 
-/** The same for `writeSomeLimits`. */
+/** Like `levelOfLimits`, for `writeSomeLimits`. */
 export function levelOfSomeLimits(limits: Partial<RegistryLimits>): number {
   return levelOf(LIMIT_NAMES.filter((name) => limits[name] !== undefined));
 }
@@ -50,7 +50,7 @@ export function readLimits(reader: ByteReader): RegistryLimits {
   return readNamed(reader, count);
 }
 
-/** Reads the limits of an answer, and skips those that only a later release knows. */
+/** Reads the limits in a response, and skips those that only a later release knows. */
 export function readShownLimits(reader: ByteReader): RegistryLimits {
   const count = readCount(reader, 1);
   const limits = readNamed(reader, count);

@@ -17,7 +17,7 @@ export function modeOf(number: number): LockMode {
   return mode;
 }
 
-/** The lock-delay is written unchecked: `apply` refuses a wrong one. */
+/** The lock-delay is written unchecked: `apply` rejects an invalid one. */
 export function writeTerms(writer: ByteWriter, terms: LockTerms): void {
   writer.u8(modeNumber(terms.mode)).varint(terms.permits).varint(terms.limit).f64(terms.delayMs);
 }

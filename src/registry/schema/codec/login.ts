@@ -1,22 +1,22 @@
 /**
- * The login in front of a command. The node that serves the client writes it there, so that `apply`
- * knows who asks: the client cannot say so itself, and forwarding keeps it.
+ * The login prefix of a command. The node that serves the client adds it, so that `apply` knows the
+ * caller. A client cannot set it itself, and forwarding preserves it.
  */
 import { brieflyUsedBytes, MalformedBytesError } from '../../../base/index.ts';
 import { versionOfLevel } from './format.ts';
 import { RIGHTS_LEVEL } from './rights.ts';
 
-/** The type's number of a command that only consists of a login and the command behind it. */
+/** The type number of the wrapper command, which consists of a login and the actual command. */
 export const LOGIN_TAG = 31;
 const VERSION = versionOfLevel(RIGHTS_LEVEL);
-/** The bytes of such a command's own header, in which no session acts, and of its number. */
+/** The wrapper command's header, which has no acting session, and its type number. */
 const HEADER = Uint8Array.of(VERSION, 0, 0, 0, 0, LOGIN_TAG);
-/** Puts a login before an encoded command. Guests have none, so theirs is returned as it is. */
+/** Prefixes an encoded command with a login. A guest's command is returned unchanged. */
 export function withLogin(login: number, command: Uint8Array): Uint8Array {
   if (login === 0) return command;
   let start = HEADER.length + 1;
   for (let rest = login; rest >= 0x80; rest /= 0x80) start++;
-  // Written without a writer, since each write of a user passes here.
+  // Encoded without a `ByteWriter` for speed, since every authenticated write passes here.
   const bytes = brieflyUsedBytes(start + command.length);
   for (let at = 0; at < HEADER.length; at++) bytes[at] = HEADER[at]!;
   let rest = login;

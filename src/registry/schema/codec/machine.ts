@@ -11,11 +11,11 @@ import type { ByteString, Revision } from '../basics.ts';
 import type { CommandForms } from './command-form.ts';
 import { readCount } from './format.ts';
 
-/** The level from which on the log may hold commands of machines, and snapshots their states. */
+/** The first level whose log may hold machine commands, and whose snapshots hold machine states. */
 export const MACHINES_LEVEL = 3;
 /** These numbers go on the wire and into snapshots: add new ones, never change one. */
 export const MachineResultTag = { machine: 13 } as const;
-/** The number of a query, and of its answer. */
+/** The type number of the query and of its response. */
 export const MachineQueryTag = { machine: 40 } as const;
 
 export const machineForms: CommandForms<MachineCommand | SetMachinesCommand | DropMachineCommand> =
@@ -80,7 +80,7 @@ export function readMachineQuery(reader: ByteReader): MachineQuery {
   return { type: 'machine', machine, body: reader.bytes() };
 }
 
-/** Writes what follows the number of a result or an answer. */
+/** Writes what follows the type number of a result or response. */
 export function writeMachineReply(writer: ByteWriter, { revision, payload }: MachineReply): void {
   writer.varint(revision).bytes(payload);
 }

@@ -3,7 +3,7 @@ import type { MemoryLimit } from '../cluster-limits.ts';
 import type { RegistryCommand } from '../types.ts';
 import type { CommandForm } from './command-form.ts';
 
-/** The level from which on the log says how much memory the state may take. */
+/** The first level whose log sets how much memory the state may take. */
 export const MEMORY_LIMIT_LEVEL = 4;
 
 export const memoryLimitForm: CommandForm<Extract<RegistryCommand, { type: 'setMemoryLimit' }>> = {

@@ -26,7 +26,7 @@ const ENDS: readonly (SessionEnd | 'dropped')[] = [
   'dropped',
 ];
 
-/** Used again for each notice, since the end of a large table makes very many. */
+/** Reused for every notice, since removing a large table creates very many. */
 const writer = new ByteWriter();
 
 /** Encodes the value of a notice's record. The bytes are valid until the next call. */

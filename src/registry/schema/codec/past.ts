@@ -16,7 +16,7 @@ import { readLocks, writeLocks } from './lock.ts';
 import { readRecordBody, writeRecordBody } from './record.ts';
 import { readPastSessions, writePastSessions } from './session.ts';
 
-/** These numbers go between client and server: add new ones, never change one. */
+/** These numbers are sent from client to server: add new ones, never change one. */
 export const PastQueryTag: { readonly [Type in PastQuery['type']]: number } = {
   pastLocks: 30,
   pastQueue: 31,
@@ -27,7 +27,7 @@ export const PastQueryTag: { readonly [Type in PastQuery['type']]: number } = {
   owners: 37,
 };
 
-/** These numbers go between server and client: add new ones, never change one. */
+/** These numbers are sent from server to client: add new ones, never change one. */
 export const PastResponseTag: { readonly [Type in PastResponse['type']]: number } = {
   pastLocks: 30,
   pastSessions: 32,
@@ -125,7 +125,7 @@ export function readPastQuery(reader: ByteReader, tag: number): PastQuery | unde
   }
 }
 
-/** Writes what follows the answer's number. */
+/** Writes what follows the response's number. */
 export function writePastResponse(writer: ByteWriter, response: PastResponse): void {
   writer.varint(response.revision);
   switch (response.type) {
@@ -160,7 +160,7 @@ export function writePastResponse(writer: ByteWriter, response: PastResponse): v
   }
 }
 
-/** Returns undefined when the number is not that of an answer about the past. */
+/** Returns undefined when the number is not that of a response about the past. */
 export function readPastResponse(
   reader: ByteReader,
   tag: number,

@@ -19,7 +19,7 @@ import { readRightsResponse, RightsQueryTag, writeRightsResponse } from './right
 import { readSession, readSessions, writeSession } from './session.ts';
 import { readTreeResponse, TreeResponseTag, writeTreeResponse } from './tree.ts';
 
-/** These numbers go between server and client: add new ones, never change one. */
+/** These numbers are sent from server to client: add new ones, never change one. */
 const Tag = {
   error: 0,
   get: 1,

@@ -17,7 +17,7 @@ import { readRange, writeRange } from './range.ts';
 import { RightsQueryTag } from './rights.ts';
 import { readTreeQuery, TreeQueryTag, writeTreeQuery } from './tree.ts';
 
-/** These numbers go between client and server: add new ones, never change one. */
+/** These numbers are sent from client to server: add new ones, never change one. */
 const Tag = {
   get: 1,
   range: 2,
@@ -36,7 +36,7 @@ const Tag = {
   ...MachineQueryTag,
 } as const satisfies Record<RegistryQuery['type'] | 'selection', number>;
 
-/** Room for most queries without their key. */
+/** Enough space for most queries, without their key. */
 const USUAL_BYTES = 64;
 
 /** Encodes a query for the state machine. */

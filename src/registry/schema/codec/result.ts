@@ -31,9 +31,7 @@ const Tag = {
   ...RightsResultTag,
 } as const satisfies Record<RegistryResult['type'], number>;
 
-/**
- * The tag of a put's short result, which leaves out what the sender knows. It is no type of result.
- */
+/** The tag of a put's short result, which omits what the sender knows. It is not a result type. */
 const WRITTEN = 30;
 const VERSION_BYTES = 1;
 
@@ -51,7 +49,7 @@ export function encodeResult(result: RegistryResult): Uint8Array {
   return writer.finish();
 }
 
-/** Encodes the result of a transaction with pauses. */
+/** Encodes the result of a transaction in steps. */
 export function* encodeTxnResult(
   result: Extract<RegistryResult, { type: 'txn' }>,
 ): Generator<undefined, Uint8Array, undefined> {
@@ -72,7 +70,7 @@ export function openedIn(result: Uint8Array): SessionId | undefined {
   return decoded?.type === 'session' ? decoded.session : undefined;
 }
 
-/** The revision in an encoded result that is no refusal, without decoding the rest. */
+/** The revision in an encoded result that is not an error, without decoding the rest. */
 export function revisionIn(result: Uint8Array): Revision {
   const reader = openReader(result, 'result');
   reader.u8();

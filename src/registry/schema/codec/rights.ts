@@ -18,15 +18,15 @@ import type {
 import type { CommandForm, CommandForms } from './command-form.ts';
 import { readCount, readNumbers, readOptional, writeNumbers, writeOptional } from './format.ts';
 
-/** The level from which on the log may hold rights and logins. */
+/** The first level whose log may hold permissions and logins. */
 export const RIGHTS_LEVEL = 3;
-/** The level from which on logins have an end date and a parent. */
+/** The first level at which logins have an end date and a parent. */
 export const LOGIN_TERMS_LEVEL = 4;
-/** The level from which on one command adds a user with its logins. */
+/** The first level at which one command can add a user with its logins. */
 export const USER_WAYS_LEVEL = 4;
 /** This number goes on the wire and into snapshots. */
 export const RightsResultTag = { rights: 14 } as const;
-/** The number of a query, and of its answer. */
+/** The type number of the query and of its response. */
 export const RightsQueryTag = { rights: 36 } as const;
 
 /** A kind's number is its index here: add new ones at the end. */
@@ -203,7 +203,7 @@ function readQuota(reader: ByteReader): Quota {
   return { prefix: reader.byteString(), maxKeys: reader.varint(), maxBytes: reader.varint() };
 }
 
-/** Writes all rights, for snapshots and to compare replicas. */
+/** Writes all permissions, for snapshots and to compare replicas. */
 export function writeRights(writer: ByteWriter, rights: RightsRecords): void {
   writer.varint(rights.at).varint(rights.lastId);
   writeGuest(writer, rights.guest, rights.secret);
@@ -268,7 +268,7 @@ function idOf({ id }: { readonly id: number }): number {
   return id;
 }
 
-/** Rights are kept for longer than the bytes that they are read from. */
+/** Copies, because permissions outlive the buffer that they are read from. */
 function readCopy(reader: ByteReader): Uint8Array {
   return new Uint8Array(reader.bytes());
 }
@@ -293,7 +293,7 @@ export function writeRightsResult(writer: ByteWriter, { revision, id }: RightsRe
   writer.varint(revision).varint(id);
 }
 
-/** Writes what follows the number of an answer. */
+/** Writes what follows the number of a response. */
 export function writeRightsResponse(writer: ByteWriter, response: RightsResponse): void {
   writer
     .varint(response.revision)

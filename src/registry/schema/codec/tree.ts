@@ -30,7 +30,7 @@ export const TreeResultTag: { readonly [Type in TreeResult['type']]: number } = 
   treeRefused: 11,
 };
 
-/** These numbers go between client and server: add new ones, never change one. */
+/** These numbers are sent from client to server: add new ones, never change one. */
 export const TreeQueryTag: { readonly [Type in TreeQuery['type']]: number } = {
   treeHash: 26,
   treeBucket: 27,
@@ -38,7 +38,7 @@ export const TreeQueryTag: { readonly [Type in TreeQuery['type']]: number } = {
   resetTree: 29,
 };
 
-/** These numbers go between server and client: add new ones, never change one. */
+/** These numbers are sent from server to client: add new ones, never change one. */
 export const TreeResponseTag: { readonly [Type in TreeResponse['type']]: number } = { tree: 26 };
 
 /** An item's number is its index in its list: add new ones at the end. */
@@ -123,7 +123,7 @@ export function readTreeQuery(reader: ByteReader, tag: number): TreeQuery | unde
   }
 }
 
-/** Writes what follows the answer's number. */
+/** Writes what follows the response's number. */
 export function writeTreeResponse(writer: ByteWriter, response: TreeResponse): void {
   const { revision, state, hashes, more } = response;
   writer.varint(revision).u8(STATES.indexOf(state.type));
@@ -134,7 +134,7 @@ export function writeTreeResponse(writer: ByteWriter, response: TreeResponse): v
   for (const { name, hash } of hashes) writeHash(writer.byteString(name), hash);
 }
 
-/** Reads what follows the answer's number and revision. */
+/** Reads what follows the response's number and revision. */
 export function readTreeResponse(reader: ByteReader, revision: Revision): TreeResponse {
   const state = readState(reader);
   const more = reader.boolean();

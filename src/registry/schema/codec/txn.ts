@@ -24,7 +24,7 @@ import { readRange, writeRange } from './range.ts';
 import { readView, writeView } from './record.ts';
 
 export const RECORDS_PER_STEP = 1024;
-/** What an operation or a comparison usually takes beside its keys and values, at most. */
+/** A usual upper bound for the size of an operation or compare, without its keys and values. */
 const FIXED_OP_BYTES = 24;
 
 /**
@@ -52,7 +52,9 @@ const TARGETS: readonly TxnCompare['target'][] = [
   'value',
   'lease',
 ];
-/** What a put with a lease leaves as it is, and what its id means. */
+/**
+ * The flags of a `leasePut`: which fields it leaves unchanged, and whether its id is a session id.
+ */
 const KEEP_VALUE = 1;
 const KEEP_LEASE = 2;
 const IS_SESSION = 4;
@@ -80,7 +82,7 @@ export function levelOfTxn({ compares, success, failure }: TxnCommand): number {
   return level;
 }
 
-/** A loop, since every transaction is asked several times. */
+/** A plain loop for speed, since this runs several times for every transaction. */
 function levelOfOps(ops: readonly TxnOp[]): number {
   let level = FIRST_LEVEL;
   for (const op of ops) level = Math.max(level, levelOfOp(op));
@@ -105,7 +107,7 @@ function haveMachine(ops: readonly TxnOp[]): boolean {
   return false;
 }
 
-/** About the length of the encoded transaction. It may be less for rare operations. */
+/** The approximate length of the encoded transaction. It may be too low for rare operations. */
 export function bytesOfTxn({ compares, success, failure }: TxnCommand): number {
   let bytes = bytesOfOps(success) + bytesOfOps(failure);
   for (const { start } of compares) bytes += FIXED_OP_BYTES + start.length;
@@ -273,7 +275,7 @@ export function writeBranchResult(writer: ByteWriter, branch: TxnBranchResult): 
   for (const result of branch.results) writeOpResult(writer, result);
 }
 
-/** Like `writeBranchResult`, with a pause after some records of a range. */
+/** Like `writeBranchResult`, but yields after every `RECORDS_PER_STEP` records of a range. */
 export function* writeBranchInSteps(
   writer: ByteWriter,
   branch: TxnBranchResult,
