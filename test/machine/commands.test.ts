@@ -28,7 +28,7 @@ test('[SM-1] the caller applies the schema once, and what it returns enters the 
       },
     });
   const definition = define(add);
-  // The second replica runs another version of the code, with a schema that refuses the command.
+  // The second replica runs another version of the code, whose schema rejects the command.
   const log = new Replicas(definition.create(), define(strict).create());
   const { result } = await definition.use(log).propose({ by: '3' });
   assert.deepEqual(result, { by: 3, tag: 'none' });
@@ -147,7 +147,7 @@ test('[SM-13] apply always knows the version in force', async () => {
   assert.equal((await calls.propose(null)).result, 1);
   log.version = 3;
   assert.equal((await calls.propose(null)).result, 3);
-  // A node that decides about no versions.
+  // The context has no version, as on a node that does not track versions.
   const result = machine.apply(log.log[0]!.command, { index: 1, term: 1, time: 1 });
   assert.equal(Buffer.from(result).toString(), '1 1');
   assert.equal((machine as { version?: number }).version, 3);
@@ -188,7 +188,7 @@ test('[SM-9] versions with other properties have equal snapshots until one is us
     await calls.propose({ name });
     const snapshot = await snapshotOf(log.machines[0]);
     assert.equal(await snapshotOf(log.machines[1]!), snapshot);
-    // Older code keeps what it does not know, as after a step back.
+    // Older code preserves what it does not know, as after a downgrade.
     assert.equal(await snapshotOf(await copy(log.machines[0], old.create())), snapshot);
   }
 });

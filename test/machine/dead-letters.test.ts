@@ -1,4 +1,4 @@
-/** Timers whose command is rejected, and effects without further attempts. */
+/** Timers whose command is rejected, and effects that have used up their attempts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { byteStringToUtf8 } from '../../src/base/index.ts';

@@ -102,7 +102,7 @@ test('[SM-102] no leader puts a dropped machine in force again, also after a res
     const view = { isAgreed: true, level: one.machine.level, machines: machines.known };
     const proposed = leaderSide.opening(view).map((bytes) => decodeCommand(bytes).command.type);
     assert.ok(!proposed.includes('setMachines'));
-    // One who had not applied the drop yet may have proposed it.
+    // A leader that had not applied the drop yet may have proposed this.
     one.do({ type: 'setMachines', versions: machines.known, mayGrow: true });
     rejected(one.do(commandOf({})), 'no-such-machine');
     run(one, { note: 'goes on' }, 'n');

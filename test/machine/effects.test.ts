@@ -1,4 +1,4 @@
-/** Effects on one node whose leaderships the test decides about. */
+/** Effects on one node, whose leadership the test controls. */
 import assert from 'node:assert/strict';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';

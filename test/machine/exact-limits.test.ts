@@ -44,7 +44,7 @@ function open(ttlMs: number, label = ''): Scenario {
   return (rig) => rig.do({ type: 'openSession', ttlMs, label, metadata: NONE, trapExits: false });
 }
 
-/** The session keeps the result of the transaction, and then sends one more command. */
+/** The session caches the result of the transaction, and then sends one more command. */
 function afterKeeping(...ops: TxnOp[]): Scenario {
   return (rig) => {
     const session = rig.open();

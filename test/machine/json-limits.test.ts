@@ -13,7 +13,7 @@ import { responseOf, rejected, resultOf, Rig } from '../registry/rig.ts';
 import { run, stepMachine } from './support/steps.ts';
 
 const nested = (depth: number): string => '['.repeat(depth) + ']'.repeat(depth);
-/** An array of objects, with so many parts in all. */
+/** An array of objects, with `parts` parts in all. */
 const wide = (parts: number): string => `[${'{},'.repeat(parts - 2)}{}]`;
 const anyJson = codecs.zod(z.json());
 

@@ -60,7 +60,7 @@ export function responsesOf(rig: Rig, calls: Calls, session = 0 as SessionId): u
   return decodeApplied(resultOf(result, 'machine').payload).result;
 }
 
-/** The number of commands that the machine has carried out. */
+/** The number of commands that the machine has executed. */
 export function commandsOf(rig: Rig): unknown {
   const body = encodeMessage(QueryKind.own, null);
   const { payload } = responseOf(rig.ask({ type: 'machine', machine: 'm', body }), 'machine');

@@ -93,7 +93,7 @@ test('[SM-73] for a command, a key whose time has come is absent', () => {
   const rig = rigWith();
   const session = rig.open(5000);
   rig.put('open/a', 'old', { ttlMs: 500 });
-  // More keys than one command removes come before it.
+  // More keys expire before it than one command removes.
   for (let i = 0; i < 40; i++) rig.put(`x${i}`, 'x', { ttlMs: 10 });
   rig.put('open/b', 'old', { ttlMs: 500 });
   rig.time += 1000;

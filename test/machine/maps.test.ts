@@ -1,4 +1,4 @@
-/** What `StateMap` and `SortedMap` have in common, and keys of a `SortedMap` that are none. */
+/** What `StateMap` and `SortedMap` have in common, and invalid keys of a `SortedMap`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defineStateMachine, ofType, SortedMap, StateMap } from '../../src/machine/index.ts';
@@ -127,7 +127,7 @@ test('[SM-44] code without SortedMap can read a snapshot until one has entries',
   assert.equal(snapshot, await snapshotOf(old.stateMachine));
   assert.match(snapshot, /^\["holdfast state machine",1\]\n/);
   await after.use(newer).propose(2);
-  // Release 0.2.0 refuses a snapshot that begins like this.
+  // Release 0.2.0 rejects a snapshot that begins like this.
   assert.match(await snapshotOf(newer.stateMachine), /^\["holdfast state machine",2\]\n/);
 });
 

@@ -1,4 +1,4 @@
-/** Clients whose definition is newer than the version in force. */
+/** Clients whose definition is newer than the active version. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, Holdfast, MemoryLogStore } from '../../src/index.ts';

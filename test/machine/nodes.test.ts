@@ -17,7 +17,7 @@ const orders = defineStateMachine({
   query: ({ orders: all }, id: string) => all.get(id),
 });
 
-/** A busy machine must not change the leader before the test does. */
+/** A busy host must not cause a leader change before the test does. */
 const PATIENT = { ...SETTINGS, electionTimeoutMs: 1_000 };
 
 test('[SM-10] effects of a cluster survive the end of the node that hands them out', async () => {
@@ -36,7 +36,7 @@ test('[SM-10] effects of a cluster survive the end of the node that hands them o
       }),
     ),
   );
-  // The node that leads first never gets an order done.
+  // The first leader never completes an order.
   let stuck: StateMachineNode | undefined;
   const begun = new Set<string>();
   const done = new Set<string>();

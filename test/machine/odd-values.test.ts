@@ -14,7 +14,7 @@ const shared = { in: 'two places' };
 const symbol = Symbol('hidden');
 let outside = 1;
 
-/** Each step writes something that JSON has no form for, or has another one for. */
+/** Each step writes a value that JSON cannot represent, or represents differently. */
 const steps: Readonly<Record<string, (state: Fields) => unknown>> = {
   'a key of -0': ({ map }) => map.set(-0, 'zero'),
   'the same key again': ({ map }) => map.set(0, 'still one entry'),
@@ -49,7 +49,7 @@ const steps: Readonly<Record<string, (state: Fields) => unknown>> = {
   undefined: (state) => (state.one = undefined),
 };
 
-/** All that a program can tell apart, in a form that JSON keeps. */
+/** Everything that a program can distinguish, in a form that JSON preserves. */
 function seen(value: unknown): unknown {
   if (Object.is(value, -0)) return '-0';
   if (typeof value !== 'object' || value === null) return [typeof value, value ?? String(value)];
@@ -118,7 +118,7 @@ test('[SM-6] a change after an await is refused where it is made', async () => {
   await Promise.resolve();
   assert.equal(rejections.length, 2);
   for (const error of rejections) assert.match(String(error), /after an `await`/);
-  // Neither a query nor the next command has to do with it.
+  // Neither a query nor the next command sees the late change.
   assert.deepEqual(await calls.query(), [0, 0]);
   assert.equal((await calls.propose(1)).result, 0);
 });

@@ -1,4 +1,4 @@
-/** Random commands of machines, alone and in transactions, among others that get in their way. */
+/** Random machine commands, alone and in transactions, mixed with conflicting commands. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
@@ -25,7 +25,7 @@ const NO_HOLDER = { session: 0 as SessionId, token: 0 as FencingToken };
 interface Calls {
   /** Keys to put, or to delete if their text is empty. */
   readonly changes: readonly (readonly [key: string, text: string])[];
-  /** Whether it goes on after a refusal of the registry. */
+  /** Whether the machine continues after the registry rejects a call. */
   readonly catches: boolean;
   /** Cancels the last timer, or sets another for the same changes. */
   readonly timer?: 'cancel' | number;

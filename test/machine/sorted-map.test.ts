@@ -1,4 +1,4 @@
-/** `SortedMap` against a sorted array, with commands that are taken back, cuts and copies. */
+/** `SortedMap` against a sorted array, with rolled-back commands, snapshots and copies. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -92,7 +92,7 @@ const run = fc
   .tuple(fc.nat(400), fc.nat(400), fc.boolean(), fc.constantFrom('set', 'delete'))
   .map(([from, count, isPair, type]): Step[] =>
     Array.from({ length: count }, (_, i) => {
-      // Neither in order nor against it.
+      // Neither ascending nor descending.
       const one = keyOf(from + ((i * 7) % count), isPair);
       return type === 'set' ? { type, key: one, value: i } : { type: 'delete', key: one };
     }),

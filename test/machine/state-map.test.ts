@@ -1,4 +1,4 @@
-/** `StateMap` against a `Map`, with commands that are taken back, cuts and restored copies. */
+/** `StateMap` against a `Map`, with rolled-back commands, snapshots and restored copies. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';

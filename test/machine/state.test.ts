@@ -71,11 +71,11 @@ test('[SM-4] a command whose apply throws has changed nothing', async () => {
   await apply(added);
   const before = await snapshotOf(log.machines[0]!);
   await assert.rejects(apply(everything), /^Error: no$/);
-  // The next command would keep what is left of it.
+  // The next command would commit any change that was not rolled back.
   await apply(() => undefined);
   for (const machine of log.machines) assert.equal(await snapshotOf(machine), before);
   assert.deepEqual(await effects(), []);
-  // The same steps stay if nothing throws.
+  // The same steps are committed if nothing throws.
   const result = await apply((state, effect) => {
     assert.throws(() => everything(state, effect), /no/);
     return [[...state.jobs.keys()], state.finished, state.last];

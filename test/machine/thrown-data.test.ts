@@ -1,4 +1,6 @@
-/** Data of users in an exception refuses the command, whatever it says. No replica stops. */
+/**
+ * An exception that contains user data rejects the command, whatever its text. No replica stops.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -7,7 +9,7 @@ import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { encodeCommand } from '../../src/machine/messages.ts';
 import { rejected, Rig } from '../registry/rig.ts';
 
-/** The texts of the platform for a lack of memory or stack, and parts of them. */
+/** The platform's out-of-memory and stack overflow messages, and parts of them. */
 const TEXTS = [
   'out of memory',
   'stack overflow',

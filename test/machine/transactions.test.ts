@@ -29,7 +29,7 @@ function txn(success: readonly TxnOp[], compares: readonly TxnCompare[] = []): T
   return { type: 'txn', compares, success, failure: [call([]), get('open/a')] };
 }
 
-/** What each operation returned: the text of a key, or the answers of a machine. */
+/** What each operation returned: the text of a key, or the results of a machine. */
 function outcomeOf(rig: Rig, command: TxnCommand, session = NOBODY): unknown[] {
   return resultOf(rig.do(command, { session }), 'txn').results.map(outcomeOfOne);
 }

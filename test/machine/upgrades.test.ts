@@ -21,7 +21,7 @@ const HEADER = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: ''
 
 type Program = Readonly<Record<string, number>>;
 
-/** A state machine that returns the version in force. */
+/** A state machine that returns its active version. */
 const hostedOf = (version: number): HostedMachine =>
   new DefinedHostedMachine({
     version,
@@ -56,7 +56,7 @@ class Upgrade {
     await this.cluster.leader();
   }
 
-  /** The answer of a command; `put`s let the log grow. */
+  /** Returns the result of a command. Puts make the log grow. */
   async send(command: RegistryCommand): Promise<RegistryResult> {
     const { node } = await this.cluster.leader();
     let payload: Uint8Array | undefined;
@@ -158,7 +158,7 @@ test('[SM-111] a node without a machine in force stops, and returns with the pro
   await upgrade.bootstrap({ orders: 1 });
   assert.equal(await upgrade.versionOf('orders'), 1);
   await cluster.stop('c');
-  // Once the log is all it has, and once a snapshot.
+  // Node c first catches up from the log, and then from a snapshot.
   for (const commands of [1, 50]) {
     for (let i = 0; i < commands; i++) await upgrade.call('orders');
     const lacking = upgrade.start('c', {});
@@ -188,7 +188,7 @@ test('[SM-103] after a drop, nodes can be started without the machine in any ord
       line.includes('machine orders was dropped: this node can be started without it'),
     );
   await cluster.world.until('two nodes have saved their state', () => lines().length === 2);
-  // One that was away needs the machine once more.
+  // A node that was down needs the machine once more to catch up.
   upgrade.start('c', { orders: 1, queue: 1 });
   await cluster.world.until('c has saved its state, too', () => lines().length === 3);
   const change = { type: 'add', id: id('d'), address: 'd:1', promote: false } as const;

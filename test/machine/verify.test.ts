@@ -10,7 +10,7 @@ import { startMachines } from '../embed/support/machines.ts';
 import { freeAddresses, SETTINGS, until } from '../embed/support/cluster.ts';
 import { Rig } from '../registry/rig.ts';
 
-/** A busy machine must not change the leader. */
+/** A busy host must not cause a leader change. */
 const settings = { ...SETTINGS, electionTimeoutMs: 1_000 };
 
 async function applied(nodes: readonly StateMachineNode[]): Promise<void> {

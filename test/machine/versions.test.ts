@@ -14,7 +14,7 @@ import { commandOf, notesOf, run, scriptedRig, type Script } from './support/scr
 
 type Command = { readonly set?: string; readonly length?: number; readonly clear?: string };
 
-/** Keeps texts, and returns the version in force. */
+/** Stores texts, and returns its active version. */
 function texts(version: number): HostedMachine {
   return new DefinedHostedMachine({
     version,
@@ -29,7 +29,7 @@ function texts(version: number): HostedMachine {
 
 type Program = Readonly<Record<string, number>>;
 
-/** A replica at the newest level, whose program has these machines; none of them is in force. */
+/** A replica at the newest level, whose program has these machines. None of them is active. */
 function rigOf(program: Program): Rig {
   const machines = (): ReadonlyMap<string, HostedMachine> =>
     new Map(Object.entries(program).map(([name, version]) => [name, texts(version)]));

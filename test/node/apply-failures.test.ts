@@ -1,5 +1,5 @@
 /**
- * An exception of a state machine either refuses a command on every replica, or stops the replica
+ * An exception of a state machine either rejects a command on every replica, or stops the replica
  * on which it happened.
  */
 import assert from 'node:assert/strict';
@@ -128,7 +128,7 @@ test('[NODE-80] a snapshot under way when applying fails is not kept', async () 
   // Many chunks, of which each takes a while.
   await cluster.write(node, 'fill:100000');
   cluster.disk('a').latencyMs = 10;
-  // The store is closed after the network, and takes what it is given until then.
+  // The store is closed after the transport, and accepts writes until then.
   const { transport } = node;
   const close = transport.close.bind(transport);
   transport.close = () => new Promise((resolve) => cluster.world.after(2_000, resolve));

@@ -12,7 +12,7 @@ const ELECTION_MS = 1_000;
 interface Scene {
   readonly cluster: Cluster;
   readonly leader: Instance;
-  /** It applies its log for seconds. */
+  /** A node that takes seconds to apply its log. */
   readonly late: Instance;
   readonly ready: Instance;
 }
@@ -26,7 +26,7 @@ async function sceneOf(seed: number): Promise<Scene> {
   return { cluster, leader, ready: ready!, late: await restartSlow(cluster, late!.id) };
 }
 
-/** The time from now until a new leader has answered a write. */
+/** The time from now until a new leader has completed a write. */
 async function standstill(cluster: Cluster): Promise<number> {
   const begun = cluster.world.now;
   await cluster.world.until('somebody leads', () => cluster.currentLeader() !== undefined);

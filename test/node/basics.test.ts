@@ -323,7 +323,7 @@ test('[NODE-75] the leader side opens a leadership, once and before any command'
       due: () => undefined,
     }),
   });
-  // Asked before anybody leads, so that they are there when somebody begins to.
+  // Calls are made before there is a leader, so that they are queued when one is elected.
   const nodes = ['a', 'b', 'c'].map((name) => cluster.start(name));
   await cluster.world.until('all take part', () => nodes.every((one) => one.isStarted));
   const early = nodes.map((one, i) => cluster.propose(one, `early-${i}`));

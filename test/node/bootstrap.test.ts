@@ -1,4 +1,4 @@
-/** Disturbed first starts: exactly one cluster is founded, and all nodes find it. */
+/** Bootstrap under faults: exactly one cluster is created, and all nodes find it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -37,7 +37,7 @@ test('[NODE-30] no second cluster begins when a disk is lost and one node is awa
   const cluster = new Cluster(NAMES);
   cluster.cut('b', 'c');
   for (const name of ['a', 'c']) cluster.start(name);
-  // b hears of the cluster only after it has agreed to found it.
+  // b learns of the cluster only after it has agreed to bootstrap it.
   cluster.start('b');
   await cluster.world.until('it is founded', () => cluster.at('c').isStarted);
   await cluster.crash('b');
@@ -73,7 +73,7 @@ test('[NODE-30] new disks and restarts during the first start only delay it', as
     for (let restart = 0; restart < 6; restart++) {
       await world.run(world.random() * 12);
       const name = NAMES[Math.floor(world.random() * 3)]!;
-      // A majority of lost disks is a lost cluster once it is founded: one node loses its own.
+      // After bootstrap, losing a majority of disks loses the cluster, so only c is wiped.
       if (name === 'c' && world.random() < 0.7) await cluster.wipe(name);
       else await cluster.crash(name);
       cluster.disk(name).latencyMs = 3;
@@ -102,7 +102,7 @@ function peer(name: string, storeId: string, agreement?: BootstrapAgreement): Pe
   return { id: id(name), storeId, start } as unknown as PeerIdentity;
 }
 
-/** Node a, which has met b and c: what each has stored, and c's store. */
+/** Node a, which has met b and c, given each node's stored agreement and c's store id. */
 function initialMember(
   agreed: BootstrapAgreement | undefined,
   b: BootstrapAgreement | undefined,

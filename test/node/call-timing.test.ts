@@ -12,7 +12,7 @@ interface Timed {
   readonly done: number;
 }
 
-/** Makes a call, and returns its stages as the node names them while it answers. */
+/** Makes a call, and returns the stages that the node reports when it completes. */
 async function timed(
   cluster: Cluster,
   { node }: Instance,

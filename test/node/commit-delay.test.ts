@@ -28,7 +28,7 @@ function fixture(): Fixture {
   return { delay, turns: () => turns, pass: (ms) => world.run(world.now + ms) };
 }
 
-/** Answers callers that do not come back, while one proposal of another caller waits. */
+/** Completes calls whose callers send nothing more, while another caller's proposal waits. */
 function inVain(delay: CommitDelay, now: number): boolean {
   delay.onSettled(50);
   if (!delay.waits(1, now)) {

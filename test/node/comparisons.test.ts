@@ -83,7 +83,7 @@ test('[OWN-11] a comparison without a majority fails with the reason', async () 
   }
 });
 
-/** Nodes whose machines tell their entries; the count of `x` differs on one of them. */
+/** Starts nodes whose machines list their entries. The count of `x` differs on one of them. */
 async function startDiffering(cluster: Cluster, odd: string): Promise<Instance> {
   const leader = await cluster.startAll();
   await cluster.write(leader, 'x');

@@ -33,7 +33,7 @@ import { World } from '../../jepsen-lite/simulation/world.ts';
 const A = 'a' as NodeId;
 const B = 'b' as NodeId;
 
-/** A core that plays the role it is told to. */
+/** A Raft core whose role the test sets. */
 class ActingRaft extends Raft {
   actedRole: Raft['role'] = 'leader';
   actedTerm = 5;
@@ -112,7 +112,7 @@ test('[NODE-12] a forwarded request is taken once, whatever the network repeats'
   const count = taken.length;
   for (let id = 1; id < 10_000; id++) forwards.received(request(id, 5));
   assert.equal(taken.length, count);
-  // Another life of the sender counts its own ids.
+  // After a restart, the sender numbers its requests separately.
   forwards.received(request(firstIdOfLife(0.5) + 1, 5));
   assert.equal(taken.length, count + 1);
   assert.deepEqual(sent, []);
@@ -124,7 +124,7 @@ test('[NODE-12] nor is it taken twice after a thousand restarts of another node'
   forwards.received(waiting);
   for (let life = 1; life <= 3_000; life++) {
     forwards.received({ ...request(firstIdOfLife(life / 4_096), 5), from: 'c' as NodeId });
-    // Who waits for an answer repeats its request now and then.
+    // A sender that waits for a response retries its request periodically.
     if (life % 500 === 0) forwards.received(waiting);
   }
   assert.equal(taken.length, 3_001);
@@ -265,7 +265,7 @@ test('[NODE-6] an index used again by a later term answers each caller by its ow
   assert.equal(proposals.bytes, 0);
 });
 
-/** A writer whose every write has a message that waits for it; `order` is what it told. */
+/** A writer with a message waiting on every write. `order` records its callbacks. */
 function observedWriter(
   runtime: Runtime,
   store: LogStore,
@@ -447,7 +447,7 @@ test('[NODE-52] a broken invariant stops the node before anything more is writte
   const leader = await cluster.startAll();
   const { writes } = cluster.disk(leader.id);
   const original = leader.machine.counts;
-  // Stands for any bug: the loop meets an error it did not expect.
+  // Simulates any bug: the loop hits an unexpected error.
   Object.defineProperty(leader.life, 'random', {
     value: () => {
       throw new Error('unexpected');

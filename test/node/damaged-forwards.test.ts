@@ -1,4 +1,4 @@
-/** Forwarded work and answers that cannot be read, from another version or a hostile node. */
+/** Unreadable forwarded requests and responses, from another version or a hostile node. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeWork } from '../../src/node/calls/forward-codec.ts';

@@ -94,7 +94,7 @@ test('[NODE-41] a failed write ends leadership and is in doubt; the disk recover
     const leader = cluster.currentLeader();
     return leader !== undefined && leader.id !== sick.id;
   });
-  // Calls through the sick node are still served, by the new leader.
+  // Calls through the node with the bad disk are still served, by the new leader.
   assert.match(await cluster.write(sick, 'forwarded'), /^forwarded#1@/);
   disk.failing = undefined;
   await cluster.world.until('healthy', () => sick.node.status().unhealthy === undefined);

@@ -14,7 +14,7 @@ import { runtimeOf } from './support/runtime.ts';
 
 const PEERS = ['b', 'c'] as NodeId[];
 const KINDS: readonly ForwardKind[] = ['propose', 'propose', 'leaderQuery', 'membership'];
-/** The answers of a leader, each with what becomes of the call. */
+/** The leader's possible results, each with the resulting outcome of the call. */
 const RESULTS: readonly (readonly [CallResult, string])[] = [
   [{ type: 'ok', payload: bytes('') }, 'ok'],
   [failure('not-leader', ''), 'retried'],

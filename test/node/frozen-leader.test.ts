@@ -1,4 +1,4 @@
-/** Calls at a follower whose leader stands still with its connections open. */
+/** Calls at a follower whose leader is frozen with its connections open. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CommittedCommands } from '../../src/node/calls/committed-commands.ts';
@@ -32,7 +32,7 @@ async function started(seed: number): Promise<[Cluster, leader: Instance, follow
   return [cluster, leader, follower];
 }
 
-/** Resolves once the frozen node has gone on, and all nodes have applied the same entries. */
+/** Resolves once the frozen node has resumed, and all nodes have applied the same entries. */
 async function thawed(cluster: Cluster): Promise<void> {
   await cluster.world.run(FROZEN_MS);
   await cluster.converged();

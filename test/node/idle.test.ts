@@ -1,4 +1,4 @@
-/** How often a node without work takes a turn of its event loop. */
+/** How often an idle node runs an iteration of its main loop. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defaultSettings } from '../../src/node/index.ts';
@@ -7,10 +7,10 @@ import { bytes } from './support/machine.ts';
 
 const HEARTBEATS = 100;
 
-/** How many turns each node takes during so many heartbeat intervals. */
+/** How many loop iterations each node runs during `HEARTBEATS` heartbeat intervals. */
 async function turnsOf(cluster: Cluster): Promise<Map<string, number>> {
   const turns = new Map<string, number>();
-  // An idle node defers nothing but its turns.
+  // An idle node defers nothing but its loop iterations.
   for (const { id, life } of cluster.running()) {
     const defer = life.defer.bind(life);
     turns.set(id, 0);
@@ -32,7 +32,7 @@ test('[NODE-83] idle nodes take turns for heartbeats, their answers and one time
   await cluster.world.run(1_000);
   const turns = await turnsOf(cluster);
   for (const [name, count] of turns) {
-    // The leader hears two answers to each heartbeat that it sends.
+    // The leader receives two responses to each heartbeat that it sends.
     const most = name === leader.id ? 3.1 * HEARTBEATS : 1.1 * HEARTBEATS;
     assert.ok(count > 0.9 * HEARTBEATS && count < most, `${name}: ${count}`);
   }

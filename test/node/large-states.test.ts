@@ -24,7 +24,7 @@ test('[NODE-76] a state of 1 MiB is saved after much log, at the same index by a
     logBytes += 200_032;
     assert.ok(logBytes < 12_000_000, `no snapshot at ${index} after ${logBytes} bytes of log`);
     await cluster.world.run(50);
-    // A crash in the middle, as the next life counts on where this one was.
+    // Crash midway: the restarted node must continue counting where it left off.
     if (logBytes === 5 * 200_032) {
       const other = ['a', 'b', 'c'].find((name) => name !== leader.id) ?? '';
       await cluster.crash(other);

@@ -1,4 +1,6 @@
-/** A founding member that all others met, and that crashed before it stored its founding record. */
+/**
+ * An initial member that all others met, and that crashed before it stored its bootstrap record.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from './support/cluster.ts';
@@ -13,7 +15,7 @@ test('[NODE-30] a member that crashed while founding may return as late as it li
   const leader = await cluster.leader(['a', 'b']);
   await cluster.crash('c');
   inner.saveSnapshot = save;
-  // A snapshot took the place of the record, and the log still goes back to its beginning.
+  // A snapshot has replaced the bootstrap record, and the log is still complete.
   for (let i = 0; i < 25; i++) await cluster.write(leader, `w${i}`);
   await cluster.converged();
   for (const name of ['a', 'b']) assert.equal(cluster.status(name).snapshotIndex, 20);

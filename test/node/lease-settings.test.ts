@@ -28,7 +28,7 @@ test('[NODE-47] a restart with a shorter timeout does not end a promise', async 
   await cluster.startAll();
   const a = await cluster.lead('a');
   await cluster.write(a, 'x');
-  // d and e heard the leader long before it answers its last lease reads: b alone has to wait.
+  // d and e lose the leader long before it serves its last lease reads, so only b has to wait.
   for (const name of ['d', 'e']) cluster.cut('a', name);
   await cluster.world.run(1_900);
   cluster.isolate('a');

@@ -1,4 +1,4 @@
-/** A stall within one turn, whose time no tick has counted. */
+/** A stall within one loop iteration, whose time no tick has counted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CallTiming, defaultSettings } from '../../src/node/index.ts';
@@ -13,11 +13,11 @@ import { World } from '../../jepsen-lite/simulation/world.ts';
 interface Served {
   readonly runtime: Runtime;
   readonly world: World;
-  /** Makes a lease read in a turn that began then; returns how many were served and asked for. */
+  /** Makes a lease read in an iteration that began then. Counts reads served and sent to Raft. */
   readonly read: (turnBeganAt: number) => readonly [served: number, asked: number];
 }
 
-/** The reads of a leader whose lease holds, as far as its ticks tell. */
+/** The reads of a leader whose lease is valid according to its ticks. */
 function leasing(environment: (life: Life) => Runtime['environment']): Served {
   const world = new World();
   const runtime: Runtime = {

@@ -7,7 +7,7 @@ import { Cluster, type Instance } from './support/cluster.ts';
 import { text } from './support/machine.ts';
 
 const IDS = ['a', 'b', 'c'];
-/** As a node of the release before takes part. */
+/** Behaves like a node of the previous release. */
 const OLDER = { newestLevel: 1 };
 const SETTINGS = { levelDelayMs: 1000, snapshotEveryEntries: 20, trailingEntries: 5 };
 
@@ -43,7 +43,7 @@ test('[LEVEL-5] a new cluster begins at the highest level that all its founders 
   for (const name of IDS) {
     assert.equal(levelOf(cluster, name).level, NEWEST_LEVEL);
     await cluster.world.until('it is told', () => cluster.at(name).machine.levels.length > 0);
-    // Behind the first entry of the leader: who is sent the log from its beginning learns it, too.
+    // It follows the leader's first entry, so a node that gets the whole log learns it too.
     assert.deepEqual(cluster.at(name).machine.levels, [`${NEWEST_LEVEL}@2`], 'before any command');
   }
   const mixed = new Cluster(IDS, { settings: SETTINGS });

@@ -21,7 +21,7 @@ test('[NODE-50] a leader that stops hands over first, so no election is needed',
 test('[NODE-50] a node that stops refuses new calls and answers those it has', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   await cluster.startAll();
-  // Whether it led or not: without the others it decides nothing.
+  // Whether or not a was the leader, it commits nothing without b and c.
   await cluster.crash('b');
   await cluster.crash('c');
   const node = cluster.at('a');

@@ -10,7 +10,7 @@ import { CallTiming, defaultSettings } from '../../src/node/index.ts';
 import { Instruments } from '../../src/node/runtime/instruments.ts';
 import type { NodeId, Raft } from '../../src/raft/index.ts';
 
-/** Whether a leader among these voters, none of whom can be reached, gives its leadership up. */
+/** Whether a leader steps down when none of these voters can be reached. */
 function givesUp(voters: readonly string[]): boolean {
   const said: string[] = [];
   const runtime = {

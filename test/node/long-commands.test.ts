@@ -21,7 +21,7 @@ function* applyLong(
   return apply();
 }
 
-/** Has the node apply `long` in steps, each in a turn of its own. */
+/** Makes the node apply `long` in steps, one per loop iteration. */
 function applyInSteps(cluster: Cluster, { machine, life }: Instance): void {
   const stepping: StateMachine = machine;
   stepping.applyInSteps = (command, context) => {

@@ -50,7 +50,7 @@ test('[OWN-9] replicas go over to a newer version at one command, once all know 
   const changes = IDS.map((name) => cluster.at(name).machine.versions.at(-1));
   assert.match(changes[0]!, /^2@/);
   assert.equal(new Set(changes).size, 1, changes.join());
-  // Snapshots are written and read by the version in force where they were taken.
+  // A snapshot is written and read with the version that was active at its index.
   for (let i = 0; i < 25; i++) await write(cluster, `more ${i}`);
   await cluster.world.run(1_000);
   const back = await restart(cluster, 'b', NEWER);

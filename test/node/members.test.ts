@@ -1,4 +1,4 @@
-/** The members of a cluster: founding, joining, lost disks, changes, transfers. */
+/** Cluster membership: bootstrap, joining, lost disks, changes, transfers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
@@ -35,7 +35,7 @@ function votersAt(cluster: Cluster, name: string): string {
   return cluster.status(name).membership!.voters.join(',');
 }
 
-/** What a caller of this node is told once its time is over. */
+/** The error that a caller of this node gets when its call times out. */
 async function unserved(cluster: Cluster, at: Instance): Promise<string> {
   const call = cluster.propose(at, 'unserved', 2_000);
   await cluster.settled(call);
@@ -107,7 +107,7 @@ test('[NODE-32] a list that was never true of the stored cluster is refused', as
   assert.ok(again.startError instanceof HoldfastError);
   assert.equal(again.startError.code, 'configuration-mismatch');
   assert.match(again.startError.message, /names a, x, c, .* are a, b, c/);
-  // The same store under the right list goes on.
+  // With the right peer list, the same store works again.
   await cluster.crash('c');
   cluster.start('c');
   await cluster.leader();
@@ -152,7 +152,7 @@ test('[NODE-33] a leader that hears nothing of a member lets its successor in', 
   const cluster = new Cluster(['a', 'b', 'c']);
   const leader = await cluster.startAll();
   const victim = cluster.follower().id;
-  // The end of this life is noticed by nobody: no connection breaks.
+  // No peer notices that this process ends, because no connection breaks.
   const before = cluster.at(victim);
   before.life.end();
   cluster.instances.delete(victim);

@@ -1,4 +1,4 @@
-/** What a node tells about its cluster, its calls and its disk. */
+/** The metrics that a node reports about its cluster, its calls and its disk. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Metric } from '../../src/metrics/index.ts';

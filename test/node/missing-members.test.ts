@@ -1,14 +1,14 @@
-/** Members that are missing, and a node that nobody reaches: both are told while writes go on. */
+/** Missing members, and a node that no peer reaches: both are reported while writes continue. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, id } from './support/cluster.ts';
 
-/** Ten minutes pass sooner. */
+/** Longer ticks, so that ten simulated minutes pass sooner. */
 const SLOW = { tickMs: 200, heartbeatMs: 400, electionTimeoutMs: 1_000 };
 
 interface Watched {
   readonly cluster: Cluster;
-  /** The warnings and news of all nodes so far that match. */
+  /** The matching warnings and notices that all nodes have logged so far. */
   readonly said: (pattern: RegExp) => string[];
 }
 

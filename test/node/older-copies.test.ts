@@ -31,7 +31,7 @@ function acknowledged(term: number, matchIndex: number): Message {
   };
 }
 
-/** Whether a later process is refused, after the first one has sent `messages`. */
+/** Whether a later process is rejected, after the first one has sent `messages`. */
 function isRejected(messages: readonly Message[], later: PeerIdentity): boolean {
   const positions = new KnownPositions();
   for (const message of messages) positions.received(message, hello('first', [9, 99]));
@@ -106,7 +106,7 @@ test('[NODE-400] a node on an older copy of its store ends, and cannot be restar
   assert.match(older.fatal!.message, /an older copy.*Empty its data directory/);
   const name = older.id;
   await cluster.crash(name);
-  // The leader that knows better is gone: the other two must not go on without `precious`.
+  // The leader with the newer log is gone: the other two must not continue without `precious`.
   const [leader] = cluster.running();
   await cluster.crash(leader!.id);
   cluster.start(away);

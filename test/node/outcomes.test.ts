@@ -1,4 +1,4 @@
-/** What callers are told when calls fail, and that it is true. */
+/** The outcomes that callers get when calls fail, and that they are accurate. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
@@ -24,7 +24,7 @@ test('[NODE-6] a command whose index has another entry is certainly not applied'
   const old = await cluster.startAll();
   await cluster.write(old, 'before');
   cluster.isolate(old.id);
-  // Appended to a log that nobody will follow.
+  // Appended to a log that no follower will replicate.
   const lost = cluster.propose(old, 'lost', 60_000);
   const others = cluster.running().filter((one) => one !== old);
   await cluster.world.until('another leads', () => {
@@ -116,7 +116,7 @@ test('[NODE-14] a leader that stops amid a forwarded command leaves it unknown',
   });
   const leader = await cluster.startAll();
   leading = leader.id;
-  // Its last words arrive before the end of the connection does.
+  // Its last messages arrive before the connection closes.
   const { transport } = leader;
   const close = transport.close.bind(transport);
   transport.close = () => new Promise((resolve) => cluster.world.after(100, resolve));
@@ -129,7 +129,7 @@ test('[NODE-14] a leader that stops amid a forwarded command leaves it unknown',
   await cluster.crash(leader.id);
   const next = await cluster.leader();
   assert.match(await cluster.write(next, 'after'), /^after#1@/);
-  // Sent again, as it might be after a plain refusal, it would be there twice.
+  // If it were retried, as after a plain rejection, it would be applied twice.
   await cluster.world.run(2_000);
   assert.equal(next.machine.counts.get('once'), 1);
 });
@@ -141,7 +141,7 @@ test('[NODE-14] nor is it sent again when a snapshot has replaced its entry', as
   const others = cluster.running().filter((one) => one !== old);
   const [follower] = others;
   const call = cluster.propose(follower!, 'once', 60_000);
-  // The others have it, and the leader never hears that.
+  // The followers have the entry, but the leader never learns that.
   const last = cluster.status(old.id).lastIndex;
   await cluster.world.until('it is appended', () => cluster.status(old.id).lastIndex > last);
   for (const { id } of others) cluster.network.cut(id, old.id);

@@ -26,7 +26,7 @@ interface Known {
   readonly isSilent?: boolean;
 }
 
-/** Judges peers while the first node is connected, whose address is on record. */
+/** Checks peers while the first node, whose address is recorded, is connected. */
 function admissionWith({ recorded = 'first', listed, isSilent = false }: Known): PeerAdmission {
   const peers = new Map(listed === undefined ? [] : [[first.id, listed]]);
   const options = { ...own, peers };
@@ -41,7 +41,7 @@ function admissionWith({ recorded = 'first', listed, isSilent = false }: Known):
   });
 }
 
-/** What is said of the second while the first is connected. */
+/** Why the second node is rejected while the first is connected, if it is. */
 function checked(recorded: string, isSilent = false): string | undefined {
   return admissionWith({ recorded, isSilent }).admit(second);
 }

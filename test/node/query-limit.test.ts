@@ -1,4 +1,4 @@
-/** Leader queries are limited wherever they wait, not only in the queue of a turn. */
+/** Leader queries are limited wherever they wait, not only in the queue of a loop iteration. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { LeaderSide } from '../../src/node/index.ts';
@@ -35,7 +35,7 @@ for (const asked of ['leader', 'follower'] as const) {
     const first = ask(instance, 5_000);
     await cluster.settled(first);
     assert.equal(resultOf(first), 'q');
-    // Nobody answers the leader, and it does not answer anybody.
+    // The leader is cut off from all followers, in both directions.
     for (const { id } of cluster.running()) {
       if (id !== leader.id) cluster.network.cut(id, leader.id);
       if (id !== leader.id) cluster.network.cut(leader.id, id);
@@ -50,7 +50,7 @@ for (const asked of ['leader', 'follower'] as const) {
     assert.equal(overloaded.length, 5);
     cluster.heal();
     await cluster.leader();
-    // All that waited has left its place.
+    // All the waiting queries have released their slots.
     const again = Array.from({ length: 10 }, () => ask(instance, 5_000));
     await cluster.settled(...again);
     for (const call of again) assert.equal(resultOf(call), 'q');

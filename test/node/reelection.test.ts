@@ -33,7 +33,7 @@ test('[NODE-18] cluster time does not jump when a node leads again', () => {
   assert.equal(clock.stamp(), 0);
   now += 500;
   assert.equal(clock.stamp(), 500);
-  // Another led for a while, and nobody for long.
+  // Another node led for a while, and then there was no leader for a long time.
   now += 60_000;
   Object.assign(log, { term: 3, lastTime: 700 });
   assert.equal(clock.stamp(), 700);
@@ -70,7 +70,7 @@ test('[NODE-18] a follower counts from its last entry until it last heard the le
   assert.equal(log.reached, 8_000);
   now += 60_000;
   assert.equal(log.reached, 8_000, 'nobody leads');
-  // An entry of another term has taken the place of the last one.
+  // An entry of another term has replaced the last one.
   Object.assign(log, { term: 2, lastTime: 5_100 });
   clock.heardLeader();
   assert.equal(log.reached, 5_100);

@@ -1,4 +1,4 @@
-/** A member whose store is to be deleted: the cluster first stops counting on it. */
+/** A member whose store is to be deleted: the cluster first removes its vote. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
@@ -45,7 +45,7 @@ test('[NODE-70] a given-up store does not count; the next one is filled and vote
   const node = cluster.follower();
   const { storeId } = cluster.status(node.id);
   await giveUp(cluster, node);
-  // It runs on as if nothing had been, and is not taken for a node with a new store.
+  // The node keeps running, and is not mistaken for a node with a new store.
   await cluster.world.run(3_000);
   const { membership } = cluster.status(leader.id);
   assert.ok(!membership!.voters.includes(node.id));
@@ -92,7 +92,7 @@ test('[NODE-71] a node that was away when its store was given up learns of it', 
   await cluster.world.until('it reads that it is to be emptied', () => {
     return cluster.status(name).membership?.members[name]?.storeId === `given-up:${given.storeId}`;
   });
-  // It holds all there is, yet nobody may count on it.
+  // The node has the whole log, yet must not become a voter.
   await cluster.world.run(5_000);
   assert.ok(!votersAt(cluster, leader.id).includes(name));
   const promoted = await change(cluster, leader, { type: 'promote', id: name });
@@ -142,7 +142,7 @@ test('[NODE-71] nor does a store count that was given up before the leader knew 
   const { members } = cluster.status(leader.id).membership!;
   assert.match(members[name]!.storeId, /^given-up:/, 'of the store before');
   assert.equal(await change(cluster, leader, ofStore(next)), 'done');
-  // It lives on for as long as ending its life takes: were it filled, a voter would be emptied.
+  // The node keeps running until it has stopped. If it were promoted, a voter would be wiped.
   await cluster.world.run(5_000);
   assert.ok(!votersAt(cluster, leader.id).includes(name));
   await cluster.wipe(name);
@@ -159,7 +159,7 @@ test('[NODE-74] two nodes are not re-installed at once, even after a crash', asy
   assert.equal(await standDown(one!), 'done');
   const rejection = new RegExp(`^membership-refused not-applied: .*${one!.id} is being installed`);
   assert.match(await standDown(two!), rejection);
-  // The leader that let it stand down is gone, and back as another's follower.
+  // The leader that demoted it crashes, and returns as a follower of another leader.
   await cluster.crash(first.id);
   await cluster.leader();
   cluster.start(first.id);
@@ -168,7 +168,7 @@ test('[NODE-74] two nodes are not re-installed at once, even after a crash', asy
   assert.match(await standDown(other!), rejection);
   await cluster.world.run(2_000);
   assert.ok(!votersAt(cluster, next.id).includes(one!.id), 'nor does it vote again by itself');
-  // Asked to stand down again it goes on from there.
+  // When asked to stand down again, the node continues from there.
   await giveUp(cluster, one!);
   await cluster.wipe(one!.id);
   cluster.start(one!.id, NOBODY);
@@ -211,14 +211,14 @@ test('[NODE-73] a node that sits out does not lead, until it may again', async (
   const next = await cluster.leader();
   const third = cluster.running().find((one) => one !== first && one !== next);
   await cluster.stop(third!.id);
-  // The one other voter that could lead goes too.
+  // The only other voter that could lead goes down too.
   await cluster.crash(next.id);
   cluster.start(third!.id);
   await cluster.world.run(5_000);
   assert.notEqual(cluster.currentLeader(), first);
   first.node.sitOut(undefined);
   assert.equal(cluster.status(first.id).unhealthy, undefined);
-  // Refused while another transfer or an election is under way.
+  // A transfer is rejected while another transfer or an election is in progress.
   for (let asked = 0; asked < 20 && cluster.currentLeader() !== first; asked++) {
     void first.node.transfer(first.id).catch(() => undefined);
     await cluster.world.run(500);

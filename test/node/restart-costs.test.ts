@@ -14,7 +14,7 @@ async function clusterOf(names: readonly string[], settings: Partial<NodeSetting
   for (const { machine } of cluster.running()) {
     Object.defineProperty(machine, 'snapshotBytes', { get: () => state.bytes });
   }
-  /** Writes commands that take each node 20 ms, and add so many bytes to the state. */
+  /** Writes commands that take each node 20 ms, and add `grownBytes` to the state. */
   const write = async (count: number, grownBytes = 0): Promise<void> => {
     for (const { machine, life } of cluster.running()) machine.onApply = () => life.clock.jump(20);
     for (let i = 0; i < count; i++) {

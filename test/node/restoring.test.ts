@@ -23,7 +23,7 @@ function entry(index: number): Entry {
   return makeEntry(index as LogIndex, term, 0, 'command', bytes(`c${index}`));
 }
 
-/** Nothing goes on in it by itself: only while `world` runs. */
+/** An applier that makes progress only while `world` runs. */
 async function applierWith(index: number): Promise<{
   readonly applier: Applier;
   readonly world: World;

@@ -1,4 +1,6 @@
-/** Clusters founded from a seed: a state that was put into the store of every founding member. */
+/**
+ * Clusters bootstrapped from a seed: a state that was put into the store of every initial member.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
@@ -177,7 +179,7 @@ test('[BACKUP-8] a store with data cannot be seeded', async () => {
   await assert.rejects(() => plant(seeded, ['a']), /for a store without data/);
 });
 
-/** Founds a cluster in which `c` was met, and died before it had written its record. */
+/** Bootstraps a cluster in which `c` was met, but crashed before it had written its record. */
 async function withoutC(settings = {}): Promise<Cluster> {
   const cluster = new Cluster(NAMES, { settings });
   await plant(cluster, NAMES);

@@ -28,7 +28,7 @@ class Scene {
     this.runtime = { ...runtime, settings: { ...runtime.settings, snapshotChunkBytes: 1 } };
   }
 
-  /** Lets so many election timeouts pass, and returns the events that the action causes. */
+  /** Lets `timeouts` election timeouts pass, and returns the events that the action causes. */
   async after(timeouts: number, action: () => void): Promise<string[]> {
     this.nowMs += timeouts * this.runtime.settings.electionTimeoutMs;
     action();

@@ -78,7 +78,7 @@ test('[NODE-76] the size of the state determines how much log is between two sna
   assert.equal(logMibBeforeFirst(1), 2);
   assert.equal(logMibBeforeFirst(2), 16);
   assert.equal(logMibBeforeFirst(8), 64);
-  // Larger states are saved in turns, which begin a little earlier.
+  // Members stagger the snapshots of larger states, so these begin a little earlier.
   for (const [stateMib, mostMib] of [
     [10, 80],
     [30, 128],
@@ -93,7 +93,7 @@ test('[NODE-76] the size of the state determines how much log is between two sna
   }
 });
 
-/** The first two snapshots of a member may be off its turn. */
+/** The first two snapshots of a member may be outside its slot. */
 function assertSpread(members: readonly Member[], stateBytes: number, when: string): void {
   const points = members.map((member) => member.next(6, stateBytes).slice(2));
   const third = distances(points[0]!)[0]! / members.length;

@@ -80,7 +80,7 @@ async function withLargeState(): Promise<LargeState> {
   const cluster = new Cluster(['a'], { settings });
   const node = await cluster.startAll();
   await cluster.write(node, 'fill:8500000');
-  // The clock of a simulated node stands still within a turn.
+  // The clock of a simulated node stands still within a loop iteration.
   node.machine.onApply = () => node.life.clock.jump(APPLY_MS);
   const large: LargeState = { cluster, node, saves: 'normally', saved: [] };
   const { inner } = cluster.disk('a');
@@ -245,7 +245,7 @@ test('[NODE-22] writes continue while a snapshot is saved; then the log is compa
   for (const go of waiting) go();
   await cluster.world.until('it is saved', () => cluster.status('a').snapshotIndex === 20);
   await cluster.world.until('the log is cut', () => inner.firstIndex() === 16);
-  // The next point counts again.
+  // The next scheduled snapshot is taken as usual.
   await writeMany(cluster, leader, 15, 'after');
   for (const go of waiting) go();
   await cluster.world.until('the next is saved', () => cluster.status('a').snapshotIndex === 60);
@@ -268,7 +268,7 @@ test('[NODE-23] a follower far behind receives a snapshot while writes continue'
   assert.ok(again.machine.restores > 0);
   await cluster.converged();
   assert.equal(again.machine.counts.get('w0'), 1);
-  // From the snapshot on it counts to the same points as the others.
+  // After the snapshot, the node follows the same schedule as the other nodes.
   await writeMany(cluster, leader, 30, 'later');
   await cluster.converged();
   await cluster.world.run(500);

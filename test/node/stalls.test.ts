@@ -1,9 +1,9 @@
-/** A process that stood still has heard nobody meanwhile, and does not blame the others. */
+/** A stalled process has received nothing meanwhile, and must not treat its peers as failed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from './support/cluster.ts';
 
-/** Nodes of one process, or of one busy machine, stand still together. */
+/** Nodes in one process, or on one busy host, stall together. */
 test('[NODE-520] a leader stays in office when all nodes stand still for a while', async () => {
   for (let seed = 1; seed <= 10; seed++) {
     const cluster = new Cluster(['a', 'b', 'c'], { seed });

@@ -35,7 +35,7 @@ class ReadingRig {
     const slice = this.store.slice.bind(this.store);
     this.store.slice = (from, through, maxBytes) => {
       this.reads += 1;
-      // One that asks without a pause would never let this test go on.
+      // A reader that retries without backoff would make this test hang.
       if (this.reads > 100) return new Promise(() => {});
       if (this.damaged) return Promise.reject(new HoldfastError('corrupt-data', 'damaged'));
       return slice(from, through, maxBytes);
@@ -44,7 +44,7 @@ class ReadingRig {
       id: 'a' as NodeId,
       settings: defaultSettings,
       environment: new Life(this.world, 'a'),
-      // As a turn does.
+      // `post` resumes the reader, as a loop iteration does.
       instruments: new Instruments(),
       clock: new CallTiming(),
       post: (completion) => {
@@ -120,7 +120,7 @@ const SETTINGS = {
   snapshotChunkBytes: 64,
 } as const;
 
-/** A reader of this disk's snapshot dies after so many reads, as when the store is opened anew. */
+/** Makes this disk's snapshot readers fail after some reads, as when the store is reopened. */
 function breakReaders(disk: Disk, opened: (time: number) => number): void {
   const { inner } = disk;
   const open = inner.openSnapshot.bind(inner);
@@ -139,7 +139,7 @@ function breakReaders(disk: Disk, opened: (time: number) => number): void {
   };
 }
 
-/** Three nodes, one of them without what the others have made snapshots of. */
+/** Three nodes, one of which lacks entries that the others have compacted into snapshots. */
 async function clusterWithLate(): Promise<{ cluster: Cluster; late: string; leader: Instance }> {
   const cluster = new Cluster(['a', 'b', 'c'], { settings: SETTINGS });
   await cluster.startAll();

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, id, type Instance } from './support/cluster.ts';
 
-/** Two clusters that reach each other. c was lost by the one of a, b, c, which still lists it. */
+/**
+ * Two clusters that can reach each other. The cluster of a, b, c has lost c, but still lists it.
+ */
 async function twoClusters(): Promise<{ old: Cluster; young: Cluster }> {
   const settings = { snapshotEveryEntries: 20, trailingEntries: 5 };
   const old = new Cluster(['a', 'b', 'c'], { settings });
@@ -76,7 +78,7 @@ test('[NODE-49] of two processes on one store the original continues', async () 
   const leader = await cluster.leader();
   for (let i = 0; i < 10; i++) await cluster.write(leader, `w${i}`);
   await cluster.converged();
-  // Nothing that the copy still says may count, even once the original is gone.
+  // No message from the copy may count, even once the original is gone.
   await cluster.crash('c');
   const again = cluster.start('copy', cluster.peers, { id: 'c', address: 'copy:1' });
   await cluster.world.until('it is refused', () => again.startError !== undefined);
@@ -97,7 +99,7 @@ test('[NODE-49] a restart is never taken for a second process', async () => {
 
 test('[NODE-39] a node stopped at any moment of joining joins when it is back', async () => {
   for (let seed = 1; seed <= 20; seed++) {
-    // The beginning of the log is gone, so a snapshot has to tell it who the members are.
+    // The log's beginning is compacted, so the node learns the membership from a snapshot.
     const settings = { snapshotEveryEntries: 10, trailingEntries: 2 };
     const cluster = new Cluster(['a', 'b', 'c'], { seed, settings });
     await cluster.startAll();
@@ -124,7 +126,7 @@ test('[NODE-49] of two copies the one that has acknowledged more continues', asy
   await cluster.startAll();
   await cluster.stop('c');
   await cluster.copyDisk('c', 'moved');
-  // c goes on at another machine; the old one keeps its copy, and the address in the lists.
+  // c moves to another host. The old host keeps its copy, and its address stays in the lists.
   const there = { id: 'c', address: 'moved:1' };
   cluster.start('moved', cluster.peers, there);
   await somebodyLeads(cluster);
@@ -167,7 +169,7 @@ test('[NODE-39] a node that is being filled reconnects to the node that fills it
   cluster.disk(name).latencyMs = 50;
   const joining = cluster.start(name, new Map());
   await cluster.world.until('it has found the cluster', () => joining.isStarted);
-  // Its own connection breaks, that of the leader stands.
+  // The node's connection to the leader breaks, while the leader's connection to it stays up.
   await cluster.world.run(5);
   joining.transport.lose(leader.id);
   await cluster.crash(other);

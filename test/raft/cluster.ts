@@ -29,7 +29,7 @@ export interface ClusterSettings {
   readonly voters: readonly NodeId[];
   readonly learners: readonly NodeId[];
   readonly options: Partial<RaftOptions>;
-  /** Chance for the node's election timeouts, uniform in [0, 1). */
+  /** The source of randomness for the node's election timeouts, uniform in [0, 1). */
   readonly random: (id: NodeId) => number;
   readonly chunkBytes: number;
   readonly trace?: ((line: string) => void) | undefined;
@@ -54,7 +54,7 @@ const DEFAULT_OPTIONS = {
   checkInvariants: true,
 };
 
-/** Replies that are counted: a runtime drops them when the sender has another disk than known. */
+/** Replies that count towards a quorum. A node drops them if the sender's disk has changed. */
 const COUNTED_REPLIES: readonly Message['type'][] = [
   'voteResponse',
   'preVoteResponse',
@@ -69,11 +69,11 @@ export class Cluster implements NodeHost {
   readonly nodes: Map<NodeId, SimNode> = new Map();
   readonly chunkBytes: number;
   readonly trace: ((line: string) => void) | undefined;
-  /** Everything the cores said of themselves, newest last. */
+  /** All events that the cores emitted, newest last. */
   readonly events: { readonly id: NodeId; readonly event: RaftEvent }[] = [];
-  /** Answers to reads that ended, by context. */
+  /** The results of finished reads, by context. */
   readonly readResults: Map<number, ReadResult> = new Map();
-  /** Commands whose proposer saw them applied, with where. */
+  /** Commands whose proposer saw them applied, with their log index. */
   readonly acknowledged: Map<string, LogIndex> = new Map();
   readonly #settings: ClusterSettings;
   readonly #bootstrap: StoredSnapshot;
@@ -185,7 +185,7 @@ export class Cluster implements NodeHost {
     return true;
   }
 
-  /** A message arrives, whoever sent it and whenever. */
+  /** Delivers a message, regardless of its sender and its age. */
   receive(message: Message): void {
     this.#clock++;
     const { from, to } = message;
@@ -261,7 +261,7 @@ export class Cluster implements NodeHost {
     this.readResults.set(result.context, result);
   }
 
-  /** A lease read, judged against everything committed by anyone up to now. */
+  /** A lease read, checked against everything that any node has committed so far. */
   leaseRead(id: NodeId): LogIndex | undefined {
     const index = this.node(id).raft?.leaseReadIndex();
     if (index === undefined) return undefined;

@@ -1,4 +1,4 @@
-/** Whether a cluster agrees with itself. */
+/** Checks whether the nodes of a cluster have converged. */
 import { invariant } from '../../src/base/index.ts';
 import type { Cluster } from './cluster.ts';
 import type { SimNode } from './sim-node.ts';
@@ -29,7 +29,7 @@ function lag(node: SimNode, leader: SimNode, lastIndex: number): string | undefi
   return undefined;
 }
 
-/** Throws unless everyone agrees and the leader's books are balanced. */
+/** Throws unless all nodes agree and the leader's accounting is consistent. */
 export function assertConverged(cluster: Cluster): void {
   const reason = disagreement(cluster);
   invariant(reason === undefined, 'the cluster does not agree', reason);

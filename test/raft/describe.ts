@@ -1,4 +1,4 @@
-/** Short, stable text for whatever a core sends, writes and says: the words of the scenarios. */
+/** Short, stable text for what a core sends, writes and emits, as the scenarios print it. */
 import { unreachable } from '../../src/base/index.ts';
 import type {
   AppendResponse,

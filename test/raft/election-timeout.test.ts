@@ -7,7 +7,7 @@ import { heartbeatResponse, HEARTBEAT_TICKS, LoneCore, voteRequest } from './lon
 
 const VOTERS = ['a', 'b', 'c'];
 
-/** One in ms is as many ticks long. */
+/** A timeout of n ms is n ticks long. */
 const pacesOf = (timeoutMs: number): Paces => ({
   electionTicks: timeoutMs,
   heartbeatTicks: HEARTBEAT_TICKS,
@@ -27,7 +27,7 @@ function changeTimeout(raft: Raft, electionTimeoutMs: number): void {
   assert.equal(raft.changeMembership(changed, 0).type, 'appended');
 }
 
-/** The other nodes answer the newest heartbeat, and hold what they have told before. */
+/** Sends a heartbeat, and has `from` respond to its newest round. */
 function beat(core: LoneCore, from: string): void {
   core.takeAll();
   core.tick(HEARTBEAT_TICKS);

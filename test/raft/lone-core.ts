@@ -1,4 +1,4 @@
-/** One core with nobody behind its messages: what it answers, for the paper tests. */
+/** A single core without real peers, whose responses the tests of the paper's rules inspect. */
 import { invariant } from '../../src/base/index.ts';
 import { Raft } from '../../src/raft/index.ts';
 import type {
@@ -51,7 +51,7 @@ export class LoneCore {
   readonly restores: SnapshotMeta[] = [];
   readonly chunks: SnapshotChunkRequest[] = [];
   readonly snapshotReads: Output['snapshotReads'][number][] = [];
-  /** What the next draw of chance gives; an election timeout from it. */
+  /** The next random number, which determines the election timeout. */
   chance = 0;
   #sent: Message[] = [];
   #heldBack: { token: PersistToken | undefined; messages: readonly Message[] }[] = [];
@@ -124,7 +124,7 @@ export class LoneCore {
     return all;
   }
 
-  /** Completes all writes under way. */
+  /** Completes all pending writes. */
   releaseDisk(): void {
     this.diskHeld = false;
     if (this.#lastToken !== undefined) this.raft.persisted(this.#lastToken);
@@ -135,7 +135,7 @@ export class LoneCore {
     this.drain();
   }
 
-  /** Makes it candidate in the next term, its pre-votes granted by everyone. */
+  /** Makes the core a candidate in the next term, with pre-votes from all voters. */
   campaign(): this {
     for (let i = 0; i < 2 * ELECTION_TICKS && this.raft.role === 'follower'; i++) this.tick();
     for (const request of this.take('preVoteRequest')) {
@@ -146,7 +146,7 @@ export class LoneCore {
     return this;
   }
 
-  /** Makes it leader of the next term, voted for by everyone; its first appends are forgotten. */
+  /** Makes the core leader of the next term, with all votes. Its first appends are discarded. */
   lead(): this {
     this.campaign();
     const { voters } = this.raft.membership;
@@ -236,7 +236,7 @@ function recovered(lone: LoneOptions, entries: readonly Entry[]): RecoveredState
   };
 }
 
-/** A command entry whose content tells its place. */
+/** A command entry whose content encodes its position. */
 export function command(index: number, term: number): Entry {
   return {
     index: index as LogIndex,

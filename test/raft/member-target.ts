@@ -3,8 +3,8 @@ import type { Member, MembershipTarget, NodeId } from '../../src/raft/index.ts';
 import type { Cluster } from './cluster.ts';
 
 /**
- * - `add`: learners that become voters by themselves; `add-learner`: that stay learners
- * - `promote`: voters at once; `remove`: gone; `set`: exactly these voters and nobody else
+ * - `add`: learners that are promoted automatically; `add-learner`: learners that stay learners
+ * - `promote`: voters at once; `remove`: removed; `set`: exactly these voters and no other members
  */
 export function targetOf(
   cluster: Cluster,
@@ -24,7 +24,7 @@ export function targetOf(
   const members: Record<string, Member> = {};
   for (const id of [...voters, ...learners]) {
     const known = (now.members as Readonly<Record<string, Member>>)[id];
-    // A voter leaves with the disk it is known by; a learner may come back with another one.
+    // A voter keeps its recorded disk. A learner may return with another one.
     const keeps = known !== undefined && (now.voters.includes(id) || !ids.includes(id));
     members[id] = keeps ? known : cluster.memberOf(id);
   }

@@ -48,13 +48,13 @@ function checkVoteRequest(oracle: Oracle, message: VoteRequest): void {
   if (disk === undefined || disk.metadata.term > message.term) return;
   const own = disk.votes.get(message.term);
   invariant(own === message.from, 'a vote is asked for before the own one is durable', message);
-  // Sent late by one that already follows a leader of this term, it is harmless.
+  // It is harmless if sent late by a node that already follows a leader of this term.
   if (oracle.node(message.from)?.raft?.role !== 'candidate') return;
   const logged = message.lastIndex === 0 || disk.holds(message.lastIndex, message.lastTerm);
   invariant(logged, 'a vote is asked for with a log that is not durable', message);
 }
 
-/** Term and vote are durable before anyone hears of them (paper section 5.2, figure 2). */
+/** Term and vote are durable before they are sent (paper section 5.2, figure 2). */
 function checkVoteResponse(oracle: Oracle, message: VoteResponse): void {
   if (!message.granted) return;
   const vote = oracle.node(message.from)?.disk.votes.get(message.term);

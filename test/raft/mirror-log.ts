@@ -35,7 +35,7 @@ export class MirrorLog {
     this.#entries = [...entries];
   }
 
-  /** A snapshot took the place of what it covers; a log that disagrees with it goes (section 7). */
+  /** A snapshot replaced the entries it covers. A conflicting log is discarded (section 7). */
   restored(snapshot: SnapshotMeta): void {
     if (this.entryAt(snapshot.index)?.term === snapshot.term) return;
     this.reset(snapshot.index, snapshot.term, []);

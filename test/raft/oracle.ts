@@ -21,7 +21,7 @@ import { MirrorLog } from './mirror-log.ts';
 import { decides, quorumsOverlap } from './quorum.ts';
 import type { SimDisk } from './sim-disk.ts';
 
-/** How often things happened that a test wants to be sure to have met. */
+/** Counts the situations that a test wants to be sure it has covered. */
 export type Counters = Record<string, number>;
 
 /** What the oracle sees of one node. */
@@ -31,7 +31,7 @@ export interface Observed {
   readonly raft: Raft | undefined;
 }
 
-/** What it remembers of one node's present life. */
+/** What the oracle remembers of a node since its last start. */
 interface Watch {
   readonly log: MirrorLog;
   role: Role;
@@ -42,7 +42,7 @@ interface Watch {
 
 interface Committed {
   readonly term: Term;
-  /** Of the leader that committed it. */
+  /** The term of the leader that committed the entry. */
   readonly committedIn: Term;
   readonly content: string;
 }
@@ -74,7 +74,7 @@ export class Oracle {
     this.counters[what] = (this.counters[what] ?? 0) + 1;
   }
 
-  /** A node begins a life with what its disk holds. */
+  /** A node starts from what its disk holds. */
   started(node: Observed): void {
     this.#disks.add(node.id, node.disk);
     const snapshot = node.disk.snapshot?.meta;
@@ -128,7 +128,7 @@ export class Oracle {
     const { truncateFrom } = request;
     if (truncateFrom !== undefined && truncateFrom <= log.lastIndex) {
       this.count('truncated');
-      // A snapshot may take the place of committed entries.
+      // A snapshot may replace committed entries.
       const last = Math.min(watch.commit, log.lastIndex);
       const replaced = (request.compactThrough ?? 0) >= last;
       const lawful = truncateFrom > watch.commit || replaced;
@@ -158,7 +158,7 @@ export class Oracle {
     const next = raft.membershipAt(entry.index);
     const previous = raft.membershipAt((entry.index - 1) as LogIndex);
     if (next.outgoing.length > 0) this.count('jointAppended');
-    // A node that knows no membership yet learns its first one from someone who does.
+    // A node that has no membership yet learns its first one from another node.
     if (previous.voters.length === 0) return;
     const overlap = quorumsOverlap(previous, next);
     invariant(overlap, 'two memberships in a row decide apart', { id, previous, next });
@@ -229,7 +229,7 @@ export class Oracle {
       term,
     });
     for (const [position, committed] of this.#committed.entries()) {
-      // A late vote may still make a leader of a term that is over: it can commit nothing.
+      // A late vote may still elect a leader for a past term, but it can commit nothing.
       if (committed.committedIn >= term) continue;
       const index = (position + 1) as LogIndex;
       const complete = watch.log.holds(index, committed.term);
@@ -303,7 +303,7 @@ export class Oracle {
     if (decides(raft.membership, durable)) this.count('oldTermOnQuorumNotCommitted');
   }
 
-  /** Equal states at equal indexes, whoever applies and however often nodes restart. */
+  /** States are equal at equal indexes, on every node and across restarts. */
   applied(id: NodeId, index: number, hash: number): void {
     const known = this.#stateAt.get(index);
     invariant(known === undefined || known === hash, 'replicas differ', { id, index, known, hash });

@@ -138,7 +138,7 @@ test('[RAFT-55] 5.2: falling back to follower in the same term keeps the vote', 
   assert.equal(core.raft.status().votedFor, 'a');
 });
 
-/** How many votes win: voters, granted besides the own one, whether that wins. */
+/** Each row: the number of voters, the votes granted besides the own one, and whether that wins. */
 const MAJORITIES: readonly (readonly [number, number, boolean])[] = [
   [3, 0, false],
   [3, 1, true],

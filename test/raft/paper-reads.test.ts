@@ -152,7 +152,7 @@ test('[RAFT-84] 6.4.1: a lease begins when its round is sent, and is shorter by 
   const core = settledLeader();
   core.tick(HEARTBEAT_TICKS);
   const round = announcedRound(core);
-  // The answers come late; the lease runs from the sending all the same.
+  // The responses come late, but the lease still runs from when the request was sent.
   core.tick(3);
   core.takeAll();
   core.step(heartbeatResponse('b', 2, round));
@@ -198,7 +198,7 @@ test('[RAFT-84] 6.4.1: a leader has no lease during a transfer, nor after a fail
   }
   assert.equal(core.raft.role, 'leader');
   assert.equal(core.raft.status().transferTo, undefined);
-  // The order to campaign may still be on its way, and its candidate need not wait for anyone.
+  // The request to campaign may still be in flight, and its candidate skips the election timeout.
   assert.equal(core.raft.leaseReadIndex(), undefined);
 });
 

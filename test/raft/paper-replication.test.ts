@@ -188,7 +188,7 @@ for (const [reported, expected] of COMMITS) {
 }
 
 test('[RAFT-63] 5.3: a heartbeat commits only what its leader has verified in this log', () => {
-  // A wiped disk was filled by a leader of an earlier term; the new one counts on the lost disk.
+  // An earlier leader refilled a wiped disk. The new leader still assumes the lost disk's log.
   const core = new LoneCore({ voters: THREE, storeId: 'another' });
   core.step(appendRequest({ from: 'c', term: 1, terms: [1, 1] }));
   core.step({ ...heartbeat('b', 2), commit: 2 as LogIndex });
@@ -295,7 +295,7 @@ test('[RAFT-68] 5.5: a leader never stops retrying a follower that does not answ
       }
     }
   }
-  // c is back and answers: it gets everything.
+  // c is back and responds, so it gets all entries.
   core.step(heartbeatResponse('c', 1, 1));
   core.tick(HEARTBEAT_TICKS);
   const appends = core.takeAll().filter((m) => m.type === 'appendRequest' && m.to === 'c');

@@ -1,11 +1,11 @@
-/** Majorities by the book, written apart from the core's so that one can judge the other. */
+/** Textbook majorities, written independently of the core's so that they can check it. */
 import type { Membership, NodeId } from '../../src/raft/index.ts';
 
 function majority(ids: readonly NodeId[], agrees: (id: NodeId) => boolean): boolean {
   return ids.filter(agrees).length * 2 > ids.length;
 }
 
-/** Whether those who agree decide: a majority of the voters and, when joint, of the outgoing. */
+/** Whether the agreeing nodes are a majority of the voters and, if joint, of the outgoing ones. */
 export function decides(membership: Membership, agrees: (id: NodeId) => boolean): boolean {
   const { voters, outgoing } = membership;
   return majority(voters, agrees) && (outgoing.length === 0 || majority(outgoing, agrees));

@@ -1,4 +1,4 @@
-/** What may happen in a random run. Each action does one thing, chosen by the run's own chance. */
+/** The actions of a random run. Each does one thing, chosen by the run's seeded randomness. */
 import { invariant } from '../../src/base/index.ts';
 import { TIMEOUT_LEVEL } from '../../src/raft/index.ts';
 import type { LogIndex, Membership, NodeId } from '../../src/raft/index.ts';
@@ -8,11 +8,11 @@ import type { Rng } from './rng.ts';
 import type { Link } from './sim-network.ts';
 import type { SimNode } from './sim-node.ts';
 
-/** What a run carries. */
+/** The state of a run. */
 export interface RunState {
   readonly cluster: Cluster;
   readonly rng: Rng;
-  /** All nodes tick together, so that leases can be judged. */
+  /** All nodes tick together, so that leases can be checked. */
   readonly lockstep: boolean;
   /** Nodes that may still join. */
   readonly spares: NodeId[];
@@ -71,7 +71,7 @@ function tick(state: RunState): void {
   for (let left = state.rng.between(1, 6); left > 0; left--) state.cluster.tick(node.id);
 }
 
-/** One impatient node: time runs faster there. */
+/** Time runs faster on one node. */
 function impatience(state: RunState): void {
   const node = anyAlive(state);
   if (node === undefined) return;
@@ -157,7 +157,7 @@ function isolateLeader({ cluster, rng }: RunState): void {
   if (rest.length > 0) cluster.oracle.count('leaderIsolated');
 }
 
-/** The others elect someone else while the leader, cut off, has not noticed; then all meet. */
+/** The followers elect a new leader before the isolated one notices. Then the network heals. */
 function coup(state: RunState): void {
   const { cluster, rng } = state;
   const leader = cluster.leader();
@@ -185,7 +185,7 @@ function deliverAll(cluster: Cluster, chosen: (link: Link) => boolean): void {
   }
 }
 
-/** One follower hears nothing of the leader for a while, and is the first to lose patience. */
+/** One follower receives nothing from the leader for a while, and is the first to time out. */
 function ignoreOne(state: RunState, leader: SimNode): void {
   const { cluster, rng } = state;
   const ignored = rng.pick(cluster.alive().filter((one) => one !== leader));
@@ -197,7 +197,7 @@ function ignoreOne(state: RunState, leader: SimNode): void {
   }
 }
 
-/** One tick for everybody; where clocks need not run alike, not for the one excepted. */
+/** Ticks all nodes. `excepted` is skipped, unless the clocks run in lockstep. */
 function tickBut({ cluster, lockstep }: RunState, excepted: SimNode | undefined): void {
   for (const node of cluster.alive()) if (lockstep || node !== excepted) cluster.tick(node.id);
 }
@@ -213,7 +213,7 @@ function takeOver(state: RunState, leader: SimNode): void {
   }
 }
 
-/** Some that may have confirmed a round to the leader lose their memory of it. */
+/** Restarts some followers, which may have confirmed a round to the leader and now forget it. */
 function restartOthers({ cluster, rng }: RunState, leader: SimNode): void {
   for (const node of cluster.alive()) {
     if (node === leader || rng.chance(0.5)) continue;
@@ -259,7 +259,7 @@ function transfer({ cluster, rng }: RunState): void {
   if (leader !== undefined && to !== undefined) cluster.transfer(leader.id, to);
 }
 
-/** At one node, or at all; sometimes durable and the log cut at once. */
+/** Takes a snapshot on one node or on all. Sometimes it is saved and the log truncated at once. */
 function snapshot(state: RunState): void {
   const { cluster, rng } = state;
   const one = anyAlive(state);
@@ -299,7 +299,7 @@ function campaigns(state: RunState): void {
   anyAlive(state)?.input((raft) => raft.setCampaignAllowed(allowed));
 }
 
-/** A stretch of good weather: whoever can talk and write does. */
+/** A period without faults, in which messages are delivered and writes complete. */
 function calm(state: RunState): void {
   const { cluster, rng } = state;
   for (let left = rng.between(1, 25); left > 0; left--) {
@@ -347,7 +347,7 @@ function randomVoters({ rng }: RunState, membership: Membership): NodeId[] {
   return [...membership.voters, ...membership.learners].filter(() => rng.chance(0.6));
 }
 
-/** The cluster gets another election timeout; one in ms is as many ticks long. */
+/** Changes the cluster's election timeout. A timeout of n ms is n ticks long. */
 function timeout({ cluster, rng }: RunState): void {
   const leader = cluster.leader();
   if (leader === undefined) return;

@@ -54,7 +54,7 @@ function proposeAgain({ cluster }: RunState, command: string): void {
   if (leader !== undefined) cluster.propose(leader.id, [command]);
 }
 
-/** Every member that is up answers a read now, with everything committed in it. */
+/** Every running member now serves a read that includes everything committed. */
 function readsComplete(state: RunState): void {
   const { cluster } = state;
   const membership = cluster.leader()?.raft?.membership;

@@ -92,7 +92,7 @@ function newState(rng: Rng, trace: RunOptions['trace']): RunState {
   };
 }
 
-/** Half of the runs have limits so small that everything is cut into pieces. */
+/** Half of the runs have limits so small that everything is split into pieces. */
 function randomOptions(rng: Rng): Partial<RaftOptions> {
   const small = rng.chance(0.5);
   const electionTicks = rng.between(4, 12);
@@ -121,7 +121,7 @@ function randomOptions(rng: Rng): Partial<RaftOptions> {
 function swarm(rng: Rng, lockstep: boolean): readonly (readonly [ActionName, number])[] {
   const chosen = SOMETIMES.filter(([name]) => {
     if (name === 'leaseRead' && !lockstep) return false;
-    // Leases trust all clocks to run alike.
+    // Leases assume that all clocks run at the same rate.
     if (name === 'impatience' && lockstep) return false;
     return rng.chance(0.65);
   }).map(([name, weight]) => [name, weight * (0.3 + 2 * rng.next())] as const);

@@ -16,13 +16,13 @@ import { expectation } from './scenario-expect.ts';
 
 const ALPHABET = 'abcdefghi';
 const DEFAULT_ELECTION_TICKS = 10;
-/** Long timeouts for everyone: only those a scenario ticks long enough campaign. */
+/** Long timeouts for all nodes, so that only nodes that a scenario ticks long enough campaign. */
 const PATIENCE = 0.999;
 
 type Command = (words: readonly string[]) => readonly string[] | undefined;
 
 export class Scenario {
-  /** All that the nodes sent, wrote and said, to find out why a scenario fails. */
+  /** All that the nodes sent, wrote and emitted, to find out why a scenario fails. */
   readonly steps: string[] = [];
   #cluster: Cluster | undefined;
   #electionTicks = DEFAULT_ELECTION_TICKS;
@@ -171,7 +171,7 @@ export class Scenario {
     return undefined;
   }
 
-  /** Lets everyone forget the leader, one node campaign, and everything be delivered. */
+  /** Makes all followers forget the leader, makes one node campaign, and delivers all messages. */
   #elect(id: NodeId): undefined {
     for (let i = 0; i < this.#electionTicks; i++) {
       for (const other of this.cluster.alive()) {

@@ -96,7 +96,7 @@ export class SimDisk {
     this.snapshot = snapshot;
   }
 
-  /** Puts a log in place without going through a core, for scenarios that begin in mid-story. */
+  /** Installs a log without going through a core, for scenarios that begin with existing state. */
   plant(entries: readonly Entry[], metadata: Metadata): void {
     this.#entries = [...entries];
     this.metadata = metadata;

@@ -1,4 +1,4 @@
-/** A network in memory: one queue a link, and nothing moves unless told to. */
+/** An in-memory network with one queue per link. Only the test delivers messages. */
 import type { Message, NodeId } from '../../src/raft/index.ts';
 
 export interface Link {

@@ -41,7 +41,7 @@ export interface NodeHost {
   readonly oracle: Oracle;
   readonly chunkBytes: number;
   send(message: Message): void;
-  /** One line of what happens; undefined when nobody listens. */
+  /** Receives one line for each event; undefined when tracing is off. */
   readonly trace: ((line: string) => void) | undefined;
   applied(id: NodeId, index: LogIndex, command: string): void;
   readEnded(id: NodeId, result: ReadResult): void;
@@ -103,7 +103,7 @@ export class SimNode {
     return result;
   }
 
-  /** Completes the oldest `count` writes, which the core hears of as one. */
+  /** Completes the oldest `count` writes, and reports them to the core as one. */
   completeWrites(count: number): boolean {
     let token: PersistToken | undefined;
     for (let i = 0; i < count; i++) token = this.disk.completeNext() ?? token;

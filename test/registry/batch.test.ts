@@ -35,7 +35,7 @@ const OPEN: RegistryCommand = {
   trapExits: false,
 };
 
-/** Splits a log where it says, and where a command comes that joins no others. */
+/** Splits a log into batches of these lengths, and at commands that cannot be batched. */
 function* partsOf(log: readonly Uint8Array[], lengths: readonly number[]): Generator<Uint8Array[]> {
   let part: Uint8Array[] = [];
   let parts = 0;

@@ -213,7 +213,7 @@ function sentAs(garbage: Uint8Array): SentCommand | undefined {
 }
 
 test('[LEVEL-4] limits that a later release adds to an answer are skipped', () => {
-  // Those that have their first value are not all written.
+  // Limits that have their initial value are not all written.
   const limits = { ...defaultLimits, maxMachineBytes: 7, maxMachineTimers: 7 };
   const result = { type: 'limits', revision: 1 as Revision, limits } as const;
   const bytes = encodeQueryResponse(result);

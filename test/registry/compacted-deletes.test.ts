@@ -1,4 +1,4 @@
-/** What the registry keeps about compacted history, and who decides on compaction. */
+/** What the registry keeps about compacted history, and whether a client controls compaction. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';

@@ -1,4 +1,4 @@
-/** Refusals of the registry have fields from level 4 on, and the bytes of 0.3.0 below it. */
+/** Registry errors have fields from level 4 on, and the encoding of 0.3.0 below it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';

@@ -10,7 +10,7 @@ const TTL_MS = 500;
 const key = (i: number): string => `t/${String(i).padStart(4, '0')}`;
 const one = (name: string) => ({ start: name, end: `${name}\0` });
 
-/** `DUE` keys are due with the next command, and the key `kept` is not. */
+/** `DUE` keys expire with the next command, and the key `kept` does not. */
 function crowded(): Rig {
   const rig = new Rig();
   rig.raise();

@@ -98,7 +98,7 @@ const compare: fc.Arbitrary<TxnCompare> = fc
   )
   .map(([range, how, what]) => ({ ...range, operator: how, ...what }));
 
-/** Those of the first sessions, of one to come, some that clients choose, and none. */
+/** The lease ids of the first sessions and of a future one, some chosen ids, and no lease. */
 const lease: fc.Arbitrary<LeaseId> = fc
   .oneof(
     { weight: 3, arbitrary: fc.integer({ min: 0, max: 30 }).map((id) => id.toString(16)) },

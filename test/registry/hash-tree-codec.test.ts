@@ -87,7 +87,7 @@ test('[TREE-1] malformed bytes of hash trees are refused', () => {
     }
   }
   const path = encodeQuery({ type: 'treeHash', path: ['', ''] });
-  // Three empty names where two are the most.
+  // Three empty names, where at most two are allowed.
   assert.throws(() => decodeQuery(Uint8Array.of(path[0]!, path[1]!, 3, 0, 0, 0)), /3 names/);
   const response = encodeQueryResponse(resultOf({ type: 'not_built' }));
   response[response.indexOf(1, 3)] = 9; // the state's number

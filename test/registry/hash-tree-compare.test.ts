@@ -229,7 +229,7 @@ test('[H7] [TREE-11] answers that come in pages are compared page by page', () =
   for (const key of keys.slice(35)) remote.lose(key);
   for (const replica of [local, remote]) replica.lock();
   let pages = 0;
-  /** Cuts an answer into several pages, of different sizes on each side. */
+  /** Splits a response into several pages, of different sizes on each side. */
   const paged =
     ({ ask }: Replica, size: number) =>
     (query: TreeQuery): TreeResponse => {

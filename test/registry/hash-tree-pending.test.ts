@@ -64,7 +64,7 @@ test('[H1] [TREE-9] with ifMissing only keys that the tree lacks are inserted', 
 
 test('[H1] [TREE-9] a key is noted once for each update, however often it changes', () => {
   const state = built();
-  // More changes than are noted before the tree is discarded.
+  // More changes than the tree queues before it is discarded.
   for (let i = 0; i < 100_000; i++) put(state, 'a/1', String(i));
   assert.equal(state.tree.state.type, 'ready');
   state.tree.moveOn();

@@ -163,7 +163,7 @@ test('[H8] [TREE-14] while the tree is locked a reset waits', () => {
   assert.ok(woken > 0);
   assert.ok(work(rig) > 2);
   assert.equal(stateOf(rig).type, 'ready');
-  // Also one that has no time in between: the next lock is of a tree that was scanned.
+  // With no work between reset and lock, the next lock still gets a rescanned tree.
   lockTree(rig, session);
   work(rig);
   askTree(rig, { type: 'resetTree' });

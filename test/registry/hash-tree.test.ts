@@ -185,7 +185,7 @@ test('[H5] [TREE-7] only a locked tree lists children and keys', () => {
   }
 });
 
-/** Applies the same command to all replicas, and returns the last one's answer. */
+/** Applies the same command to all replicas. */
 function onAll(rigs: readonly Rig[], act: (rig: Rig) => unknown): void {
   for (const rig of rigs) act(rig);
 }

@@ -1,4 +1,4 @@
-/** Compacted history is really removed from memory, which no answer can show. */
+/** Compacted history is really removed from memory, which no query can show. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { resolveLimits } from '../../src/registry/schema/limits.ts';

@@ -154,7 +154,7 @@ test('[SM-161] a put can keep the value or the owner of its key, which must be t
   assert.deepEqual('view' in result && result.view, rig.view('k'));
   run(rig, [put('k', { ttlMs: 50 })]);
   assert.deepEqual([...summary(), rig.get('k')?.expiresAt], ['new', session, 5, rig.time + 50]);
-  // The answer has the kept values, though the command has not.
+  // The result contains the unchanged values, though the command does not.
   for (const key of ['x', 'y', 'z']) run(rig, [put(key, { text: 'x'.repeat(400), lease })]);
   const keepAll = ['x', 'y', 'z'].map((key) => put(key, { lease }));
   assert.match(rejected(run(rig, keepAll), 'too-large'), /maxTxnReadBytes/);
@@ -245,7 +245,7 @@ test('[SM-164] leases need the third level, wherever a transaction names them', 
     const encoded = encodeCommand(header, command);
     assert.equal(levelForCommand(encoded), 3);
     assert.match(rejected(rig.do(command), 'invalid-command'), /takes a cluster of level 3/);
-    // Under an earlier version the bytes are none that an earlier release could read.
+    // With an earlier version byte, the bytes are invalid for every earlier release.
     const early = Uint8Array.from(encoded);
     early[0]! -= 1;
     assert.throws(() => decodeCommand(early), /no operation has the number 8|no such compare/);

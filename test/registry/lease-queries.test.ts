@@ -1,4 +1,4 @@
-/** Looking at sessions: the time they have left, their keys, and very long lives. */
+/** Queries about sessions: their remaining time, their keys, and very long TTLs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
@@ -55,7 +55,7 @@ test('[SM-166] a leader tells TTL and time left of leases, and renews them if as
   assert.deepEqual(rig.look(2000.5, leases), [[5000, 3999], [3000, 1999], gone, gone]);
   assert.deepEqual(rig.look(3000, [CHOSEN], { renew: true }), [[3000, 3000]]);
   assert.deepEqual(rig.look(3500, [CHOSEN]), [[3000, 2500]], 'it was renewed');
-  // Ids of sessions count whatever lease ids these have.
+  // With `areSessions`, session ids work whatever lease ids the sessions have.
   const sessions = [leaseWith(session), leaseWith(own)];
   assert.deepEqual(rig.look(3500, [leaseWith(session), leases[0]!]), [gone, [5000, 2500]]);
   assert.deepEqual(rig.look(3500, sessions, { areSessions: true })[0], [3000, 2500]);

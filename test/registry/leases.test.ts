@@ -42,7 +42,7 @@ test('[SESS-10] [SESS-17] each keep-alive puts the end off by a TTL from its own
     assert.deepEqual(rig.keepAlive(time, session), [1000]);
     assert.equal(rig.due(time + 999), undefined);
   }
-  // A keep-alive that was answered with an older time does not shorten the lease.
+  // A keep-alive that was served with an older time does not shorten the lease.
   rig.keepAlive(10_000, session);
   rig.keepAlive(9_500, session);
   assert.equal(rig.due(10_999), undefined);

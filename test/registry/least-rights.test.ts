@@ -1,4 +1,4 @@
-/** With exactly its rights a command or query passes; with one less it is refused. */
+/** A command or query passes with exactly its required permissions, and fails with one less. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -21,7 +21,7 @@ import { COMMANDS, LEASE, NOW, QUERIES, SESSION, TOKEN, USER } from './permissio
 import { idOf, RightsRig } from './rights-rig.ts';
 import { NONE, resultOf } from './rig.ts';
 
-/** Nodes refuse these from clients, and `apply` carries them out for nobody but the leader. */
+/** Nodes reject these from clients, so `apply` executes them only for the leader. */
 const LEADERS: readonly string[] = [
   'expireSessions',
   'claimSessions',
@@ -36,7 +36,7 @@ const LEADERS: readonly string[] = [
 ];
 const ANY = 0 as Revision;
 
-/** A closed registry in the state that `NOW` describes. */
+/** A registry with authentication enabled, in the state that `NOW` describes. */
 class Closed extends RightsRig {
   readonly #role: number;
   /** Has opened `SESSION`. */
@@ -64,7 +64,7 @@ class Closed extends RightsRig {
     this.closed();
   }
 
-  /** Gives both users these rights, and no others. The login to ask with has the rest. */
+  /** Gives both users exactly these permissions, and returns the login that meets the rest. */
   allow(required: readonly RequiredPermission[]): number {
     const grants: Grant[] = [];
     const powers: Power[] = [];
@@ -80,7 +80,7 @@ class Closed extends RightsRig {
   }
 }
 
-/** Every choice of needs that meets the requirements, and has none too many. */
+/** Every minimal set of permissions that meets the requirements. */
 function choicesOf(requirements: Requirements): readonly (readonly RequiredPermission[])[] {
   let choices: readonly (readonly RequiredPermission[])[] = [[]];
   for (const one of requirements) {

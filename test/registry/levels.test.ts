@@ -171,7 +171,7 @@ test('[LEVEL-24] a raise to a level that was reached already changes nothing', (
   const whole = rig.snapshot();
   const restored = rig.restored(whole);
   for (const one of [rig, restored]) {
-    // As after a restore, there are entries between that are no commands.
+    // As after a restore, there are log entries in between that are not commands.
     one.time += 1_000;
     one.index += 1;
     one.raise();

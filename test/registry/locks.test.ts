@@ -135,7 +135,7 @@ test('[LOCK-8] put with lock takes the lock in the same revision, or does neithe
   // The holder puts again: the lock and its token stay.
   const again = resultOf(rig.put('k', '3', { lock: true, by: first }), 'key');
   assert.deepEqual(again.view.lock, { session: first, token: revision });
-  // A session that waits in the queue is refused as well.
+  // A session that waits in the queue is rejected as well.
   rig.lock('k', second);
   rejected(rig.put('k', '4', { lock: true, by: second }), 'locked');
   assert.match(

@@ -1,4 +1,4 @@
-/** Commands say who asks, by a login that the client's node writes in front of them. */
+/** Commands identify their caller by a login prefix, which the client's node adds. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL, NewerFormatError } from '../../src/base/index.ts';
@@ -106,7 +106,7 @@ test('[SM-126] a session belongs to the user who opened it, whatever the login',
   const write = (login: number, sequence = 0): RegistryResult =>
     rig.do(put('k', 'secret'), { login, session, sequence });
   assert.equal(resultOf(write(ann, 1), 'key').revision, rig.machine.revision);
-  // The kept answer has data, so a stranger does not get it.
+  // The cached result contains data, so another user does not get it.
   assert.match(rejected(write(bob, 1), 'session-expired'), /another user/);
   rejected(write(0, 1), 'not-logged-in');
   assert.equal(resultOf(write(other, 1), 'key').revision, rig.machine.revision);
@@ -158,7 +158,7 @@ test('[SM-125] joined commands have the login of the whole', () => {
     });
   assert.deepEqual(codes(ann), [undefined, undefined]);
   assert.deepEqual(codes(0), ['not-logged-in', 'not-logged-in']);
-  // One refusal for all of them, which tells the client to log in again and send them once more.
+  // One error for the whole batch, so that the client logs in again and retries it.
   idOf(rig.do({ type: 'dropLogin', at: rig.rights.at, id: ann }));
   assert.equal(denialIn(rig.applyBytes(withLogin(ann, whole)))?.code, 'not-logged-in');
 });

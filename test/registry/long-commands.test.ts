@@ -1,4 +1,4 @@
-/** Commands on many keys, which the registry carries out in steps. */
+/** Commands on many keys, which the registry executes in steps. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
@@ -73,7 +73,7 @@ class Replicas {
   }
 }
 
-/** For each command what it needs before; returns the command. */
+/** Each function prepares the state, and returns the long-running command. */
 const LONG: Readonly<Record<string, (replicas: Replicas) => RegistryCommand>> = {
   'keys that expire together': (replicas) => {
     for (let i = 0; i < KEYS; i++) replicas.put(`t/${i}`, HOUR_MS);
@@ -156,7 +156,7 @@ test('[SRV-52] an error after a pause is no refusal either', () => {
   const puts = Array.from({ length: 100 }, (_, i) => encodeCommand(HEADER, putOf(`k/${i}`)));
   const steps = registry.applyInSteps(encodeBatch(puts), context, true);
   assert.ok(!(steps instanceof Uint8Array));
-  // Stands for any: a command meets a state that cannot be.
+  // Simulates any bug: a command finds an impossible state.
   Object.defineProperty(context, 'term', {
     get: () => {
       throw new TypeError('term of undefined');

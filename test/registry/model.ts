@@ -23,7 +23,7 @@ import { TxnModel, TxnRejected, type TxnHost } from './txn-model.ts';
 
 type Command<Type> = Extract<RegistryCommand, { type: Type }>;
 
-/** Tables, maps and rights have tests of their own, and hash trees and machines, too. */
+/** Tables, maps, permissions, hash trees and machines have their own tests. */
 const MODELLED = [
   'put',
   'delete',

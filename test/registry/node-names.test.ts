@@ -1,4 +1,4 @@
-/** Names of nodes may have 4 KiB. They count towards the size of answers, and each is kept once. */
+/** Node names may have 4 KiB. They count towards the size of results, and each is stored once. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
@@ -40,7 +40,7 @@ test('[REG-61] the name of the node counts towards the answers kept for retries'
   resultOf(put(rig, 'k', 'a', one, 2), 'key');
   resultOf(put(rig, 'k', LONG, other, 1), 'key');
   assert.match(rejected(put(rig, 'k', LONG, other, 2), 'overloaded'), /3000 bytes/);
-  // A kept answer has the same size after a restore.
+  // A cached result has the same size after a restore.
   const copy = rig.restored(rig.snapshot());
   rejected(put(copy, 'k', LONG, other, 2), 'overloaded');
 });
@@ -69,7 +69,7 @@ test('[REG-27] one copy of a name serves all records and answers, after a restor
   const before = heapBytes();
   restore(copy.machine, [snapshot]);
   const grown = heapBytes() - before;
-  // Each record and each answer with a name of its own would take 4,000 bytes more.
+  // With its own copy of the name, each record and result would take 4,000 bytes more.
   assert.ok(grown < 2 * COUNT * 1000, `${grown} bytes`);
   assert.equal(copy.get('k1')?.node, LONG);
 });

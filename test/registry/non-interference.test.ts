@@ -1,6 +1,7 @@
 /**
- * Two registries differ only in what one user may not see. That user must not be able to tell them
- * apart. Hidden writes keep their revisions and log indexes equal, so responses are compared whole.
+ * Two registries differ only in what one user may not see. That user must not be able to
+ * distinguish them. Hidden writes keep their revisions and log indexes equal, so responses are
+ * compared whole.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

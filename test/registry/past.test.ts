@@ -26,7 +26,7 @@ import { responseOf, rejected, resultOf, Rig } from './rig.ts';
 const ALL = { start: '\x01', end: undefined, limit: 0 } as const;
 const rev = (revision: number): Revision => revision as Revision;
 
-/** The fields that do not depend on the time of the question. */
+/** The fields that do not depend on the time of the query. */
 function placeOf({ session, token, terms, held, delayed, since }: LockQueueEntry): object {
   return { session, token, terms, held, delayed, since };
 }
@@ -169,7 +169,7 @@ test('[PAST-3] changes of a prefix leave out other keys, maps and tables', () =>
 
 test('[PAST-4] changes come in pages, limited by number, size and work', () => {
   const rig = new Rig();
-  // To tell what a change meant for a lock, its whole queue is looked at.
+  // Deriving what a change meant for a lock scans its whole queue.
   const waiting = Math.ceil(Math.sqrt((2 * MAX_QUERY_SCANNED) / PLACE_UNITS));
   for (let i = 0; i < waiting; i++) rig.token('job', rig.open());
   const page = changes(rig);

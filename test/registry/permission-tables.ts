@@ -1,4 +1,4 @@
-/** What each command and each query needs, in words. The tests of rights go by these tables. */
+/** The permissions that each command and query requires, in words. Permission tests use them. */
 import type {
   ConnectionId,
   FencingToken,

@@ -1,4 +1,4 @@
-/** Random logs: no command changes or returns anything that its needs do not cover. */
+/** Random logs: no command changes or returns more than its required permissions cover. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
@@ -31,7 +31,7 @@ const LEADER_ONLY: readonly RegistryCommand['type'][] = ['expireSessions', 'tick
 /** Removing an entry of a table can end the sessions that are linked to it, with their keys. */
 const TABLE_COMMANDS = /^(?:dropTable|openTable|table)/;
 
-/** What a command needs, as questions about single names. */
+/** A command's required permissions, as predicates on single names. */
 class RequiredPermissions {
   readonly #all: readonly RequiredPermission[];
 
@@ -80,7 +80,7 @@ class RequiredPermissions {
   }
 }
 
-/** Whether the command's needs, or the header's session, allow this change. */
+/** Whether the command's required permissions, or the header's session, allow this change. */
 function mayChange(
   required: RequiredPermissions,
   { command, header }: Step,
@@ -106,7 +106,7 @@ function mayChange(
     case 'edge':
       return required.covers('tables', ['write'], entryOfEdge(key).table);
     case 'notice':
-      // They tell of what went with a session or an entry.
+      // Notices report what was removed with a session or an entry.
       return (
         isTable ||
         command.type === 'closeSession' ||

@@ -1,4 +1,4 @@
-/** What each command and query needs. */
+/** The permissions that each command and query requires. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { permissionsForCommand } from '../../src/registry/authorization/command-permissions.ts';

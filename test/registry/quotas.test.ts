@@ -65,7 +65,7 @@ function isWorse(rig: Rig, before: Tallies): boolean {
   });
 }
 
-/** Whether the refused command does too much where quotas only count. */
+/** Whether the rejected command really exceeds a quota, on a copy whose quotas only count. */
 function isTooMuch(rig: RightsRig, command: RegistryCommand, session: SessionId): boolean {
   const copy = copyOf(rig);
   const limited = copy.machine.use.quotas.all().map(({ quota }) => quota);

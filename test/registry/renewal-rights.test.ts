@@ -1,4 +1,4 @@
-/** Who may renew a session, and see how long it has left. */
+/** Which users may renew a session, and see its remaining time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {

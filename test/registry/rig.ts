@@ -78,7 +78,7 @@ export class Rig {
     return this.machine.apply(command, { index: this.index, term: 1, time: this.time });
   }
 
-  /** Raises the cluster, by default to the newest level, and puts all machines in force. */
+  /** Raises the cluster's level, by default to the newest, and activates all machines. */
   raise({ withMachines = true, level = NEWEST_LEVEL }: RaiseOptions = {}): void {
     this.machine.levelRaised(level, { index: this.index, term: 1, time: this.time });
     const { known } = this.machine.machines;
@@ -193,7 +193,7 @@ export class Rig {
   }
 }
 
-/** A registry whose first command puts these limits in force. */
+/** A registry whose first command activates these limits. */
 export function registryWith(
   limits: Partial<RegistryLimits>,
   machines?: HostedMachines,
@@ -226,7 +226,7 @@ export function responseOf<Type extends QueryResponse['type']>(
   return result as ResponseOf<Type>;
 }
 
-/** Asserts a refusal and returns its message. */
+/** Asserts a rejection and returns its message. */
 export function rejected(result: RegistryResult | QueryResponse, code: string): string {
   assert.equal(result.type, 'error', JSON.stringify(result));
   if (result.type !== 'error') return '';

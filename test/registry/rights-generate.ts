@@ -1,4 +1,4 @@
-/** fast-check generators of roles, users and logins. Few names and ids, so that they meet. */
+/** fast-check generators of roles, users and logins. Few names and ids, so that they collide. */
 import * as fc from 'fast-check';
 import type {
   Grant,

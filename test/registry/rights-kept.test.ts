@@ -1,4 +1,4 @@
-/** Rights survive snapshots and restores, and replicas agree on them. */
+/** Permissions survive snapshots and restores, and replicas agree on them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
@@ -50,7 +50,7 @@ test('[SM-129] a cluster that is restored from a backup is as closed as the firs
   assert.deepEqual(copy.rights.records, rig.rights.records);
   rejected(copy.do({ type: 'delete', key: 'a' }, { login: ann }), 'denied');
   rejected(copy.do({ type: 'delete', key: 'a' }, { login: 0 }), 'not-logged-in');
-  // The new log may begin anew, but ids do not.
+  // The new log may restart its indexes, but ids are not reused.
   copy.index = 0;
   assert.ok(idOf(copy.putUser({ name: 'bob' })) > ann);
 });

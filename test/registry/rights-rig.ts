@@ -1,4 +1,4 @@
-/** A registry at the newest level, whose rights tests change with few words. */
+/** A registry at the newest level, with short helpers for changing permissions. */
 import type {
   CommandHeader,
   Grant,
@@ -76,7 +76,7 @@ export class RightsRig extends Rig {
     return idOf(this.putLogin({ user }));
   }
 
-  /** Makes an admin, takes all rights from guests, and returns the admin's login. */
+  /** Creates an admin, revokes all roles from guests, and returns the admin's login. */
   closed(): number {
     const admin = this.userIn('admin', ROOT_ROLE);
     resultOf(this.guests(), 'rights');

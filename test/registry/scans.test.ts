@@ -62,7 +62,7 @@ test('[REG-70] ranges of one transaction visit no more keys together than the li
     [[], [compareAll()]],
     [[sortedByAge], []],
     [[countedSince], []],
-    // Counting all keys is free, and so are ranges that the size of the answer limits.
+    // Counting all keys is free, and so are ranges that the size of the result limits.
     [[counted, counted, counted, range(), range()], []],
     [[range({ limit: 1 }), { type: 'deleteRange', start: 'x', end: 'y' }], [compareAll()]],
     // The first key that differs ends a compare.

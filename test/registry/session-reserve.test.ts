@@ -32,7 +32,7 @@ test('[SRV-60] without memory for results, a session still has one write at a ti
   const write = (sequence: number, acknowledged: number) =>
     rig.do({ type: 'tick' }, { session, sequence, acknowledged });
   resultOf(write(1, 0), 'done');
-  // The kept result of an idle session takes all memory that is reserved for results.
+  // The cached result of an idle session takes all memory that is reserved for results.
   rig.do({ type: 'tick' }, { session: rig.open(), sequence: 1 });
   rig.put('long', 'x'.repeat(500_000));
   resultOf(rig.do({ type: 'setMemoryLimit', limit: { heapBytes: 1, totalBytes: 1 } }), 'done');

@@ -127,8 +127,7 @@ test('[SESS-5] a retry gets the first answer again and is applied once', () => {
   rig.put('k1', 'overwritten');
   assert.deepEqual(numbered(rig, session, 1, 0), first);
   assert.equal(textOf(rig.get('k1')), 'overwritten');
-  // A refusal is kept as an answer too: a retry gets it again, though the command would succeed
-  // by now.
+  // A rejection is cached too: a retry gets it again, though the command would succeed by now.
   const holder = rig.open();
   const token = rig.token('k2', holder);
   const rejection = numbered(rig, session, 2, 0);

@@ -1,4 +1,4 @@
-/** What the state is taken to cost in memory, and what a leader does when there is little left. */
+/** The estimated memory of the state, and what a leader does when little is left. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeCommand, type RegistryCommand, type SessionId } from '../../src/registry/index.ts';

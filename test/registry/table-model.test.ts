@@ -17,7 +17,7 @@ const RUNS = Number(process.env['REGISTRY_RUNS'] ?? DEFAULT_RUNS);
 const LIMITS = { maxSessionEdges: 6, maxTableRecords: 12 };
 const MAX_STEPS = 80;
 
-/** A command, or a rule to make one from the state at its turn. */
+/** A command, or a rule that makes one from the state when it is its time to run. */
 type Move =
   | { readonly type: 'do'; readonly acting: SessionId; readonly command: ModelCommand }
   | { readonly type: 'disconnect' | 'acknowledge' | 'endSession'; readonly pick: number };

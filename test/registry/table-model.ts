@@ -32,7 +32,7 @@ interface ModelEntry {
   readonly text: string;
 }
 
-/** An answer, if it says more than "done". */
+/** A result, if it carries more than "done". */
 export type ModelResult =
   | { readonly rejected: string }
   | { readonly done: true }

@@ -113,7 +113,7 @@ test('[TABLE-12] edges and notices of a session are bounded, together', () => {
   assert.match(rejected(rig.tryConnect('monitor', one, 'none'), 'overloaded'), full);
   assert.match(rejected(rig.store('l', 'v', 'link', one), 'overloaded'), full);
   assert.deepEqual(rig.keysIn(), ['k']);
-  // Other sessions still have room for edges, and a restored copy counts the same.
+  // Other sessions still have capacity for edges, and a restored copy counts the same.
   rig.connect('monitor', two, 'k');
   const copy = rig.restored(rig.snapshot());
   const again = { type: 'tableConnect', table: 't', key: 'k', edge: 'monitor', peer: one } as const;

@@ -55,7 +55,7 @@ export function hashAt(rig: Rig, path: TreePath): string | undefined {
   return hashes[0]?.hash;
 }
 
-/** All pages of an answer; the tree must be ready. */
+/** All pages of a response. The tree must be ready. */
 function all(rig: Rig, query: Extract<TreeQuery, { after: unknown }>): NamedHash[] {
   const found: NamedHash[] = [];
   for (;;) {

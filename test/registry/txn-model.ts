@@ -1,6 +1,6 @@
 /**
- * Transactions in the simplest form. To find a key that is changed twice, every way through the
- * branches is listed. A transaction that is refused halfway is undone by putting the old keys back.
+ * Transactions in the simplest form. To find a key that is changed twice, every path through the
+ * branches is listed. A transaction that is rejected halfway is undone by restoring the old keys.
  */
 import { unreachable } from '../../src/base/index.ts';
 import type {
@@ -289,7 +289,7 @@ function depthOf({ success, failure }: TxnCommand): number {
   );
 }
 
-/** The changes on each way through the branches. */
+/** The changes on each path through the branches. */
 function pathsOf(txn: TxnCommand): Change[][] {
   return [txn.success, txn.failure].flatMap((branch) => {
     let paths: Change[][] = [[]];

@@ -17,7 +17,7 @@ const STEPS = 4_000;
 const LIMITS = { historyRevisions: 8, maxWindow: 40 };
 const KEYS = 7;
 const SESSION = 1 as SessionId;
-/** Retries are for answers up to this many commands old. */
+/** Retries fetch results that are up to this many commands old. */
 const UNACKNOWLEDGED = 30;
 
 /** Long enough that slabs fill and empty all the time. */
@@ -94,8 +94,7 @@ test('[REG-27] [REG-20] a snapshot does not show later commands', () => {
   for (let step = 1; step <= STEPS; step++) {
     act(rig, step);
     if (step % 400 !== 0) continue;
-    // Many versions are released at once while the snapshot is read and answers are
-    // acknowledged.
+    // Many versions are released at once while the snapshot is read and results are acknowledged.
     rig.do({ type: 'compact', revision: rig.machine.revision });
     rig.machine.skipEvents();
     const expected = Buffer.concat([...rig.machine.snapshotChunks()]);

@@ -1,4 +1,4 @@
-/** A generator for each command. The type makes the compiler ask for that of a new one. */
+/** A generator for each command. The compiler requires one for every new command type. */
 import {
   encodeCommand,
   type CommandHeader,
@@ -77,7 +77,7 @@ function way(s: Source): LoginWay {
   };
 }
 
-/** Limits stay at their defaults, which the time of a step is promised for, or are lowered. */
+/** Limits stay at their defaults, for which the step time is guaranteed, or are lowered. */
 function lowered(s: Source): Partial<RegistryLimits> {
   const { limits } = s.known;
   const one = s.pick(Object.keys(limits) as (keyof RegistryLimits)[]);
@@ -183,7 +183,7 @@ export function generate(s: Source, type: Type): RegistryCommand {
   return { ...GENERATORS[type](s), type } as RegistryCommand;
 }
 
-/** Most headers are sound, so that their commands get further. */
+/** Most headers are valid, so that their commands get past the first checks. */
 export function header(s: Source): CommandHeader {
   const { known } = s;
   const { maxWindow } = known.limits;

@@ -1,4 +1,4 @@
-/** A machine whose small commands make much of whatever a machine can make. */
+/** A machine whose small commands create large amounts of everything that a machine can create. */
 import { DefinedHostedMachine } from '../../../src/machine/hosted-machine.ts';
 import { StateMap, type StateMachineOptions } from '../../../src/machine/index.ts';
 import { encodeCommand, encodeMessage } from '../../../src/machine/messages.ts';

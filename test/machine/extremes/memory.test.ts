@@ -1,4 +1,6 @@
-/** Small commands that would take many times the memory, applied without a word from the leader. */
+/**
+ * Small commands that would take many times the memory limit, applied without admission control.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
@@ -56,7 +58,7 @@ const put = (key: string, value = NONE) =>
 const ofMachine = (way: Hoard['way']) => (rig: Rig, i: number) =>
   rig.do(hoard({ way, name: `${i}`, size: SIZE }));
 
-/** Sends the command in a new session, which keeps its result. */
+/** Sends the command in a new session, which caches its result. */
 function kept(rig: Rig, command: RegistryCommand, sequence = 1): RegistryResult {
   const opened = rig.do({
     type: 'openSession',

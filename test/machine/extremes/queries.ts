@@ -1,4 +1,4 @@
-/** A generator for each query. The type makes the compiler ask for that of a new one. */
+/** A generator for each query. The compiler requires one for every new query type. */
 import { QueryKind } from '../../../src/machine/messages.ts';
 import { encodeLeaseQuery, encodeQuery, type RegistryQuery } from '../../../src/registry/index.ts';
 import { key, lease, limit, range, rangeQuery, revision, session } from './fields.ts';

@@ -10,7 +10,9 @@ import { BARE_HEADER } from '../../../src/registry/schema/codec/command.ts';
 import { Rig } from '../../registry/rig.ts';
 import { machines } from './hoarder.ts';
 
-/** Sessions, kept results, permissions and history may exceed the memory limit by their shares. */
+/**
+ * Sessions, cached results, permissions and history may exceed the memory limit by their shares.
+ */
 export const SLACK = 0.35;
 
 export interface Applied {
@@ -62,7 +64,7 @@ function put(i: number): TxnOp {
   return { type: 'put', key: `k/${i}`, value, ttlMs: 0, ephemeral: false };
 }
 
-/** Puts so many keys under `k/`, with values in another order than theirs. */
+/** Puts `count` keys under `k/`, whose values sort differently from the keys. */
 export function fill(rig: Rig, count: number): void {
   for (let from = 0; from < count; from += 1000) {
     const success = Array.from({ length: 1000 }, (_, i) => put(from + i));

@@ -6,7 +6,7 @@ import type { RegistryLimits } from '../../../src/registry/index.ts';
 export const COMMAND_BYTES: number = 2 * MIB;
 const NUMBERS = [0, 1, 2, 127, 128, 2 ** 16, 2 ** 31, 2 ** 32, 2 ** 53 - 1];
 const ODD_NUMBERS = [-0, -1, 0.5, NaN, Infinity, -Infinity, 1e308, 2 ** 53];
-/** Texts of the platform for a lack of memory or stack, and texts with a meaning for Holdfast. */
+/** The platform's out-of-memory and stack overflow messages, and texts that Holdfast interprets. */
 const PHRASES = [
   'out of memory',
   'Array buffer allocation failed',
@@ -41,7 +41,7 @@ export class Source {
   readonly known: Known;
   #seed: number;
   #bytesLeft = 0;
-  /** How likely a value is extreme. Commands with few such values get furthest. */
+  /** The probability of an extreme value. Commands with few of them get furthest. */
   #wildness = 0;
 
   constructor(seed: number, known: Known) {

@@ -67,7 +67,7 @@ class Trial {
   readonly known = newKnown();
   readonly source: Source;
   readonly replicas: Replicas;
-  /** The types of the commands that were carried out. */
+  /** The types of the commands that were executed. */
   readonly done = new Set<string>();
   #logins: readonly number[] = [0];
 
@@ -94,7 +94,7 @@ class Trial {
     return this.#idOf({ type: 'putLogin', at: ANY, login });
   }
 
-  /** Undoes what would keep later commands from getting far: lowered limits, and other access. */
+  /** Undoes what would make later commands fail early: lowered limits and changed permissions. */
   settle(): void {
     const roles = this.#logins.length > 1 ? [] : [1];
     this.replicas.apply(ofNode({ type: 'setGuest', at: ANY, roles, secret: new Uint8Array(0) }));

@@ -1,4 +1,4 @@
-/** The most work that one command can ask for with the default limits, on a large state. */
+/** The most work that one command can cause with the default limits, on a large state. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../../src/base/index.ts';

@@ -1,4 +1,4 @@
-/** A replica with the scripted machines whose leader has a clock, and does what is due. */
+/** A replica with the scripted machines, whose leader has a clock and runs due tasks. */
 import assert from 'node:assert/strict';
 import { decodeApplied, encodeMessage } from '../../../src/machine/messages.ts';
 import { decodeCommand, decodeTimer, type TimerHeader } from '../../../src/registry/index.ts';
@@ -56,7 +56,7 @@ export function runUntil(rig: Rig, date: string): void {
 const text = (name: string, value: unknown): unknown =>
   name === 'date' || name === 'due' ? new Date(value as number).toISOString() : value;
 
-/** What scripts with `notesCall` have noted, with dates as text. */
+/** What scripts with `notesCall` have recorded, with dates as text. */
 export function callsOf(rig: Rig): readonly Record<string, string>[] {
   return notesOf(rig).map((note) => JSON.parse(note, text));
 }

@@ -9,7 +9,7 @@ interface Entry {
 }
 
 /**
- * A log with its replicas. The first one answers, the others apply commands unanswered, as
+ * A log with its replicas. The first one returns results. The others use `applyUnanswered`, as
  * followers do.
  */
 export class Replicas implements MachineHost {
@@ -52,7 +52,7 @@ function replay(machine: StateMachine, entry: Entry, isFollower: boolean): Uint8
   return new Uint8Array(0);
 }
 
-/** Like a node: an exception refuses the command, and the replica goes on. */
+/** Like a node: an exception rejects the command, and the replica continues. */
 function attempt(apply: () => Uint8Array): () => Uint8Array {
   try {
     const result = apply();

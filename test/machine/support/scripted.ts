@@ -21,7 +21,7 @@ export interface Script {
   /** Noted in the state with the cluster time. */
   readonly note?: string;
   readonly after?: readonly (readonly [ms: number, then: Script])[];
-  /** Ids of timers; a number stands for the timer that this command has set at that place. */
+  /** Ids of timers. A number is the position of a timer among those that this command has set. */
   readonly cancel?: readonly (string | number)[];
   readonly at?: readonly [date: number, then: Script];
   readonly schedule?: readonly [name: string, when: string | ScheduleOptions, then: Script];
@@ -86,7 +86,7 @@ export function commandOf(script: Script, machine = 'm'): MachineCommand {
   return { type: 'machine', machine, needs: 1, body: encodeBody(script, undefined) };
 }
 
-/** The command as a part of a joined one. */
+/** The command, encoded as part of a batch. */
 export function partOf(script: Script): Uint8Array {
   const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a' };
   return encodeCommand(header, commandOf(script));

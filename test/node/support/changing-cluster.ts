@@ -39,7 +39,7 @@ export class ChangingCluster extends Cluster {
     return this.leader();
   }
 
-  /** Another node leads and has written x again: what does a lease read on the old leader say? */
+  /** The result of a lease read on the old leader, after a new leader has written x again. */
   async readAfterNextWrite(old: Instance): Promise<string> {
     const successor = (): Instance | undefined =>
       this.running().find(({ id, node }) => id !== old.id && node.status().role === 'leader');

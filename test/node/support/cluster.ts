@@ -28,8 +28,7 @@ export interface ClusterOptions {
   /** What one node, by name, is started with beside `settings`. */
   readonly settingsOf?: (name: string) => Partial<NodeSettings>;
   readonly leaderSide?: (id: string) => LeaderSide;
-  /** Sees every command any node applies. */
-  /** In the same network and time as this cluster. */
+  /** Another cluster whose network and clock this one shares. */
   readonly beside?: Cluster;
   readonly onApply?: (node: string, applied: Applied) => void;
   /** Receives the lines of all nodes, those of level `debug` too unless `logsDebug` is false. */
@@ -38,7 +37,7 @@ export interface ClusterOptions {
   readonly isObserved?: (name: string) => boolean;
 }
 
-/** One life of a node in the cluster. */
+/** One run of a node in the cluster, from its start until it stops. */
 export interface Instance {
   readonly id: NodeId;
   readonly life: Life;
@@ -55,7 +54,7 @@ export interface Instance {
 /** A call that a test waits for. */
 export interface Call {
   result: CallResult | undefined;
-  /** How often it was answered: never more than once. */
+  /** How often the call was settled: never more than once. */
   results: number;
 }
 
@@ -175,7 +174,7 @@ export class Cluster {
     }
   }
 
-  /** Starts everyone and waits for a leader. */
+  /** Starts all nodes and waits for a leader. */
   async startAll(): Promise<Instance> {
     for (const name of this.peers.keys()) this.start(name);
     return this.leader();
@@ -189,7 +188,7 @@ export class Cluster {
     return this.at(name).node.status();
   }
 
-  /** The power goes: nothing of this life happens any more, and what was not durable is lost. */
+  /** Simulates a power failure: the process stops at once, and what was not durable is lost. */
   async crash(name: string): Promise<void> {
     const instance = this.at(name);
     instance.life.end();

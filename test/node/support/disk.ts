@@ -13,7 +13,7 @@ import type { Entry, LogIndex, Metadata, SnapshotMeta } from '../../../src/raft/
 import type { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
 import type { World } from '../../../jepsen-lite/simulation/world.ts';
 
-/** What survives a node's lives: the memory store, and how the disk behaves. */
+/** What survives a node's restarts: the memory store, and how the disk behaves. */
 export class Disk {
   readonly inner: MemoryLogStore = new MemoryLogStore();
   /** Virtual ms a write takes. */
@@ -25,12 +25,12 @@ export class Disk {
   taken: HoldfastError | undefined;
   /** A write that fails has reached the disk all the same. */
   failsLate = false;
-  /** A failed write closes the store, which then tells nothing until it is opened again. */
+  /** A failed write closes the store, which then serves nothing until it is reopened. */
   closesItself = false;
   isClosed = false;
   /** Reopening works although writes failed. */
   reopens = true;
-  /** Told of a write when it is asked for. */
+  /** Called when a write is requested. */
   asked: (batch: WriteBatch) => void = () => {};
   writes = 0;
   readonly batches: WriteBatch[] = [];
@@ -44,7 +44,7 @@ export class Disk {
   }
 }
 
-/** The disk as one life of a node sees it. After that life nothing reaches the disk any more. */
+/** The disk as one run of a node sees it. After that run, nothing reaches the disk any more. */
 export class DiskStore implements LogStore {
   readonly kind = 'memory';
   readonly #disk: Disk;
@@ -58,7 +58,7 @@ export class DiskStore implements LogStore {
     this.#life = life;
   }
 
-  /** Resolves after the disk's latency, and never once this life is over. */
+  /** Resolves after the disk's latency, and never once this run has ended. */
   #pause(): Promise<void> {
     return new Promise((resolve) => {
       const go = (): void => {

@@ -27,19 +27,19 @@ export interface Applied {
 /** Commands are texts; `throw...` throws, `fill:<n>` makes the state n bytes bigger. */
 export class CountingMachine implements StateMachine {
   counts: Map<string, number> = new Map();
-  /** Of this life, for checks: index and command of everything applied or restored. */
+  /** For checks: the index and command of everything that this run applied or restored. */
   readonly applied: Applied[] = [];
   onApply: ((applied: Applied) => void) | undefined;
   lastTime = 0;
   filler = '';
   restores = 0;
-  /** The levels it was told of, each with the index that it was told at. */
+  /** The levels that it was notified of, each with the log index of the notification. */
   readonly levels: string[] = [];
-  /** Commands applied here for which nobody here waited. */
+  /** Commands applied here whose result no local caller awaited. */
   readonly unawaited: string[] = [];
   readonly leaderSide: LeaderSide | undefined;
   readonly version: number | undefined;
-  /** The versions in force at commands and snapshots, as `version@index` where it changed. */
+  /** The active versions at commands and snapshots, as `version@index` where it changed. */
   readonly versions: string[] = [];
   readonly snapshotVersions: (number | undefined)[] = [];
 

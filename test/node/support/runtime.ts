@@ -1,4 +1,4 @@
-/** The runtime of the node `a`, for parts that are tested without a turn loop. */
+/** The runtime of the node `a`, for components that are tested without the main loop. */
 import { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
 import type { World } from '../../../jepsen-lite/simulation/world.ts';
 import { CallTiming, defaultSettings } from '../../../src/node/index.ts';

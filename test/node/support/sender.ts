@@ -1,4 +1,4 @@
-/** A `PeerSender` whose messages are noted in place of being sent. */
+/** A `PeerSender` whose messages are recorded instead of sent. */
 import { PeerSender } from '../../../src/node/members/peer-sender.ts';
 import { Instruments } from '../../../src/node/runtime/instruments.ts';
 import type { PeerMessage } from '../../../src/transport/index.ts';

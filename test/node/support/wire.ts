@@ -59,7 +59,7 @@ export class FaultyTransport implements Transport {
     this.#handlers?.peerSeen(peer);
   }
 
-  /** As if the network had said so. */
+  /** As if the network had reported the loss of this peer. */
   lose(id: NodeId): void {
     this.#handlers?.peerLost(id);
   }

@@ -106,7 +106,7 @@ const messages: { readonly [T in Message['type']]: Extract<Message, { type: T }>
 const types = Object.keys(messages) as Message['type'][];
 const roles: readonly Role[] = ['follower', 'preCandidate', 'candidate', 'leader'];
 
-/** What is answered or done, and the role afterwards; '-': ignored. */
+/** The response or action, and the role afterwards; '-': ignored. */
 type Reaction = string;
 
 function react(raft: Raft, message: Message): Reaction {

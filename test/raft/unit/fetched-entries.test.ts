@@ -1,4 +1,4 @@
-/** Entries that were asked back from the store while a snapshot took their place. */
+/** Entries that were being fetched from the store when a snapshot replaced them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Raft } from '../../../src/raft/index.ts';
@@ -20,7 +20,7 @@ const ABC = clusterOf('a', 'b', 'c');
 const fromB = { from: B, to: A, term: inTerm(1) } as const;
 const LAST = 8;
 
-/** One that was started again with eight entries on disk, none of them applied. */
+/** A restarted node with eight entries on disk, none of them applied. */
 function restarted(): Raft {
   const raft = new Raft(optionsOf(A), {
     ...fresh(ABC),
@@ -40,7 +40,7 @@ function restarted(): Raft {
   return raft;
 }
 
-/** What is asked for to be applied. */
+/** The core's request for the entries to apply. */
 function asked(raft: Raft): FetchRequest {
   const [request] = drain(raft).flatMap(({ fetch }) => fetch);
   assert.ok(request !== undefined);

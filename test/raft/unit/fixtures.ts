@@ -37,7 +37,7 @@ export function snapshotAt(index: number, term: number, membership: Membership):
   return { index: at(index), term: inTerm(term), time: 0, membership };
 }
 
-/** A node that starts with nothing but the founding snapshot. */
+/** A node that starts with nothing but the bootstrap snapshot. */
 export function fresh(membership: Membership): RecoveredState {
   return {
     metadata: { term: inTerm(0), votedFor: undefined },

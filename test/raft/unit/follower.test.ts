@@ -211,7 +211,7 @@ test('[RAFT-130] a follower whose reads get no response refuses new ones at a li
   );
 });
 
-/** `a` wrote its own removal last, and nobody else may have it. */
+/** The last entry of `a` is its own removal, which no other node may have yet. */
 function removedLeader(committed: boolean): Raft {
   const target = {
     voters: ids('b', 'c'),
@@ -251,7 +251,7 @@ test('[RAFT-23] a snapshot that is stored after a short leadership keeps the log
   drain(raft);
   raft.step({ type: 'voteResponse', ...response });
   assert.equal(raft.role, 'leader');
-  // Its no-op is being written when the next leader speaks, and then the snapshot is durable.
+  // Its no-op is still being written when a new leader appears. Then the snapshot is durable.
   const { persist } = raft.takeOutput();
   raft.step({ ...beat, term: inTerm(3) });
   raft.snapshotChunkStaged(chunk(true), { nextOffset: 1, complete: true });

@@ -1,4 +1,4 @@
-/** What a leader takes, limits and gives up. */
+/** What a leader accepts and limits, and when it gives up. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Message, Raft, RaftOptions } from '../../../src/raft/index.ts';
@@ -231,7 +231,9 @@ test('[RAFT-83] the only voter confirms reads and holds its lease by itself', ()
   assert.equal(raft.commitIndex, 1);
 });
 
-/** The types of the messages to `c` in each of the next ticks. Both followers answer heartbeats. */
+/**
+ * The message types sent to `c` in each of the next ticks. Both followers respond to heartbeats.
+ */
 function sentToC(raft: Raft, ticks: number): string[] {
   return Array.from({ length: ticks }, () => {
     raft.tick();

@@ -17,7 +17,7 @@ interface Seen {
 
 const SNAPSHOT = snapshotAt(20, 1, clusterOf('a', 'b'));
 
-/** Everyone has confirmed 10; the pipeline is sent to 12, in two messages of 5 bytes. */
+/** The follower has confirmed 10. The pipeline is sent to 12, in two messages of 5 bytes. */
 function inState(state: State): Progress {
   const progress = new Progress(at(11), state === 'full' ? 2 : 4, 100, 0);
   progress.accepted(at(10), 0);

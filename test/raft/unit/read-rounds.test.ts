@@ -1,4 +1,4 @@
-/** Whom a leader asks about reads. */
+/** Which followers a leader asks to confirm reads. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Message, Raft } from '../../../src/raft/index.ts';
@@ -35,7 +35,7 @@ function reply(raft: Raft, { to, round, term }: Beat): void {
   raft.step({ type: 'heartbeatResponse', from: to, to: A, term, round });
 }
 
-/** Sends a heartbeat to all, which these followers answer in this order. */
+/** Sends a heartbeat to all followers, of which these respond in this order. */
 function heartbeat(raft: Raft, ...responding: string[]): void {
   tickTimes(raft, 2);
   const sent = beats(raft);
@@ -48,7 +48,9 @@ function heartbeat(raft: Raft, ...responding: string[]): void {
     );
 }
 
-/** Begins a read; returns whom it asks at once, and whom perhaps later. */
+/**
+ * Begins a read. Returns the followers that are asked at once, and those that may be asked later.
+ */
 function asked(raft: Raft): [first: string, later: string] {
   raft.read(1);
   return receivers(beats(raft));

@@ -1,4 +1,4 @@
-/** Whom a leader sends its snapshot, and what it does when a part of it is lost. */
+/** Which followers a leader sends its snapshot to, and what it does when a part is lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Output, Raft, SnapshotReadRequest } from '../../../src/raft/index.ts';
@@ -34,7 +34,7 @@ function leaderWithSnapshot(): { readonly raft: Raft; readonly outputs: readonly
 const readsOf = (outputs: readonly Output[]): SnapshotReadRequest[] =>
   outputs.flatMap(({ snapshotReads }) => snapshotReads);
 
-/** Both followers go on answering, so that it goes on leading. */
+/** Both followers keep responding, so that the leader does not step down. */
 function heartbeat(raft: Raft): Output[] {
   raft.tick();
   const outputs = drain(raft);

@@ -1,4 +1,4 @@
-/** Nodes that still apply their logs, and who leads instead. */
+/** Nodes that are still applying their logs, and which node leads instead. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Raft } from '../../../src/raft/index.ts';
@@ -133,7 +133,7 @@ test('[RAFT-99] only a leader that knows who is behind can make such a node lead
   assert.equal(ready.role, 'candidate');
 });
 
-/** The round trips of a leader, in which its followers have applied this much. */
+/** Runs heartbeat round trips in which the followers report these applied indexes. */
 function responded(raft: Raft, applied: Readonly<Record<string, number | undefined>>): void {
   for (let i = 0; i < 2 * ELECTION_TICKS; i++) {
     raft.tick();
