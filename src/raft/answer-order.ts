@@ -1,27 +1,27 @@
 import type { NodeId } from './types.ts';
 
-/** Remembers which followers answer heartbeats soonest. */
+/** Tracks the order in which followers respond to heartbeats. */
 export class ResponseOrder {
-  /** The last round of which all followers were told at the same time. */
+  /** The last heartbeat round that was sent to all followers at once. */
   #round = 0;
-  /** The followers that have answered this round, the quickest first. */
+  /** The followers that have responded to `#round`, fastest first. */
   #responded: NodeId[] = [];
-  /** The followers that had answered an earlier one: the last that was answered at all. */
+  /** The same list for the last earlier round that got any response. */
   #before: readonly NodeId[] = [];
 
-  /** All followers are told of this round at the same time. */
+  /** Records that this round is sent to all followers at once. */
   sentToAll(round: number): void {
     this.#round = round;
     if (this.#responded.length > 0) this.#before = this.#responded;
     this.#responded = [];
   }
 
-  /** An answer to a later round counts as well: the one to this round may be lost. */
+  /** A response to a later round counts too, since the response to `#round` may be lost. */
   onResponse(id: NodeId, round: number): void {
     if (round >= this.#round && !this.#responded.includes(id)) this.#responded.push(id);
   }
 
-  /** All that have answered lately, the quickest first. */
+  /** Returns the followers that have responded recently, fastest first. */
   quickest(): readonly NodeId[] {
     const others = this.#before.filter((id) => !this.#responded.includes(id));
     return [...this.#responded, ...others];

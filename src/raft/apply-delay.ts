@@ -1,28 +1,28 @@
 /**
- * How long ago a state machine was up to date. A leaf.
+ * Measures in ticks how far a state machine lags behind the commit index.
  *
- * The log index alone does not tell whether a node is ready to lead: under load every follower is
- * some entries behind, and one that was restarted may need minutes for as many. So this remembers
- * what was committed at one tick. Once that is applied, the state machine is behind by the time
- * since then at most.
+ * The applied index alone does not show whether a node is ready to lead: under load every follower
+ * is some entries behind, and a restarted node may need minutes to apply as many. So this class
+ * samples the commit index at one tick. Once that index is applied, the lag is at most the time
+ * since that tick.
  */
 import type { LogIndex } from './types.ts';
 
 export class ApplyDelay {
-  /** Undefined until it was told. Release 0.2.0 does not tell it. */
+  /** The last reported applied index, if any. Nodes of release 0.2.0 do not report one. */
   applied: LogIndex | undefined = undefined;
-  /** Everything that was committed in this tick is applied. */
+  /** Invariant: every entry that was committed at this tick is applied. */
   #currentTick: number;
-  /** What was committed in a later tick, and is not applied yet. */
+  /** The next sample: the commit index at a later tick, which is not applied yet. */
   #next: { readonly tick: number; readonly index: LogIndex } | undefined = undefined;
 
-  /** Without a tick, the state machine counts as behind until it has shown that it is not. */
+  /** Without a tick, the state machine counts as lagging until it reports otherwise. */
   constructor(currentTick: number = -Infinity) {
     this.#currentTick = currentTick;
   }
 
   note(applied: LogIndex | undefined, committed: LogIndex, tick: number): void {
-    // An older message may come late.
+    // Ignore a stale report from a delayed message.
     if (this.applied !== undefined && applied !== undefined && applied < this.applied) return;
     this.applied = applied;
     if (applied === undefined || applied >= committed) {
@@ -36,7 +36,7 @@ export class ApplyDelay {
     }
   }
 
-  /** For how many ticks the state machine may have been behind. */
+  /** Returns an upper bound on the lag, in ticks. */
   ticks(tick: number): number {
     return tick - this.#currentTick;
   }

@@ -1,4 +1,4 @@
-/** Hands out committed entries, each once and in order. */
+/** Outputs committed entries for the state machine, each once and in order. */
 import { invariant } from '../base/index.ts';
 import type { Core } from './core.ts';
 import { logIndex } from './entry.ts';
@@ -6,13 +6,13 @@ import type { Entry, FetchRequest } from './types.ts';
 
 const NOTHING: readonly Entry[] = [];
 
-/** Whether `takeCommitted` would hand out entries or ask for them. */
+/** Whether `takeCommitted` would return entries or request them from the store. */
 export function hasCommitted(core: Core): boolean {
   if (core.fetchedToApply !== undefined) return true;
   return core.applicableIndex > core.appliedIndex && core.applyFetch === undefined;
 }
 
-/** Frees memory of entries that are durable and applied, unless a follower still needs them. */
+/** Drops durable, applied entries from memory, unless a follower still needs them. */
 export function releaseApplied({ log, role, appliedIndex, options }: Core): void {
   let held = appliedIndex;
   if (role.type === 'leader') {
@@ -23,8 +23,8 @@ export function releaseApplied({ log, role, appliedIndex, options }: Core): void
 }
 
 /**
- * The next committed entries. Entries that are no longer in memory are fetched from the store
- * first.
+ * Returns the next committed entries. Entries that are no longer in memory are fetched from the
+ * store first.
  */
 export function takeCommitted(core: Core): readonly Entry[] {
   if (!hasCommitted(core)) return NOTHING;

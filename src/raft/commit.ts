@@ -1,4 +1,4 @@
-/** Advances the commit index, and does what follows from that. */
+/** Advances the commit index, and resumes the reads and membership changes that wait for it. */
 import { invariant } from '../base/index.ts';
 import type { Core } from './core.ts';
 import { logIndex } from './entry.ts';
@@ -8,7 +8,7 @@ import { releaseEarlyReads } from './reads.ts';
 import type { LeaderRole } from './roles.ts';
 import type { LogIndex } from './types.ts';
 
-/** Adopts the leader's commit index; the log is known to agree up to there. */
+/** Adopts the leader's commit index. The log must be known to match the leader's up to there. */
 export function followCommit(core: Core, index: LogIndex): void {
   if (index <= core.commitIndex) return;
   invariant(index <= core.log.lastIndex, 'commit beyond the log', {
@@ -19,7 +19,8 @@ export function followCommit(core: Core, index: LogIndex): void {
 }
 
 /**
- * Commits what a majority has made durable. This leader counts like any other voter (section 5.3).
+ * Commits the entries that are durable on a quorum. The leader counts like any other voter (section
+ * 5.3).
  */
 export function advanceCommit(core: Core, role: LeaderRole): void {
   const { log } = core;
@@ -38,7 +39,7 @@ export function advanceCommit(core: Core, role: LeaderRole): void {
   advanceMembership(core, role);
 }
 
-/** Only entries of this leadership were counted as uncommitted. */
+/** Reduces `uncommittedBytes`, which counts only entries of the leader's own term. */
 function releaseUncommitted(core: Core, role: LeaderRole, through: LogIndex): void {
   const from = Math.max(core.commitIndex, role.termStart) + 1;
   for (let i = from; i <= through; i++) {
@@ -46,7 +47,7 @@ function releaseUncommitted(core: Core, role: LeaderRole, through: LogIndex): vo
   }
 }
 
-/** A follower holds more entries than before. */
+/** Called when a follower's match index has advanced. */
 export function matchAdvanced(core: Core, role: LeaderRole): void {
   advanceCommit(core, role);
   promoteLearners(core, role);

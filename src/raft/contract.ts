@@ -1,21 +1,24 @@
 /** The options of the consensus core, and its status. */
 import type { LogIndex, Membership, NodeId, Role, Term } from './types.ts';
 
-/** How long a node waits for others. */
+/** The timeouts and intervals of a node, in ticks. */
 export interface Paces {
   /**
    * A follower campaigns after `electionTicks` to `2 * electionTicks - 1` ticks without a leader.
-   * It refuses its vote for `electionTicks` after it heard one.
+   * It withholds its vote for `electionTicks` after it last heard from a leader.
    */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** Leases end this many ticks early, because clocks differ and ticks are coarse. */
+  /** Leases end this many ticks early, because clocks drift and ticks are coarse. */
   readonly leaseMarginTicks: number;
 }
 
-/** For how long other nodes refuse their votes after they heard a leader, as they have told. */
+/**
+ * The promises that peers have announced: how long each withholds its vote after it last heard from
+ * a leader.
+ */
 export interface AnnouncedPromises {
-  /** Undefined for a node that has not told. */
+  /** Returns undefined for a node that has announced no promise. */
   ticksOf(voter: NodeId): number | undefined;
   readonly longestTicks: number;
 }
@@ -30,35 +33,37 @@ export interface RaftOptions extends Paces {
   readonly maxInflightMessages: number;
   readonly maxInflightBytes: number;
   readonly maxUncommittedBytes: number;
-  /** Bytes of entries in one `committed`. */
+  /** The limit on the bytes of entries in one `Output.committed`. */
   readonly maxCommittedBytes: number;
   /**
    * Bytes of durable, applied entries that a leader keeps in memory for followers that lack them.
    */
   readonly maxCachedBytes: number;
-  /** The paces that follow from `Membership.electionTimeoutMs`, which replace those above. */
+  /** Derives the timeouts from `Membership.electionTimeoutMs`. They override this object's own. */
   readonly pacesOf?: (electionTimeoutMs: number) => Paces;
   /**
-   * The store has been used before. Such a node gives no vote for an election timeout, except to
-   * the target of a transfer. Absent: false; must be right where lease reads are served. Otherwise
-   * a lease could outlast its leader. Here the election timeout is 400 ms, and a leads b and c:
+   * Whether the store has been used before. A restarted node withholds its vote for an election
+   * timeout, except from the target of a transfer. Default: false. It must be correct if lease
+   * reads are served, or a lease could outlast its leader. For example, the election timeout is 400
+   * ms, and a leads b and c:
    *
-   *       0 ms   b answers a, which may now serve reads under a lease for 300 ms
-   *      50 ms   b is restarted, and has forgotten when it heard from a
-   *     100 ms   c, which is cut off from a, asks b for its vote
+   *       0 ms   b responds to a, which may now serve lease reads for 300 ms
+   *      50 ms   b restarts, and forgets when it last heard from a
+   *     100 ms   c, which is partitioned from a, asks b for its vote
    *
-   * If b gave it, c could lead and accept a write, while a still served reads without that write.
+   * If b granted it, c could lead and accept a write, while a still served reads without that
+   * write.
    */
   readonly isRestarted?: boolean;
-  /** Used only while the membership names no election timeout: see `told-promises.ts`. */
+  /** Used only while the membership sets no election timeout: see `told-promises.ts`. */
   readonly announcedPromises?: AnnouncedPromises;
-  /** Returns the data of the first entry of a term that this node leads; absent: none. */
+  /** Returns the data of the no-op entry that starts this node's term as leader. Default: empty. */
   readonly openingNote?: (time: number) => Uint8Array;
   /** Check invariants after every input; for tests and simulation. */
   readonly checkInvariants: boolean;
 }
 
-/** The state of a node at one moment, for people and tests. */
+/** The state of a node at one moment, for monitoring and tests. */
 export interface RaftStatus {
   readonly id: NodeId;
   readonly role: Role;
@@ -68,17 +73,17 @@ export interface RaftStatus {
   readonly membership: Membership;
   readonly membershipIndex: LogIndex;
   readonly commitIndex: LogIndex;
-  /** Handed out in `committed` so far. */
+  /** The last index returned in `Output.committed`. */
   readonly appliedIndex: LogIndex;
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
   readonly lastTime: number;
   readonly firstIndex: LogIndex;
-  /** Durable on this node. */
+  /** The last index that is durable on this node. */
   readonly persistedIndex: LogIndex;
   readonly snapshotIndex: LogIndex;
   readonly uncommittedBytes: number;
-  /** Undefined without a transfer. */
+  /** The target of the leadership transfer in progress, if any. */
   readonly transferTo: NodeId | undefined;
   /** The leader's view of all other members; empty on other nodes. */
   readonly progress: Readonly<Record<NodeId, FollowerStatus>>;

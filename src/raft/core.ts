@@ -1,4 +1,4 @@
-/** The state that a node keeps between two inputs. The other modules of this folder work on it. */
+/** The mutable Raft state of one node. The other modules of this folder operate on it. */
 import { ApplyDelay } from './apply-delay.ts';
 import { NO_INDEX } from './entry.ts';
 import { MembershipHistory } from './membership-history.ts';
@@ -24,7 +24,8 @@ import type {
 import type { RaftOptions } from './contract.ts';
 
 /**
- * Set when this node stepped down for `to`. The next leader shows whether the transfer succeeded.
+ * Set when this node stepped down during a leadership transfer to `to`. The transfer has succeeded
+ * if `to` is the next leader.
  */
 export interface Handover {
   readonly to: NodeId;
@@ -36,19 +37,19 @@ export interface LastChunk {
   handedOut: boolean;
 }
 
-/** The role and the leader that `events` told last. */
+/** The role and the leader that were last reported in `events`. */
 interface Announced {
   readonly role: Role;
   readonly leader: NodeId | undefined;
 }
 
-/** Nodes that miss a leader campaign within so many ticks of each other. */
+/** The jitter, in ticks, before a campaign of nodes that lost the connection to their leader. */
 const MISSED_LEADER_TICKS = 3;
 
 export class Core {
   readonly id: NodeId;
   readonly #givenOptions: RaftOptions;
-  /** The given ones, with the paces that the present membership demands. */
+  /** The given options, with the timeouts that the current membership sets. */
   options: RaftOptions;
   readonly log: RaftLog;
   readonly memberships: MembershipHistory;
@@ -56,45 +57,54 @@ export class Core {
 
   term: Term;
   votedFor: NodeId | undefined;
-  /** Term or vote have changed since the last write. */
+  /** Whether `term` or `votedFor` has changed since the last write was issued. */
   metadataChanged = false;
   role: RoleState = followerRole(undefined);
   commitIndex: LogIndex;
-  /** Handed out in `committed`, or covered by a `restore`. */
+  /**
+   * The last index returned in `committed` or covered by a `restore`.
+   * Invariant: never decreases, and is at most `commitIndex` and `log.persistedIndex`.
+   */
   appliedIndex: LogIndex;
-  /** What the state machine has applied of that; undefined if this core is not told. */
+  /** The last index that the state machine has really applied; undefined until reported. */
   machineIndex: LogIndex | undefined = undefined;
   /** See `Raft.setObserved`. */
   isObserved = true;
   applyDelay: ApplyDelay = new ApplyDelay();
-  /** The highest commit index that a leader has told, though this node may not hold all of it. */
+  /** The highest commit index received from a leader. It may be beyond the end of this log. */
   heardCommit: LogIndex = NO_INDEX;
-  /** The newest durable snapshot of this node. */
+  /**
+   * The newest durable snapshot of this node.
+   * Invariant: its index never decreases, and it covers every compacted entry.
+   */
   snapshot: SnapshotMeta | undefined;
 
   tickCount = 0;
   electionElapsed = 0;
   electionTimeout = 0;
   /**
-   * Ticks since any leader was heard from, whatever its term. Votes are refused for a while after
-   * that.
+   * Ticks since this node last heard from a leader of any term. It withholds its vote while this is
+   * below `electionTicks`.
    */
   sinceLeader: number;
-  /** Whether a leader was heard from since this node was started. */
+  /** Whether this node has heard from a leader since it started. */
   hasFollowed = false;
-  /** The connection to the leader was lost, and the leader not heard since. */
+  /** Whether the connection to the leader was lost, with no message from the leader since. */
   #missesLeader = false;
   campaignAllowed = true;
-  /** See `noteIfNeeded`. */
+  /** Whether this node's log may be the only one that can win an election: see `noteIfNeeded`. */
   isNeeded = false;
   /** See `Raft.timeReached`. */
   reachedTime = 0;
   handover: Handover | undefined = undefined;
-  /** The request for entries that will be applied. */
+  /** The pending fetch of committed entries that are no longer in memory. */
   applyFetch: FetchRequest | undefined = undefined;
-  /** The fetched entries to hand out next. */
+  /** Fetched entries for the next `committed`. Invariant: they start at `appliedIndex + 1`. */
   fetchedToApply: readonly Entry[] | undefined = undefined;
-  /** The last chunk of a snapshot, until all of the snapshot is durable. */
+  /**
+   * The last chunk of an incoming snapshot, until the whole snapshot is durable.
+   * Invariant: while it is set, no entries are accepted from a leader.
+   */
   lastChunk: LastChunk | undefined = undefined;
   announced: Announced = { role: 'follower', leader: undefined };
 
@@ -111,7 +121,7 @@ export class Core {
     this.commitIndex = recovered.snapshot?.index ?? NO_INDEX;
     this.appliedIndex = this.commitIndex;
     this.#followMembership();
-    // After a restart, this node may have helped to hold a lease: see `isRestarted`.
+    // Before its restart, this node may have backed a leader's lease: see `isRestarted`.
     this.sinceLeader = options.isRestarted === true ? 0 : this.options.electionTicks;
     this.resetElectionTimer();
   }
@@ -125,7 +135,7 @@ export class Core {
     return this.role.type === 'leader' ? this.id : undefined;
   }
 
-  /** Enters a later term, in which this node has not voted. */
+  /** Moves to a higher term, and clears the vote. */
   adoptTerm(term: Term): void {
     this.term = term;
     this.votedFor = undefined;
@@ -154,7 +164,7 @@ export class Core {
     this.electionTimeout = electionTicks + Math.floor(random() * electionTicks);
   }
 
-  /** A leader of this term was heard from. */
+  /** Records a message from the leader of the current term. */
   heardFromLeader(): void {
     this.hasFollowed = true;
     this.isNeeded = false;
@@ -164,9 +174,10 @@ export class Core {
   }
 
   /**
-   * The connection to the leader is lost. When a process ends, every node sees that at once, so
-   * this one campaigns as soon as the others may vote: an election timeout after they heard from
-   * the leader. A few ticks of chance keep two nodes from campaigning at the same time.
+   * Shortens the election timeout after the connection to the leader is lost. When a process exits,
+   * all peers notice at once. So this node campaigns as soon as they may vote: an election timeout
+   * after they last heard from the leader. A few ticks of jitter keep two nodes from campaigning at
+   * the same time.
    */
   missLeader(): void {
     const { electionTicks, random } = this.options;
@@ -176,8 +187,8 @@ export class Core {
   }
 
   /**
-   * Whether a leader seems to be at work (thesis 4.2.3). A change of term does not end that: by
-   * answering a leader, this node has promised not to vote for a certain time.
+   * Whether a leader is presumed alive (thesis 4.2.3). A change of term does not reset this: by
+   * responding to a leader, this node has promised not to vote for an election timeout.
    */
   get hasLiveLeader(): boolean {
     if (this.role.type === 'leader' || this.sinceLeader < this.options.electionTicks) return true;
@@ -185,8 +196,8 @@ export class Core {
   }
 
   /**
-   * Whether a membership names this node with its present store. A node that lost its disk has
-   * another one.
+   * Whether the membership lists this node with its current store id. A node that lost its disk has
+   * a new store id.
    */
   get mayVote(): boolean {
     return this.#takesPart((membership) => isMember(membership, this.id));
@@ -197,17 +208,16 @@ export class Core {
   }
 
   /**
-   * Whether this node takes part according to its present membership, or to the joint one before it
-   * as long as the present one may be uncommitted. A node that removes itself can be the only one
-   * that can still be elected (thesis 4.2.2). Here a leads a and b, removes itself, and is
-   * restarted:
+   * Whether `hasPart` holds for the current membership, or for the joint membership before it while
+   * the current one may be uncommitted. A node that removes itself can be the only one that can
+   * still be elected (thesis 4.2.2). For example, a leads a and b, removes itself, and restarts:
    *
    *     log of a   5: a,b   6: a,b and b   7: b
    *     log of b   5: a,b   6: a,b and b
    *
-   * With entry 6, b needs the votes of both nodes, and a refuses, since its own log is longer. So a
-   * has to campaign, though entry 7 removes it. As the leader it brings entry 7 to b, and then
-   * steps down.
+   * Under entry 6, b needs the votes of both nodes, and a rejects b, since its own log is longer.
+   * So a has to campaign, though entry 7 removes it. As the leader it replicates entry 7 to b, and
+   * then steps down.
    */
   #takesPart(hasPart: (membership: Membership) => boolean): boolean {
     const { current, previous, index } = this.memberships;
@@ -218,27 +228,27 @@ export class Core {
     );
   }
 
-  /** Whether a candidate's log is at least as complete as this one (section 5.4.1). */
+  /** Whether a candidate's log is at least as up to date as this node's (section 5.4.1). */
   isUpToDate(lastTerm: Term, lastIndex: LogIndex): boolean {
     const { log } = this;
     return lastTerm > log.lastTerm || (lastTerm === log.lastTerm && lastIndex >= log.lastIndex);
   }
 
   /**
-   * Entries up to here may be applied: they are committed, and durable on this node. So neither the
-   * applied state nor a snapshot is ever ahead of this node's log.
+   * The last index that may be applied: it is committed, and durable on this node. So neither the
+   * applied state nor a snapshot is ever ahead of this node's durable log.
    */
   get applicableIndex(): LogIndex {
     return this.commitIndex < this.log.persistedIndex ? this.commitIndex : this.log.persistedIndex;
   }
 
-  /** Puts a membership in force that has just been appended. */
+  /** Activates a membership that has just been appended. */
   adoptMembership(index: LogIndex, membership: Membership): void {
     this.memberships.push(index, membership);
     this.announceMembership();
   }
 
-  /** To be called whenever the membership in force is another one. */
+  /** Must be called whenever the active membership changes. */
   announceMembership(): void {
     this.#followMembership();
     const { membership, memberships } = this;
@@ -246,8 +256,8 @@ export class Core {
   }
 
   /**
-   * Waits as long as the membership says. An election that is already planned is put off or brought
-   * forward: with a longer timeout, this node has promised more to a leader that it heard.
+   * Adopts the membership's election timeout. A running election timer gets a new timeout too: with
+   * a longer one, this node has promised its leader to withhold its vote for longer.
    */
   #followMembership(): void {
     const before = this.options.electionTicks;
@@ -260,7 +270,7 @@ export class Core {
     this.#drawElectionTimeout();
     if (this.role.type !== 'leader') return;
     this.role.rounds.memoryTicks = electionTicks;
-    // It has promised nothing to others.
+    // A leader has promised no other node to withhold its vote.
     this.sinceLeader = Math.max(this.sinceLeader, electionTicks);
   }
 

@@ -1,6 +1,6 @@
 /**
- * What each role does with each message, in two complete tables. For a message that is ignored, the
- * table gives the reason.
+ * Dispatches messages through two exhaustive tables: by role and type, and by type for stale terms.
+ * For a message that is ignored, the table gives the reason.
  */
 import type { Core } from './core.ts';
 import {
@@ -49,7 +49,7 @@ function leaderIsKnown(core: Core, message: Message): void {
   becomeFollower(core, core.term, message.from);
 }
 
-/** The reactions that candidates share with followers: they accept a leader. */
+/** The handlers that followers and candidates share: all of these roles accept a leader. */
 const yielding = {
   preVoteRequest: (core: Core, _: RoleState, m: MessageOf<'preVoteRequest'>): void =>
     handlePreVoteRequest(core, m),
@@ -104,7 +104,7 @@ const leader: Reactions<'leader'> = {
   preVoteResponse: ignored('the election is over'),
   voteRequest: (core, _, m) => handleVoteRequest(core, m),
   voteResponse: ignored('the election is over'),
-  // Two leaders in one term: `becomeFollower` finds the invariant broken.
+  // Two leaders in one term: `becomeFollower` throws `InvariantError`.
   appendRequest: (core, _, m) => leaderIsKnown(core, m),
   appendResponse: handleAppendResponse,
   heartbeatRequest: (core, _, m) => leaderIsKnown(core, m),
@@ -126,8 +126,8 @@ const reactions: { readonly [R in Role]: Reactions<R> } = {
 const ofOldTerm = ignored('belongs to a term that is over');
 
 /**
- * Reactions to messages of an earlier term. Requests are answered, so that the sender learns the
- * present term.
+ * Handlers for messages with a stale term. Requests get a response, so that the sender learns the
+ * current term.
  */
 const staleReactions: {
   readonly [T in Message['type']]: ((core: Core, message: MessageOf<T>) => void) | Ignored;
@@ -150,8 +150,8 @@ const staleReactions: {
 };
 
 /**
- * Who may send a message: the leader of its term, a member that was asked, or any node. Replies of
- * a removed node are ignored, whatever their term.
+ * The allowed sender of each message: the leader of its term, a member that responds to a request,
+ * or any node. Responses of a removed node are ignored, whatever their term.
  */
 const senders: { readonly [T in Message['type']]: 'leader' | 'askedMember' | 'anyone' } = {
   preVoteRequest: 'anyone',
@@ -170,20 +170,20 @@ const senders: { readonly [T in Message['type']]: 'leader' | 'askedMember' | 'an
 };
 
 /**
- * Whether the sender is in the term of its message. A pre-vote names a term that would only begin
- * later.
+ * Whether the message's term is the sender's current term. A pre-vote request, and its grant, carry
+ * the next term instead.
  */
 function isInItsTerm(message: Message): boolean {
   if (message.type === 'preVoteRequest') return false;
   return message.type !== 'preVoteResponse' || !message.granted;
 }
 
-/** A candidate cannot disturb a cluster whose leader is alive (thesis 4.2.3). */
+/** Whether a vote request would disrupt a live leader, and must be ignored (thesis 4.2.3). */
 function disturbs(core: Core, message: Message): boolean {
   return message.type === 'voteRequest' && !message.transfer && core.hasLiveLeader;
 }
 
-/** Returns the reason if the message is ignored. */
+/** Handles one message. Returns the reason if the message is ignored. */
 export function receive(core: Core, message: Message): string | undefined {
   if (message.to !== core.id || message.from === core.id) return 'is not for this node';
   const sender = senders[message.type];

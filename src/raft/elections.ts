@@ -1,4 +1,4 @@
-/** Asks for votes and gives them (section 5.2, thesis 9.6 and 4.2.3). */
+/** Leader election: requests and grants pre-votes and votes (section 5.2, thesis 9.6 and 4.2.3). */
 import { unreachable } from '../base/index.ts';
 import type { Core } from './core.ts';
 import { startLeading } from './leading.ts';
@@ -16,13 +16,13 @@ import type {
   VoteResponse,
 } from './types.ts';
 
-/** All other nodes whose votes count, each once. */
+/** Returns the other voters of both halves of the membership, without duplicates. */
 function otherVoters(core: Core): NodeId[] {
   const { voters, outgoing } = core.membership;
   return [...new Set([...voters, ...outgoing])].filter((id) => id !== core.id);
 }
 
-/** The election timeout has passed. */
+/** Called when the election timeout has expired. */
 export function startPreVote(core: Core): void {
   const role = becomePreCandidate(core);
   const term = (core.term + 1) as Term;
@@ -70,12 +70,12 @@ function countBallot(
   }
 }
 
-/** `transfer`: the leader has told this node to campaign. */
+/** `transfer` is true if the leader has sent this node a `timeoutNowRequest`. */
 function startElection(core: Core, transfer: boolean): void {
   becomeCandidate(core);
   const { lastIndex, lastTerm } = core.log;
   for (const to of otherVoters(core)) {
-    // Sent once the candidacy is durable, since this node must not forget it after a crash.
+    // Sent once the new term and vote are durable, since they must survive a crash.
     core.out.sendAfterPersist.push({
       type: 'voteRequest',
       from: core.id,
@@ -92,7 +92,7 @@ function countVote(core: Core, role: CandidateRole, from: NodeId, granted: boole
   countBallot(core, role, from, granted, () => startLeading(core));
 }
 
-/** Term and vote are durable. Only now does a candidate count its own vote. */
+/** Called once term and vote are durable. Only then does a candidate count its own vote. */
 export function voteBecameDurable(core: Core, term: Term, votedFor: NodeId | undefined): void {
   const { role } = core;
   if (role.type !== 'candidate' || term !== core.term || votedFor !== core.id) return;
@@ -107,10 +107,9 @@ export function handlePreVoteRequest(core: Core, message: PreVoteRequest): void 
 }
 
 /**
- * Whether this node campaigns before the one that asks. Only nodes with equal logs have a choice.
- *
- * When two of them ask each other at the same time, only the one with the lower id gets a grant.
- * Otherwise both would get one, vote for themselves, and split the vote.
+ * Whether this node takes priority over the sender as a candidate. This applies only to equal logs.
+ * When two such nodes request pre-votes from each other at once, only the one with the lower id
+ * gets a grant. Otherwise both would get one, vote for themselves, and split the vote.
  */
 function hasPriorityOver(core: Core, message: PreVoteRequest): boolean {
   const { log, role } = core;
@@ -120,7 +119,7 @@ function hasPriorityOver(core: Core, message: PreVoteRequest): boolean {
   return role.type === 'preCandidate' && !isOutranked && core.id < message.from;
 }
 
-/** Answers with this node's term, so that a node left behind learns of it. */
+/** Responds with this node's term, so that a sender with a stale term learns it. */
 export function rejectPreVote(core: Core, message: PreVoteRequest): void {
   respondToPreVote(core, message, false);
 }
@@ -141,12 +140,12 @@ export function handlePreVoteResponse(
   role: PreCandidateRole,
   message: PreVoteResponse,
 ): void {
-  // A grant names the term it was given for. One for an earlier attempt does not count.
+  // A grant carries the term that it was given for. Ignore a grant for an earlier attempt.
   if (message.granted && message.term !== core.term + 1) return;
   countPreVote(core, role, message.from, message.granted);
 }
 
-/** The request is of this node's term, which may have begun with it. */
+/** The request has this node's current term, which it may just have caused the node to adopt. */
 export function handleVoteRequest(core: Core, message: VoteRequest): void {
   const free = core.votedFor === undefined && core.leader === undefined;
   const granted =
@@ -180,11 +179,11 @@ export function handleVoteResponse(core: Core, role: CandidateRole, message: Vot
   countVote(core, role, message.from, message.granted);
 }
 
-/** The leader wants this node to take over (thesis 3.10): no pre-vote, no waiting. */
+/** Takes over leadership at the leader's request (thesis 3.10), without pre-vote or timeout. */
 export function handleTimeoutNow(core: Core, message: TimeoutNowRequest): void {
   const { role } = core;
   if (role.type !== 'follower' || role.leader !== message.from || !core.mayCampaign) return;
-  // A leader of release 0.2.0 may choose a node that has just begun to apply its log.
+  // A leader of release 0.2.0 may choose a node that has only begun to apply its log.
   if (message.informed !== true && yields(core)) return;
   role.campaignWhenDurable = true;
   campaignIfDurable(core);

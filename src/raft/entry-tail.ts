@@ -1,40 +1,42 @@
-/** The newest entries, in memory and without gaps up to the end of the log. */
+/** The in-memory suffix of the log: the newest entries, without gaps up to the last index. */
 import { invariant } from '../base/index.ts';
 import type { EntryBatch } from './entry.ts';
 import { logIndex } from './entry.ts';
 import type { Entry, LogIndex } from './types.ts';
 
-/** Dropped entries are removed from the array once this many have gathered. */
+/** The array is trimmed once at least this many slots at its start are cleared. */
 const TRIM_AT = 1024;
 
 export class EntryTail {
   #entries: (Entry | undefined)[] = [];
-  /** The position in `#entries` of the oldest entry that is held. */
+  /**
+   * The position of the oldest entry in `#entries`. Invariant: only slots before it are cleared.
+   */
   #head = 0;
   #first: LogIndex;
-  /** Entries through here may be dropped to save memory. */
+  /** Entries through this index may be evicted to save memory. Invariant: at least `#first - 1`. */
   #evictableThrough: LogIndex;
   #evictableBytes = 0;
-  /** Data of all entries that are held. */
+  /** The total size of the data of all entries in memory. */
   #bytes = 0;
 
-  /** Begins empty; the next entry is `first`. */
+  /** Starts empty; the next entry has index `first`. */
   constructor(first: LogIndex) {
     this.#first = first;
     this.#evictableThrough = logIndex(first - 1);
   }
 
-  /** Oldest index held; one past the end when empty. */
+  /** The oldest index in memory; equals `end` when empty. */
   get first(): LogIndex {
     return this.#first;
   }
 
-  /** One past the newest. */
+  /** One past the newest index. */
   get end(): LogIndex {
     return logIndex(this.#first + this.#entries.length - this.#head);
   }
 
-  /** Data of the entries that may not be dropped. */
+  /** The size of the data of the entries that may not be evicted. */
   get neededBytes(): number {
     return this.#bytes - this.#evictableBytes;
   }
@@ -48,7 +50,7 @@ export class EntryTail {
     return index < this.#first ? undefined : this.#entries[this.#head + index - this.#first];
   }
 
-  /** Entries `from` to `through`. Ends when their data exceed `maxBytes`, but has at least one. */
+  /** Returns entries `from` to `through`, up to `maxBytes` of data, but at least one entry. */
   slice(from: LogIndex, through: LogIndex, maxBytes: number): EntryBatch {
     invariant(from >= this.#first && through < this.end, 'not in memory', { from, through });
     const start = this.#head + from - this.#first;
@@ -103,7 +105,7 @@ export class EntryTail {
     if (this.#first <= index) this.reset(logIndex(index + 1));
   }
 
-  /** Only followers need the entries through `index`: keeps at most `maxBytes` of them. */
+  /** Marks entries through `index` as evictable, and caches at most `maxBytes` for followers. */
   evict(index: LogIndex, maxBytes: number): void {
     for (let i = this.#evictableThrough + 1; i <= index; i++) {
       this.#evictableBytes += this.#entries[this.#head + i - this.#first]!.data.length;

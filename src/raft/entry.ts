@@ -1,4 +1,4 @@
-/** Creates entries, and calculates with indexes. */
+/** Constructors and helpers for log entries and indexes. */
 import type { Entry, EntryType, LogIndex, Term } from './types.ts';
 
 /** All entries are created here, so that they have the same shape for the JavaScript engine. */
@@ -20,16 +20,16 @@ export function makeEntry(
 }
 
 /**
- * The same number, stored as V8 stores small integers. Numbers from bytes and what is calculated
- * with them may be stored as doubles. A single entry with such an index would change the shape of
- * all entries, and V8 would convert each of a million when it is read.
+ * Returns the same number in V8's small-integer representation. Decoded numbers, and results
+ * computed from them, may be stored as doubles. A single entry with such an index would change the
+ * hidden class of all entries, and V8 would migrate each of a million entries when it is read.
  */
 function asInteger<N extends number>(value: N): N {
   const integer = value | 0;
   return integer === value ? (integer as N) : value;
 }
 
-/** The result of arithmetic on indexes, as an index. */
+/** Casts the result of index arithmetic to `LogIndex`. */
 export function logIndex(value: number): LogIndex {
   return value as LogIndex;
 }

@@ -7,16 +7,16 @@ import { decodeMembership } from './membership-codec.ts';
 import type { AppendRequest, AppendResponse, Entry, HeartbeatRequest, LogIndex } from './types.ts';
 import { noteCommit } from './yielding.ts';
 
-/** From this term's leader. */
+/** Handles AppendEntries from the leader of the current term. */
 export function handleAppend(core: Core, message: AppendRequest): void {
   const { role } = core;
   invariant(role.type === 'follower', 'only a follower takes entries', role.type);
   core.heardFromLeader();
-  // A snapshot is about to replace the log. The leader sends again what is needed afterwards.
+  // A snapshot is about to replace the log. The leader resends the missing entries afterwards.
   if (core.lastChunk !== undefined) return;
   const { prevIndex, prevTerm, entries } = message;
   noteCommit(core, message.commit);
-  // Committed entries agree with the leader's log, even if this node has compacted them.
+  // Committed entries match the leader's log, even if this node has compacted them.
   const verified = prevIndex < core.commitIndex || core.log.matches(prevIndex, prevTerm);
   if (!verified) {
     rejectAppend(core, message);
@@ -24,13 +24,13 @@ export function handleAppend(core: Core, message: AppendRequest): void {
   }
   invariant(isConsecutive(prevIndex, entries), 'append entries follow one another', prevIndex);
   mergeEntries(core, entries);
-  // Only the entries up to the end of this append are known to agree; later ones may differ.
+  // Only the entries up to the end of this append are known to match; later ones may differ.
   const matchIndex = logIndex(prevIndex + entries.length);
   const commit = logIndex(Math.min(message.commit, matchIndex));
   const onlyCommits = entries.length === 0 && commit > core.commitIndex;
   followCommit(core, commit);
-  // The leader knows this index already. If the acknowledgement was lost, the leader asks again
-  // without a newer commit, or with new entries, and gets a response.
+  // Skip a duplicate acknowledgement. If the first one was lost, the leader sends another append,
+  // without a newer commit index or with new entries, and that one gets a response.
   if (onlyCommits && role.acknowledged === matchIndex) return;
   role.acknowledged = matchIndex;
   respondToAppend(core, message, { type: 'accepted', matchIndex });
@@ -45,7 +45,7 @@ function isConsecutive(prevIndex: LogIndex, entries: readonly Entry[]): boolean 
 }
 
 /**
- * Appends new entries. Only a conflicting entry truncates the log: an old, short append removes
+ * Appends new entries. Only a conflicting entry truncates the log: a stale, short append removes
  * nothing.
  */
 function mergeEntries(core: Core, entries: readonly Entry[]): void {
@@ -76,17 +76,17 @@ function isHeld(core: Core, entry: Entry): boolean {
 }
 
 /**
- * Rejects an append and tells the leader where the logs may still agree, so that it skips whole
+ * Rejects an append with a hint at where the logs may still match, so that the leader skips whole
  * terms instead of single entries. For example, the logs have these terms:
  *
  *     index       1 2 3 4 5 6 7
  *     leader      1 1 1 4 4 5 5   sends an append that follows index 7, of term 5
  *     this node   1 1 1 2 2 3 3   rejects it with the hint: index 7, term 3
  *
- * The leader has no entry of term 2 or 3. The last one of an earlier term is at index 3, and there
- * the logs agree: the second append succeeds.
+ * The leader has no entry of term 2 or 3. Its last entry of an earlier term is at index 3, and
+ * there the logs match: the second append succeeds.
  *
- * This node skips terms, too: if all of its entries from index 4 on were of term 6, the hint would
+ * This node skips terms too: if all of its entries from index 4 on were of term 6, the hint would
  * be index 3, since none of them can be in a log that has term 5 at index 7.
  */
 function rejectAppend(core: Core, message: AppendRequest): void {
@@ -118,23 +118,24 @@ function respondToAppend(
   });
 }
 
-/** Answers a deposed leader with the present term. */
+/** Sends the current term to a deposed leader. */
 export function rejectStaleAppend(core: Core, message: AppendRequest): void {
   respondToAppend(core, message, { type: 'rejected', hintIndex: NO_INDEX, hintTerm: NO_TERM });
 }
 
 /**
- * From this term's leader. `commit` is at most the index that the leader knows this log to hold.
+ * Handles a heartbeat from the leader of the current term. Its `commit` is at most this node's
+ * match index.
  */
 export function handleHeartbeat(core: Core, message: HeartbeatRequest): void {
   core.heardFromLeader();
-  // An entry of the leader's own term shows that the log agrees up to there (section 5.3). What the
-  // leader knows of this log is not enough: the disk may have been lost since.
+  // An entry of the leader's own term proves that the log matches up to there (section 5.3). The
+  // leader's match index is not enough: this node may have lost its disk since.
   if (core.log.matches(message.commit, message.term)) followCommit(core, message.commit);
   respondToHeartbeat(core, message);
 }
 
-/** Also answers a deposed leader with the present term. */
+/** Also used to send the current term to a deposed leader. */
 export function respondToHeartbeat(core: Core, message: HeartbeatRequest): void {
   const { from: to, round } = message;
   const applied = core.machineIndex;

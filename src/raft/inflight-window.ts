@@ -1,6 +1,6 @@
 /**
- * The unconfirmed appends to one follower, limited in number and in bytes. Imports no role, log or
- * message.
+ * Flow control for one follower: its unacknowledged appends, limited in number and in bytes.
+ * Depends on no role, log or message.
  */
 import { invariant } from '../base/index.ts';
 import type { LogIndex } from './types.ts';
@@ -8,7 +8,7 @@ import type { LogIndex } from './types.ts';
 export class InflightWindow {
   readonly #maxMessages: number;
   readonly #maxBytes: number;
-  /** Oldest first, from `#head` on: the last index of each message and its bytes. */
+  /** The last index and the size of each message in flight, oldest first, from `#head` on. */
   #lastIndexes: LogIndex[] = [];
   #sizes: number[] = [];
   #head = 0;
@@ -27,7 +27,7 @@ export class InflightWindow {
     return this.#bytes;
   }
 
-  /** One message may exceed the limit of bytes, otherwise a large entry could never be sent. */
+  /** The last message may exceed the byte limit; otherwise a large entry could never be sent. */
   get full(): boolean {
     return this.messages >= this.#maxMessages || this.#bytes >= this.#maxBytes;
   }
@@ -39,7 +39,7 @@ export class InflightWindow {
     this.#bytes += bytes;
   }
 
-  /** Everything up to `index` has arrived. */
+  /** Frees the messages that are acknowledged through `index`. */
   freeThrough(index: LogIndex): void {
     while (this.#head < this.#sizes.length && this.#lastIndexes[this.#head]! <= index) {
       this.#bytes -= this.#sizes[this.#head]!;

@@ -1,10 +1,11 @@
-/** What an earlier run of this node has left in its log. */
+/** Finds how far a restarted node must apply the log that it recovered. */
 import { logIndex } from './entry.ts';
 import type { LogIndex, RecoveredState } from './types.ts';
 
 /**
- * The last command that may have been acknowledged before this start, or an earlier entry. What
- * follows it changes no state: changes of membership, and the empty entries that begin terms.
+ * Returns the index of the last command that may have been acknowledged before this start, or of an
+ * earlier entry. The entries after it do not change the state machine: they are membership changes,
+ * and the no-op entries that start terms.
  */
 export function lastInherited(recovered: RecoveredState): LogIndex {
   const { firstIndex, lastIndex, snapshot, termRuns, membershipEntries } = recovered;

@@ -1,6 +1,6 @@
 /**
- * Rules that must hold after every input: some about one moment, some about two moments in a row.
- * Like LogCabin's checker; meant for tests and simulation.
+ * Checks invariants after every input: some of one state, some of two consecutive states. Modelled
+ * on LogCabin's checker, and meant for tests and simulation.
  */
 import { invariant } from '../base/index.ts';
 import type { Core } from './core.ts';
@@ -11,7 +11,7 @@ import type { LeaderRole } from './roles.ts';
 import { snapshotIndexOf, statusOf } from './status.ts';
 import type { LogIndex, Message, NodeId, Role, Term } from './types.ts';
 
-/** The state of the previous moment. The object is reused, since checks are frequent. */
+/** A copy of the state at one check. The object is reused, since checks are frequent. */
 class Moment {
   role: Role = 'follower';
   term: Term = NO_TERM;
@@ -23,7 +23,7 @@ class Moment {
   lastTerm: Term = NO_TERM;
   snapshotIndex: LogIndex = NO_INDEX;
   leaderRole: LeaderRole | undefined = undefined;
-  /** A leader's followers, and how far each of them was. */
+  /** On a leader, the followers and the match index of each. */
   readonly followers: Progress[] = [];
   readonly matches: LogIndex[] = [];
 
@@ -56,7 +56,7 @@ class Moment {
   }
 }
 
-/** The parts of the state that messages change, as text. */
+/** Serializes the parts of the state that messages can change. */
 function effectsOfMessages(core: Core): string {
   const { term, votedFor, leader, commitIndex, electionElapsed, log, out } = core;
   const outputs = [out.reads.length, out.snapshotChunks.length];
@@ -88,8 +88,8 @@ export class InvariantChecker {
   }
 
   /**
-   * For a message of an earlier term, returns the check to run after it: the message may get a
-   * response, but changes nothing. Only a rejected pre-vote counts, since its sender may lag.
+   * For a message with a stale term, returns the check to run after it: the message may get a
+   * response, but must change nothing. A rejected pre-vote is exempt, since its sender may lag.
    */
   untouchedBy(message: Message): (() => void) | undefined {
     const isRejection = message.type === 'preVoteResponse' && !message.granted;

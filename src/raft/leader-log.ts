@@ -8,10 +8,7 @@ import type { LeaderRole } from './roles.ts';
 import { isInterim } from './transfer.ts';
 import type { EntryType, LogIndex, Membership, NodeId, ProposeResult } from './types.ts';
 
-/**
- * Appends one entry of the leader's term. A leader never changes entries that its log already
- * holds.
- */
+/** Appends one entry of the leader's term. A leader never overwrites or deletes its entries. */
 export function appendOwn(
   core: Core,
   role: LeaderRole,
@@ -26,7 +23,7 @@ export function appendOwn(
   return index;
 }
 
-/** Appends commands as long as the uncommitted ones stay within their limit. */
+/** Appends as many of the commands as fit within `maxUncommittedBytes`. */
 export function propose(core: Core, commands: readonly Uint8Array[], time: number): ProposeResult {
   const { role } = core;
   if (role.type !== 'leader' || role.retiring) return { type: 'refused', reason: 'notLeader' };
@@ -88,7 +85,8 @@ function syncProgress(core: Core, role: LeaderRole, before: Membership): void {
     if (id === core.id) continue;
     const known = memberOf(before, id)?.storeId;
     const isSameDisk = known === memberOf(membership, id)!.storeId;
-    // A new store holds nothing that the former one confirmed, and the former one may be unknown.
+    // Reset the progress for a new store id: the new store lacks what the old one acknowledged. The
+    // old id may be unknown, which counts as a change too.
     if (!isSameDisk || !role.progress.has(id)) role.progress.set(id, newProgress(core));
   }
 }

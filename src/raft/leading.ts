@@ -1,4 +1,4 @@
-/** How a leadership begins, ticks and ends. */
+/** The leader's life cycle: taking office, ticks, and stepping down. */
 import { invariant } from '../base/index.ts';
 import { ResponseOrder } from './answer-order.ts';
 import { advanceCommit } from './commit.ts';
@@ -14,12 +14,10 @@ import { bestSuccessor, endInterim, expireTransfer, sendTimeoutNow } from './tra
 import { becomeFollower } from './transitions.ts';
 import type { NodeId } from './types.ts';
 
-/** A chunk that was not answered for this many election timeouts is always sent again. */
+/** The cap on the backoff for resending a snapshot chunk, in election timeouts. */
 const MOST_PATIENCE = 8;
 
-/**
- * Begins a leadership. Its first entry allows entries of earlier terms to be committed (section 8).
- */
+/** Becomes leader, and appends the no-op that lets entries of earlier terms commit (section 8). */
 export function startLeading(core: Core): void {
   invariant(core.role.type === 'candidate', 'only a candidate is elected', core.role.type);
   const progress = new Map<NodeId, Progress>();
@@ -46,7 +44,7 @@ export function startLeading(core: Core): void {
   core.role = role;
   core.sinceLeader = core.options.electionTicks;
   role.rounds.begin(core.tickCount);
-  // Later than the entries of earlier terms, so that the time tells them apart.
+  // Use a time after all entries of earlier terms, so that the time distinguishes the terms.
   const time = Math.max(core.reachedTime, core.log.lastTime + 1);
   appendOwn(core, role, 'noop', core.options.openingNote?.(time) ?? NO_BYTES, time);
   core.announceRole();
@@ -54,7 +52,7 @@ export function startLeading(core: Core): void {
   advanceCommit(core, role);
 }
 
-/** The newest tick since which a majority has replied, or is sending a long message. */
+/** Returns the latest tick since which a quorum has responded or sent part of a long message. */
 function quorumSignTick(core: Core, role: LeaderRole): number {
   const { voters, outgoing } = core.membership;
   return quorumValue(voters, outgoing, (id) => {
@@ -65,8 +63,8 @@ function quorumSignTick(core: Core, role: LeaderRole): number {
 }
 
 /**
- * Whether a majority has replied within an election timeout. Otherwise another leader may have been
- * elected (thesis 6.2).
+ * Check-quorum: whether a quorum has responded within an election timeout. Otherwise another leader
+ * may have been elected (thesis 6.2).
  */
 function hasQuorumContact(core: Core, role: LeaderRole): boolean {
   return core.tickCount - quorumSignTick(core, role) < core.options.electionTicks;
@@ -99,8 +97,8 @@ export function leaderTicksUntilDue(core: Core, role: LeaderRole): number {
 }
 
 /**
- * Sends a chunk again that was lost or could not be read. Each repeat doubles the time that chunks
- * are given, since copies of a chunk that is still on its way would fill a slow link.
+ * Resends a snapshot chunk that was lost or could not be read. Each retry after a timeout doubles
+ * the timeout, since duplicates of a chunk that is still in transit would saturate a slow link.
  */
 function tickSnapshot(core: Core, role: LeaderRole, progress: Progress): void {
   const { state } = progress;
@@ -114,7 +112,7 @@ function tickSnapshot(core: Core, role: LeaderRole, progress: Progress): void {
   role.replicationDue = true;
 }
 
-/** Gives leadership up at once, and tells the best follower to campaign without waiting. */
+/** Steps down at once, and asks the best successor to campaign without waiting. */
 export function giveUpLeadership(core: Core, role: LeaderRole): void {
   const successor = bestSuccessor(core, role);
   const { state } = role.progress.get(successor!) ?? {};

@@ -1,4 +1,4 @@
-/** Changes the membership while the cluster works (section 6). */
+/** Online membership changes by joint consensus (section 6). */
 import type { Core } from './core.ts';
 import { appendMembership } from './leader-log.ts';
 import {
@@ -47,7 +47,7 @@ function rejectionOf(
   if (!isWellFormed(target) || replacesVotersDisk(membership, target)) return 'invalid';
   for (const id of target.voters) {
     if (membership.voters.includes(id)) continue;
-    // A voter whose store is not known would count, but could never vote.
+    // A voter with an unknown store id would count towards the quorum size, but could never vote.
     if (target.members[id]!.storeId === '') return 'invalid';
     if (!hasCaughtUp(core, role, id)) return 'notCaughtUp';
   }
@@ -67,17 +67,17 @@ function isUnsettled(core: Core): boolean {
 }
 
 /**
- * Whether the level or the version of the state machine rises, and no member changes. All
- * majorities stay the same, so this need not wait for an entry of this term, and may be the first
- * entry after an election.
+ * Whether the target raises the cluster level or the state machine's version, and changes no
+ * member. All quorums stay the same, so such a change need not wait for an entry of this term to
+ * commit, and may be the first entry after an election.
  */
 function isRaiseAlone(current: Membership, target: MembershipTarget): boolean {
   return !isJoint(current) && raisesVersions(current, target) && sameMembers(current, target);
 }
 
 /**
- * A voter that lost its disk has forgotten its votes: it must leave or become a learner before its
- * new store counts.
+ * Whether the target changes a voter's store id. A voter that lost its disk has forgotten its
+ * votes, so it must leave or become a learner before its new store is accepted.
  */
 function replacesVotersDisk(membership: Membership, target: MembershipTarget): boolean {
   return membership.voters.some((id) => {
@@ -88,9 +88,9 @@ function replacesVotersDisk(membership: Membership, target: MembershipTarget): b
 }
 
 /**
- * Whether a learner answers and holds everything that was committed one heartbeat ago (thesis
- * 4.2.1). It must also hold the entry that names its store: before that it would count as a voter,
- * but could not vote.
+ * Whether a learner is responsive and holds every entry that was committed one heartbeat ago
+ * (thesis 4.2.1). It must also hold the membership entry with its store id: without that entry it
+ * would count as a voter, but could not vote.
  */
 function hasCaughtUp(core: Core, role: LeaderRole, id: NodeId): boolean {
   const progress = role.progress.get(id);
@@ -107,14 +107,16 @@ function hasCaughtUp(core: Core, role: LeaderRole, id: NodeId): boolean {
 }
 
 /**
- * Takes the next step of a change once the one before is committed, whichever leader began it. A
- * leader that the change removes leads until the end. Here a leads, and removes itself:
+ * Takes the next step of a membership change once the previous step is committed, whichever leader
+ * began it. A leader that the change removes leads until the end. For example, a leads and removes
+ * itself:
  *
  *     5: a,b,c           before the change
  *     6: a,b,c and b,c   needs a majority of each set, so both b and c
  *     7: b,c             needs b and c; a replicates it, but does not count
  *
- * When entry 7 is committed, a tells the others, hands over to one of them, and steps down.
+ * When entry 7 is committed, a sends the commit index to b and c, transfers leadership to one of
+ * them, and steps down.
  */
 export function advanceMembership(core: Core, role: LeaderRole): void {
   const { membership, memberships, log } = core;
@@ -123,7 +125,7 @@ export function advanceMembership(core: Core, role: LeaderRole): void {
   else if (!isVoter(membership, core.id)) role.retiring = true;
 }
 
-/** Makes voters of the promotable learners that have caught up. */
+/** Promotes the promotable learners that have caught up to voters. */
 export function promoteLearners(core: Core, role: LeaderRole): void {
   const { membership } = core;
   if (membership.promotable.length === 0) return;

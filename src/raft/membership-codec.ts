@@ -1,4 +1,4 @@
-/** Memberships as bytes, for log entries and snapshots. Equal memberships give equal bytes. */
+/** Serializes memberships for log entries and snapshots. Equal memberships give equal bytes. */
 import {
   ByteReader,
   ByteWriter,
@@ -18,19 +18,18 @@ import {
 } from './membership.ts';
 import type { Member, Membership, NodeId } from './types.ts';
 
-/** Written while the cluster is at the first level. */
+/** The format version at cluster level 1. */
 const WITHOUT_LEVEL = 2;
 /**
- * Written from the second level on. In this and every later version, the level and the first
- * release that knows it come first. So a release that does not know the level can name the release
- * that is needed.
+ * The format version at cluster level 2. It and all later versions start with the level and the
+ * first release that supports it. So an older release can report which release is required.
  */
 const WITH_LEVEL = 3;
-/** Written from the third level on. The election timeout and the machine's version are last. */
+/** The format version from level 3 on. It ends with the election timeout and machine version. */
 const WITH_TIMEOUT = 4;
-/** The level from which on a membership may name the election timeout of all members. */
+/** The first cluster level at which a membership may set the election timeout of all members. */
 export const TIMEOUT_LEVEL = 3;
-/** Where the election timeout would stand. */
+/** Encodes an absent election timeout. */
 const NO_TIMEOUT = 0;
 
 function writeIds(writer: ByteWriter, ids: readonly NodeId[]): void {
@@ -126,8 +125,8 @@ function readLevel(reader: ByteReader): number {
 }
 
 /**
- * Throws `MalformedBytesError` when the bytes are not a membership, and `NewerFormatError` when
- * they belong to a level that this release does not know.
+ * Throws `MalformedBytesError` if the bytes are not a membership, and `NewerFormatError` if they
+ * belong to a cluster level that this release does not support.
  */
 export function decodeMembership(bytes: Uint8Array): Membership {
   const reader = new ByteReader(bytes);

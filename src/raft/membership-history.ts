@@ -1,6 +1,6 @@
 /**
- * The memberships in the log, each valid from its own index on. The newest one counts, committed or
- * not; a truncation restores the previous one (section 6).
+ * The memberships in the log, each valid from its own index on. The newest one is active, committed
+ * or not; a truncation restores the previous one (section 6).
  */
 import { invariant } from '../base/index.ts';
 import { NO_INDEX } from './entry.ts';
@@ -14,7 +14,7 @@ interface MembershipAt {
 }
 
 export class MembershipHistory {
-  /** Oldest first, never empty. */
+  /** Invariant: never empty, and in ascending order of index. */
   #known: MembershipAt[];
 
   constructor(recovered: RecoveredState) {
@@ -53,7 +53,7 @@ export class MembershipHistory {
     this.#known.push({ index, membership });
   }
 
-  /** Forgets the memberships at `index` and later. Returns whether the current one changed. */
+  /** Drops the memberships at `index` and later. Returns whether the current one changed. */
   truncateFrom(index: LogIndex): boolean {
     const before = this.#known.length;
     while (this.#known.length > 1 && this.index >= index) this.#known.pop();
@@ -70,13 +70,13 @@ export class MembershipHistory {
     return this.#known[0]!.membership;
   }
 
-  /** Forgets memberships that were replaced at or before `index`. */
+  /** Drops the memberships that were replaced at or before `index`. */
   compactThrough(index: LogIndex): void {
     const first = this.#known.findLastIndex((known) => known.index <= index);
     if (first > 0) this.#known = this.#known.slice(first);
   }
 
-  /** A snapshot replaces the log up to its index. `keepsSuffix`: the log after it stays. */
+  /** Installs a snapshot's membership. `keepsSuffix`: the log entries after the snapshot stay. */
   install(snapshot: SnapshotMeta, keepsSuffix: boolean): void {
     const { index, membership } = snapshot;
     const after = keepsSuffix ? this.#known.filter((known) => known.index > index) : [];

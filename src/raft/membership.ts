@@ -17,7 +17,7 @@ export function levelOf({ level }: Pick<Membership, 'level'>): number {
   return level ?? FIRST_LEVEL;
 }
 
-/** The version of a state machine that names none, and of every new cluster until it is raised. */
+/** The default version of a state machine. Every new cluster starts at this version. */
 export const FIRST_MACHINE_VERSION = 1;
 
 export function machineVersionOf({ machineVersion }: Pick<Membership, 'machineVersion'>): number {
@@ -27,12 +27,12 @@ export function machineVersionOf({ machineVersion }: Pick<Membership, 'machineVe
 type Versions = Pick<Membership, 'level' | 'machineVersion'>;
 type Timeout = Pick<Membership, 'electionTimeoutMs'>;
 
-/** Whether the target has a higher level or version of the state machine. */
+/** Whether the target has a higher cluster level or state machine version. */
 export function raisesVersions(current: Versions, target: Versions): boolean {
   return levelOf(target) > levelOf(current) || machineVersionOf(target) > machineVersionOf(current);
 }
 
-/** Those fields of a membership that are not the first. First ones are left out. */
+/** Returns `level` and `machineVersion`, omitting each if it has its initial value. */
 export function namedVersions(versions: Versions): Versions {
   const [level, machineVersion] = [levelOf(versions), machineVersionOf(versions)];
   return {
@@ -41,7 +41,7 @@ export function namedVersions(versions: Versions): Versions {
   };
 }
 
-/** The election timeout of all members; no field if each has its own. */
+/** Returns the cluster-wide election timeout; omits the field if each node has its own. */
 function namedTimeout({ electionTimeoutMs }: Timeout): Timeout {
   return electionTimeoutMs === undefined ? {} : { electionTimeoutMs };
 }
@@ -62,7 +62,7 @@ export function initialMembership(
   };
 }
 
-/** The snapshot at index 0 with which every founding node starts. */
+/** Returns the snapshot at index 0 with which every initial member starts. */
 export function bootstrapSnapshot(membership: Membership): SnapshotMeta {
   return { index: NO_INDEX, term: NO_TERM, time: 0, membership };
 }
@@ -87,16 +87,16 @@ export function memberOf(membership: Pick<Membership, 'members'>, id: NodeId): M
 const GIVEN_UP = 'given-up:';
 
 /**
- * The store id on record for a learner whose store was given up. It names that store, so that a
- * node which still runs on it is not taken for one with a new store.
+ * Returns the store id to record for a learner whose store was abandoned. It contains the old id,
+ * so that a node that still runs on the old store is not mistaken for one with a new store.
  */
 export function givenUp(storeId: string): string {
   return GIVEN_UP + storeId;
 }
 
 /**
- * Whether a member has a store that counts. It has none before its store is known, and none between
- * two stores.
+ * Whether a member has a valid store id. It has none until its store is known, and none after its
+ * store was abandoned until it has a new one.
  */
 export function hasStore({ storeId }: Member): boolean {
   return storeId !== '' && !storeId.startsWith(GIVEN_UP);
@@ -119,7 +119,7 @@ function pick(
   return Object.fromEntries(entries);
 }
 
-/** The lists sorted, without repeats, and with exactly the members that they name. */
+/** Sorts and deduplicates the lists, and keeps in `members` exactly the nodes that they name. */
 export function normalizedMembership(membership: Membership): Membership {
   const voters = sorted(membership.voters);
   const outgoing = sorted(membership.outgoing);
@@ -141,7 +141,7 @@ function sameIds(a: readonly NodeId[], b: readonly NodeId[]): boolean {
   return a.length === b.length && a.every((id, i) => id === b[i]);
 }
 
-/** Equal in every field; both normalized. */
+/** Whether all fields are equal. Both memberships must be normalized. */
 export function sameMembership(a: Membership, b: Membership): boolean {
   return (
     a.clusterId === b.clusterId &&
@@ -153,7 +153,7 @@ export function sameMembership(a: Membership, b: Membership): boolean {
   );
 }
 
-/** Whether both name the same nodes for the same purposes. Their lists are sorted. */
+/** Whether both have the same members in the same roles. Their lists must be sorted. */
 export function sameMembers(a: MembershipTarget, b: MembershipTarget): boolean {
   const ids = Object.keys(a.members) as NodeId[];
   return (
@@ -173,7 +173,10 @@ function sameMember(a: Member, b: Member): boolean {
   return alike && (a.standsDown === true) === (b.standsDown === true);
 }
 
-/** Whether the lists of a target are disjoint, without repeats, and name exactly its members. */
+/**
+ * Whether voters and learners are disjoint, without duplicates, and exactly the target's members,
+ * and whether only learners are promotable.
+ */
 export function isWellFormed(target: MembershipTarget): boolean {
   const named = [...target.voters, ...target.learners];
   const distinct = new Set(named);
@@ -187,8 +190,8 @@ export function isWellFormed(target: MembershipTarget): boolean {
 }
 
 /**
- * The first step towards a target: until it is committed, both sets of voters decide. If no voter
- * comes or goes, the target itself is the only step.
+ * Returns the first step towards a target: the joint membership, in which both sets of voters
+ * decide. If the set of voters does not change, the target itself is the only step.
  */
 export function firstStep(current: Membership, target: MembershipTarget): Membership {
   invariant(!isJoint(current), 'one membership change at a time', current);
@@ -210,8 +213,8 @@ export function firstStep(current: Membership, target: MembershipTarget): Member
 }
 
 /**
- * The second step: the outgoing voters lose their vote. Those that are neither voters nor learners
- * are removed.
+ * Returns the second step, which leaves joint consensus. Outgoing voters that are neither voters
+ * nor learners of the target are removed.
  */
 export function finalStep(joint: Membership): Membership {
   return normalizedMembership({ ...joint, outgoing: [] });

@@ -1,18 +1,18 @@
-/** Takes the bytes of a message that is still arriving for a sign of life. */
+/** Treats a partly received message as a sign that its sender is alive. */
 import type { Core } from './core.ts';
 import type { NodeId } from './types.ts';
 import { waitForCommit } from './yielding.ts';
 
 /**
- * After this many election timeouts without a whole message, its bytes count no more: a node whose
- * messages never become complete is as good as dead.
+ * After this many election timeouts without a complete message, partial messages are ignored: a
+ * peer whose messages never complete counts as dead.
  */
 const PATIENCE_TIMEOUTS = 10;
 
 /**
- * Part of a message from this peer has arrived. A follower waits longer before it campaigns, and a
- * leader before it gives up. Votes, leases and reads need whole messages, so other nodes can elect
- * a leader at any time.
+ * Called when part of a message from this peer has arrived. A follower postpones its campaign, and
+ * a leader postpones stepping down. Votes, leases and reads depend on complete messages only, so
+ * other nodes can still elect a leader at any time.
  */
 export function heardPart(core: Core, from: NodeId): void {
   const { role, tickCount, options } = core;

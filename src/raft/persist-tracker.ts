@@ -1,6 +1,6 @@
 /**
- * Tracks which part of the log is durable. Several writes may be under way. Each has a token, and
- * confirms the log up to some index unless it was truncated since.
+ * Tracks which part of the log is durable. Several writes may be in flight. Each has a token, and
+ * makes the log durable up to some index, unless the log was truncated since.
  */
 import { invariant } from '../base/index.ts';
 import { logIndex } from './entry.ts';
@@ -9,11 +9,11 @@ import type { LogIndex, Metadata, PersistToken } from './types.ts';
 interface WriteUnderWay {
   readonly token: PersistToken;
   readonly metadata: Metadata | undefined;
-  /** Last index this write makes durable, as far as the log still holds what it wrote. */
+  /** The last index that this write makes durable. A later truncation lowers it. */
   covers: LogIndex;
 }
 
-/** What the next write does besides metadata and entries. */
+/** The truncation and compaction that the next write performs. */
 interface LogTrim {
   readonly truncateFrom: LogIndex | undefined;
   readonly compactThrough: LogIndex | undefined;
@@ -22,9 +22,9 @@ interface LogTrim {
 export class PersistTracker {
   #lastToken = 0;
   readonly #underWay: WriteUnderWay[] = [];
-  /** Last index given to the disk. */
+  /** The last index included in an issued write. Invariant: at most the log's last index. */
   #issuedIndex: LogIndex;
-  /** Last index known to be durable. */
+  /** The last index known to be durable. Invariant: at most `#issuedIndex`. */
   #persistedIndex: LogIndex;
   #truncateFrom: LogIndex | undefined;
   #compactThrough: LogIndex | undefined;
@@ -46,12 +46,14 @@ export class PersistTracker {
     return this.#truncateFrom !== undefined || this.#compactThrough !== undefined;
   }
 
-  /** Whether no write is under way. */
+  /** Whether no write is in flight. */
   get idle(): boolean {
     return this.#underWay.length === 0;
   }
 
-  /** The log was truncated from `index` on. Entries that get these indexes later are other ones. */
+  /**
+   * Records a truncation from `index` on. Entries that reuse these indexes must be written anew.
+   */
   truncateFrom(index: LogIndex): void {
     if (index > this.#issuedIndex) return;
     this.#truncateFrom = logIndex(Math.min(this.#truncateFrom ?? index, index));
@@ -61,7 +63,7 @@ export class PersistTracker {
   #cap(last: LogIndex): void {
     this.#issuedIndex = logIndex(Math.min(this.#issuedIndex, last));
     this.#persistedIndex = logIndex(Math.min(this.#persistedIndex, last));
-    // A late completion must not confirm the entries that have these indexes now (ABA).
+    // A late completion must not mark new entries at the same indexes as durable (ABA).
     for (const write of this.#underWay) write.covers = logIndex(Math.min(write.covers, last));
   }
 
@@ -70,8 +72,8 @@ export class PersistTracker {
   }
 
   /**
-   * A durable snapshot replaces the log through `index`. Unless the log continues from there
-   * (`continues`), everything on disk is dropped, and the next entry follows the snapshot.
+   * Records that a durable snapshot replaces the log through `index`. Unless the entries after it
+   * stay (`continues`), the whole log on disk is dropped, and the next entry follows the snapshot.
    */
   coverBySnapshot(index: LogIndex, firstIndex: LogIndex, continues: boolean): void {
     this.compactThrough(index);
@@ -82,7 +84,7 @@ export class PersistTracker {
     this.#persistedIndex = index;
   }
 
-  /** Gives the next write its token; it makes the log durable through `lastIndex`. */
+  /** Issues the token of the next write, which makes the log durable through `lastIndex`. */
   issue(metadata: Metadata | undefined, lastIndex: LogIndex): LogTrim & { token: PersistToken } {
     const token = ++this.#lastToken as PersistToken;
     this.#underWay.push({ token, metadata, covers: lastIndex });
@@ -93,7 +95,7 @@ export class PersistTracker {
     return trim;
   }
 
-  /** This write and all before it are durable. Returns the newest metadata among them. */
+  /** Marks this write and all earlier ones as durable. Returns the newest metadata among them. */
   complete(token: PersistToken): Metadata | undefined {
     invariant(token <= this.#lastToken, 'completion of a write never issued', { token });
     let metadata: Metadata | undefined;

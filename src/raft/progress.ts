@@ -1,9 +1,9 @@
 /**
- * How far the leader has brought one follower. A leaf: no messages, no log.
+ * The leader's replication state for one follower. Depends on neither messages nor the log.
  *
- * - `probe`: the leader does not know where the logs part. One append at a time finds out.
- * - `replicate`: they agree up to `next`. Appends go out ahead of their replies, within limits.
- * - `snapshot`: what the follower needs is no longer in the log. Chunks go one by one.
+ * - `probe`: the leader does not know where the logs diverge, and sends one append at a time.
+ * - `replicate`: the logs match before `next`. Appends are pipelined, within the in-flight limits.
+ * - `snapshot`: the entries that the follower needs are compacted. Chunks are sent one at a time.
  */
 import { ApplyDelay } from './apply-delay.ts';
 import { logIndex } from './entry.ts';
@@ -12,9 +12,9 @@ import type { FetchRequest, LogIndex, SnapshotMeta } from './types.ts';
 
 export interface ProbeState {
   readonly type: 'probe';
-  /** A probe is under way: the next one waits for its reply, or for another answer. */
+  /** A probe is in flight. The next one waits for its response, or for a heartbeat response. */
   waiting: boolean;
-  /** A probe with entries was sent, and may still be on its way over a slow link. */
+  /** A probe with entries was sent, and may still be in transit on a slow link. */
   filled: boolean;
 }
 export interface ReplicateState {
@@ -25,13 +25,13 @@ export interface SnapshotState {
   readonly snapshot: SnapshotMeta;
   offset: number;
   /**
-   * `idle`: the next chunk may be sent. `reading`: the node reads it. `waiting`: it was sent.
-   * `resting`: it failed.
+   * `idle`: the next chunk may be sent. `reading`: the node reads it from the store. `waiting`: it
+   * was sent, and awaits a response. `resting`: it failed, and awaits a retry.
    */
   step: 'idle' | 'reading' | 'waiting' | 'resting';
   /** The tick in which `step` began. */
   stepTick: number;
-  /** How many election timeouts a chunk may take. Grows, since the link may be slow. */
+  /** The timeout of a chunk, in election timeouts. Doubles on expiry: the link may be slow. */
   patience: number;
 }
 export type ProgressState = ProbeState | ReplicateState | SnapshotState;
@@ -39,29 +39,32 @@ export type ProgressState = ProbeState | ReplicateState | SnapshotState;
 export class Progress {
   state: ProgressState = { type: 'probe', waiting: false, filled: false };
   /**
-   * The follower holds everything up to here durably, and it equals the leader's log. Never
-   * decreases.
+   * The last index up to which the follower's log is durable and matches the leader's.
+   * Invariant: never decreases, and is at most the leader's last index.
    */
   match: LogIndex = logIndex(0);
-  /** Next index to send. */
+  /** The next index to send. Invariant: `match < next <= lastIndex + 1`. */
   next: LogIndex;
   readonly inflight: InflightWindow;
-  /** When the last reply of this term came. */
+  /** The tick of the follower's last response in this term. */
   lastReplyTick: number;
-  /** When part of a message that is still arriving came last; see `heardPart`. */
+  /** The last tick in which part of an incomplete message arrived; see `heardPart`. */
   lastPartTick: number = -Infinity;
-  /** When `match` last grew, or when something was sent while nothing was in flight. */
+  /** The tick in which `match` last advanced, or an append was sent while none was in flight. */
   lastAdvanceTick: number;
-  /** The newest round that the follower has replied to, and the tick in which that round began. */
+  /**
+   * The newest round that the follower has acknowledged, and the tick in which that round began.
+   * Invariant: never decreases, and is at most the leader's current round.
+   */
   ackedRound = 0;
   ackedRoundTick: number = -Infinity;
-  /** How far the follower has applied its log since it was connected. */
+  /** The lag of the follower's state machine. Reset when the connection is lost. */
   applyDelay: ApplyDelay;
-  /** The newest commit index that the follower was told. */
+  /** The commit index in the last append sent to the follower. */
   sentCommit: LogIndex = logIndex(0);
-  /** The follower's last response said that no watch or call on it waits for commits. */
+  /** Whether the follower last reported that no watch or call on it waits for commits. */
   isUnobserved = false;
-  /** Entries that are fetched from the store for this follower. */
+  /** The pending fetch of entries from the store for this follower. */
   fetch: FetchRequest | undefined = undefined;
 
   constructor(next: LogIndex, maxMessages: number, maxBytes: number, tick: number) {
@@ -69,7 +72,7 @@ export class Progress {
     this.inflight = new InflightWindow(maxMessages, maxBytes);
     this.lastReplyTick = tick;
     this.lastAdvanceTick = tick;
-    // A new leader knows nothing yet.
+    // A new leader has no report yet, and assumes that the follower is up to date.
     this.applyDelay = new ApplyDelay(tick);
   }
 
@@ -79,12 +82,12 @@ export class Progress {
     return this.state.type === 'replicate' && !this.inflight.full;
   }
 
-  /** The entries of a probe are not repeated: many copies would fill a slow link. */
+  /** A repeated probe carries no entries: duplicates would saturate a slow link. */
   get maySendEntries(): boolean {
     return this.mayAppend && !(this.state.type === 'probe' && this.state.filled);
   }
 
-  /** Forgets all messages in flight. */
+  /** Starts probing at `next`, and stops tracking the messages in flight. */
   becomeProbe(next: LogIndex): void {
     this.state = { type: 'probe', waiting: false, filled: false };
     this.next = logIndex(Math.max(next, this.match + 1));
@@ -104,7 +107,9 @@ export class Progress {
     this.inflight.reset();
   }
 
-  /** An append of everything up to `last` was sent. Without entries, `last` is below `next`. */
+  /**
+   * Records that an append through index `last` was sent. If it is empty, `last` is below `next`.
+   */
   appendSent(last: LogIndex, bytes: number, tick: number): void {
     switch (this.state.type) {
       case 'probe':
@@ -122,7 +127,7 @@ export class Progress {
     }
   }
 
-  /** The follower holds everything up to `match`. Returns whether `match` has grown. */
+  /** Records that the follower's log matches through `match`. Returns whether `match` advanced. */
   accepted(match: LogIndex, tick: number): boolean {
     const advanced = match > this.match;
     if (advanced) {
@@ -131,7 +136,7 @@ export class Progress {
     }
     switch (this.state.type) {
       case 'probe':
-        // A lower match replies to an earlier probe.
+        // A lower match index is the response to an earlier probe.
         if (match >= this.next - 1) this.becomeReplicate(tick);
         break;
       case 'replicate':
@@ -147,8 +152,8 @@ export class Progress {
   }
 
   /**
-   * The follower's entry at `prev` differs from the leader's; the logs may agree up to `agreed`.
-   * Returns false for an outdated reply.
+   * Records that the follower's entry at `prev` differs from the leader's; the logs may match up to
+   * `agreed`. Returns false for a stale response.
    */
   rejected(prev: LogIndex, agreed: LogIndex): boolean {
     switch (this.state.type) {
@@ -165,7 +170,7 @@ export class Progress {
     return true;
   }
 
-  /** Whether nothing in flight was confirmed for `ticks`, so that it may be lost. */
+  /** Whether appends in flight have gone unacknowledged for `ticks`, and so may be lost. */
   stalled(tick: number, ticks: number): boolean {
     return (
       this.state.type === 'replicate' &&

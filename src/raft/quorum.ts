@@ -1,8 +1,8 @@
 /**
- * Decisions by majority.
+ * Quorum arithmetic.
  *
- * In joint consensus a decision needs a majority of both sets separately, never of their union
- * (paper section 6). Otherwise `outgoing` is empty and has no say.
+ * In joint consensus a decision needs a majority of each set separately, never of their union
+ * (paper section 6). Outside joint consensus, `outgoing` is empty and ignored.
  */
 import type { NodeId } from './types.ts';
 
@@ -35,7 +35,7 @@ export function quorumValue(
 
 export type VoteOutcome = 'won' | 'lost' | 'pending';
 
-/** The answers in an election, one for each voter. */
+/** The votes received in an election, one for each voter. */
 export interface VoteTally {
   readonly granted: Set<NodeId>;
   readonly rejected: Set<NodeId>;

@@ -26,7 +26,7 @@ function recoveredRuns(recovered: RecoveredState): TermRuns {
   const { snapshot, termRuns, lastIndex } = recovered;
   const start = { first: snapshot?.index ?? NO_INDEX, term: snapshot?.term ?? NO_TERM };
   const oldest = termRuns[0];
-  // Entries that are kept before the snapshot make earlier terms known.
+  // If the store has entries from before the snapshot, their terms are known too.
   const base = oldest !== undefined && oldest.first < start.first ? oldest : start;
   const runs = new TermRuns(base, termRuns, lastIndex);
   invariant(
@@ -63,7 +63,7 @@ export class RaftLog {
     return this.#runs.lastIndex;
   }
 
-  /** The last entry that is still there from before this start: see `lastInherited`. */
+  /** The result of `lastInherited` at the start, lowered by every truncation since. */
   get inheritedIndex(): LogIndex {
     return this.#inheritedIndex;
   }
@@ -72,9 +72,7 @@ export class RaftLog {
     return this.#runs.lastTerm;
   }
 
-  /**
-   * Cluster time of the last entry. After a truncation it may be later than that, never earlier.
-   */
+  /** The cluster time of the last entry. After a truncation it may be later, but never earlier. */
   get lastTime(): number {
     return this.#lastTime;
   }
@@ -83,12 +81,15 @@ export class RaftLog {
     return this.#tracker.persistedIndex;
   }
 
-  /** First index held in memory; one past the end when none is. */
+  /**
+   * The first index in memory, or `lastIndex + 1` if none is. Invariant: at most `persistedIndex +
+   * 1`, so every entry that is not yet durable is in memory.
+   */
   get memoryFirst(): LogIndex {
     return this.#tail.first;
   }
 
-  /** Data of the entries in memory that were not handed out to be applied. */
+  /** The size of the entries in memory that have not been returned in `committed` yet. */
   get unappliedBytes(): number {
     return this.#tail.neededBytes;
   }
@@ -105,7 +106,9 @@ export class RaftLog {
     return this.#runs.lastAtMost(index, term);
   }
 
-  /** Whether an append can begin at `next`: the entries and the term before them are known. */
+  /**
+   * Whether an append can start at `next`: that entry is not compacted, and `prevTerm` is known.
+   */
   canSendFrom(next: LogIndex): boolean {
     return next >= this.#firstIndex && this.#runs.termAt(logIndex(next - 1)) !== undefined;
   }
@@ -144,7 +147,7 @@ export class RaftLog {
   install(snapshot: SnapshotMeta): void {
     const { index, term, time } = snapshot;
     const keepsSuffix = this.matches(index, term);
-    // The log may have grown meanwhile, because this node led for a moment.
+    // The log may have grown in the meantime, if this node was briefly the leader.
     invariant(
       this.persistedIndex >= (keepsSuffix ? index : this.lastIndex),
       'no entries are written while a snapshot is',
@@ -171,17 +174,17 @@ export class RaftLog {
     return this.#tail.at(index);
   }
 
-  /** From memory only: `from` is at least `memoryFirst`. */
+  /** Reads from memory only: `from` must be at least `memoryFirst`. */
   slice(from: LogIndex, through: LogIndex, maxBytes: number): EntryBatch {
     return this.#tail.slice(from, through, maxBytes);
   }
 
-  /** The entries through `index` are no longer needed in memory. */
+  /** Drops the entries through `index` from memory. */
   release(index: LogIndex): void {
     this.#tail.dropThrough(index);
   }
 
-  /** Entries through `index` are durable and applied: keep `maxBytes` of them at most. */
+  /** Caches at most `maxBytes` of the entries through `index`, which are durable and applied. */
   evict(index: LogIndex, maxBytes: number): void {
     this.#tail.evict(index, maxBytes);
   }
@@ -191,12 +194,12 @@ export class RaftLog {
     return this.#tracker.trimPending || this.#tracker.issuedIndex < this.lastIndex;
   }
 
-  /** Whether all of the log is durable and nothing is being written. */
+  /** Whether the whole log is durable and no write is in flight. */
   get idle(): boolean {
     return this.#tracker.idle && !this.writePending;
   }
 
-  /** The next durable write, with `metadata` when it changed. */
+  /** Returns the next write request. Pass `metadata` if it has changed. */
   issueWrite(metadata: Metadata | undefined): PersistRequest {
     const from = logIndex(this.#tracker.issuedIndex + 1);
     const entries =

@@ -52,16 +52,18 @@ import type {
 import type { RaftOptions, RaftStatus } from './contract.ts';
 
 /**
- * One node's part in Raft. Every method returns at once; the effects are collected in `takeOutput`.
- * It is deterministic: the same options, recovered state, random numbers
- * and inputs give the same outputs. Throws `InvariantError` when the algorithm itself is broken.
- * The node must then stop before it writes or sends anything more.
+ * The Raft algorithm for one node. Every method returns at once, and `takeOutput` returns the
+ * collected effects.
+ *
+ * It is deterministic: the same options, recovered state, random numbers and inputs give the same
+ * outputs. It throws `InvariantError` when an invariant of the algorithm is violated. The node must
+ * then stop before it writes or sends anything more.
  */
 export class Raft {
   readonly #core: Core;
   readonly #checker: InvariantChecker | undefined;
 
-  /** A new node recovers an empty state. The node has restored the snapshot's state before. */
+  /** For a new node, `recovered` is empty. The caller must have restored the snapshot already. */
   constructor(options: RaftOptions, recovered: RecoveredState) {
     this.#core = new Core(options, recovered);
     this.#checker = options.checkInvariants ? new InvariantChecker(this.#core) : undefined;
@@ -91,7 +93,7 @@ export class Raft {
     return this.#core.log.lastIndex;
   }
 
-  /** Data of the entries in memory that `committed` has not returned yet. */
+  /** The size of the entries in memory that `committed` has not returned yet. */
   get unappliedBytes(): number {
     return this.#core.log.unappliedBytes;
   }
@@ -101,40 +103,41 @@ export class Raft {
     return this.#core.log.lastTime;
   }
 
-  /** 0 without a snapshot. */
+  /** The index of the newest durable snapshot; 0 without one. */
   get snapshotIndex(): LogIndex {
     return snapshotIndexOf(this.#core);
   }
 
-  /** Undefined without a transfer. */
+  /** The target of the leadership transfer in progress, if any. */
   get transferTo(): NodeId | undefined {
     return transferTargetOf(this.#core);
   }
 
-  /** On a leader, the voter that would serve calls soonest; undefined if none answers. */
+  /** On a leader, the voter that could serve calls soonest; undefined if none is responsive. */
   get successor(): NodeId | undefined {
     return successorOf(this.#core);
   }
 
   /**
-   * Whether this node's state machine lacks what was committed an election timeout ago, or does not
-   * know yet how much that is. False on a leader that has begun to answer calls.
+   * Whether this node's state machine lacks entries that were committed an election timeout ago, or
+   * the node has yet to learn the commit index. False on a leader that has begun to serve calls.
    */
   get isBehind(): boolean {
     return lacksEntries(this.#core);
   }
 
   /**
-   * The last command in the log that may have been acknowledged before this start, or an earlier
-   * entry. Until it is applied, the state may lack acknowledged writes.
+   * The index of the last command that may have been acknowledged before this start, or of an
+   * earlier entry. Until it is applied, the state may lack acknowledged writes.
    */
   get inheritedIndex(): LogIndex {
     return this.#core.log.inheritedIndex;
   }
 
   /**
-   * On a leader, whether this follower's state machine lacks what was committed an election timeout
-   * ago. As the leader it would answer nobody until it had applied that. False on other nodes.
+   * On a leader, whether this follower's state machine lacks entries that were committed an
+   * election timeout ago. As the leader it could serve no call until it had applied them. False on
+   * other nodes.
    */
   isFollowerBehind(id: NodeId): boolean {
     return isFollowerBehind(this.#core, id);
@@ -144,7 +147,7 @@ export class Raft {
     return this.#core.membership;
   }
 
-  /** Returns why the message was ignored; undefined when it was not. */
+  /** Handles a message. Returns the reason if the message is ignored, otherwise undefined. */
   step(message: Message): string | undefined {
     const untouched = this.#checker?.untouchedBy(message);
     const ignored = receive(this.#core, message);
@@ -153,26 +156,29 @@ export class Raft {
     return ignored;
   }
 
-  /** One tick of time has passed. */
+  /** Advances the logical clock by one tick. */
   tick(): void {
     tick(this.#core);
     this.#checker?.check();
   }
 
   /**
-   * The number of ticks until one has an effect, if nothing else happens; 1 means the next. Those
-   * before it only count time, so they may come late, together with it.
+   * The number of ticks until a tick has an effect, absent other inputs; 1 means the next tick. The
+   * ticks before that one only count time, so the caller may defer them and deliver all at once.
    */
   get ticksUntilDue(): number {
     return ticksUntilDue(this.#core);
   }
 
-  /** If this node is elected now, its term begins at this cluster time, or at `lastTime`. */
+  /**
+   * Sets the cluster time at which this node's term starts if it is elected now. The term always
+   * starts after `lastTime`.
+   */
   timeReached(time: number): void {
     this.#core.reachedTime = time;
   }
 
-  /** Appends commands with one cluster time. Only on a leader. */
+  /** Appends commands, all with the same cluster time. Only a leader accepts them. */
   propose(commands: readonly Uint8Array[], time: number): ProposeResult {
     const result = propose(this.#core, commands, time);
     this.#checker?.check();
@@ -180,8 +186,8 @@ export class Raft {
   }
 
   /**
-   * Marks a place in the log with an entry without a command, whose data is `mark`. Returns false
-   * when this node cannot append now.
+   * Marks a position in the log with a no-op entry whose data is `mark`. Returns false if this node
+   * cannot append now.
    */
   mark(mark: Uint8Array, time: number): boolean {
     const isAppended = appendMark(this.#core, mark, time);
@@ -189,7 +195,7 @@ export class Raft {
     return isAppended;
   }
 
-  /** Asks for a linearizable read index. The answer comes in `reads` with the same `context`. */
+  /** Requests a linearizable read index. The result comes in `reads`, with the same `context`. */
   read(context: number): void {
     requestRead(this.#core, context);
   }
@@ -211,7 +217,7 @@ export class Raft {
     return result;
   }
 
-  /** Everything up to this write is durable. */
+  /** Reports that this write and all earlier ones are durable. */
   persisted(token: PersistToken): void {
     const core = this.#core;
     const metadata = core.log.completeWrite(token);
@@ -223,22 +229,22 @@ export class Raft {
   }
 
   /**
-   * The state machine has applied the log through `index`. A core that is never told counts as up
-   * to date, here and on the other nodes.
+   * Reports that the state machine has applied the log through `index`. If this is never called,
+   * both this node and its peers treat the state machine as up to date.
    */
   applied(index: LogIndex): void {
     this.#core.machineIndex = index;
   }
 
   /**
-   * Sets whether a watch or a call on this node waits for commits, as is assumed at first. If none
-   * does, the leader may announce a commit together with its next entries.
+   * Sets whether a watch or a call on this node waits for commits; initially true. If none does,
+   * the leader may piggyback a new commit index on its next entries.
    */
   setObserved(isObserved: boolean): void {
     this.#core.isObserved = isObserved;
   }
 
-  /** Answers a `fetch`; `entries` is undefined when they are compacted. */
+  /** Completes a `fetch`. `entries` is undefined if they are compacted. */
   entriesFetched(request: FetchRequest, entries: readonly Entry[] | undefined): void {
     const core = this.#core;
     const { purpose } = request;
@@ -254,7 +260,7 @@ export class Raft {
     this.#checker?.check();
   }
 
-  /** Answers `snapshotReads`, once the chunk was given to the transport or could not be read. */
+  /** Completes one of `snapshotReads`: the chunk went to the transport, or could not be read. */
   snapshotChunkSent(request: SnapshotReadRequest, outcome: 'sent' | 'failed'): void {
     const core = this.#core;
     if (core.role.type === 'leader') handleSnapshotChunkSent(core, core.role, request, outcome);
@@ -262,8 +268,8 @@ export class Raft {
   }
 
   /**
-   * Answers `snapshotChunks`: how much of the snapshot is staged, or that it is complete and
-   * durable.
+   * Completes one of `snapshotChunks`: reports how much of the snapshot is staged, or that it is
+   * complete and durable.
    */
   snapshotChunkStaged(
     chunk: SnapshotChunkRequest,
@@ -273,7 +279,7 @@ export class Raft {
     this.#checker?.check();
   }
 
-  /** This node's own snapshot is durable; older entries may be dropped with `compact`. */
+  /** Reports that this node's own snapshot is durable. `compact` may now drop older entries. */
   snapshotSaved(snapshot: SnapshotMeta): void {
     handleSnapshotSaved(this.#core, snapshot);
     this.#checker?.check();
@@ -285,12 +291,12 @@ export class Raft {
     this.#checker?.check();
   }
 
-  /** Part of a long message from this peer has arrived, so it is alive. */
+  /** Reports that part of a long message from this peer has arrived, so the peer is alive. */
   peerSending(id: NodeId): void {
     heardPart(this.#core, id);
   }
 
-  /** The connection to this peer is lost, with the messages in flight. */
+  /** Reports that the connection to this peer is lost, along with the messages in flight. */
   peerUnreachable(id: NodeId): void {
     const core = this.#core;
     if (core.role.type === 'leader') handleUnreachable(core, core.role, id);
@@ -299,8 +305,8 @@ export class Raft {
   }
 
   /**
-   * With false, gives leadership up at once and does not campaign until called with true: for
-   * failing disks, and for a stop.
+   * With false, steps down at once and does not campaign until called with true. Used for failing
+   * disks and for shutdown.
    */
   setCampaignAllowed(allowed: boolean): void {
     const core = this.#core;
@@ -340,9 +346,7 @@ export class Raft {
     );
   }
 
-  /**
-   * The whole state, followers included. Values that are needed often have properties of their own.
-   */
+  /** Returns the whole state, followers included. Frequently used values have their own getters. */
   status(): RaftStatus {
     return statusOf(this.#core);
   }

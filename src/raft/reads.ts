@@ -10,12 +10,12 @@ import { shortestPromise } from './told-promises.ts';
 import type { LogIndex, NodeId, ReadIndexRequest, ReadIndexResponse } from './types.ts';
 
 /**
- * Limits memory while the leader is heard but sends no responses. New reads are refused and old
- * ones kept, so that a late response always finds its read.
+ * Bounds memory while the leader is alive but does not respond to reads. At the limit, new reads
+ * are rejected and old ones kept, so that a late response always finds its read.
  */
 const MAX_FORWARDED_READS = 4096;
 
-/** A read that a caller of this node needs. */
+/** Starts a read for a local caller. A follower forwards it to the leader. */
 export function requestRead(core: Core, context: number): void {
   const { role } = core;
   switch (role.type) {
@@ -45,8 +45,8 @@ function forwardRead(core: Core, role: FollowerRole, leader: NodeId, context: nu
 }
 
 /**
- * An entry of this term is committed, so the commit index includes everything that earlier leaders
- * committed.
+ * Whether an entry of this term is committed. Only then does the commit index cover everything that
+ * earlier leaders committed.
  */
 export function termHasCommitted(core: Core, role: LeaderRole): boolean {
   return core.commitIndex >= role.termStart;
@@ -61,7 +61,7 @@ export function acceptForwardedRead(core: Core, role: LeaderRole, message: ReadI
   acceptRead(core, role, { from: message.from, context: message.context });
 }
 
-/** Answers a request that this node cannot serve. */
+/** Rejects a forwarded read that this node cannot serve. */
 export function rejectForwardedRead(core: Core, message: ReadIndexRequest): void {
   completeRead(core, { from: message.from, context: message.context }, undefined);
 }
@@ -84,14 +84,14 @@ function completeRead(core: Core, read: ReadOrigin, index: LogIndex | undefined)
   }
 }
 
-/** After the first commit of the term, the reads that waited for it continue. */
+/** Resumes the reads that waited for the first commit of the term. */
 export function releaseEarlyReads(role: LeaderRole): void {
   if (role.reads.early.length === 0) return;
   role.reads.fresh.push(...role.reads.early);
   role.reads.early = [];
 }
 
-/** All waiting reads share one round, which begins after the last of them came. */
+/** Batches all pending reads into one heartbeat round, which starts after the last one arrived. */
 export function beginReadRound(core: Core, role: LeaderRole): void {
   const { reads } = role;
   if (reads.fresh.length > 0) {
@@ -104,9 +104,9 @@ export function beginReadRound(core: Core, role: LeaderRole): void {
 }
 
 /**
- * The followers that are asked about the reads of a new round: as few as a majority needs, and the
- * quickest. Undefined if all have to be asked, because the voters change or too few have answered
- * lately.
+ * Returns the followers that get the heartbeat of a read round first: the fastest ones, and just
+ * enough for a quorum. Returns undefined if all must get it: during joint consensus, or if too few
+ * have responded recently.
  */
 export function askedFirst(core: Core, role: LeaderRole): readonly NodeId[] | undefined {
   const { voters, outgoing } = core.membership;
@@ -116,9 +116,7 @@ export function askedFirst(core: Core, role: LeaderRole): readonly NodeId[] | un
   return quickest.length < needed ? undefined : quickest.slice(0, needed);
 }
 
-/**
- * Answers the reads whose round a majority has replied to. This leader counts as having replied.
- */
+/** Completes the reads whose round a quorum has acknowledged. The leader counts towards it. */
 function confirmReads(core: Core, role: LeaderRole): void {
   const { batches } = role.reads;
   if (batches.length === 0) return;
@@ -134,7 +132,7 @@ function confirmReads(core: Core, role: LeaderRole): void {
   if (done > 0) batches.splice(0, done);
 }
 
-/** A reply of this term shows that the follower is alive, and which rounds it has seen. */
+/** Records a response of this term: the follower is alive, and has seen `round`. */
 export function noteReply(core: Core, role: LeaderRole, progress: Progress, round: number): void {
   progress.lastReplyTick = core.tickCount;
   if (round <= progress.ackedRound || round > role.rounds.round) return;
@@ -143,7 +141,7 @@ export function noteReply(core: Core, role: LeaderRole, progress: Progress, roun
   confirmReads(core, role);
 }
 
-/** Leadership is lost, so the waiting reads can no longer be confirmed. */
+/** Rejects all pending reads: after stepping down, this node cannot confirm them. */
 export function rejectLeaderReads(core: Core, role: LeaderRole): void {
   const { early, fresh, batches } = role.reads;
   for (const batch of batches) for (const read of batch.reads) completeRead(core, read, undefined);
@@ -151,7 +149,7 @@ export function rejectLeaderReads(core: Core, role: LeaderRole): void {
   for (const read of early) completeRead(core, read, undefined);
 }
 
-/** The leader that these reads were sent to no longer leads. */
+/** Rejects the forwarded reads, since this node no longer follows the leader that got them. */
 export function rejectForwardedReads(core: Core, role: FollowerRole): void {
   for (const context of role.forwardedReads.keys()) {
     core.out.reads.push({ type: 'refused', context });
@@ -160,9 +158,9 @@ export function rejectForwardedReads(core: Core, role: FollowerRole): void {
 }
 
 /**
- * Requests and responses can be lost, so a request is repeated after an election timeout. It keeps
- * its context, and a late response to the first copy counts. Only the newest is repeated, since its
- * response serves all reads.
+ * Requests and responses can be lost, so a request is resent after an election timeout. It keeps
+ * its context, so a late response to the first copy counts. Only the newest request is resent,
+ * since its response serves all earlier reads.
  */
 export function repeatForwardedRead(core: Core, role: FollowerRole): void {
   const { leader, forwardedReads } = role;
@@ -198,9 +196,9 @@ export function handleReadIndexResponse(
 /**
  * Returns the index at which a read can be served under the lease, or undefined without a lease.
  *
- * A follower that answers a round refuses its vote for an election timeout. So no other leader can
- * have been elected while a majority has answered a round that was sent less than an election
- * timeout ago. The time counts from the sending, less a margin.
+ * A follower that acknowledges a round withholds its vote for an election timeout. So no other
+ * leader can have been elected while a quorum has acknowledged a round that was sent less than an
+ * election timeout ago. The lease runs from the time of sending, and is shortened by a margin.
  */
 export function leaseReadIndex(core: Core): LogIndex | undefined {
   const { role } = core;
@@ -215,19 +213,23 @@ export function leaseReadIndex(core: Core): LogIndex | undefined {
 }
 
 /**
- * The tick from which on this follower refuses its vote for an election timeout. It follows the
- * timeout of the last membership in its own log. So its answers count only while that is known to
- * be this leader's, on its disk: with another one it could vote earlier, or after a restart.
+ * Returns the tick from which this follower withholds its vote for an election timeout. The
+ * follower uses the timeout of the last membership in its own log. So its acknowledgements count
+ * only once the leader's membership is known to be durable there: with another membership it could
+ * vote earlier, now or after a restart.
  */
 function promisedTick({ memberships }: Core, role: LeaderRole, id: NodeId): number {
   const progress = role.progress.get(id);
   if (progress === undefined) return -Infinity;
-  // From the first entry of this term on, the follower has no entries of other leaders.
+  // A log that matches through `termStart` has no later entries from other leaders.
   const knows = progress.match >= role.termStart && progress.match >= memberships.index;
   return knows ? progress.ackedRoundTick : -Infinity;
 }
 
-/** The first tick after a message may come at once, so it does not count. */
+/**
+ * Returns the fewest ticks for which a voter withholds its vote. The first tick after a message may
+ * come at once, so it does not count.
+ */
 function leastPromise(core: Core): number {
   const { electionTimeoutMs } = core.membership;
   return electionTimeoutMs === undefined ? shortestPromise(core) : core.options.electionTicks - 1;

@@ -1,6 +1,4 @@
-/**
- * The leader's side of replication: what it sends to each follower, and how it reads the replies.
- */
+/** The leader's side of replication: sends appends and heartbeats, and handles the responses. */
 import { ApplyDelay } from './apply-delay.ts';
 import { matchAdvanced } from './commit.ts';
 import type { Core } from './core.ts';
@@ -24,14 +22,15 @@ import type {
 
 const EMPTY_BATCH: EntryBatch = { entries: [], bytes: 0 };
 
-/** The last batch taken from the log. Followers at the same position get the same one. */
+/** Caches the last batch read from the log, for followers with the same next index. */
 interface SharedBatch {
   from: LogIndex;
   batch: EntryBatch;
 }
 
 /**
- * Sends everything that became due since the last call: one round, and one batch for each follower.
+ * Sends everything that became due since the last call: at most one heartbeat round, and the
+ * pending entries of each follower.
  */
 export function flushLeader(core: Core, role: LeaderRole): void {
   beginReadRound(core, role);
@@ -50,7 +49,7 @@ export function flushLeader(core: Core, role: LeaderRole): void {
     for (const [id, progress] of role.progress) replicate(core, role, id, progress, shared);
   }
   continueTransfer(core, role);
-  // The cluster has removed this leader, and the others have been told of the commit by now.
+  // This leader's removal is committed, and the followers have now been sent the commit index.
   if (role.retiring) giveUpLeadership(core, role);
 }
 
@@ -88,7 +87,7 @@ function replicate(
     if (!sendBatch(core, role, to, progress, shared)) return;
   }
   if (!progress.mayAppend) return;
-  // Nothing to append. A probe still has to find where the logs agree, and a follower needs the
+  // No entries to send. A probe still has to find where the logs match, and a follower needs the
   // commit index.
   if (progress.state.type === 'probe') sendEmpty(core, role, to, progress);
   else if (progress.sentCommit < core.commitIndex) {
@@ -96,7 +95,7 @@ function replicate(
   }
 }
 
-/** Returns false when the entries must be fetched first. */
+/** Returns false if the entries must be fetched first, or a snapshot is needed instead. */
 function sendBatch(
   core: Core,
   role: LeaderRole,
@@ -123,8 +122,8 @@ function sendBatch(
 }
 
 /**
- * Whether entries can be sent from `next` on. Once there is a snapshot, index 1 needs it: a node
- * without data may have missed the founding, and no entry contains that membership.
+ * Whether entries can be sent from `next` on. A follower at index 1 gets the snapshot if there is
+ * one: it may have missed the bootstrap, and no log entry contains the initial membership.
  */
 function canSendFrom(core: Core, next: LogIndex): boolean {
   const needsMembership = next === 1 && core.snapshot !== undefined && core.snapshot.index > 0;
@@ -142,7 +141,7 @@ function fetchFor(core: Core, id: NodeId, progress: Progress): void {
   core.out.fetch.push(progress.fetch);
 }
 
-/** Entries for a follower were fetched from the store; undefined when they are compacted. */
+/** Sends a follower the entries fetched for it. `entries` is undefined if they are compacted. */
 export function handleFollowerFetch(
   core: Core,
   role: LeaderRole,
@@ -151,7 +150,7 @@ export function handleFollowerFetch(
   entries: readonly Entry[] | undefined,
 ): void {
   const progress = role.progress.get(id);
-  // The request was made in an earlier leadership.
+  // Ignore a fetch that this node requested in an earlier term as leader.
   if (progress?.fetch === undefined || progress.fetch.from !== request.from) return;
   progress.fetch = undefined;
   role.replicationDue = true;
@@ -167,7 +166,7 @@ export function handleFollowerFetch(
     sendAppend(core, role, id, progress, toppedUp(core, entries));
 }
 
-/** Adds the following entries from memory, since a probe costs a round trip and should be full. */
+/** Fills the batch with the following entries from memory, since a probe costs a round trip. */
 function toppedUp(core: Core, fetched: readonly Entry[]): EntryBatch {
   const { log, options } = core;
   const batch = batchOf(fetched);
@@ -222,7 +221,7 @@ export function handleAppendResponse(core: Core, role: LeaderRole, message: Appe
   noteReply(core, role, progress, message.round);
   progress.applyDelay.note(message.applied, core.commitIndex, core.tickCount);
   const { result, unobserved = false } = message;
-  // The last commit may still be held back, and now something waits for it.
+  // A commit notification may still be deferred, and now the follower waits for it: resend it.
   if (progress.isUnobserved && !unobserved) progress.sentCommit = NO_INDEX;
   progress.isUnobserved = unobserved;
   switch (result.type) {
@@ -252,7 +251,7 @@ export function handleHeartbeatResponse(
   const { state } = progress;
   switch (state.type) {
     case 'probe':
-      // The follower answers, but the probe or its reply may be lost.
+      // The follower is alive, but the probe or its response may be lost: allow another probe.
       state.waiting = false;
       role.replicationDue = true;
       return;
@@ -266,7 +265,7 @@ export function handleHeartbeatResponse(
   }
 }
 
-/** Sends an empty append when confirmations are missing, to find out what has arrived. */
+/** Sends an empty append when acknowledgements are overdue, to find out what has arrived. */
 function nudge(core: Core, role: LeaderRole, to: NodeId, progress: Progress): void {
   if (!progress.stalled(core.tickCount, core.options.heartbeatTicks)) return;
   progress.lastAdvanceTick = core.tickCount;
@@ -274,13 +273,13 @@ function nudge(core: Core, role: LeaderRole, to: NodeId, progress: Progress): vo
 }
 
 /**
- * Messages in flight are lost. The leader continues from the confirmed index once the follower
- * answers again.
+ * Treats the messages in flight as lost. The leader resumes from the match index once the follower
+ * responds again.
  */
 export function handleUnreachable(core: Core, role: LeaderRole, id: NodeId): void {
   const progress = role.progress.get(id);
   if (progress === undefined) return;
-  // It may have been restarted, and applies its log again.
+  // The follower may have restarted, and would then be replaying its log.
   progress.applyDelay = new ApplyDelay();
   const { state } = progress;
   switch (state.type) {

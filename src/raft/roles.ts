@@ -11,13 +11,13 @@ export interface FollowerRole {
   /** The leader has asked this node to take over; it waits until its log is durable. */
   campaignWhenDurable: boolean;
   /**
-   * For how many ticks nothing has come in which the leader may tell how much is committed, which
-   * may be far beyond this node's log. Infinity once it has told.
+   * Ticks spent waiting for the leader's commit index, which may be far beyond this node's log.
+   * Reset by each part of a long message. Infinity once an append has brought the commit index.
    */
   ticksWithoutCommit: number;
   /** The index that this node last acknowledged to this leader. */
   acknowledged: LogIndex | undefined;
-  /** Reads sent to the leader: their context, and the tick in which they were sent. */
+  /** Pending reads forwarded to the leader, oldest first: context to the tick of sending. */
   readonly forwardedReads: Map<number, number>;
 }
 
@@ -38,7 +38,7 @@ export interface ReadOrigin {
 }
 
 /**
- * Reads that came before `round` began. They are confirmed once a majority has replied to that
+ * Reads that arrived before `round` began. They are confirmed once a quorum has acknowledged that
  * round.
  */
 export interface ReadBatch {
@@ -48,11 +48,11 @@ export interface ReadBatch {
 }
 
 export interface LeaderReads {
-  /** Reads that came before an entry of this term was committed. */
+  /** Reads that wait for the first commit of this term. */
   early: ReadOrigin[];
   /** Reads that wait for the next round. */
   fresh: ReadOrigin[];
-  /** The oldest round comes first. */
+  /** Reads that wait for a quorum. Invariant: in ascending order of round. */
   batches: ReadBatch[];
 }
 
@@ -64,29 +64,37 @@ export interface Transfer {
 
 export interface LeaderRole {
   readonly type: 'leader';
-  /** Index of the no-op this term began with. */
+  /**
+   * The index of the no-op that started this term. Invariant: entries from here on have this term.
+   */
   readonly termStart: LogIndex;
-  /** All other members, learners included. */
+  /** Invariant: has exactly the other members, learners included. */
   readonly progress: Map<NodeId, Progress>;
   readonly rounds: RoundClock;
   readonly responseOrder: ResponseOrder;
   /**
-   * Whom to tell of a new round that no message has announced yet. Reads need the answers of a
-   * majority only.
+   * Which followers must be sent the heartbeat of a new round at once. For reads, the responses of
+   * a majority are enough.
    */
   announceRoundTo: 'nobody' | 'majority' | 'all';
   lastHeartbeatTick: number;
-  /** There may be something to send to a follower. */
+  /** Whether there may be something to send to a follower. */
   replicationDue: boolean;
-  /** Bytes of this leadership's uncommitted entries. */
+  /** Invariant: the total data size of the uncommitted entries after `termStart`. */
   uncommittedBytes: number;
   readonly reads: LeaderReads;
   transfer: Transfer | undefined;
-  /** A follower was told to campaign at once, so the others' promise to wait no longer helps. */
+  /**
+   * Set once a `timeoutNowRequest` was sent, and never reset in this term. Followers then vote
+   * despite their promise to wait, so lease reads are unsafe.
+   */
   leaseVoid: boolean;
   /** The commit index at the last heartbeat. A learner that holds it has caught up. */
   catchUpMark: LogIndex;
-  /** A committed change has removed this leader. It leads until the others have been told. */
+  /**
+   * Whether a committed change has removed this leader from the voters. It steps down once it has
+   * sent the commit index to the followers.
+   */
   retiring: boolean;
 }
 

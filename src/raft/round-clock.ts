@@ -1,4 +1,4 @@
-/** Counts the leader's broadcasts and remembers when each round began. */
+/** Numbers the leader's heartbeat rounds, and records the tick in which each began. */
 
 interface TickRounds {
   readonly tick: number;
@@ -9,7 +9,7 @@ export class RoundClock {
   #round = 0;
   /** One item for each tick in which a round began, oldest first. */
   #begun: TickRounds[] = [];
-  /** For how long it remembers when a round began. */
+  /** How many ticks the start of a round is remembered. */
   memoryTicks: number;
 
   constructor(memoryTicks: number) {

@@ -5,7 +5,7 @@ import { becomeFollower } from './transitions.ts';
 import type { LogIndex, NodeId, SnapshotChunkRequest, SnapshotMeta } from './types.ts';
 import { waitForCommit } from './yielding.ts';
 
-/** From this term's leader. The node stages the chunk and then calls `handleChunkStaged`. */
+/** Handles a chunk from the current leader. The node stages it, then calls `handleChunkStaged`. */
 export function handleSnapshotChunk(core: Core, message: SnapshotChunkRequest): void {
   core.heardFromLeader();
   waitForCommit(core);
@@ -22,8 +22,9 @@ export function handleSnapshotChunk(core: Core, message: SnapshotChunkRequest): 
 }
 
 /**
- * The last chunk makes a snapshot the store's current one. Until that is done no entries are
- * written, because they would follow a log that the store may have dropped already.
+ * Outputs the last chunk once the log is idle. That chunk makes the snapshot the store's current
+ * one. Until then no entries are written, because they would follow a log that the store may have
+ * dropped already.
  */
 export function handOutLastChunk(core: Core): void {
   const { lastChunk } = core;
@@ -36,7 +37,7 @@ export function handOutLastChunk(core: Core): void {
   }
 }
 
-/** Answers a deposed leader with the present term. */
+/** Sends the current term to a deposed leader. */
 export function rejectSnapshotChunk(core: Core, message: SnapshotChunkRequest): void {
   respondToChunk(core, message.from, message.snapshot.index, 0, false);
 }
@@ -48,8 +49,7 @@ function respondToChunk(
   nextOffset: number,
   installed: boolean,
 ): void {
-  // `installed` says that this node holds the log up to the snapshot, so it waits for the writes
-  // under way.
+  // `installed` acknowledges the log up to the snapshot, so the response waits for pending writes.
   core.out.sendAfterPersist.push({
     type: 'snapshotChunkResponse',
     from: core.id,
@@ -72,12 +72,12 @@ export function handleChunkStaged(
   respondToChunk(core, chunk.from, index, result.nextOffset, index <= core.commitIndex);
 }
 
-/** Adopts a durable snapshot that is newer than everything known to be committed here. */
+/** Installs a durable snapshot whose index is beyond this node's commit index. */
 function install(core: Core, snapshot: SnapshotMeta): void {
   const { log, memberships, role } = core;
   const keepsSuffix = log.matches(snapshot.index, snapshot.term);
   if (role.type === 'leader') {
-    // An earlier leader committed it; this node was elected since, so its log holds the entry.
+    // An earlier leader sent the snapshot. This node was elected since, so it has its last entry.
     invariant(keepsSuffix, 'a leader holds everything committed', snapshot.index);
     return;
   }
@@ -93,7 +93,7 @@ function install(core: Core, snapshot: SnapshotMeta): void {
   core.out.restore = snapshot;
 }
 
-/** This node's own snapshot has become durable. */
+/** Called when this node's own snapshot has become durable. */
 export function handleSnapshotSaved(core: Core, snapshot: SnapshotMeta): void {
   invariant(snapshot.index <= core.appliedIndex, 'a snapshot shows what was applied', {
     index: snapshot.index,
@@ -103,7 +103,7 @@ export function handleSnapshotSaved(core: Core, snapshot: SnapshotMeta): void {
   core.snapshot = snapshot;
 }
 
-/** Never beyond the snapshot, which replaces the dropped entries. */
+/** Compacts the log through `index`, but never beyond the newest durable snapshot. */
 export function compact(core: Core, index: LogIndex): void {
   const limit = core.snapshot?.index ?? 0;
   const through = index < limit ? index : (limit as LogIndex);

@@ -1,4 +1,4 @@
-/** Sends a snapshot to a follower that needs entries which the log no longer has (section 7). */
+/** Sends a snapshot to a follower that needs compacted entries (section 7). */
 import { invariant } from '../base/index.ts';
 import { matchAdvanced } from './commit.ts';
 import type { Core } from './core.ts';
@@ -7,9 +7,7 @@ import { noteReply } from './reads.ts';
 import type { LeaderRole } from './roles.ts';
 import type { NodeId, SnapshotChunkResponse, SnapshotReadRequest } from './types.ts';
 
-/**
- * Begins with the first chunk. A follower that has part of the snapshot answers where to continue.
- */
+/** Starts at offset 0. A follower that has part of the snapshot returns the offset to resume at. */
 export function startSnapshot(core: Core, to: NodeId, progress: Progress): void {
   const { snapshot } = core;
   invariant(snapshot !== undefined, 'a compacted log has a snapshot', core.log.firstIndex);
@@ -17,7 +15,7 @@ export function startSnapshot(core: Core, to: NodeId, progress: Progress): void 
   requestSnapshotChunk(core, to, progress);
 }
 
-/** One chunk at a time, and none to a follower that does not answer. */
+/** Requests the next chunk: one at a time, and none for an unresponsive follower. */
 export function requestSnapshotChunk(core: Core, to: NodeId, progress: Progress): void {
   const { state } = progress;
   if (state.type !== 'snapshot' || state.step !== 'idle') return;

@@ -1,4 +1,4 @@
-/** The state of a node at one moment. */
+/** Derives `RaftStatus` and other read-only views from the core. */
 import type { Core } from './core.ts';
 import { NO_INDEX } from './entry.ts';
 import type { LogIndex, NodeId } from './types.ts';
@@ -24,12 +24,12 @@ function progressOf(core: Core): Record<NodeId, FollowerStatus> {
   return Object.fromEntries(entries);
 }
 
-/** 0 without a snapshot. */
+/** Returns 0 without a snapshot. */
 export function snapshotIndexOf({ snapshot }: Core): LogIndex {
   return snapshot?.index ?? NO_INDEX;
 }
 
-/** The node to which this leader is handing leadership. */
+/** Returns the target of the leadership transfer in progress, if any. */
 export function transferTargetOf({ role }: Core): NodeId | undefined {
   return role.type === 'leader' ? role.transfer?.to : undefined;
 }

@@ -7,7 +7,7 @@ import { logIndex } from './entry.ts';
 import type { LogIndex, Term, TermRun } from './types.ts';
 
 export class TermRuns {
-  /** Ascending in both fields; the first run begins at the base. Never empty. */
+  /** Invariant: never empty, and ascending in both fields. The first run starts at the base. */
   #runs: TermRun[];
   #lastIndex: LogIndex;
 
@@ -54,7 +54,7 @@ export class TermRuns {
     return this.#runs[this.#runOf(index)]!.term;
   }
 
-  /** The log now ends at `index`, whose entry has `term`. */
+  /** Extends the log to `index`, whose entry has `term`. */
   append(index: LogIndex, term: Term): void {
     invariant(index > this.#lastIndex && term >= this.lastTerm, 'terms never fall along the log', {
       index,
@@ -73,7 +73,7 @@ export class TermRuns {
     this.#lastIndex = logIndex(Math.min(this.#lastIndex, index - 1));
   }
 
-  /** Forgets everything before `index`, which becomes the base. */
+  /** Drops everything before `index`, which becomes the base. */
   compactTo(index: LogIndex): void {
     if (index <= this.baseIndex) return;
     const term = this.termAt(index);
@@ -88,8 +88,9 @@ export class TermRuns {
   }
 
   /**
-   * The last index at or before `index` whose term is at most `term`. Another log that has `term`
-   * at `index` can agree with this one up to there at most (section 5.3). Never before the base.
+   * Returns the last index at or before `index` whose term is at most `term`, but at least the
+   * base. Another log that has `term` at `index` can match this one up to there at most (section
+   * 5.3).
    */
   lastAtMost(index: LogIndex, term: Term): LogIndex {
     if (index <= this.baseIndex) return this.baseIndex;

@@ -44,14 +44,14 @@ export function ticksUntilDue(core: Core): number {
   if (core.handover !== undefined) return 1;
   if (role.type === 'leader') return leaderTicksUntilDue(core, role);
   if (role.type === 'follower' && role.forwardedReads.size > 0) return 1;
-  // It may campaign before its election timeout: see `isAlone`.
+  // The only voter may campaign before its election timeout: see `isAlone`.
   if (isOnlyVoter(core)) return 1;
   return Math.max(1, core.electionTimeout - core.electionElapsed);
 }
 
 /**
  * Whether this node is the only voter and may campaign at once. The leader that made it the only
- * voter may still answer reads under a lease. So it waits if it has just heard from a leader, and
+ * voter may still serve lease reads. So the node waits if it has just heard from a leader, and
  * after a restart unless its last vote was for itself.
  */
 function isAlone(core: Core): boolean {
@@ -66,8 +66,8 @@ function isOnlyVoter({ id, membership }: Core): boolean {
 }
 
 /**
- * A node that does not campaign, such as a learner, only forgets a leader that it no longer hears.
- * It may be cut off or removed, and its clients need to know.
+ * Handles the election timeout of a node that does not campaign, such as a learner: it forgets its
+ * leader. The node may be partitioned or removed, and its clients need to know.
  */
 function waitOn(core: Core): void {
   core.resetElectionTimer();

@@ -1,11 +1,12 @@
 /**
- * What leases rest on while the membership names no election timeout, as at the first two levels.
- * Nodes may then have different ones, so each tells for how long it refuses its vote.
+ * Keeps leases safe while the membership sets no election timeout, as at cluster levels 1 and 2.
+ * Nodes may then have different timeouts, so each announces its promise: how long it withholds its
+ * vote after it last heard from a leader.
  */
 import type { RaftOptions } from './contract.ts';
 import type { Membership } from './types.ts';
 
-/** Fits `Core`. */
+/** The part of `Core` that this module reads. */
 interface Voter {
   readonly options: RaftOptions;
   readonly membership: Membership;
@@ -13,8 +14,8 @@ interface Voter {
 }
 
 /**
- * The shortest promise of any voter counts for all, because any of them may be restarted with that
- * setting, and does not know its former one then.
+ * Returns the shortest promise of any voter, in ticks. It applies to all voters, because any of
+ * them may restart with that setting, and would not know its former one.
  */
 export function shortestPromise({ options, membership }: Voter): number {
   const { electionTicks, announcedPromises } = options;
@@ -27,8 +28,8 @@ export function shortestPromise({ options, membership }: Voter): number {
 }
 
 /**
- * Before its restart this node may have promised as much as any other node does, under other
- * settings.
+ * Whether a restarted node must still withhold its vote. Under its former settings, it may have
+ * promised as long a wait as any peer does.
  */
 export function isBoundByFormerSettings({ options, membership, tickCount }: Voter): boolean {
   if (options.isRestarted !== true || membership.electionTimeoutMs !== undefined) return false;

@@ -1,4 +1,4 @@
-/** Hands leadership to a chosen follower (thesis 3.10). */
+/** Leadership transfer (thesis 3.10). */
 import type { Core } from './core.ts';
 import type { Progress } from './progress.ts';
 import type { LeaderRole } from './roles.ts';
@@ -16,15 +16,15 @@ export function startTransfer(core: Core, to: NodeId): TransferResult {
   return { type: 'started' };
 }
 
-/** The target holds the whole log, and has not been told to campaign yet. */
+/** Whether the target holds the whole log, and has not been sent a `timeoutNowRequest` yet. */
 export function isTransferReady({ log }: Core, { transfer, progress }: LeaderRole): boolean {
   if (transfer === undefined || transfer.timeoutNowSent) return false;
   return progress.get(transfer.to)?.match === log.lastIndex;
 }
 
 /**
- * Tells the target to campaign once it holds the whole log. This happens when output is taken: a
- * commit among the last inputs may have added the final step of a membership change to the log.
+ * Sends `timeoutNowRequest` once the target holds the whole log. This runs in `takeOutput`, since a
+ * commit among the last inputs may have appended the final step of a membership change.
  */
 export function continueTransfer(core: Core, role: LeaderRole): void {
   const { transfer } = role;
@@ -34,7 +34,7 @@ export function continueTransfer(core: Core, role: LeaderRole): void {
 }
 
 export function sendTimeoutNow(core: Core, role: LeaderRole, to: NodeId): void {
-  // Followers vote for the target despite their promise to wait, so there is no lease from here on.
+  // Followers vote for the target despite their promise to wait, so the lease ends here.
   role.leaseVoid = true;
   const informed = core.machineIndex !== undefined;
   core.out.sendNow.push({
@@ -46,7 +46,7 @@ export function sendTimeoutNow(core: Core, role: LeaderRole, to: NodeId): void {
   });
 }
 
-/** A transfer that takes longer than an election timeout has failed, and this leader continues. */
+/** Aborts a transfer after an election timeout, or if its target is no longer a voter. */
 export function expireTransfer(core: Core, role: LeaderRole): void {
   const { transfer } = role;
   if (transfer === undefined) return;
@@ -61,7 +61,7 @@ function abortTransfer(core: Core, role: LeaderRole): void {
   core.out.events.push({ type: 'transferEnded', to: transfer.to, completed: false });
 }
 
-/** The leader steps down. The next leader shows whether the transfer succeeded. */
+/** Called when the leader steps down. The transfer succeeds if its target is the next leader. */
 export function leaveTransfer(core: Core, role: LeaderRole): void {
   if (role.transfer === undefined) return;
   core.handover = { to: role.transfer.to, startTick: core.tickCount };
@@ -75,7 +75,7 @@ export function settleHandover(core: Core): void {
   core.out.events.push({ type: 'transferEnded', to: handover.to, completed });
 }
 
-/** No leader was elected for a long time after this one stepped down. */
+/** Reports a transfer as failed if no leader is known two election timeouts after stepping down. */
 export function expireHandover(core: Core): void {
   const { handover } = core;
   if (handover === undefined) return;
@@ -84,9 +84,7 @@ export function expireHandover(core: Core): void {
   core.out.events.push({ type: 'transferEnded', to: handover.to, completed: false });
 }
 
-/**
- * The voter to take over: one that answers, and serves calls soonest. Undefined if none answers.
- */
+/** Returns the responsive voter that could serve calls soonest, or undefined if there is none. */
 export function bestSuccessor(core: Core, role: LeaderRole): NodeId | undefined {
   let best: NodeId | undefined;
   for (const id of core.membership.voters) {
@@ -101,7 +99,7 @@ export function bestSuccessor(core: Core, role: LeaderRole): NodeId | undefined 
 function isSooner(core: Core, one: Progress, other: Progress): boolean {
   const late = isLate(core, one.applyDelay);
   if (late !== isLate(core, other.applyDelay)) return !late;
-  // If two still apply their logs, the one with less to apply is better.
+  // If both lag, prefer the one with the higher applied index.
   if (late) return (one.applyDelay.applied ?? 0) > (other.applyDelay.applied ?? 0);
   const isSteady = one.state.type === 'replicate';
   if (isSteady !== (other.state.type === 'replicate')) return isSteady;
@@ -109,8 +107,9 @@ function isSooner(core: Core, one: Progress, other: Progress): boolean {
 }
 
 /**
- * Whether this node was elected for its log alone: it still applies that, and a voter that is up to
- * date can take over soon. Until then it takes no commands, since it could not answer them.
+ * Whether this node is an interim leader: it was elected for its log, but is still applying it, and
+ * an up-to-date voter can take over soon. It rejects commands, since it could not return their
+ * results.
  */
 export function isInterim(core: Core, role: LeaderRole): boolean {
   if (!isBehind(core)) return false;
@@ -118,12 +117,12 @@ export function isInterim(core: Core, role: LeaderRole): boolean {
   return successor !== undefined && !isLate(core, role.progress.get(successor)!.applyDelay);
 }
 
-/** An interim leader hands over once another voter has applied all that was committed before. */
+/** Transfers an interim leadership once the successor has applied all earlier terms' entries. */
 export function endInterim(core: Core, role: LeaderRole): void {
   if (role.transfer !== undefined || !isInterim(core, role)) return;
   const successor = bestSuccessor(core, role)!;
   const { applyDelay, match } = role.progress.get(successor)!;
-  // Release 0.2.0 does not tell what it has applied.
+  // Nodes of release 0.2.0 do not report their applied index.
   const { applied = match } = applyDelay;
   if (applied >= role.termStart) startTransfer(core, successor);
 }

@@ -1,4 +1,4 @@
-/** Changes from one role to the next, with everything that ends with the old role. */
+/** Role transitions, including the cleanup of the old role. */
 import { invariant } from '../base/index.ts';
 import type { Core } from './core.ts';
 import { newTally } from './quorum.ts';
@@ -8,7 +8,10 @@ import { followerRole } from './roles.ts';
 import { leaveTransfer, settleHandover } from './transfer.ts';
 import type { NodeId, Term } from './types.ts';
 
-/** Answers the requests that only the present role can answer. The term has changed already. */
+/**
+ * Rejects the reads that are pending in the current role, and records an open transfer. Any change
+ * of term has happened already.
+ */
 function leaveRole(core: Core): void {
   const { role } = core;
   switch (role.type) {
@@ -46,7 +49,7 @@ export function becomeFollower(core: Core, term: Term, leader: NodeId | undefine
   settleHandover(core);
 }
 
-/** Asks whether an election could be won (thesis 9.6). Neither term nor vote change. */
+/** Starts the pre-vote phase (thesis 9.6). Neither term nor vote changes. */
 export function becomePreCandidate(core: Core): PreCandidateRole {
   leaveRole(core);
   const role: PreCandidateRole = { type: 'preCandidate', votes: newTally() };

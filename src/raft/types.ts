@@ -5,14 +5,14 @@ export type Term = Brand<number, 'Term'>;
 /** Position in the log, from 1; 0 is "before the first entry". */
 export type LogIndex = Brand<number, 'LogIndex'>;
 export type NodeId = Brand<string, 'NodeId'>;
-/** Names one durable write; tokens grow by one and complete in order. */
+/** Identifies one durable write. Tokens are consecutive, and writes complete in token order. */
 export type PersistToken = Brand<number, 'PersistToken'>;
 
 /**
  * - `command`: bytes for the state machine.
  * - `noop`: the entry a new leader appends so that its term can commit (paper section 8). With data
- *   it marks a place in the log: see `Raft.mark`.
- * - `membership`: an encoded `Membership`, in force as soon as it is in the log (section 6).
+ *   it can also mark a position in the log: see `Raft.mark`.
+ * - `membership`: an encoded `Membership`, active as soon as it is in the log (section 6).
  */
 export type EntryType = 'command' | 'noop' | 'membership';
 
@@ -22,7 +22,9 @@ export interface Entry {
   /** Cluster time in ms, stamped by the leader; never below that of the entry before it. */
   readonly time: number;
   readonly type: EntryType;
-  /** Once the entry is encoded, a view of its record. The buffer it came in can then be freed. */
+  /**
+   * Once the entry is encoded, a view into its record, so that the original buffer can be freed.
+   */
   data: Uint8Array;
   /**
    * The same view as `data` once the entry codec has encoded the entry, with its checksum. So an
@@ -36,13 +38,11 @@ export interface Entry {
 export interface Member {
   /** Where peers and clients reach it, `host:port`. The core does not interpret it. */
   readonly address: string;
-  /**
-   * The id of the member's store; '' until it is known. A node with another one has lost its disk.
-   */
+  /** The id of the member's store; '' until known. A node with another id has lost its disk. */
   readonly storeId: string;
   /**
-   * The member is about to lose its store. Though promotable it stays a learner until it has
-   * another.
+   * The member's store is about to be replaced. Even if promotable, it stays a learner until it has
+   * a new store.
    */
   readonly standsDown?: boolean;
 }
@@ -50,7 +50,7 @@ export interface Member {
 /**
  * The voters and learners (paper section 6). `outgoing` is empty except during joint consensus,
  * when every decision needs a majority of `voters` and another of `outgoing`. Lists are sorted and
- * without repeats. A node may be in `learners` and `outgoing` at once: it stops voting when the
+ * without duplicates. A node may be in `learners` and `outgoing` at once: it stops voting when the
  * joint phase ends.
  */
 export interface Membership {
@@ -59,17 +59,17 @@ export interface Membership {
   readonly voters: readonly NodeId[];
   readonly outgoing: readonly NodeId[];
   readonly learners: readonly NodeId[];
-  /** Learners that the leader makes voters by itself once they have caught up. */
+  /** Learners that the leader promotes automatically once they catch up. A subset of `learners`. */
   readonly promotable: readonly NodeId[];
   /** Every node in the lists above, and no others. */
   readonly members: Readonly<Record<NodeId, Member>>;
-  /** The cluster's level (its version: see docs/upgrades.md). It never falls. Absent: level 1. */
+  /** The cluster's level, or version (see docs/upgrades.md). Never decreases. Absent: level 1. */
   readonly level?: number;
-  /** The version of the state machine in force. It never falls. Absent: 1. */
+  /** The active version of the state machine. Never decreases. Absent: 1. */
   readonly machineVersion?: number;
   /**
-   * The election timeout of all members, on which leases rest. Whole ms. Absent: each node has its
-   * own, as at the first two levels.
+   * The election timeout of all members, in whole ms. Leases depend on it. Absent: each node has
+   * its own, as at levels 1 and 2.
    */
   readonly electionTimeoutMs?: number;
 }
@@ -81,7 +81,7 @@ export interface Metadata {
 }
 
 /**
- * The position of a snapshot in the log. The snapshot at index 0 contains only the founding
+ * The position of a snapshot in the log. The snapshot at index 0 contains only the initial
  * membership.
  */
 export interface SnapshotMeta {
@@ -89,7 +89,7 @@ export interface SnapshotMeta {
   readonly term: Term;
   /** Cluster time of the entry at `index`. */
   readonly time: number;
-  /** The membership in force at `index`. */
+  /** The membership that is active at `index`. */
   readonly membership: Membership;
 }
 
@@ -129,7 +129,7 @@ export interface PreVoteRequest extends MessageBase {
   readonly type: 'preVoteRequest';
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
-  /** The sender still applies its log, so another node should lead if one can. Absent: false. */
+  /** The sender is still applying its log, so another node should lead if it can. Absent: false. */
   readonly behind?: boolean;
 }
 /** `term` is the requested term if the pre-vote is granted, otherwise the voter's own. */
@@ -150,8 +150,8 @@ export interface VoteResponse extends MessageBase {
   readonly granted: boolean;
 }
 /**
- * AppendEntries (section 5.3). `round` counts the leader's broadcasts, and the reply returns it.
- * ReadIndex, leases and check-quorum use it to know which replies came after which event.
+ * AppendEntries (section 5.3). `round` numbers the leader's broadcasts, and the response echoes it.
+ * ReadIndex, leases and check-quorum use it to know which responses came after which event.
  */
 export interface AppendRequest extends MessageBase {
   readonly type: 'appendRequest';
@@ -161,15 +161,15 @@ export interface AppendRequest extends MessageBase {
   readonly commit: LogIndex;
   readonly entries: readonly Entry[];
   /**
-   * The message only announces `commit`, to a follower that is `unobserved`. So it may wait some ms
-   * for the next append, which then takes its place. Not transmitted.
+   * The message only announces `commit`, to a follower that is `unobserved`. So it may be deferred
+   * for some ms, and the next append then replaces it. Not transmitted.
    */
   readonly mayWait?: boolean;
 }
 export interface AppendResponse extends MessageBase {
   readonly type: 'appendResponse';
   readonly round: number;
-  /** `prevIndex` of the request that this answers. */
+  /** The `prevIndex` of the request. */
   readonly prevIndex: LogIndex;
   /**
    * `accepted`: everything up to `matchIndex` is durable and equals the leader's log.
@@ -179,7 +179,7 @@ export interface AppendResponse extends MessageBase {
   readonly result:
     | { readonly type: 'accepted'; readonly matchIndex: LogIndex }
     | { readonly type: 'rejected'; readonly hintIndex: LogIndex; readonly hintTerm: Term };
-  /** How far the sender has applied its log. Absent: not known, as from release 0.2.0. */
+  /** The sender's applied index. Absent: unknown, as in messages of release 0.2.0. */
   readonly applied?: LogIndex;
   /** No watch or call on the sender waits for commits. Only transmitted together with `applied`. */
   readonly unobserved?: boolean;
@@ -188,11 +188,11 @@ export interface AppendResponse extends MessageBase {
 export interface HeartbeatRequest extends MessageBase {
   readonly type: 'heartbeatRequest';
   readonly round: number;
-  /** At most the index that this follower is known to hold. */
+  /** The leader's commit index, capped at this follower's match index. */
   readonly commit: LogIndex;
   /**
-   * Others are asked at once, and their answers are enough. So this message may wait some ms for
-   * the next one, which then takes its place. Not transmitted.
+   * Enough other followers for a quorum get this round at once. So this message may be deferred for
+   * some ms, and the next heartbeat then replaces it. Not transmitted.
    */
   readonly mayWait?: boolean;
 }
@@ -213,17 +213,17 @@ export interface SnapshotChunkRequest extends MessageBase {
 export interface SnapshotChunkResponse extends MessageBase {
   readonly type: 'snapshotChunkResponse';
   readonly snapshotIndex: LogIndex;
-  /** Where to continue. A receiver that already holds part of this snapshot asks for the rest. */
+  /** The offset to resume at. A receiver that has part of this snapshot asks for the rest. */
   readonly nextOffset: number;
   /** The snapshot, or a newer one, is durable and in use on the receiver. */
   readonly installed: boolean;
 }
-/** Tells the target of a transfer to campaign at once (thesis 3.10). */
+/** Asks the target of a leadership transfer to campaign at once (thesis 3.10). */
 export interface TimeoutNowRequest extends MessageBase {
   readonly type: 'timeoutNowRequest';
   /**
-   * The leader knows how far its followers have applied their logs, and has chosen the best.
-   * Absent: false, as from release 0.2.0.
+   * The leader knows the applied indexes of its followers, and has chosen the best successor.
+   * Absent: false, as in messages of release 0.2.0.
    */
   readonly informed?: boolean;
 }
@@ -237,7 +237,7 @@ export interface ReadIndexRequest extends MessageBase {
 export interface ReadIndexResponse extends MessageBase {
   readonly type: 'readIndexResponse';
   readonly context: number;
-  /** Undefined when refused: ask again later, or another node. */
+  /** Undefined if the read was rejected: retry later, or on another node. */
   readonly index: LogIndex | undefined;
 }
 
@@ -272,7 +272,7 @@ export interface PersistRequest {
   readonly compactThrough: LogIndex | undefined;
 }
 
-/** Entries that the core needs from the store; answered by `entriesFetched`. */
+/** A request for entries from the store. `Raft.entriesFetched` completes it. */
 export interface FetchRequest {
   /** What needs the entries: the state machine, or a follower that is far behind. */
   readonly purpose: { readonly type: 'apply' } | { readonly type: 'follower'; readonly id: NodeId };
@@ -282,7 +282,7 @@ export interface FetchRequest {
   readonly maxBytes: number;
 }
 
-/** The leader needs this part of its newest snapshot sent as a `snapshotChunkRequest`. */
+/** Asks the node to read this chunk of a snapshot, and to send it as a `snapshotChunkRequest`. */
 export interface SnapshotReadRequest {
   readonly to: NodeId;
   readonly term: Term;
@@ -293,7 +293,7 @@ export interface SnapshotReadRequest {
 export type ReadResult =
   /** The read may be served once everything up to `index` is applied. */
   | { readonly type: 'ready'; readonly context: number; readonly index: LogIndex }
-  /** Will never be confirmed under this context: start again. */
+  /** The read will never be confirmed under this context: retry it. */
   | { readonly type: 'refused'; readonly context: number };
 
 export type RaftEvent =

@@ -1,6 +1,6 @@
 /**
- * A node that still applies its log leaves it to others to lead. As the leader it would answer
- * nobody before that is done, which may take much longer than another election.
+ * A node that is still applying its log yields: it lets another node lead. As the leader it could
+ * serve no call until it had caught up, which may take much longer than another election.
  */
 import { ApplyDelay } from './apply-delay.ts';
 import type { Core } from './core.ts';
@@ -8,49 +8,49 @@ import { logIndex } from './entry.ts';
 import type { LogIndex, PreVoteRequest } from './types.ts';
 
 /**
- * So many election timeouts after the last leader was heard, nodes that still apply their logs are
- * candidates like all others. Each of the others has campaigned at least once by then.
+ * Nodes stop yielding this many election timeouts after they last heard from a leader. Every
+ * up-to-date node has campaigned at least once by then.
  */
 const YIELDING_TIMEOUTS = 3;
-/** A node whose log is needed campaigns after so many ticks, unless another one is elected. */
+/** A node whose log is needed campaigns after this many ticks, unless another node is elected. */
 const NEEDED_TICKS = 3;
 /**
- * A leader tells a connected node within so many election timeouts how much is committed. It tells
- * nothing to a node that only missed some heartbeats while nothing was written.
+ * How many election timeouts a follower waits for the leader's commit index. A connected node gets
+ * it within that time, unless it only missed some heartbeats while nothing was written.
  */
 const COMMIT_WAIT_TIMEOUTS = 3;
 
-/** To be called with each tick. */
+/** Samples the lag of the state machine. Must be called on every tick. */
 export function noteApplied(core: Core): void {
   const { commitIndex, heardCommit, log } = core;
-  // Nobody can tell which of the last entries in the store are committed.
+  // After a restart it is unknown which recovered entries are committed, so assume all are.
   const committed = logIndex(Math.max(commitIndex, heardCommit, log.inheritedIndex));
   core.applyDelay.note(core.machineIndex, committed, core.tickCount);
 }
 
-/** The leader has told how much is committed. */
+/** Records the commit index of an append from the leader. */
 export function noteCommit(core: Core, commit: LogIndex): void {
   const { role, machineIndex } = core;
   if (commit > core.heardCommit) core.heardCommit = commit;
   if (role.type !== 'follower' || role.ticksWithoutCommit === Infinity) return;
   role.ticksWithoutCommit = Infinity;
-  // While it heard no leader, this node could not know that it was behind.
+  // Without a leader, this node could not know that it lagged: discard the measurement.
   if (machineIndex !== undefined && machineIndex < commit) core.applyDelay = new ApplyDelay();
 }
 
-/** Part of a long message has come from the leader, which tells how much is committed later. */
+/** Restarts the wait for the leader's commit index, which follows the long message in transit. */
 export function waitForCommit({ role }: Core): void {
   if (role.type === 'follower' && role.ticksWithoutCommit < Infinity) role.ticksWithoutCommit = 0;
 }
 
-/** Whether a state machine lacks what was committed an election timeout ago. */
+/** Whether a state machine lacks entries that were committed an election timeout ago. */
 export function isLate(core: Core, delay: ApplyDelay): boolean {
   return delay.ticks(core.tickCount) > core.options.electionTicks;
 }
 
 /**
- * Whether this node still applies its log, and takes longer than an election would. A leader that
- * has answered calls in its term may be busy with a long command, as the others are then.
+ * Whether this node's state machine lags by more than an election timeout. A leader that has
+ * applied an entry of its own term is exempt: a slow command delays the other nodes as well.
  */
 export function isBehind(core: Core): boolean {
   const { machineIndex, role } = core;
@@ -59,7 +59,7 @@ export function isBehind(core: Core): boolean {
   return isLate(core, core.applyDelay);
 }
 
-/** Whether this node cannot answer calls as well as others: see `Raft.isBehind`. */
+/** Whether this node would serve calls later than an up-to-date one: see `Raft.isBehind`. */
 export function lacksEntries(core: Core): boolean {
   const { role, options } = core;
   if (role.type !== 'follower' || role.leader === undefined) return isBehind(core);
@@ -71,24 +71,25 @@ function othersMayLead({ sinceLeader, options }: Core): boolean {
 }
 
 /**
- * Whether this node does not campaign yet. After a restart of the whole cluster, no leader tells
- * what is committed. So all nodes are behind, and none yields.
+ * Whether this node postpones its campaign because it lags. After a restart of the whole cluster,
+ * no node has heard from a leader. All nodes then lag, and none yields.
  */
 export function yields(core: Core): boolean {
   return core.hasFollowed && !core.isNeeded && othersMayLead(core) && isBehind(core);
 }
 
-/** Whether this node refuses its vote to one that is behind, since it can lead itself. */
+/** Whether this node rejects the pre-vote of a lagging node, since it can lead itself. */
 export function leadsInstead(core: Core, { behind }: PreVoteRequest): boolean {
   return behind === true && !isBehind(core) && core.mayCampaign && othersMayLead(core);
 }
 
 /**
- * A node with a shorter log has asked for this node's vote. Perhaps only this one can be elected.
- * Here a led and died, b is up to date, and c still applies its log:
+ * Called when a node with a less up-to-date log requests a pre-vote. This node may be the only one
+ * that can be elected, so it stops yielding. For example, leader a has died, b has applied its log,
+ * and c is still applying:
  *
- *     b   1 2 3 4     campaigns, and c has to refuse its vote
- *     c   1 2 3 4 5   campaigns now, brings entry 5 to b, and hands over to b
+ *     b   1 2 3 4     campaigns, and c has to reject it
+ *     c   1 2 3 4 5   campaigns now, replicates entry 5 to b, and transfers leadership to b
  */
 export function noteIfNeeded(core: Core): void {
   if (!yields(core)) return;
