@@ -6,8 +6,8 @@ export function numberInName(number: number): string {
 }
 
 /**
- * Whether the error says that a file is missing. Another process that has the directory open may
- * have just removed it.
+ * Whether the error is `ENOENT`. Another process that has the directory open may have just removed
+ * the file.
  */
 export function isMissing(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ENOENT';

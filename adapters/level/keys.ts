@@ -1,7 +1,6 @@
 /**
- * The keys of a log in LevelDB: a letter followed by numbers that sort by their bytes. Blocks sort
- * after all other keys. A key behind them would overlap every new table, and LevelDB would merge it
- * each time.
+ * The keys of a log in LevelDB: a letter followed by big-endian numbers. Blocks sort after all
+ * other keys. A key after them would overlap every new table, and LevelDB would merge it each time.
  */
 import { verifyBlock, verifyRecord } from '../../src/log-store/index.ts';
 import type { RecordName } from '../../src/log-store/index.ts';
@@ -23,8 +22,8 @@ function readU64(bytes: Buffer, at: number): number {
 const RECORD_NAMES: readonly RecordName[] = ['identity', 'metadata', 'head', 'snapshot'];
 
 /**
- * Written last when a store is closed, so that damage to any other write has a later write behind
- * it.
+ * Written last when a store is closed. Every real write is then followed by another, so damage to
+ * it cannot pass for a torn write.
  */
 export const CLOSING_KEY: Buffer = Buffer.from('A');
 

@@ -34,15 +34,15 @@ import { NewFiles } from './new-files.ts';
 import { findTableDamage } from './table-check.ts';
 
 const LAYOUT: StoreLayout = { kind: 'level', version: 3 };
-/** The bytes that LevelDB collects in memory and in its log before it writes a table. */
+/** The size of LevelDB's memtable: the bytes that it buffers before it writes a table. */
 const WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 const TABLE_BYTES = 16 * 1024 * 1024;
 const CACHE_BYTES = 4 * 1024 * 1024;
 const TIDY_AFTER_BYTES = 256 * 1024 * 1024;
 
 /**
- * LevelDB passes on only the system's text, behind a path that may contain the same words. On
- * Windows the text is in the system's language.
+ * LevelDB reports only the system's error text, after a path that may contain the same words. On
+ * Windows the text is localized.
  */
 const FULL_DISK = /: [\w ]*(?:no space left|quota exceeded|not enough space)[\w ]*\.?\s*$/i;
 
@@ -55,8 +55,8 @@ export interface LevelMediumOptions {
   /** An option of LevelDB: whether a write waits for its fsync. */
   readonly sync: boolean;
   /**
-   * After this many written bytes LevelDB is asked to free the space of removed blocks. 256 MiB by
-   * default.
+   * After this many written bytes, LevelDB is asked to compact the range of removed blocks. 256 MiB
+   * by default.
    */
   readonly tidyAfterBytes?: number;
 }
@@ -71,7 +71,7 @@ function codeOf(error: unknown): unknown {
 
 function asHoldfastError(error: unknown, path: string): HoldfastError {
   if (error instanceof HoldfastError) return error;
-  // When opening fails, the error itself is general, and its cause has the reason.
+  // When opening fails, the error itself is generic, and its cause has the reason.
   const cause = error instanceof Error && codeOf(error.cause) !== undefined ? error.cause : error;
   const code = codeOf(cause);
   const message = messageOf(cause);
@@ -93,24 +93,24 @@ export class LevelMedium implements BlockMedium {
   readonly copiesChunks = true;
   readonly syncsAtOpen = true;
   /**
-   * All of LevelDB's files have checksums, which are checked before it opens. And a record that
-   * changes with every append would be in every table: all tables would overlap, and LevelDB would
-   * merge each with the next.
+   * All of LevelDB's files have checksums, which are verified before it opens. Also, a `head`
+   * record that changed with every append would be in every table: all tables would overlap, and
+   * LevelDB would merge each with the next.
    */
   readonly detectsLostTail = true;
   /**
-   * A table that marks removed blocks overlaps all tables since those blocks, and LevelDB then
-   * merges them. So there should be few such tables.
+   * A table with the tombstones of removed blocks overlaps all tables since those blocks, and
+   * LevelDB then merges them. So blocks are removed in few, large batches.
    */
   readonly mostCleared = 1024;
   readonly #options: LevelMediumOptions;
   readonly #snapshots: SnapshotFiles;
   #db: ClassicLevel<Buffer, Buffer> | undefined;
-  /** Bytes written since LevelDB was last asked to free space. */
+  /** Bytes written since the last `compactRange`. */
   #writtenBytes = 0;
   /** The blocks removed since then have keys in this range. */
   #removed: Pick<KeyRange, 'from' | 'through'> | undefined;
-  /** Space is being freed; closing waits for it. */
+  /** The running `compactRange`; `close` waits for it. */
   #tidying: Promise<void> | undefined;
   /** The first write that failed. */
   #failure: HoldfastError | undefined;
@@ -153,7 +153,7 @@ export class LevelMedium implements BlockMedium {
     this.#db = await this.#openFiles();
     this.#newFiles = new NewFiles(path);
     try {
-      // LevelDB has moved its log to a table, but has not synced the names that lead there.
+      // LevelDB has flushed its log to a table, but has not synced the directory.
       await this.#newFiles.settle();
     } catch (error) {
       throw writeFailure(this.kind, error);
@@ -264,9 +264,9 @@ export class LevelMedium implements BlockMedium {
   }
 
   /**
-   * Deleting only marks keys. Their data stay until LevelDB merges tables, which may take some GiB
-   * of writes. So LevelDB is asked to do that now and then, in the background. A failure shows in
-   * the next write.
+   * Deleting only writes tombstones. The data stay until LevelDB merges tables, which may take some
+   * GiB of writes. So this starts a LevelDB compaction in the background. A failure surfaces in the
+   * next write.
    */
   #tidy(): void {
     const removed = this.#removed;
@@ -324,7 +324,9 @@ export class LevelMedium implements BlockMedium {
     }
   }
 
-  /** LevelDB takes its lock, finds a database, and reads none of it, so damage does not matter. */
+  /**
+   * LevelDB takes its lock and fails on `errorIfExists` before reading, so damage is irrelevant.
+   */
   async #assertUnused(): Promise<void> {
     const { path } = this.#options;
     const db = new ClassicLevel(path, { createIfMissing: false, errorIfExists: true });

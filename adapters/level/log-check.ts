@@ -34,7 +34,7 @@ function writeAt(log: Buffer, begin: number): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Names the damaged record as precisely as the rest of the write allows. */
+/** Identifies the damaged record as precisely as the rest of the write allows. */
 function damageOf(log: Buffer, begin: number, found: string): HoldfastError {
   try {
     for (const { key, value } of putsIn(writeAt(log, begin))) verifyStored(key, value);

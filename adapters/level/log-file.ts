@@ -56,7 +56,7 @@ export function writeBeginsAfter(log: Buffer, from: number): boolean {
 
 export interface LogRecords {
   readonly records: readonly Buffer[];
-  /** The rest of the file cannot be read, and is no torn write, since other writes follow it. */
+  /** The rest of the file is unreadable, and is not a torn write, since other writes follow it. */
   readonly isDamaged: boolean;
 }
 

@@ -1,7 +1,7 @@
 /**
- * Finds out which files belong to a LevelDB. `CURRENT` names the manifest, a log file of changes.
- * Together they give the present tables, and the oldest log file with writes that are in no table
- * yet.
+ * Finds out which files belong to a LevelDB. `CURRENT` names the manifest, a log file of changes
+ * (version edits). Together they give the live tables, and the oldest log file with writes that are
+ * in no table yet.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { isMissing, numberInName } from './files.ts';
 import { recordsOf } from './log-file.ts';
 import { readSlice, readVarint, type Cursor } from './varints.ts';
 
-/** The fields of a change, by LevelDB's numbers. */
+/** LevelDB's tags for the fields of a change. */
 const COMPARATOR = 1;
 const LOG_NUMBER = 2;
 const NEXT_FILE_NUMBER = 3;
@@ -24,7 +24,7 @@ export interface TableFile {
   readonly bytes: number;
 }
 
-/** The files that list the others; undefined when a file is missing. */
+/** The contents of `CURRENT` and of the manifest; undefined when a file is missing. */
 export interface ManifestFiles {
   readonly current: string | undefined;
   readonly manifest: Buffer | undefined;
@@ -53,7 +53,7 @@ class TableList {
     return [...this.#tables.values()];
   }
 
-  /** Throws `RangeError` when the bytes are no change. */
+  /** Applies one change. Throws `RangeError` if the bytes are malformed. */
   take(change: Buffer): void {
     const cursor: Cursor = { at: 0 };
     while (cursor.at < change.length) this.#takeField(change, cursor);

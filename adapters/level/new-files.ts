@@ -1,10 +1,10 @@
 /**
- * Does for LevelDB's new files what LevelDB 1.20 leaves undone.
+ * Works around three gaps in how LevelDB 1.20 handles new files.
  *
- * - It begins a new log file without syncing the directory, so a power cut may take the file's name
- *   away, and the acknowledged writes in it.
+ * - It starts a new log file without syncing the directory, so a power cut may lose the file, with
+ *   the acknowledged writes in it.
  * - It creates files that other users may read, if the umask allows it.
- * - On macOS it syncs with fsync, which leaves the data in the drive's cache. Node.js empties that
+ * - On macOS it syncs with fsync, which leaves the data in the drive's cache. Node.js flushes that
  *   cache with each sync.
  */
 import { chmodSync, closeSync, fsync, openSync, readdirSync, statSync } from 'node:fs';
@@ -14,14 +14,14 @@ import { lacksDirectorySync } from '../../src/base/index.ts';
 /** Test frameworks replace the clock. */
 const { now } = Date;
 
-/** Changes of a directory within a tick of the system's clock have the same time. */
+/** Changes to a directory within one tick of the system clock get the same mtime. */
 const TICK_MS = 20;
 
 export class NewFiles {
   readonly #path: string;
   #directory: number | undefined;
   readonly #leavesDataInCache = process.platform === 'darwin';
-  /** The time of the directory's last change, if all changes until then are on the disk. */
+  /** The directory's mtime, if all changes up to that time are durable. */
   #settled: number | undefined = undefined;
   #known: ReadonlySet<string> = new Set();
 

@@ -1,9 +1,9 @@
 /**
- * Decompresses Snappy, which LevelDB uses unless told otherwise. Holdfast's stores are written
- * without it, but other programs that open one write compressed tables.
+ * Decompresses Snappy, LevelDB's default compression. Holdfast's stores are written without it, but
+ * other programs that open one write compressed tables.
  *
  * Layout: "Snappy compressed format description". The length comes first, as a varint. Then come
- * elements: bytes to be taken as they are, and copies of earlier output.
+ * elements: literals, and copies of earlier output.
  */
 import { readVarint, type Cursor } from './varints.ts';
 
@@ -13,7 +13,7 @@ const COPY_MEDIUM = 2;
 /** Literals longer than this have their length in the bytes that follow. */
 const LONGEST_IN_TAG = 60;
 
-/** Throws `RangeError` when the bytes make no sense. */
+/** Throws `RangeError` if the bytes are malformed. */
 export function decompressSnappy(bytes: Buffer): Buffer {
   const cursor: Cursor = { at: 0 };
   const output = Buffer.alloc(readVarint(bytes, cursor));
@@ -37,7 +37,7 @@ export function decompressSnappy(bytes: Buffer): Buffer {
       ({ at } = copy);
       const from = length - copy.offset;
       if (copy.offset === 0 || from < 0 || length + copy.count > output.length) throw malformed();
-      // Byte by byte: a copy may begin in the bytes that it writes.
+      // Byte by byte: a copy may overlap its own output.
       for (let i = 0; i < copy.count; i++) output[length + i] = output[from + i]!;
       length += copy.count;
     }

@@ -65,7 +65,7 @@ function readHandle(bytes: Buffer, cursor: Cursor): Block {
   return { at, bytes: readVarint(bytes, cursor) };
 }
 
-/** The keys and values of a block, each key without the part it shares with the previous one. */
+/** Yields the keys and values of a block, and undoes the prefix compression of the keys. */
 function* entriesIn(content: Buffer): Generator<Put> {
   const restarts = content.readUInt32LE(content.length - NUMBER_BYTES);
   const end = content.length - NUMBER_BYTES * (1 + restarts);
@@ -86,7 +86,7 @@ function namedBy(table: Buffer, block: Block): Block[] {
   return entries.map(({ value }) => readHandle(value, { at: 0 }));
 }
 
-/** Names the damaged record as precisely as the rest of a data block allows. */
+/** Identifies the damaged record as precisely as the rest of a data block allows. */
 function recordDamage(content: Buffer): HoldfastError | undefined {
   try {
     for (const { key, value } of entriesIn(content)) {
@@ -112,7 +112,7 @@ function footerOf(table: Buffer): { readonly metaindex: Block; readonly index: B
   return isPadded && endOf(metaindex) === index.at ? { metaindex, index } : undefined;
 }
 
-/** Finds damage in the bytes of a table. Throws `RangeError` when they make no sense. */
+/** Finds damage in the bytes of a table. Throws `RangeError` if they are malformed. */
 function damageIn(table: Buffer, name: string): HoldfastError | undefined {
   const damaged = (what: string): HoldfastError => corruptData('entry', `${name}: ${what}`);
   const footer = footerOf(table);

@@ -9,7 +9,7 @@ export interface Put {
   readonly value: Buffer;
 }
 
-/** The puts of a batch. Throws `RangeError` when the bytes make no sense. */
+/** Yields the puts of a batch. Throws `RangeError` if the bytes are malformed. */
 export function* putsIn(batch: Buffer): Generator<Put> {
   const cursor: Cursor = { at: BATCH_HEADER_BYTES };
   while (cursor.at < batch.length) {

@@ -1,13 +1,13 @@
 /**
- * SQLite reports a full disk as such, but a full quota only as a failed write, without the system's
- * error. So the system is asked again.
+ * SQLite reports a full disk as such, but an exceeded quota only as a failed write, without the
+ * system's error. So a probe file is written to get that error.
  */
 import { closeSync, openSync, rmSync, writeSync } from 'node:fs';
 import { isFull } from '../../src/log-store/index.ts';
 
 const PROBE_BYTES = 64 * 1024;
 
-/** Whether a new file beside the database finds no space. */
+/** Whether writing a new file beside the database fails for lack of space. */
 export function lacksSpace(path: string): boolean {
   const probe = `${path}-probe`;
   try {

@@ -38,11 +38,11 @@ const CHECKPOINT_BYTES = 4 * 1024 * 1024;
 const MAX_IDLE_WAL_BYTES = 16 * 1024 * 1024;
 
 /**
- * A database file without its write-ahead log looks complete, though the newest writes are missing.
- * So a record says whether the log is needed. It is `needed` whenever a checkpoint moves the log to
- * the database, and `moved` in the first write after that. Then the database alone says `needed`.
- * Database and log together say `moved`, and so does the database after SQLite has closed it and
- * moved everything.
+ * A database file without its write-ahead log (WAL) looks complete, but lacks the newest writes. So
+ * this record states whether the WAL is needed. It is set to `needed` just before a checkpoint, and
+ * to `moved` in the first write after it. The database file alone then reads `needed`. Database and
+ * WAL together read `moved`, and so does the database after a clean close, which checkpoints
+ * everything.
  */
 const JOURNAL_RECORD = 'journal';
 const NEEDED = Buffer.from('needed');
@@ -61,8 +61,8 @@ export interface SqliteMediumOptions {
    */
   readonly synchronous: 'off' | 'normal' | 'full' | 'extra';
   /**
-   * After about this many bytes the write-ahead log is moved to the database, which takes some
-   * milliseconds. 4 MiB by default.
+   * The write-ahead log is checkpointed after about this many bytes, which takes some milliseconds.
+   * 4 MiB by default.
    */
   readonly checkpointBytes?: number;
 }
@@ -165,8 +165,8 @@ function checkWal(path: string): void {
   const found = findWalDamage(`${path}-wal`);
   if (found === undefined) return;
   const hadSharedMemory = existsSync(`${path}-shm`);
-  // Opened read-only, so that nothing is moved out of the log. Fails when the file is locked: then
-  // another process is using it.
+  // Read-only, so that SQLite does not checkpoint the WAL. Fails if another process has locked the
+  // file.
   const db = new Database(path, { readonly: true, timeout: 0 });
   let last: number;
   try {
@@ -193,13 +193,13 @@ export class SqliteMedium implements BlockMedium {
   #statements: Statements | undefined;
   #wal: WalSync | undefined;
   #lock: PathLock | undefined;
-  /** A checkpoint has written that the log is needed, and nothing has followed it. */
+  /** Whether a checkpoint has written `needed`, and `moved` has not followed yet. */
   #saysNeeded = false;
   /** Bytes written since the last checkpoint, with one page more for each value. */
   #loggedBytes = 0;
 
   constructor(options: SqliteMediumOptions) {
-    // Absolute, since a process may change its directory. The driver cuts spaces off at the end.
+    // Absolute, since a process may change its directory. The driver trims trailing spaces.
     const path = resolve(options.path);
     if (path !== path.trimEnd()) {
       const text = `path is '${options.path}': a database file's name cannot end with white space`;
@@ -254,7 +254,7 @@ export class SqliteMedium implements BlockMedium {
 
   #openDatabase(identity: Uint8Array): void {
     const { path, synchronous } = this.#options;
-    // So the first write moves the log to the database, which then says that the log is needed.
+    // Forces a checkpoint in the first write, so that the database file reads `needed`.
     this.#loggedBytes = Infinity;
     try {
       const db = new Database(path, { timeout: 0 });
@@ -265,8 +265,8 @@ export class SqliteMedium implements BlockMedium {
       // Has no effect on an existing database, which keeps its page size.
       db.pragma(`page_size = ${PAGE_BYTES}`);
       db.pragma(`synchronous = ${synchronous}`);
-      // On macOS a plain fsync leaves data in the drive's cache. Then a power cut could take what a
-      // checkpoint moved to the database, while the log is already overwritten.
+      // On macOS a plain fsync leaves data in the drive's cache. A power cut could then lose
+      // checkpointed pages after the WAL has been overwritten.
       db.pragma('fullfsync = ON');
       db.exec('BEGIN EXCLUSIVE');
       const isNew = db.pragma('user_version', { simple: true }) === 0;
@@ -336,8 +336,8 @@ export class SqliteMedium implements BlockMedium {
   }
 
   /**
-   * The checksums of the write-ahead log show when its end is lost. The database has none, so
-   * writes that are moved there need a head.
+   * The checksums of the write-ahead log reveal a lost tail. The database file has none, so the
+   * commit before a checkpoint must include the `head` record.
    */
   get detectsLostTail(): boolean {
     return this.#loggedBytes < (this.#options.checkpointBytes ?? CHECKPOINT_BYTES);
@@ -378,11 +378,11 @@ export class SqliteMedium implements BlockMedium {
       this.#loggedBytes = 0;
       this.#sayMoved(this.#sql);
     } catch {
-      // Committed data are safe in the write-ahead log. The next commit tries again.
+      // Committed data are safe in the write-ahead log. The next commit retries the checkpoint.
     }
   }
 
-  /** After a checkpoint on a full disk this may fail: the next write or the closing does it. */
+  /** Writes `moved`. This may fail on a full disk; the next write or `close` then retries it. */
   #sayMoved({ putRecord }: Statements): void {
     if (!this.#saysNeeded) return;
     putRecord.run(JOURNAL_RECORD, MOVED);
@@ -422,7 +422,7 @@ export class SqliteMedium implements BlockMedium {
     try {
       if (this.#statements !== undefined) this.#sayMoved(this.#statements);
     } catch {
-      // Closing cannot move the log either, so it stays for the next start.
+      // Closing cannot checkpoint the WAL either, so it stays for the next start.
     }
     this.#statements = undefined;
     if (this.#wal?.hasFailed === true) this.#settle();
@@ -435,14 +435,12 @@ export class SqliteMedium implements BlockMedium {
     await lock?.release();
   }
 
-  /**
-   * Runs before SQLite moves the log to the database, since SQLite relies on the system's cache.
-   */
+  /** Rewrites the WAL before SQLite checkpoints it, since SQLite trusts the page cache. */
   #settle(): void {
     try {
       settleWal(`${this.#options.path}-wal`);
     } catch {
-      // The disk still fails, and so would moving the log: it stays for the next start.
+      // The disk still fails, and so would a checkpoint: the WAL stays for the next start.
     }
   }
 

@@ -1,5 +1,5 @@
 /**
- * SQLite takes the first bad frame of its write-ahead log for the end of the log. After a crash
+ * SQLite treats the first bad frame of its write-ahead log as the end of the log. After a crash
  * this may be right: the last transaction was torn and never acknowledged. But if a later
  * transaction follows the bad frame, the one before was complete and acknowledged, since each waits
  * for its fsync. The frame was damaged later, and opening the log would silently drop acknowledged
@@ -85,9 +85,9 @@ class WalReader {
   }
 
   /**
-   * Whether the frame was written since the log was last restarted, and is no remainder of an
-   * earlier round. Each round has two new salts. One that matches is enough: then the other was
-   * damaged.
+   * Whether the frame was written since the log was last reset, and is not left over from an
+   * earlier generation. Each generation has two new salts. One match is enough: the other salt was
+   * then damaged.
    */
   get isCurrent(): boolean {
     const salts = this.#salts;
@@ -147,13 +147,13 @@ export function findWalDamage(path: string): string | undefined {
 }
 
 /**
- * Makes a write-ahead log durable as it reads, after another process has left it or a sync has
- * failed.
+ * Makes the readable content of a write-ahead log durable, after another process has left it or a
+ * sync has failed.
  *
- * The rest of a torn transaction is cut off. The next transaction would only overwrite its
+ * The rest of a torn transaction is truncated. The next transaction would only overwrite its
  * beginning, and the remains of several could look like transactions after a damaged one. The valid
- * part may exist only in the system's cache, which takes it for written after a failure, so it is
- * written again. Call this while the database is locked, and after SQLite has recovered it.
+ * part may exist only in the page cache, which treats it as written after a failed sync, so it is
+ * rewritten. Call this while the database is locked, and after SQLite has recovered it.
  */
 export function settleWal(path: string): void {
   withFrames(path, 'r+', (reader, file) => {
@@ -187,8 +187,8 @@ function readWhole(reader: WalReader): WholeFrames {
 }
 
 /**
- * Decides about the bad frame just read: it is damage if a later transaction follows. A frame of an
- * earlier round is in a place that the last transaction never reached on the disk.
+ * Classifies the bad frame just read: it is damage if a later transaction follows. A frame of an
+ * earlier generation is at an offset that the last transaction never reached on the disk.
  */
 function damageBehind(reader: WalReader): string | undefined {
   const bad = reader.number;

@@ -1,6 +1,6 @@
 /**
- * Syncs SQLite's write-ahead log on a thread of the pool. SQLite itself would block the calling
- * thread as long as the disk takes, and with it reads, heartbeats and all other callers.
+ * Syncs SQLite's write-ahead log in the thread pool. SQLite itself would block the calling thread
+ * for the whole sync, and with it reads, heartbeats and all other callers.
  */
 import { closeSync, fdatasync, openSync } from 'node:fs';
 

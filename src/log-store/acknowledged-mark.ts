@@ -1,10 +1,10 @@
 /**
- * Records in a small file beside a store how far the store has acknowledged.
+ * The acknowledged mark: a small file beside a store that records what the store has acknowledged.
  *
- * A journal without its end looks like one whose last writes were never finished. So the store
- * alone cannot tell that acknowledged entries are missing. The file says what was durable. It is
- * written after each write and not synced: after a power cut it may name less than was
- * acknowledged. Only what lowers the mark is synced, or the file could name more.
+ * A journal that lost its tail looks like one whose last writes never finished. So the store alone
+ * cannot detect that acknowledged entries are missing. The mark is written after each write and not
+ * synced, so after a power cut it may claim less than was acknowledged. Only an update that lowers
+ * the mark is synced; otherwise the mark could claim more than the store holds.
  */
 import {
   closeSync,
@@ -22,12 +22,12 @@ import { syncDirectory } from './directory.ts';
 const CHECKED_BYTES = 29;
 const BYTES = CHECKED_BYTES + 4;
 
-/** What a store holds for certain. */
+/** The state that a store is known to hold durably. */
 export interface Acknowledged {
   /** The last index of the log, and the term of the entry there; 0 if it is not known. */
   readonly last: number;
   readonly lastTerm: number;
-  /** The term on disk, and whether this node has given its vote in it. */
+  /** The term on disk, and whether this node has voted in it. */
   readonly term: number;
   readonly hasVoted: boolean;
 }
@@ -62,14 +62,14 @@ export class AcknowledgedMark {
   constructor(path: string, storeId: string) {
     this.#path = path;
     this.#bytes.writeUInt32LE(crc32(storeId), 16);
-    // A new file: a former owner that is only frozen may still write into the one that it has open.
+    // Create a new file: a frozen former owner may still write to the one that it has open.
     rmSync(path, { force: true });
     this.#file = openSync(path, 'w', 0o600);
   }
 
   /**
-   * Must be called before a write after which the store holds less. `truncates`: entries are
-   * removed or replaced, so the term of the entry at `last` is open until the write is durable.
+   * Must be called before a write after which the store holds less. `truncates`: the write removes
+   * or replaces entries, so the term of the entry at `last` is unknown until the write is durable.
    */
   lower(next: Acknowledged, truncates: boolean): void {
     const known = this.#written;
@@ -83,7 +83,7 @@ export class AcknowledgedMark {
       hasVoted: known.hasVoted && next.hasVoted,
     });
     if (isWritten && this.#sync(this.#file)) return;
-    // Without the file only a later loss goes unnoticed; with an old one the store is refused.
+    // Delete the mark. That only hides a later loss, while a stale mark would fail the next open.
     this.close();
     rmSync(this.#path, { force: true });
     syncDirectory(dirname(this.#path));
@@ -119,7 +119,7 @@ export class AcknowledgedMark {
     try {
       return writeSync(this.#file, this.#bytes, 0, BYTES, 0) === BYTES;
     } catch {
-      // The store itself is written.
+      // Not fatal: the write to the store itself has succeeded.
       return false;
     }
   }

@@ -1,4 +1,4 @@
-/** A `LogStore` over any `LogBackend`, with everything that does not depend on the medium. */
+/** A `LogStore` over any `LogBackend`, with all logic that is independent of the storage. */
 import { HoldfastError, messageOf } from '../base/index.ts';
 import type { Entry, LogIndex, Metadata, SnapshotMeta, Term } from '../raft/index.ts';
 import type { LogBackend, StoredState } from './backend.ts';
@@ -27,11 +27,11 @@ interface OpenState {
   readonly snapshots: SnapshotCatalog;
   log: LogPosition;
   metadata: Metadata | undefined;
-  /** The present commit, if it removes entries: reads wait for it. */
+  /** The commit in progress, if it removes entries. Reads wait for it. */
   removal: Promise<void> | undefined;
-  /** Why no more writes are accepted. */
+  /** Set after a failed commit. Every later write throws it. */
   failure: HoldfastError | undefined;
-  /** The failed write may have removed entries, which looks the same as damage. */
+  /** Whether reads fail too: the failed write may have removed entries, which looks like damage. */
   isUnreadable: boolean;
 }
 
@@ -151,13 +151,15 @@ export class BackedLogStore implements LogStore {
   }
 
   #settle(state: OpenState, checked: CheckedWrite): undefined {
-    // A snapshot is committed in turn with the writes, so the log has not changed meanwhile.
+    // Snapshot commits are serialized with the writes, so the log has not changed meanwhile.
     state.log = checked.log;
     state.removal = undefined;
     if (checked.change.metadata !== undefined) state.metadata = checked.change.metadata;
   }
 
-  /** Runs a commit. If it fails, the state of the medium is unknown, so nothing may follow it. */
+  /**
+   * Runs a commit. A failure leaves the storage in an unknown state, so it fails all later writes.
+   */
   #poisoning(state: OpenState, commit: () => void | Promise<void>): void | Promise<void> {
     const poison = (error: unknown): never => {
       const failure = writeFailure(this.kind, error);
@@ -190,7 +192,7 @@ export class BackedLogStore implements LogStore {
 
   async deleteRange(from: LogIndex, through: LogIndex): Promise<void> {
     const state = this.#opened();
-    // Checked in its turn, since earlier writes may change the bounds of the log.
+    // Checked inside the queue, since earlier writes may change the bounds of the log.
     await state.queue.run(() => this.#apply(state, checkDeleteRange(state.log, from, through)));
   }
 
@@ -325,7 +327,7 @@ export class BackedLogStore implements LogStore {
   }
 }
 
-/** Whether the store has a `saveSnapshot` of its own, which may keep the chunks that it gets. */
+/** Whether the store overrides `saveSnapshot`, and so may keep references to the chunks. */
 export function mayKeepChunks(store: LogStore): boolean {
   return store.saveSnapshot !== BackedLogStore.prototype.saveSnapshot;
 }

@@ -1,6 +1,6 @@
 /**
- * The steps of a log store that touch the medium. `BackedLogStore` checks arguments, orders writes
- * and decides how to recover, so a backend can rely on valid calls.
+ * The operations of a log store that access storage. `BackedLogStore` checks arguments, orders
+ * writes and decides how to recover, so a backend can rely on valid calls.
  */
 import type { Entry, Metadata } from '../raft/index.ts';
 import type { OwnershipCheck } from './ownership-check.ts';
@@ -33,25 +33,28 @@ export interface LogChange {
 }
 
 /**
- * Commits never overlap. While one is under way, reads may come unless it removes entries, and so
- * may chunks of snapshots: those of one snapshot in order, those of two at the same time. Errors
- * are thrown as `HoldfastError`: `disk-full`, `disk-failed`, `corrupt-data`, `data-in-use`,
- * `data-directory`; a commit may also throw the system's own error. A method that has finished when
- * it returns can return undefined instead of a promise. The write that needs it then finishes in
- * the same tick.
+ * The storage layer under `BackedLogStore`.
+ *
+ * Commits never overlap. During a commit, reads may arrive unless it removes entries. Snapshot
+ * chunks may arrive too: those of one snapshot in order, those of two snapshots concurrently.
+ *
+ * Errors are thrown as `HoldfastError`: `disk-full`, `disk-failed`, `corrupt-data`, `data-in-use`,
+ * `data-directory`. A commit may also throw the system's own error. A method that completes
+ * synchronously can return undefined instead of a promise. The write then finishes in the same
+ * tick.
  */
 export interface LogBackend extends OwnershipCheck {
   readonly kind: string;
   /**
-   * Opens the medium for this process alone, creates or checks its content, verifies every record,
+   * Opens the storage for this process alone, creates or checks its content, verifies every record,
    * and passes each entry to `visit`, oldest first and without gaps. After an error, `close` is
    * called.
    */
   open(newStoreId: string, visit: (entry: Entry) => void): StoredState | Promise<StoredState>;
   commit(change: LogChange): void | Promise<void>;
   /**
-   * Reads and verifies entries from one index in the log through another: at least one, and then as
-   * many as fit into `maxBytes` of data.
+   * Reads and verifies the entries `from` to `through`, which are in the log: at least one, and
+   * then as many as fit into `maxBytes` of data.
    */
   read(from: number, through: number, maxBytes: number): readonly Entry[];
   /**
@@ -65,7 +68,7 @@ export interface LogBackend extends OwnershipCheck {
   readChunk(id: number, position: number): Uint8Array;
   /** Deletes the chunks of a snapshot that is not current. This need not be durable. */
   deleteChunks(id: number): void | Promise<void>;
-  /** Closes the medium. May be repeated. */
+  /** Closes the storage. Idempotent. */
   close(): void | Promise<void>;
   /** Removes what the backend created. Called while it is closed. */
   destroy(): void | Promise<void>;

@@ -1,4 +1,4 @@
-/** A log made of blocks, over any `BlockMedium`: encodes, verifies and divides them. */
+/** A log made of blocks, over any `BlockMedium`: encodes, verifies and splits the blocks. */
 import type { Entry, Metadata } from '../raft/index.ts';
 import { AcknowledgedMark, readAcknowledged, type Acknowledged } from './acknowledged-mark.ts';
 import type { LogBackend, LogChange, StoredState } from './backend.ts';
@@ -27,7 +27,7 @@ import type { StoredSnapshot, StoreHead } from './record-codec.ts';
 import { ScanPauses } from './scan-pauses.ts';
 import { chunkCount } from './snapshot-catalog.ts';
 
-/** Two snapshots may be written at the same time. */
+/** Snapshot ids skipped at open, since a former owner may write two snapshots at once. */
 const IDS_LEFT_OUT = 2;
 
 /** A `LogBackend` on top of a `BlockMedium`. It encodes entries in blocks, with checksums. */
@@ -37,12 +37,12 @@ export class BlockBackend implements LogBackend {
   #log: BlockLog;
   #metadata: Metadata | undefined;
   #hasSnapshot = false;
-  /** The head on the medium does not include the newest entries. */
+  /** Whether the stored `head` record lags behind the newest entries. */
   #headWaits = false;
   #mark: AcknowledgedMark | undefined = undefined;
   /** The term of the last entry; 0 if it is not known. */
   #lastTerm = 0;
-  /** For the next whole chunk of a snapshot, as long as no other is written from it. */
+  /** A reusable buffer for full snapshot chunks; undefined while a write uses it. */
   #chunkMemory: Uint8Array | undefined;
 
   constructor(medium: BlockMedium) {
@@ -93,15 +93,15 @@ export class BlockBackend implements LogBackend {
     return { storeId, metadata, snapshot, nextSnapshotId, repaired };
   }
 
-  /** Completes what a killed process may have left undone. */
+  /** Makes the head and the last commit durable, in case a killed process has not. */
   async #settle(head: StoreHead | undefined): Promise<void> {
     const isBehind = this.#log.bounds.last > (head?.last ?? 0);
     if (this.#medium.syncsAtOpen === true) {
-      // Without a new head, closing would move the entries out of the journal, which is the only
-      // record of where they end.
+      // Update the head: closing moves the entries out of the driver's journal, which is the only
+      // other record of where they end.
       if (isBehind) await this.#tryToWriteHead();
     } else if (isBehind || head !== undefined) {
-      // The last commit may be in the system's cache only. This one takes it to the disk.
+      // The last commit may be in the page cache only. This commit flushes it to the disk.
       await this.#writeHead().catch((error: unknown) => {
         throw writeFailure(this.kind, error);
       });
@@ -130,7 +130,7 @@ export class BlockBackend implements LogBackend {
     this.#log.add({ first, last: index - 1, bytes });
   }
 
-  /** Checks that the medium holds everything that the head names. */
+  /** Checks that the storage holds everything that the `head` record lists. */
   #checkHead(head: StoreHead | undefined): void {
     const { first, last } = this.#log.bounds;
     const known = head ?? { first: 1, last: 0, hasMetadata: false, hasSnapshot: false };
@@ -159,7 +159,7 @@ export class BlockBackend implements LogBackend {
   }
 
   /**
-   * Checks that the store holds everything it had acknowledged, according to the file beside it.
+   * Checks that the store holds everything it had acknowledged, according to the mark file.
    * `termAtMark` is the term of the entry at `mark.last`, if the log holds it.
    */
   #checkMark(mark: Acknowledged, termAtMark: number | undefined, snapshotIndex: number): void {
@@ -168,7 +168,7 @@ export class BlockBackend implements LogBackend {
       const found = `it is of term ${term}, but one of term ${mark.term} was acknowledged`;
       throw corruptData('metadata', found);
     }
-    // A mark of another term is older than the store, and the log may have been cut since.
+    // A mark of an earlier term is stale, and the log may have been truncated since.
     if (mark.term < term) return;
     if (mark.last > Math.max(last, snapshotIndex)) {
       const found = `the log ends there, but entries up to ${mark.last} were acknowledged`;
@@ -178,13 +178,15 @@ export class BlockBackend implements LogBackend {
       const found = `it is of term ${termAtMark}, but one of term ${mark.lastTerm} had replaced it`;
       throw corruptData('entry', found, mark.last);
     }
-    // Before the first term, a founding agreement stands in place of the vote, and is removed.
+    // In term 0, `votedFor` holds the bootstrap agreement instead of a vote, and may be cleared.
     if (mark.hasVoted && !hasVoted && mark.term > 0) {
       throw corruptData('metadata', `the vote that was given in term ${mark.term} is missing`);
     }
   }
 
-  /** A full disk has no room for the file, but the store may be opened to free space. */
+  /**
+   * Ignores errors: a full disk has no space for the mark, but the store must open to free some.
+   */
   #openMark(storeId: string): AcknowledgedMark | undefined {
     const path = this.#medium.markPath;
     try {
@@ -219,8 +221,8 @@ export class BlockBackend implements LogBackend {
   }
 
   /**
-   * Removes what a crash has left of unfinished snapshots; returns the next free id. A former owner
-   * that was only frozen may still begin the snapshots after the last one.
+   * Removes the unfinished snapshots that a crash has left, and returns the next free id. It skips
+   * some ids, since a frozen former owner may still start snapshots with them.
    */
   async #removeStaged(current: number | undefined): Promise<number> {
     let next = (current ?? 0) + 1;
@@ -230,7 +232,7 @@ export class BlockBackend implements LogBackend {
       try {
         await this.#medium.deleteChunks(id);
       } catch {
-        // The id is not used again, and the next start tries to remove the rest.
+        // The id is not reused, and the next start retries the removal.
       }
     }
     return next === 1 ? next : next + IDS_LEFT_OUT;
@@ -254,7 +256,7 @@ export class BlockBackend implements LogBackend {
     const { detectsLostTail, headMayWait } = this.#medium;
     const headWaits = onlyAppends && (detectsLostTail ?? headMayWait) === true;
     if (!headWaits) records.push(this.#head(bounds));
-    // After a failure neither the stored head nor the content of a later one is known.
+    // If this commit fails, the stored head is unknown, and `close` must not write another.
     this.#headWaits = false;
     const held = this.#held(bounds.last);
     this.#mark?.lower(held, change.truncateFrom !== undefined);
@@ -277,9 +279,10 @@ export class BlockBackend implements LogBackend {
   }
 
   /**
-   * A process that stood still may have been taken for dead, and may wake up at any step of this.
-   * The next owner takes the medium over first and reads it then. So if nobody has taken it over
-   * after the write, every next owner will find what was written.
+   * Commits, and checks ownership before and after. A frozen process may have been presumed dead,
+   * and may resume at any step. A new owner first takes the storage over, and only then reads it.
+   * So if this process still owns the storage after the write, every later owner will see the
+   * write.
    */
   #write(change: BlockChange): void | Promise<void> {
     this.#checkNotLost();
@@ -288,7 +291,7 @@ export class BlockBackend implements LogBackend {
   }
 
   #head({ first, last }: LogBounds): StoredRecord {
-    // Written without a spread, which is slow, because every write runs this.
+    // No object spread here: it is slow, and every write runs this.
     const hasMetadata = this.#metadata !== undefined;
     const hasSnapshot = this.#hasSnapshot;
     return { name: 'head', bytes: encodeHead({ first, last, hasMetadata, hasSnapshot }) };
@@ -318,7 +321,7 @@ export class BlockBackend implements LogBackend {
     if (this.#medium.copiesChunks !== true || data.length < CHUNK_BYTES) {
       return this.#medium.putChunk(id, position, encodeChunk(id, position, data));
     }
-    // Two snapshots may be written at the same time: then the other one takes new memory.
+    // Two snapshots may be written at the same time. The second then allocates its own buffer.
     const memory = this.#chunkMemory ?? new Uint8Array(STORED_CHUNK_BYTES);
     this.#chunkMemory = undefined;
     const bytes = encodeChunk(id, position, data, memory);
@@ -362,7 +365,7 @@ export class BlockBackend implements LogBackend {
     await this.#write({ records: [this.#head(this.#log.bounds)], removed: [], added: [] });
   }
 
-  /** After a failure the earlier head is still true, and only covers less. */
+  /** Ignores a failure: the previous head is still valid, and only covers fewer entries. */
   #tryToWriteHead(): Promise<void> {
     return this.#writeHead().catch(() => undefined);
   }

@@ -1,4 +1,4 @@
-/** The blocks of a log: finds them, and plans how a write changes them. */
+/** The index of a log's blocks: finds them, and plans how a write changes them. */
 import type { Entry } from '../raft/index.ts';
 import type { Block, KeyRange } from './block-medium.ts';
 import type { LogChange } from './backend.ts';
@@ -8,25 +8,25 @@ import { readingRecord } from './errors.ts';
 /** The largest size of a block, unless a single entry is larger. */
 const MAX_BLOCK_BYTES = 256 * 1024;
 /**
- * For each byte written, this many bytes of compacted blocks are removed, which is enough to keep
- * up.
+ * For each byte written, this many bytes of compacted blocks are removed, so that removal keeps up
+ * with writes.
  */
 const CLEARED_PER_BYTE = 4;
 /**
- * Compacted blocks are removed in portions of this size. Smaller ones would cost a write nearly as
- * much, larger ones would take too long.
+ * Compacted blocks are removed in batches of this size. Smaller batches would cost a write nearly
+ * as much, and larger ones would take too long.
  */
 const CLEARED_BYTES = 512 * 1024;
 
-/** A block on the medium. */
+/** A block in storage. */
 interface StoredBlock {
   readonly first: number;
   readonly last: number;
-  /** In bytes, including some for its key. */
+  /** In bytes, including an allowance for its key. */
   readonly size: number;
 }
 
-/** 1 and 0 without entries. */
+/** The first and last index of a log; 1 and 0 if it is empty. */
 export interface LogBounds {
   readonly first: number;
   readonly last: number;
@@ -37,12 +37,12 @@ interface BlockPlan {
   readonly removed: readonly KeyRange[];
   /** How many of the removed blocks were compacted, by this change or an earlier one. */
   readonly cleared: number;
-  /** The blocks at these places stay. */
+  /** The blocks at positions `keptFrom` to `keptTo` (exclusive) stay. */
   readonly keptFrom: number;
   readonly keptTo: number;
-  /** New blocks. The rest of one that compaction has cut lies before those that stay. */
+  /** New blocks. The remainder of a block that compaction splits precedes the blocks that stay. */
   readonly added: readonly Block[];
-  /** The log afterwards. */
+  /** The bounds of the log after the change. */
   readonly bounds: LogBounds;
 }
 
@@ -85,7 +85,7 @@ function packBlocks(entries: readonly Entry[], into: Block[]): void {
   if (from < entries.length) close(entries.length);
 }
 
-/** The part of a block from `first` through `last`; every record of it is verified. */
+/** Returns the part of a block from `first` through `last`, and verifies its records. */
 function sliceBlock(block: Block, first: number, last: number): Block {
   const reader = new RecordReader(block.bytes);
   let begin = 0;
@@ -112,33 +112,31 @@ export function nextEntry(reader: RecordReader, index: number): Entry {
 }
 
 /**
- * Compaction may drop hundreds of MiB, and removing them at once would block a medium for too long.
- * So it only moves the beginning of the log. The blocks before it are removed in small portions,
- * with the writes that follow.
+ * Compaction may drop hundreds of MiB, and removing them at once would block the storage for too
+ * long. So compaction only moves the start of the log. The writes that follow remove the blocks
+ * before it in small batches.
  */
 export class BlockLog {
   #blocks: StoredBlock[] = [];
-  /** The blocks before the beginning of the log that are still on the medium. */
+  /** The blocks before the start of the log that are still in storage. */
   readonly #compacted: Pick<StoredBlock, 'first' | 'size'>[] = [];
   /** Bytes written since compacted blocks were last removed. */
   #writtenBytes = 0;
   readonly #readBlock: (first: number) => Uint8Array;
   readonly #mostCleared: number | undefined;
 
-  /**
-   * `readBlock` reads a block and throws when it is missing; `mostCleared` is that of the medium.
-   */
+  /** `readBlock` must throw for a missing block. `mostCleared` is `BlockMedium.mostCleared`. */
   constructor(readBlock: (first: number) => Uint8Array, mostCleared: number | undefined) {
     this.#readBlock = readBlock;
     this.#mostCleared = mostCleared;
   }
 
-  /** Adds a block found on the medium. Blocks are added in order. */
+  /** Adds a stored block. Blocks must be added in order. */
   add(block: Block): void {
     this.#blocks.push(stored(block));
   }
 
-  /** Adds a block found on the medium before the beginning of the log. */
+  /** Adds a stored block that precedes the start of the log. */
   addCompacted(first: number, bytes: Uint8Array): void {
     this.#compacted.push({ first, size: sizeOf(bytes) });
   }
@@ -197,7 +195,7 @@ export class BlockLog {
     const keptFrom =
       compactThrough === undefined ? 0 : this.#compact(compactThrough, keptTo, added);
     const isEmpty = keptFrom === keptTo && added.length === 0;
-    // An empty log has no beginning that would show which blocks precede it.
+    // An empty log has no first index to mark blocks as compacted, so remove them all now.
     const cleared = isEmpty
       ? this.#oldestCompacted(keptFrom, Infinity, Infinity)
       : this.#oldestCompacted(keptFrom, this.#clearable(added), this.#mostCleared ?? Infinity);
@@ -207,8 +205,8 @@ export class BlockLog {
   }
 
   /**
-   * Removes from `added` what compaction makes unnecessary. Returns how many of the present blocks
-   * it drops.
+   * Removes the compacted entries from `added`. Returns how many of the existing blocks compaction
+   * drops.
    */
   #compact(through: number, keptTo: number, added: Block[]): number {
     let keptFrom = 0;
@@ -262,7 +260,7 @@ export class BlockLog {
     };
   }
 
-  /** The plan was carried out. */
+  /** Updates the index after the plan was committed. */
   settle(plan: BlockPlan): void {
     this.#blocks.length = plan.keptTo;
     if (plan.keptFrom > 0) {

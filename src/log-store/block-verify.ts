@@ -1,4 +1,4 @@
-/** Checks single stored values, for a medium that must tell where damage is. */
+/** Verifies single stored values, for a storage driver that must report where damage is. */
 import { nextEntry } from './block-log.ts';
 import type { RecordName } from './block-medium.ts';
 import { RecordReader } from './entry-codec.ts';

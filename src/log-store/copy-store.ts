@@ -4,7 +4,7 @@ import type { LogIndex, LogStore, RecoveredLog } from './contract.ts';
 import { contentOf } from './snapshot-content.ts';
 
 const PIECE_BYTES = 1024 * 1024;
-/** Names a store that did not exist before it was opened here. */
+/** The id given to a source store that did not exist before it was opened here. */
 const NOTHING_STORED = 'nothing was stored';
 
 /**
@@ -12,7 +12,7 @@ const NOTHING_STORED = 'nothing was stored';
  * and the entries after it. Both stores must be closed, and are closed afterwards.
  *
  * Only one of them may be used from then on, so `destroy` the other: two nodes with the same
- * identity, or one that goes back to the older store, could break what the cluster has promised.
+ * identity, or one that goes back to the older store, could break the cluster's guarantees.
  *
  * @throws HoldfastError `data-directory` when `from` does not exist, or `to` has data already
  *
@@ -26,8 +26,8 @@ export async function copyLogStore(from: LogStore, to: LogStore): Promise<void> 
 }
 
 /**
- * The same. `whenCopied` runs when the copy is complete and closed, and `from` is still open: no
- * other process can use it before that has finished.
+ * Like `copyLogStore`. `whenCopied` runs once the copy is complete and closed, while `from` is
+ * still open, so that no other process can use `from` until it has finished.
  */
 export async function copyWhileOpen(
   from: LogStore,
@@ -36,7 +36,7 @@ export async function copyWhileOpen(
 ): Promise<void> {
   const found = await from.open({ newStoreId: NOTHING_STORED });
   if (found.storeId === NOTHING_STORED) {
-    // An empty store that this call created must not become a node's.
+    // Delete the empty store that this call created, so that no node starts on it.
     await from.close();
     await from.destroy();
     const text = `there is no ${from.kind} store to copy from; check its path`;

@@ -23,7 +23,7 @@ const CLASS_NAMES: Readonly<Record<DurableKind, string>> = {
 /** The file that marks a directory as a file store or a LevelDB store. */
 export const STORE_MARKER = 'HOLDFAST';
 
-/** The kinds of store in a data directory: one, unless a change of the kind was interrupted. */
+/** Returns the kinds of store in a data directory: one, unless `change-store` was interrupted. */
 export function storeKindsIn(directory: string): DurableKind[] {
   const kinds = Object.keys(STORE_NAMES) as DurableKind[];
   return kinds.filter((kind) => existsSync(join(directory, STORE_NAMES[kind])));

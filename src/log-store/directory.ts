@@ -25,7 +25,7 @@ export function unusablePlace(path: string, error: unknown): HoldfastError {
   );
 }
 
-/** Makes the names in a directory durable. */
+/** Syncs a directory, which makes the names in it durable. */
 export function syncDirectory(path: string): void {
   const directory = openSync(path, 'r');
   try {
@@ -37,7 +37,7 @@ export function syncDirectory(path: string): void {
   }
 }
 
-/** The same, without blocking this thread. */
+/** Like `syncDirectory`, but asynchronous. */
 export async function syncNames(path: string): Promise<void> {
   const directory = await open(path, 'r');
   try {
@@ -59,8 +59,8 @@ export function makeDirectory(path: string): void {
 }
 
 /**
- * The same, but throws the system's error. Creates one directory after another, because Node's
- * recursive mkdir never returns where ENOENT means a refusal, as under /proc.
+ * Like `makeDirectory`, but throws the system's error. Creates one directory at a time, because
+ * Node's recursive mkdir never returns where ENOENT means "not allowed", as under /proc.
  */
 export function makeMissingDirectories(path: string): void {
   const whole = resolve(path);
@@ -76,12 +76,12 @@ export function makeMissingDirectories(path: string): void {
   syncDirectory(parent);
 }
 
-/** A process that was killed after it had made the directory has not synced its name. */
+/** Syncs the parent of an empty directory: its creator may have been killed before doing so. */
 function syncIfEmpty(path: string): void {
   try {
     if (readdirSync(path).length === 0) syncDirectory(dirname(path));
   } catch (error) {
-    // This process cannot have made a directory in a place that it may not read or write.
+    // This process cannot have created a directory in a parent that it may not read or write.
     if (!['EACCES', 'EPERM', 'EROFS'].includes(Object(error).code)) throw error;
   }
 }

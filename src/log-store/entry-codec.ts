@@ -1,5 +1,5 @@
 /**
- * The one binary form of an entry, stored and sent alike.
+ * The binary form of an entry, used both on disk and on the wire.
  *
  * | at | bytes | field                                                        |
  * |----|-------|--------------------------------------------------------------|
@@ -12,8 +12,8 @@
  * | 26 | 8     | time                                                         |
  * | 34 | n     | data                                                         |
  *
- * Little-endian; numbers of eight bytes are doubles, which hold every integer an index or a term
- * may be. The length stands under the checksum, so a damaged one is noticed like any other byte.
+ * Little-endian; numbers of eight bytes are doubles, which hold every possible index and term. The
+ * checksum covers the length, so a damaged length is detected like any other damaged byte.
  */
 import {
   crc32,
@@ -27,7 +27,7 @@ import type { Entry, EntryType, LogIndex, Term } from '../raft/index.ts';
 
 const VERSION = 1;
 const CHECKSUM_BYTES = 4;
-/** The size of a record beside its entry's data. */
+/** The size of a record without its entry's data. */
 export const RECORD_OVERHEAD_BYTES = 34;
 
 const TYPE_OF_CODE: readonly EntryType[] = ['command', 'noop', 'membership'];
@@ -49,7 +49,7 @@ function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** The checksum of a record, computed in two parts, because that costs less than another view. */
+/** Computes a record's checksum in two parts, which is cheaper than creating another view. */
 function checksumOf(bytes: Uint8Array, at: number, data: Uint8Array): number {
   const before = crc32(bytes, at + CHECKSUM_BYTES, at + RECORD_OVERHEAD_BYTES);
   return crc32(data, 0, data.length, before);
@@ -108,8 +108,8 @@ export function encodeRecords(entries: readonly Entry[]): number {
     if (!isRecorded(entry)) missing += length;
   }
   if (missing === 0) return total;
-  // This memory is not zeroed, because the records fill all of it. It is no `Buffer`, since views
-  // of those take longer to make.
+  // This memory is not zeroed, because the records fill all of it. It is not a `Buffer`, since
+  // views of those are slower to create.
   const bytes = new Uint8Array(Buffer.allocUnsafeSlow(missing).buffer);
   const view = viewOf(bytes);
   let at = 0;
@@ -222,7 +222,7 @@ export class RecordReader {
   #offset = 0;
 
   constructor(bytes: Uint8Array) {
-    // The data of the entries are views of it, and take less time to make from plain bytes.
+    // Entry data are views of this array, and views of a plain `Uint8Array` are faster to create.
     this.#bytes = plainBytes(bytes);
     this.#view = viewOf(bytes);
   }

@@ -36,13 +36,13 @@ export function driverFailure(driver: string, error: unknown): HoldfastError | u
 }
 
 const NOT_LOADED = 'ERR_DLOPEN_FAILED';
-/** Anchored, since these messages go on with paths. */
+/** Anchored, since these messages continue with paths, which may contain any text. */
 const NOT_BUILT =
   /^Could not locate the bindings file|^No native build was found|^NODE_MODULE_VERSION \d+\./m;
 
 const FULL: ReadonlySet<unknown> = new Set(['ENOSPC', 'EDQUOT']);
 
-/** Whether the system says that there is no room left. */
+/** Whether the system error means that the disk or the quota is full. */
 export function isFull(error: unknown): boolean {
   return error instanceof Error && 'code' in error && FULL.has(error.code);
 }
@@ -57,7 +57,7 @@ export function writeFailure(kind: string, error: unknown): HoldfastError {
   );
 }
 
-/** The error for a failed read, which says nothing about the stored data. */
+/** The error for a failed read. It does not imply that the stored data are damaged. */
 export function readFailure(kind: string, error: unknown): HoldfastError {
   const message = `reading from the ${kind} store failed: ${messageOf(error)}`;
   return new HoldfastError('disk-failed', message, { cause: error });

@@ -10,9 +10,9 @@ import type { Block, BlockChange, BlockMedium, RecordName } from './block-medium
 class MemoryMedium implements BlockMedium {
   readonly kind = 'memory';
   readonly syncsAtOpen = true;
-  /** Nothing is ever lost, so the head need not say where the log ends. */
+  /** Nothing is ever lost, so the head need not record where the log ends. */
   readonly detectsLostTail = true;
-  /** Removing blocks takes hardly any time, so all go at once. */
+  /** Removing blocks is cheap, so all are removed at once. */
   readonly mostCleared: number = Infinity;
   readonly #records = new Map<RecordName, Uint8Array>();
   /** Ordered by their first index. */
@@ -53,7 +53,7 @@ class MemoryMedium implements BlockMedium {
     for (const { name, bytes } of records) this.#records.set(name, bytes);
     for (const { from, keys } of removed) this.#blocks.splice(this.#positionOf(from), keys.length);
     for (const block of added) {
-      // The rest of a block that compaction has cut belongs at the front.
+      // The remainder of a block that compaction has split belongs at the front.
       if (block.first > (this.#blocks.at(-1)?.first ?? 0)) this.#blocks.push(block);
       else this.#blocks.splice(this.#positionOf(block.first), 0, block);
     }

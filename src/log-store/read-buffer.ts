@@ -1,8 +1,10 @@
-/** Memory that is used again for each read. New memory would take longer to get than to fill. */
+/**
+ * A buffer that is reused for each read. Allocating a new one would take longer than filling it.
+ */
 export class ReadBuffer {
   #bytes: Buffer = Buffer.alloc(0);
 
-  /** Memory of this length, until the next call. Its content is undefined. */
+  /** Returns a buffer of this length, valid until the next call. Its content is undefined. */
   take(length: number): Buffer {
     if (length > this.#bytes.length) this.#bytes = Buffer.allocUnsafeSlow(length);
     return this.#bytes.subarray(0, length);

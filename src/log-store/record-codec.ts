@@ -122,7 +122,7 @@ export function decodeStoredSnapshot(bytes: Uint8Array): StoredSnapshot {
 const CHUNK_HEADER_BYTES = CHECKSUM_BYTES + 2 + 8 + 4;
 /** Bytes of a snapshot in every chunk; the last one may have fewer. */
 export const CHUNK_BYTES: number = 256 * 1024;
-/** The size of an encoded chunk with that many bytes. */
+/** The encoded size of a full chunk. */
 export const STORED_CHUNK_BYTES: number = CHUNK_HEADER_BYTES + CHUNK_BYTES;
 
 /**
@@ -154,12 +154,12 @@ export function decodeChunk(id: number, position: number, bytes: Uint8Array): Ui
 }
 
 /**
- * What a store must hold. It is kept separately, so that no loss goes unnoticed. In an empty log,
- * `last` is one less than `first`.
+ * The `head` record lists what a store must hold. It is stored separately, so that lost data are
+ * detected. In an empty log, `last` is one less than `first`.
  */
 export interface StoreHead {
   readonly first: number;
-  /** May not include entries that were appended since: see `BlockMedium.detectsLostTail`. */
+  /** May lag behind entries that were appended since: see `BlockMedium.detectsLostTail`. */
   readonly last: number;
   readonly hasMetadata: boolean;
   readonly hasSnapshot: boolean;

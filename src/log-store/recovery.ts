@@ -2,7 +2,7 @@
 import type { Entry, SnapshotMeta, Term, TermRun } from '../raft/index.ts';
 import { corruptData } from './errors.ts';
 
-/** Collects from all entries what recovery reports about the log. */
+/** Accumulates the bounds, term runs and membership entries that recovery reports. */
 export class LogSummary {
   first: number | undefined;
   last = 0;
@@ -24,7 +24,7 @@ export class LogSummary {
       this.termRuns.push({ first: entry.index, term: entry.term });
       this.#lastTerm = entry.term;
     }
-    // A copy, because the store may use the memory again. `slice` copies no `Buffer`.
+    // Copy the data, since the store may reuse its buffer. `slice` would not copy a `Buffer`.
     if (entry.type === 'membership') {
       const data = new Uint8Array(entry.data);
       this.membershipEntries.push({ ...entry, data, recorded: undefined });
@@ -39,11 +39,11 @@ export class LogSummary {
 }
 
 /**
- * Why the log must be discarded in favour of the snapshot; undefined when they agree.
+ * Returns why the log must be discarded in favour of the snapshot, or undefined if they agree.
  *
  * They agree when the log holds the snapshot's index with the snapshot's term, or begins right
- * after it. Otherwise the snapshot came from a leader with another log, and a crash happened after
- * it was saved and before the log was cut (paper section 7). A log that begins later has lost
+ * after it. Otherwise the snapshot came from a leader with another log, and the node crashed after
+ * saving it and before truncating the log (paper section 7). A log that begins later has lost
  * entries.
  */
 export function conflictWithSnapshot(

@@ -1,14 +1,14 @@
-/** Pauses while a store reads its whole log, so that the process does other work in between. */
+/** Yields to the event loop at intervals while a store reads its whole log. */
 
 /** Test frameworks replace the global timers. */
 const { setImmediate } = globalThis;
-/** Read within some ms. */
+/** Reading this much takes a few ms. */
 const BETWEEN_RESTS_BYTES = 8 * 1024 * 1024;
 
 export class ScanPauses {
   #readBytes = 0;
 
-  /** To be awaited after so many bytes were read, if it returns a promise. */
+  /** Counts bytes that were read. Returns a promise to await when it is time to yield. */
   after(bytes: number): Promise<void> | undefined {
     this.#readBytes += bytes;
     if (this.#readBytes < BETWEEN_RESTS_BYTES) return undefined;

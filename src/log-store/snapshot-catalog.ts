@@ -1,5 +1,5 @@
 /**
- * The snapshots of an open store: written in chunks, made current in one step, and kept while they
+ * The snapshots of an open store: written in chunks, made current atomically, and kept while they
  * are read.
  */
 import { ByteWriter, HoldfastError, messageOf } from '../base/index.ts';
@@ -10,8 +10,8 @@ import { closedStore, invalidArgument, readingRecord } from './errors.ts';
 import { CHUNK_BYTES, type StoredSnapshot } from './record-codec.ts';
 
 /**
- * The same bytes in pieces of `CHUNK_BYTES`. A piece may be overwritten when the next but one is
- * requested.
+ * Splits the bytes into chunks of `CHUNK_BYTES`. Two buffers alternate, so a chunk may be
+ * overwritten when the one after the next is requested.
  */
 async function* inChunks(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   // The buffers grow, since many snapshots are far smaller than a chunk.
@@ -46,7 +46,7 @@ export class SnapshotCatalog {
   #open = true;
   /** The number of open readers of each snapshot. */
   readonly #readers = new Map<number, number>();
-  /** Steps on the medium that are under way. */
+  /** The pending operations on the backend. */
   readonly #steps = new Set<Promise<void>>();
 
   constructor(backend: LogBackend, current: StoredSnapshot | undefined, nextId: number) {
@@ -69,8 +69,8 @@ export class SnapshotCatalog {
   }
 
   /**
-   * Stores the chunks so that `commit` can make them current; the next chunk is made while one is
-   * written. Leaves nothing behind when it rejects.
+   * Stores the chunks, so that `commitSnapshot` can make the snapshot current. The next chunk is
+   * produced while one is written. Leaves nothing behind when it rejects.
    */
   async stage(meta: SnapshotMeta, source: AsyncIterable<Uint8Array>): Promise<StoredSnapshot> {
     this.checkNotOlder(meta);
@@ -96,7 +96,7 @@ export class SnapshotCatalog {
     return { id, size, meta };
   }
 
-  /** The stored snapshot is now current and durable. */
+  /** Records that this snapshot is now current and durable. */
   replace(snapshot: StoredSnapshot): void {
     if (this.#current !== undefined) this.#superseded.add(this.#current.id);
     this.#current = snapshot;
@@ -111,7 +111,7 @@ export class SnapshotCatalog {
     }
   }
 
-  /** Deletes chunks if possible; the next opening deletes the rest. */
+  /** Deletes a snapshot's chunks, best effort. The next `open` deletes any that remain. */
   async drop(id: number): Promise<void> {
     if (!this.#open) return;
     try {
@@ -142,7 +142,7 @@ export class SnapshotCatalog {
     };
   }
 
-  /** Starts no further step; resolves when those under way have finished. */
+  /** Starts no further operation, and resolves when the pending ones have finished. */
   async close(): Promise<void> {
     this.#open = false;
     await Promise.allSettled(this.#steps);

@@ -1,6 +1,6 @@
 /**
- * Keeps snapshots in files beside a database, one for each. Inside the database every chunk would
- * be written twice, to the journal and to its place, and deleting a large snapshot would take long.
+ * Keeps each snapshot in a file beside a database. Inside the database every chunk would be written
+ * twice, to the journal and to the main file, and deleting a large snapshot would be slow.
  */
 import { closeSync, constants, existsSync, openSync, readdirSync, readSync, rmSync } from 'node:fs';
 import { open, rm, type FileHandle } from 'node:fs/promises';
@@ -15,11 +15,11 @@ import { SYNCED_WRITES, writeAll } from './synced-writes.ts';
 const { setTimeout } = globalThis;
 
 const NUMBER = /^\d+$/;
-/** Freed within a few ms. */
+/** Freeing this much takes a few ms. */
 const FREED_AT_ONCE_BYTES = 8 * 1024 * 1024;
 const REST_MS = 20;
 
-/** Its methods do what the methods of the same names in `BlockMedium` must do. */
+/** Implements the snapshot methods of `BlockMedium`. */
 export class SnapshotFiles {
   readonly #prefix: string;
   readonly #buffer = new ReadBuffer();
@@ -84,7 +84,7 @@ export class SnapshotFiles {
     if (!existsSync(path)) return;
     const file = await open(path, 'r+');
     await rm(path, { force: true });
-    // Nobody waits for that. If the process ends before, the system frees the rest.
+    // Runs in the background. If the process exits first, the system frees the rest.
     free(file).catch(() => undefined);
   }
 
@@ -95,8 +95,8 @@ export class SnapshotFiles {
 }
 
 /**
- * Frees the space of a deleted file in parts: while a file system frees a large one, no other write
- * to it finishes.
+ * Frees the space of a deleted file in steps: while a file system frees a large file, it stalls all
+ * other writes.
  */
 async function free(file: FileHandle): Promise<void> {
   try {

@@ -1,7 +1,7 @@
 /**
- * A file that marks a directory as a store of one kind. It is written before anything else is
- * created there, so a directory with other content is refused untouched. It also says when the
- * creation is complete: until then nothing was acknowledged.
+ * The marker file that identifies a directory as a store of one kind. It is written before anything
+ * else, so a directory with other content is rejected untouched. It also records when the creation
+ * is complete: until then nothing was acknowledged.
  */
 import {
   chmodSync,
@@ -24,7 +24,7 @@ import { makeDirectory, syncDirectory, unusablePlace } from './directory.ts';
 const NAME = STORE_MARKER;
 /** The file that names the process which uses the directory. */
 export const OWNER: string = `${NAME}.owner`;
-/** The file that says how far the store has acknowledged. */
+/** The mark file, which records what the store has acknowledged. */
 export const ACKNOWLEDGED: string = `${NAME}.acknowledged`;
 const NEW_NAME = `${NAME}.new`;
 
@@ -99,8 +99,8 @@ function writeMarker(path: string, text: string): void {
 }
 
 /**
- * Marks the directory as a store, and creates it if necessary. Only its owner may then enter it,
- * since LevelDB creates files that others may read.
+ * Marks the directory as a store, and creates it if necessary. Restricts access to its owner, since
+ * LevelDB creates files that other users may read.
  */
 export function beginCreation(path: string, layout: StoreLayout): void {
   makeDirectory(path);
@@ -112,7 +112,7 @@ export function beginCreation(path: string, layout: StoreLayout): void {
   writeMarker(path, creating(layout));
 }
 
-/** Everything that makes up an empty store is durable now. */
+/** Marks the creation as complete. All files of the empty store must be durable by now. */
 export function endCreation(path: string, layout: StoreLayout): void {
   writeMarker(path, created(layout));
 }
@@ -124,10 +124,10 @@ export async function destroyContent(
   removeFiles: () => Promise<void>,
 ): Promise<void> {
   try {
-    // If this is interrupted, the next opening begins the creation again.
+    // If the removal is interrupted, the next `open` then creates the store anew.
     beginCreation(path, layout);
   } catch {
-    // A full disk has no room for the marker either, but the store must still be deleted.
+    // A full disk has no space for the marker, but the store must still be deleted.
   }
   await removeFiles();
   releaseDirectory(path);

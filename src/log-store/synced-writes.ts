@@ -1,15 +1,15 @@
 import { constants, fdatasync, write } from 'node:fs';
 
 /**
- * The flag for files whose writes must be on the disk. With it a write returns once its bytes are
- * on the disk, so a thread of the pool is woken once, not twice. Only Linux is known to empty the
- * drive's cache as `fdatasync` does; elsewhere it is 0.
+ * The open flag for synchronous writes. With it a write returns once its bytes are on the disk, so
+ * a pool thread is woken once, not twice. Only on Linux is it known to flush the drive's cache as
+ * `fdatasync` does; elsewhere it is 0.
  */
 export const SYNCED_WRITES: number = process.platform === 'linux' ? constants.O_DSYNC : 0;
 
 /**
- * Resolves when all bytes are in the file, and if `syncs`, on the disk. Then the file must be open
- * with `SYNCED_WRITES`.
+ * Resolves when all bytes are written and, if `syncs`, durable. With `syncs`, the file must have
+ * been opened with `SYNCED_WRITES`.
  */
 export function writeAll(
   file: number,

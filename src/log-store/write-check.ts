@@ -24,7 +24,7 @@ function afterTruncation(log: LogPosition, from: number): LogPosition {
 }
 
 function afterAppend({ first, last, snapshotIndex }: LogPosition, count: number): LogPosition {
-  // Written without a spread, which is slow, because every write runs this.
+  // No object spread here: it is slow, and every write runs this.
   return { first, last: last + count, snapshotIndex };
 }
 

@@ -16,7 +16,7 @@ export class WriteQueue {
   #current: Promise<void> | undefined;
 
   /**
-   * Runs `task` at once if no other is under way. A task that returns undefined has then finished,
+   * Runs `task` at once if no other is running. A task that returns undefined has then finished,
    * and `run` returns `WRITTEN`.
    */
   run(task: Task): Promise<void> {

@@ -17,7 +17,7 @@ import type { LogStore } from '../contract.ts';
 
 const LAST = 7;
 
-/** A log of `LAST` entries from writes of three, so that cuts fall inside and between writes. */
+/** Writes `LAST` entries, three at a time, so that boundaries fall inside and between writes. */
 async function fill(store: LogStore): Promise<void> {
   for (let from = 1; from <= LAST; from += 3) {
     await store.storeEntries(entries(from, Math.min(from + 2, LAST)));
@@ -96,7 +96,7 @@ async function compactsInSteps(rig: Rig): Promise<void> {
   assert.equal(store.lastIndex(), LAST - 1);
 }
 
-/** The rest of a long compacted log is never visible, and causes no conflict. */
+/** Compacted blocks that are not yet removed are never visible, and cause no conflict. */
 async function forgetsLongLogs(rig: Rig): Promise<void> {
   const directory = rig.directory();
   let store = await rig.open(directory);
@@ -136,7 +136,7 @@ async function forgetsLongLogs(rig: Rig): Promise<void> {
   await reopen();
 }
 
-/** Uses every part of a batch at once, which cuts one block from both sides. */
+/** Uses every part of a batch at once, which trims one block at both ends. */
 async function doesAllAtOnce(rig: Rig): Promise<void> {
   const directory = rig.directory();
   const store = await rig.open(directory);
@@ -183,7 +183,7 @@ async function readsWhileWriting(rig: Rig): Promise<void> {
   const store = await rig.open();
   await store.storeEntries(entries(1, 9));
   const write = store.write({ truncateFrom: index(4), entries: entries(4, 6, { term: 2 }) });
-  // Whether the read comes before or after the write, it must show one moment.
+  // The read must see the log either wholly before or wholly after the write.
   const seen = (await store.slice(index(1), index(6), MIB)).map((one) => one.term);
   assert.ok(['1,1,1,1,1,1', '1,1,1,2,2,2'].includes(seen.join()), seen.join());
   await write;

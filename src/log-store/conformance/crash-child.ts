@@ -29,8 +29,8 @@ async function loadCreate(task: ChildTask): Promise<CreateStore> {
 async function work(task: ChildTask, create: CreateStore): Promise<void> {
   const progress = task.progressFile === '' ? undefined : openSync(task.progressFile, 'r+');
   const report = (begun: number, done: number): void => {
-    // Has a fixed length and is written in one call, so that a copy of the file never has half a
-    // line.
+    // The line has a fixed length and is written in one call, so that a copy of the file never has
+    // half a line.
     const line = `${String(begun).padStart(7)} ${String(done).padStart(7)}\n`;
     if (progress !== undefined) writeSync(progress, line, 0);
   };
@@ -51,8 +51,8 @@ async function hold(task: ChildTask, create: CreateStore): Promise<void> {
   const store = create(task.directory);
   await store.open({ newStoreId: 'child' });
   say('open');
-  // Keeps a reference to the store, because a driver may close a store that is garbage, which
-  // releases its lock.
+  // Keeps a reference to the store: a driver may close a garbage-collected store, which releases
+  // its lock.
   process.stdin.once('end', () => void store.close()).resume();
 }
 

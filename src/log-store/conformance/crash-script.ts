@@ -1,6 +1,6 @@
 /**
- * The operations that a child process carries out until it is killed. The process that judges it
- * knows the same ones.
+ * The operations that a child process performs until it is killed. The parent generates the same
+ * ones from the seed, to check the result.
  */
 import type { Model, Operation } from './model.ts';
 import { applied, EMPTY_MODEL, lastIndexOf, randomOperation } from './model.ts';

@@ -1,4 +1,6 @@
-/** What a store holds after its process was killed, and who may open it meanwhile. */
+/**
+ * Checks what a store holds after its process was killed, and that only one process can open it.
+ */
 import assert from 'node:assert/strict';
 import { Child } from './child.ts';
 import { crashScript } from './crash-script.ts';
@@ -9,8 +11,8 @@ import { assertLog, assertRejects, entries } from './rig.ts';
 import type { Define, Rig } from './rig.ts';
 
 /**
- * How many operations of the script `directory` holds. It must be at least `acknowledged`, at most
- * `begun`, and none of them in part.
+ * Returns how many operations of the script `directory` holds. It must be at least `acknowledged`
+ * and at most `begun`, and no operation may be partly applied.
  */
 async function operationsHeld(
   rig: Rig,
@@ -56,8 +58,8 @@ async function survivesKills(
       count: rounds - 1,
       from: held,
     });
-    // Lets one operation finish and kills the child during the next; after the last it kills
-    // itself.
+    // Lets one operation finish and kills the child during the next. After the last operation the
+    // child kills itself.
     await child.said(`begin ${held + 2}`);
     await child.kill();
     // The last reported progress counts: a fast store may have got further before the kill.

@@ -1,6 +1,6 @@
 /**
  * One flipped bit must be detected and reported. The damaged record must not be returned, nor be
- * taken for the end of the log.
+ * mistaken for the end of the log.
  */
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -48,7 +48,7 @@ function flipEverywhere(directory: string, needle: Uint8Array): void {
   assert.notEqual(found, 0, 'the record was not found in the files: give the `damage` option');
 }
 
-/** This hits one of the three high bytes of every length of 32 bits. */
+/** Flipping every third byte hits one of the three high bytes of every 32-bit length. */
 const FLIP_DISTANCE = 3;
 const MAX_FRAMING_BYTES = 200;
 const ENTRY_COUNT = 9;
@@ -79,7 +79,7 @@ async function fill(rig: Rig, directory: string): Promise<void> {
   await store.close();
 }
 
-/** Damages the record with the needle; returns what the next opening reports. */
+/** Damages the record with the needle, and returns the details that the next `open` reports. */
 async function detailsAfterDamage(
   rig: Rig,
   options: DurableStoreOptions,
@@ -88,7 +88,7 @@ async function detailsAfterDamage(
   const directory = rig.directory();
   await fill(rig, directory);
   await (options.damage ?? flipEverywhere)(directory, bytesOf(needle));
-  // Opened twice, because a refusal must not remove the damage.
+  // Opened twice, because a failed `open` must not remove the damage.
   await assertRejects('corrupt-data', rig.open(directory));
   const { cause } = await assertRejects('corrupt-data', rig.open(directory));
   assert.ok(typeof cause === 'object' && cause !== null && 'record' in cause, 'details as cause');
@@ -111,8 +111,8 @@ function between(directory: string, one: string, other: string): [string, number
 }
 
 /**
- * Flips bits in the lengths, keys and checksums around a write that later ones follow. The store
- * may reject its data with any error, or hold all of them.
+ * Flips bits in the lengths, keys and checksums around a write that is not the last. The store must
+ * either fail with any error, or hold all of its data.
  */
 async function keepsItsFraming(rig: Rig): Promise<void> {
   const original = rig.directory();

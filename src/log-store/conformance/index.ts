@@ -48,7 +48,7 @@ export function testLogStore(options: ConformanceOptions): void {
   checkKnownOptions('testLogStore', options, NAMES);
   const long = options.long ?? process.env['HOLDFAST_CONFORMANCE_LONG'] !== undefined;
   const define: Define = (name, run) => {
-    // A rest parameter does not count, and Jest or Mocha would take a first one for a callback.
+    // A rest parameter keeps the arity at 0: Jest and Mocha treat a first parameter as a callback.
     options.test(name, async (...[context]: unknown[]) => {
       const rig = new Rig(options);
       try {
@@ -63,7 +63,7 @@ export function testLogStore(options: ConformanceOptions): void {
   defineBoundaries(define);
   defineSnapshots(define);
   defineModelCases(define, long);
-  // Every runner shows the name of a case, so an empty case says what the options leave out.
+  // Every runner prints the names of cases, so an empty case reports what the options skip.
   const leaveOut = (what: string): void => define(`not tested: ${what}`, async () => {});
   if (options.durable === false) {
     return leaveOut('kills, power cuts, disk faults and damage, because of durable: false');

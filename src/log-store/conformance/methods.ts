@@ -17,7 +17,7 @@ import {
 } from './rig.ts';
 import type { Define, Rig } from './rig.ts';
 
-/** Many times the smallest part in which a store could read it. */
+/** Enough entries to fill a store's smallest plausible read buffer many times. */
 const LONG_LOG = 200;
 const VOTE = { term: term(3), votedFor: 'b' as NodeId };
 
@@ -54,7 +54,7 @@ async function reopens(rig: Rig): Promise<void> {
   await assertLog(again, log.slice(1));
 }
 
-/** A store may read a long log in parts, into the same memory. */
+/** A store may read a long log in parts, reusing one buffer. */
 async function reopensLongLog(rig: Rig): Promise<void> {
   const directory = rig.directory();
   const store = await rig.open(directory);

@@ -1,4 +1,4 @@
-/** Random work, compared step by step with the naive model. */
+/** Random operations, compared step by step with the reference model. */
 import assert from 'node:assert/strict';
 import type { LogStore } from '../contract.ts';
 import {

@@ -49,7 +49,7 @@ export function afterRecovery(model: Model): Model {
   return model.entries[meta.index - first]?.term === meta.term ? model : { ...model, entries: [] };
 }
 
-/** A snapshot waits for `midway` after half of its bytes. */
+/** Performs the operation. A snapshot awaits `midway` after half of its bytes. */
 export async function perform(
   store: LogStore,
   operation: Operation,

@@ -13,7 +13,7 @@ interface CommonOptions {
    */
   readonly create: CreateStore;
   /**
-   * Adds many more rounds of the random cases. By default set when HOLDFAST_CONFORMANCE_LONG is.
+   * Runs many more rounds of the random cases. Default: whether HOLDFAST_CONFORMANCE_LONG is set.
    */
   readonly long?: boolean;
 }
@@ -28,7 +28,7 @@ export interface DurableStoreOptions extends CommonOptions {
   /**
    * Damages the stored record that contains `needle`, which no other record contains. By default
    * one bit is flipped wherever `needle` is found in the directory's files. A store that compresses
-   * or encrypts its data has to find the place itself.
+   * or encrypts its data has to locate the record itself.
    */
   readonly damage?: (directory: string, needle: Uint8Array) => void | Promise<void>;
   /**

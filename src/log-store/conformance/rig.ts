@@ -1,4 +1,4 @@
-/** The tools of every case: directories, stores, entries, and their comparison. */
+/** Helpers for all cases: directories, stores, entries, and their comparison. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * Snapshots become current in one step, stay while they are read, and replace a log that
- * contradicts them.
+ * Checks that a snapshot becomes current atomically, is kept while it is read, and replaces a log
+ * that conflicts with it.
  */
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
@@ -157,8 +157,8 @@ interface Recovery {
 }
 
 /**
- * Entries 1 to 9, of term 1 up to 5 and of term 2 afterwards. A snapshot is saved, and a crash
- * comes before the log is cut.
+ * Writes entries 1 to 9, of term 1 up to 5 and of term 2 afterwards. Then saves a snapshot, and
+ * simulates a crash before the log is truncated.
  */
 async function recoverWith(rig: Rig, at: number, termAt: number): Promise<Recovery> {
   const directory = rig.directory();

@@ -16,9 +16,8 @@ export interface FileLogStoreOptions {
 const NAMES = optionNames<FileLogStoreOptions>({ path: true });
 
 /**
- * Keeps a node's log in files: each write is added to the end of a file and synced, on another
- * thread. No other package has to be installed. The directory is locked as long as the store is
- * open.
+ * Keeps a node's log in files: each write is appended to a file and synced, on another thread. No
+ * other package has to be installed. The directory is locked while the store is open.
  *
  * @example
  * const store = new FileLogStore({ path: 'data/a' });

@@ -1,6 +1,6 @@
 /**
- * Keeps a log's blocks and records in a journal of its own: a row of files to which each commit
- * adds one frame. Snapshots are files beside them.
+ * Keeps a log's blocks and records in a write-ahead journal: a sequence of segment files to which
+ * each commit appends one frame. Snapshots are separate files.
  */
 import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -47,9 +47,9 @@ export class FileMedium implements BlockMedium {
   readonly kind = 'file';
   readonly copiesChunks = true;
   readonly syncsAtOpen = true;
-  /** Frames need no head: a file beside the log says how far it has acknowledged. */
+  /** Appends need no `head` record: the mark file records what was acknowledged. */
   readonly detectsLostTail = true;
-  /** A frame names each removed block. */
+  /** Limited because a frame lists the key of each removed block. */
   readonly mostCleared = 1024;
   readonly #path: string;
   readonly #segmentBytes: number;
@@ -65,7 +65,7 @@ export class FileMedium implements BlockMedium {
   #lastFrame = 0;
   #lock: PathLock | undefined;
   #hasFailed = false;
-  /** Files of segments that are being removed. */
+  /** The pending removal of segment files. */
   #removal: Promise<void> | undefined;
 
   constructor({ path, segmentBytes = SEGMENT_BYTES, sync = true }: FileMediumOptions) {
@@ -120,10 +120,10 @@ export class FileMedium implements BlockMedium {
     if (newest === undefined) throw corruptData('identity', `${this.#path} has no log`);
     const { segment, lastBytes, isTorn } = newest;
     try {
-      // The last frame may exist only in the system's cache, which takes it for written if an
-      // earlier sync has failed.
+      // Rewrite the last frame. It may exist only in the page cache, which treats it as written if
+      // an earlier sync has failed.
       await segment.write(lastBytes, segment.end - lastBytes.length, this.#segmentBytes);
-      // So may the marker that ends the creation, without which the store would begin anew.
+      // The marker that completes the creation may be unsynced too. Without it the store is reset.
       await syncNames(this.#path);
     } catch (error) {
       throw writeFailure(this.kind, error);
@@ -133,10 +133,10 @@ export class FileMedium implements BlockMedium {
   }
 
   /**
-   * A former owner that was only frozen may still finish one step: the write of a frame to its
-   * segment, or the beginning of the next segment. So the log goes on in the one after that. Both
-   * segments begin with the number that its frame would have, and of frames with the same number
-   * the last one counts.
+   * Fences off a frozen former owner, which may still finish one step: writing a frame to its
+   * segment, or starting the next segment. So the log continues in the segment after that. Both new
+   * segments start with the number that the former owner's frame would have, and of frames with the
+   * same number the last one wins.
    */
   async #leaveToFormerOwner(): Promise<void> {
     const before = this.#lastFrame;
@@ -153,13 +153,13 @@ export class FileMedium implements BlockMedium {
     }
   }
 
-  /** Carries out all frames again, from the oldest segment that is needed. */
+  /** Replays all frames, from the oldest segment that is needed. */
   async #replay(newest: SegmentFrames, buffer: ReadBuffer): Promise<void> {
     const last = newest.segment.number;
     const oldest = newest.frames.at(-1)?.oldestSegment ?? last;
     const present = new Set(this.#files.numbers());
     this.#segments = [newest.segment];
-    /** The last frame of the segment before. */
+    /** The last frame of the previous segment, held back since the next segment may replace it. */
     let held: { readonly segment: Segment; readonly frame: Frame } | undefined;
     const finish = (): void => {
       if (held !== undefined) this.#repeat(held.segment, held.frame);
@@ -173,7 +173,7 @@ export class FileMedium implements BlockMedium {
       const { segment, frames, isDamaged } =
         number === last ? newest : await this.#read(number, buffer);
       const first = frames[0]?.number;
-      // A former owner may have begun this segment. If frames were lost, the next one shows it.
+      // A former owner may have started this segment. Lost frames would show up in the next one.
       if (first === undefined && !isDamaged) continue;
       // A torn frame may have been written again at the beginning of the next segment.
       if (first === this.#lastFrame + 1) held = undefined;
@@ -206,7 +206,7 @@ export class FileMedium implements BlockMedium {
     for (const { first, at, length } of added) this.#place(first, { segment, at, length });
   }
 
-  /** The error for damage behind everything that could be read so far. */
+  /** Returns the error for damage that follows everything read so far. */
   #damaged(found: string): HoldfastError {
     if (this.#blocks.size === 0) return corruptData('entry', found);
     const first = [...this.#blocks.keys()].reduce((a, b) => Math.max(a, b));
@@ -297,7 +297,7 @@ export class FileMedium implements BlockMedium {
       this.#place(first, { segment, at: next, length: bytes.length });
       next += bytes.length;
     }
-    // The next owner may not have read the frame that makes the older segments unnecessary.
+    // Keep old segments if ownership is lost: the next owner may not have seen this frame.
     if (this.#segments[0] !== oldest && this.ownershipLost() === undefined) this.#release(oldest);
   }
 
@@ -307,7 +307,7 @@ export class FileMedium implements BlockMedium {
     return [...all].map(([name, bytes]) => ({ name, bytes }));
   }
 
-  /** The log on the disk says that the segments before `oldest` are not needed. */
+  /** Releases the segments before `oldest`, which a durable frame has declared obsolete. */
   #release(oldest: Segment): void {
     const released = this.#segments.splice(0, this.#segments.indexOf(oldest));
     const before = this.#removal;
@@ -330,7 +330,7 @@ export class FileMedium implements BlockMedium {
     try {
       await this.#snapshots.putChunk(id, position, bytes);
     } catch (error) {
-      // The next attempt may find the room that it needs.
+      // Free the spare segments, so that a retry may find enough space.
       if (error instanceof HoldfastError && error.code === 'disk-full') {
         await this.#files.removeSpares().catch(() => undefined);
       }

@@ -31,10 +31,10 @@ const ALIGNMENT = 8;
 /** A buffer that grew beyond this is not kept for the next frame. */
 const KEPT_BYTES = 2 * 1024 * 1024;
 
-/** Their places in this list stand in frames, so it is only ever extended. */
+/** Frames store positions in this list, so only ever append to it. */
 const RECORD_NAMES: readonly RecordName[] = ['identity', 'metadata', 'head', 'snapshot'];
 
-/** Where a frame stands in the log. */
+/** The position of a frame in the log. */
 export interface FrameLocation {
   readonly segment: number;
   readonly number: number;
@@ -71,7 +71,7 @@ export function frameBytes({ records, removed, added }: BlockChange): number {
   return aligned(bytes);
 }
 
-/** Encodes frames into a buffer that is used again for the next one. */
+/** Encodes frames into a reused buffer. */
 export class FrameWriter {
   #buffer = Buffer.alloc(64 * 1024);
 
@@ -130,7 +130,7 @@ export class FrameWriter {
   }
 }
 
-/** Where the value of the first new block stands, in a frame that begins at `at`. */
+/** Returns the file offset of the first new block's value, in a frame that begins at `at`. */
 export function firstBlockAt(at: number, { records, removed, added }: BlockChange): number {
   let next = at + FIXED_BYTES + records.length * RECORD_BYTES + added.length * BLOCK_BYTES;
   for (const { keys } of removed) next += keys.length * KEY_BYTES;
@@ -187,7 +187,7 @@ export function isWhole(bytes: Buffer, { body, bodyChecksum }: Frame): boolean {
   return end <= bytes.length && crc32(bytes.subarray(body.at, end)) === bodyChecksum;
 }
 
-/** The next frame of this segment at or behind `from` whose number is at least `number`. */
+/** Returns the next frame of this segment at or after `from` whose number is at least `number`. */
 export function findFrame(
   bytes: Buffer,
   from: number,

@@ -1,9 +1,9 @@
-/** Finds out what a log consists of when a store is opened. */
+/** Scans the segments for their frames when a store is opened. */
 import { findFrame, isWhole, readFrame, type Frame } from './frame.ts';
 import type { ReadBuffer } from '../read-buffer.ts';
 import type { Segment, SegmentFiles } from './segments.ts';
 
-/** The frames that follow each other from the beginning of a segment. */
+/** The consecutive frames from the start of a segment. */
 export interface SegmentFrames {
   readonly segment: Segment;
   readonly frames: readonly Frame[];
@@ -11,13 +11,13 @@ export interface SegmentFrames {
   readonly lastBytes: Buffer;
   /** A frame at the end was incomplete. */
   readonly isTorn: boolean;
-  /** A later frame stands behind a place where none can be read. */
+  /** A later frame follows an unreadable range. */
   readonly isDamaged: boolean;
 }
 
 /**
- * Each frame was on the disk before the next was written. So only the last one of the log may be
- * torn, and if another stands behind an unreadable place, that place was damaged later.
+ * Each frame was durable before the next was written. So only the log's last frame can be torn. An
+ * unreadable range that another frame follows must have been damaged later.
  */
 export function readSegment(
   segment: Segment,

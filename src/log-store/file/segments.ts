@@ -10,14 +10,14 @@ import { SYNCED_WRITES, writeAll } from '../synced-writes.ts';
 
 const SEGMENT = /^\d{6,}\.log$/;
 /**
- * This many files that are no longer needed are kept, to be written again. At full load in
- * `npm run bench`, the log fills 14 of them between two snapshots.
+ * How many obsolete segment files are kept for reuse. At full load in `npm run bench`, the log
+ * fills 14 of them between two snapshots.
  */
 const MAX_SPARES = 16;
-/** Zeros are written ahead of the log in portions as large as the file is, within these limits. */
+/** A file is preallocated with zeros, in steps of its current size, within these limits. */
 const MIN_AHEAD_BYTES = 64 * 1024;
 const MAX_AHEAD_BYTES = 1024 * 1024;
-/** After a longer write, the zeros would take longer than what they save. */
+/** Longer writes do not preallocate: writing the zeros would take more time than it saves. */
 const MAX_PREPARED_BYTES = 64 * 1024;
 
 /** An open segment. */
@@ -64,8 +64,8 @@ export class Segment {
   }
 
   /**
-   * Resolves when the bytes are on the disk. A sync of data takes less time when the length of the
-   * file stays the same, so the file is made longer in larger steps, up to `most` bytes.
+   * Resolves when the bytes are on the disk. A data sync is faster when the file's length does not
+   * change, so the file is preallocated in larger steps, up to `most` bytes.
    */
   async write(bytes: Buffer, at: number, most: number): Promise<void> {
     const end = at + bytes.length;
@@ -76,8 +76,8 @@ export class Segment {
   }
 
   /**
-   * Writes the bytes, with zeros behind them. Returns false if the disk has no room for both; then
-   * the bytes have to be written again.
+   * Writes the bytes, followed by zeros. Returns false if the disk has no space for both; the bytes
+   * must then be written again.
    */
   async #writeAhead(bytes: Buffer, at: number, most: number): Promise<boolean> {
     const end = at + bytes.length;
@@ -107,9 +107,9 @@ export class Segment {
 export class SegmentFiles {
   readonly #directory: string;
   readonly #syncs: boolean;
-  /** Segments that are no longer needed. Their files are used again. */
+  /** Obsolete segments, whose files will be reused. */
   #spares: number[] = [];
-  /** Files of segments up to this one are not used again: see `leaveThrough`. */
+  /** The files of segments up to this number are never reused: see `leaveThrough`. */
   #leftThrough = 0;
 
   constructor(directory: string, syncs: boolean) {
@@ -137,7 +137,7 @@ export class SegmentFiles {
     return new Segment(number, handle, this.#syncs);
   }
 
-  /** Creates an empty segment, or one that still has the content of an earlier segment. */
+  /** Creates a segment. If it reuses a spare file, that still has its old content. */
   async create(number: number): Promise<Segment> {
     const spare = this.#spares.pop();
     if (spare !== undefined) await rename(this.#path(spare), this.#path(number));
@@ -156,21 +156,21 @@ export class SegmentFiles {
   }
 
   /**
-   * Says that a former owner may have opened the files of the segments up to this one. If it is
-   * only frozen, it may still write into them, so they must never get the content of a later one.
+   * Records that a former owner may have opened the segment files up to this number. If it is only
+   * frozen, it may still write to them, so they must never be reused for a later segment.
    */
   leaveThrough(number: number): void {
     this.#leftThrough = number;
   }
 
-  /** Keeps the file of a closed segment to use it again, or removes it. */
+  /** Keeps the file of a closed segment for reuse, or removes it. */
   async release(number: number): Promise<void> {
     const isOwn = number > this.#leftThrough;
     if (isOwn && this.#spares.length < MAX_SPARES) this.#spares.push(number);
     else await rm(this.#path(number), { force: true });
   }
 
-  /** Gives the space of the files that are kept back to the system. */
+  /** Deletes the spare files, to free disk space. */
   async removeSpares(): Promise<void> {
     for (const number of this.#spares.splice(0)) await rm(this.#path(number), { force: true });
   }

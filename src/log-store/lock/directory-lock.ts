@@ -1,14 +1,14 @@
-/** A lock for log stores that users write. The stores of this package have their own. */
+/** A directory lock for custom log stores. The built-in stores lock their files themselves. */
 import { join } from 'node:path';
 import { lockPath } from './path-lock.ts';
 
 export interface DirectoryLock {
-  /** Allows other stores to use the directory. May be repeated. */
+  /** Allows other stores to use the directory. Idempotent. */
   release(): Promise<void>;
   /**
-   * Returns why the directory no longer belongs to this store, or undefined. It may have been
-   * deleted, or another process may have taken this one for dead. A medium passes it on as its own
-   * method `ownershipLost`.
+   * Returns an error if this store no longer owns the directory, otherwise undefined. The directory
+   * may have been deleted, or another process may have presumed this one dead. A `BlockMedium`
+   * returns the result from its `ownershipLost`.
    */
   lost(): Error | undefined;
 }
@@ -16,9 +16,9 @@ export interface DirectoryLock {
 /**
  * Locks an existing directory for one store of this process. While it is locked, it holds a file
  * `lock`, and one or more whose names begin with `lock.`. The system releases the lock when the
- * process ends, in whatever way.
+ * process ends for any reason.
  *
- * @throws HoldfastError `data-in-use` when another store has it, in this process or another.
+ * @throws HoldfastError `data-in-use` when another store holds the lock, in any process.
  */
 export async function lockDirectory(path: string): Promise<DirectoryLock> {
   return await lockPath(path, join(path, 'lock'));

@@ -1,11 +1,11 @@
 /**
- * A lock that the kernel keeps for as long as a file is open. It ends with its process, and only
- * then: a process that is frozen keeps it.
+ * A lock that the kernel holds while a file is open. It is released when its process ends, but not
+ * when the process is merely frozen.
  *
- * Node.js cannot ask Linux for one. But such a lock belongs to the open file, not to a process, and
- * a child that inherits the descriptor shares the open file. So the command `flock` of util-linux
- * or BusyBox is started once, with the descriptor of this process. It locks the file, and ends. No
- * other child inherits the descriptor, since Node.js opens files with O_CLOEXEC.
+ * Node.js has no call for it on Linux. But such a lock belongs to the open file, not to a process,
+ * and a child that inherits the descriptor shares the open file. So the command `flock` of
+ * util-linux or BusyBox is run once, with this process's descriptor. It locks the file, and exits.
+ * No other child inherits the descriptor, since Node.js opens files with O_CLOEXEC.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -14,7 +14,7 @@ import { delimiter, join } from 'node:path';
 import { isFull } from '../errors.ts';
 
 export interface KernelLock {
-  /** May be repeated. */
+  /** Idempotent. */
   release(): void;
 }
 
@@ -48,7 +48,7 @@ function held(file: number, beforeClosing: () => void): KernelLock {
       try {
         beforeClosing();
       } catch {
-        // A file that stays is locked by nobody, and the next owner uses it again.
+        // A leftover file is unlocked, and the next owner reuses it.
       }
       closeSync(file);
     },
@@ -68,7 +68,7 @@ async function lockByCommand(path: string): Promise<KernelLock | undefined> {
       if (outcome === 'taken') {
         throw Object.assign(new Error(`EAGAIN: ${path} is locked`), { code: 'EAGAIN' });
       }
-      // The owner before may have removed the file after it was opened here.
+      // The previous owner may have removed the file after it was opened here.
       isLocked = isAt(path, file);
     } finally {
       if (!isLocked) closeSync(file);
@@ -79,7 +79,7 @@ async function lockByCommand(path: string): Promise<KernelLock | undefined> {
 
 let hasWarned = false;
 
-/** Warns once in a process, since all of its stores usually have the same reason. */
+/** Warns once per process, since all of its stores usually fail for the same reason. */
 function noLock(path: string, reason: string): undefined {
   if (hasWarned) return;
   hasWarned = true;
@@ -95,7 +95,7 @@ function findCommand(): string | undefined {
   return paths.find((path) => existsSync(path));
 }
 
-/** Writable, since NFS locks no other file for one owner. A full disk has no room for a new one. */
+/** Opens for writing, which NFS requires for an exclusive lock. Undefined if the disk is full. */
 function openFile(path: string): number | undefined {
   try {
     return openSync(path, constants.O_CREAT | constants.O_RDWR, 0o600);
@@ -105,7 +105,7 @@ function openFile(path: string): number | undefined {
   }
 }
 
-/** Whether the open file has this name. Opened anew, because network disks remember names. */
+/** Whether `path` still names the open file. Reopens it, since network file systems cache names. */
 function isAt(path: string, file: number): boolean {
   let other: number;
   try {
@@ -123,14 +123,14 @@ function isAt(path: string, file: number): boolean {
 
 /**
  * `unavailable`: the command could not be run, or the file system has no locks, such as NFS without
- * its lock service. Then the command says why; a file that is locked already ends it silently.
+ * its lock service. The command then prints a reason; for a locked file it exits silently.
  */
 async function runFlock(
   command: string,
   file: number,
 ): Promise<'locked' | 'taken' | 'unavailable'> {
   try {
-    // Without the variables of this process, which may be meant for Node.js or preload a library.
+    // An empty environment: this process's variables may be meant for Node.js or preload a library.
     const child = spawn(command, ['-xn', '3'], {
       env: {},
       stdio: ['ignore', 'ignore', 'pipe', file],

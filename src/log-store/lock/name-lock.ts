@@ -1,4 +1,4 @@
-/** A name that the system gives to one process at a time, and takes back when the process ends. */
+/** A lock by socket or pipe name: one process at a time can bind it, and it is freed on exit. */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';
@@ -10,7 +10,7 @@ const ADDRESS_BYTES = 108;
 const O_PATH = 0o10000000;
 
 export interface SystemName {
-  /** May be repeated. */
+  /** Idempotent. */
   release(): Promise<void>;
 }
 
@@ -28,8 +28,8 @@ export async function claimName(path: string, pathId: string): Promise<SystemNam
 }
 
 /**
- * Keeps the inode in use for as long as the name is claimed. Otherwise Linux could give the inode
- * of a deleted store to a new one, which would find its name taken.
+ * Keeps the inode in use while the name is claimed. Otherwise Linux could reuse the inode of a
+ * deleted store for a new one, which would find its name taken.
  */
 async function claimWithInode(path: string, name: string): Promise<SystemName> {
   const inode = openSync(path, O_PATH);
@@ -45,7 +45,7 @@ async function claimWithInode(path: string, name: string): Promise<SystemName> {
 
 /**
  * Node.js 20 pads the name of an abstract socket with zeros, and Node.js 22 does not (libuv pull
- * request 4266). Linux takes the two for different names. Every version can bind the padded one.
+ * request 4266). Linux treats the two as different names. Every version can bind the padded one.
  * The short one is claimed too where possible, because releases before 0.4.0 use it on Node.js 22.
  */
 async function claimAbstractName(name: string): Promise<SystemName> {
@@ -68,7 +68,7 @@ function pad(name: string): string {
   return name.padEnd(ADDRESS_BYTES, '\0');
 }
 
-/** Tries it out, since distributions link Node.js with other versions of libuv. */
+/** Probes whether names are padded, since distributions link Node.js with other libuv versions. */
 async function padsNames(): Promise<boolean> {
   const name = `\0holdfast-${randomUUID()}`;
   const [padded, short] = await Promise.allSettled([claimSocket(pad(name)), claimSocket(name)]);

@@ -1,10 +1,11 @@
 /**
- * A file beside a store that names its owner. The owner changes it a few times each second, for
- * processes that see neither its lock nor its name: on another machine, or of an earlier release.
+ * A file beside a store that names its owner. The owner touches it a few times a second, as a
+ * heartbeat for processes that see neither its kernel lock nor its name lock: those on another
+ * machine, or of an earlier release.
  *
- * A process that takes the store over puts a file of its own in this place before it reads the
- * store. The former owner may only be frozen. So it looks at this file after each write, before it
- * acknowledges: either it finds the other file, or the other process has read what was written.
+ * A process that takes the store over replaces this file before it reads the store. The former
+ * owner may only be frozen. So an owner checks this file after each write, before it acknowledges:
+ * either it finds the new file, or the new owner will read what was written.
  */
 import { randomUUID } from 'node:crypto';
 import {
@@ -29,22 +30,22 @@ import { unusablePlace } from '../directory.ts';
 const { clearInterval, setInterval, setTimeout } = globalThis;
 
 const TOUCH_MS = 250;
-/** An owner file that did not change for this long has no owner. */
+/** The owner is presumed dead if its file has not changed for this long. */
 const SILENT_MS = 2_000;
 const LOOK_MS = 50;
 const COUNT_DIGITS = 12;
 
 /**
- * Identifies the names that this process sees, as far as the system shows: its network, and the
- * form of the name. Releases before 0.4.0 state no form, and theirs depends on the version of
- * Node.js. So between them and later ones a free name never proves that the owner has ended.
+ * Identifies the namespace of this process's name locks, as far as the system shows: its network
+ * namespace, and the form of the name. Releases before 0.4.0 record no form, and theirs depends on
+ * the version of Node.js. So between them and later ones a free name never proves the owner dead.
  */
 function ownNetwork(): string {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     return `${boot} ${readlinkSync('/proc/self/ns/net')} padded`;
   } catch {
-    // On other systems all processes of the machine see the same names. On Linux nobody knows.
+    // Elsewhere, all processes of a machine share the names. On Linux the namespace is unknown.
     return process.platform === 'linux' ? randomUUID() : `${process.platform} ${hostname()}`;
   }
 }
@@ -52,9 +53,8 @@ function ownNetwork(): string {
 const NETWORK = ownNetwork();
 
 /**
- * File systems of Linux that only one machine uses, by their numbers in statfs(2): ext, XFS, Btrfs,
- * tmpfs, F2FS, ZFS, overlayfs and bcachefs. All processes there see the same locks, and nothing
- * old.
+ * Local file systems of Linux, by their numbers in statfs(2): ext, XFS, Btrfs, tmpfs, F2FS, ZFS,
+ * overlayfs and bcachefs. All processes there see the same locks, and no stale cached data.
  */
 const LOCAL: ReadonlySet<number> = new Set([
   0xef53, 0x58465342, 0x9123683e, 0x01021994, 0xf2f52010, 0x2fc12fc1, 0x794c7630, 0xca451a4e,
@@ -64,11 +64,11 @@ function isLocal(path: string): boolean {
   return process.platform !== 'linux' || LOCAL.has(statfsSync(dirname(path)).type);
 }
 
-/** What a process that wants a store knows about itself. */
+/** A process that tries to lock a store. */
 export interface Claimant {
-  /** Identifies the locked place as this process sees it. */
+  /** The device and inode of the locked path, as this process sees them. */
   readonly pathId: string;
-  /** Whether it has the kernel's lock. */
+  /** Whether the process holds the kernel lock. */
   readonly hasLock: boolean;
 }
 
@@ -83,11 +83,11 @@ function textOf({ pathId, hasLock }: Claimant): string {
 
 interface Look {
   readonly text: string;
-  /** Differs after every change. */
+  /** A fingerprint that differs after every change. */
   readonly sign: string;
 }
 
-/** Opens the file anew: network disks then ask for its present content. */
+/** Reopens the file, so that a network file system fetches its current content. */
 function look(path: string): Look | undefined {
   let file: number;
   try {
@@ -106,8 +106,8 @@ function look(path: string): Look | undefined {
 }
 
 /**
- * Whether the process that wrote the file must have ended, since `claimant` has got what that
- * process would still have: its name or its lock.
+ * Whether the process that wrote the file must have ended, since `claimant` has acquired the name
+ * lock or the kernel lock that it held.
  */
 function hasEnded(text: string, claimant: Claimant, seesAllLocks: boolean): boolean {
   const [, network, , lock = ''] = text.split('\n');
@@ -117,8 +117,9 @@ function hasEnded(text: string, claimant: Claimant, seesAllLocks: boolean): bool
 }
 
 /**
- * Resolves when no other process uses the owner file: to `true` if only its silence speaks for
- * that. Resolves to undefined when another process does use it.
+ * Waits until no other process uses the owner file. Resolves to false if there is certainly no
+ * owner, to true if the owner is only presumed dead after a timeout, and to undefined if it is
+ * alive.
  */
 export async function becomesSilent(
   path: string,
@@ -143,10 +144,10 @@ export class OwnerFile {
   readonly #path: string;
   readonly #text: string;
   readonly #isLocal: boolean;
-  /** Kept open, so that no other file gets its inode. Undefined until the disk has room for it. */
+  /** Kept open, so that no other file gets its inode. Undefined until the disk has space for it. */
   #file: { readonly descriptor: number; readonly inode: bigint } | undefined;
   #count = 0;
-  /** What stood there before. */
+  /** The content of the previous owner's file. */
   readonly #former: string | undefined;
   readonly #touching: NodeJS.Timeout;
   #loss: HoldfastError | undefined;
@@ -168,7 +169,7 @@ export class OwnerFile {
     return `${String(this.#count++).padStart(COUNT_DIGITS, '0')}\n`;
   }
 
-  /** On a full disk it is tried again with each touch: the store may be open to free space. */
+  /** On a full disk, each touch retries this: the store may have been opened to free space. */
   #write(): void {
     const next = `${this.#path}.new-${randomUUID().slice(0, 8)}`;
     let descriptor: number | undefined;
@@ -179,7 +180,7 @@ export class OwnerFile {
       renameSync(next, this.#path);
       this.#file = { descriptor, inode };
     } catch {
-      // A disk that fails otherwise is reported by the next write of the store.
+      // The store's next write reports any other disk failure.
       if (descriptor === undefined) return;
       closeSync(descriptor);
       rmSync(next, { force: true });
@@ -195,14 +196,14 @@ export class OwnerFile {
     const now = new Date();
     try {
       writeSync(this.#file.descriptor, this.#countLine(), this.#text.length);
-      // Earlier releases look at this time. Network disks write the content before they set it.
+      // Earlier releases watch the mtime. Network file systems flush the content before setting it.
       futimesSync(this.#file.descriptor, now, now);
     } catch {
       // A failing disk is reported by the next write.
     }
   }
 
-  /** Why the store no longer belongs to this process; undefined while it does. */
+  /** Returns an error if this process no longer owns the store, otherwise undefined. */
   lost(): HoldfastError | undefined {
     if (this.#loss !== undefined) return this.#loss;
     try {
@@ -210,7 +211,7 @@ export class OwnerFile {
       else if (this.#isLocal) this.#loss = this.#lookAtName(this.#file.inode);
       else this.#loss = this.#lookAtText();
     } catch {
-      // What cannot be looked at was not taken by anybody.
+      // An unreadable file is no evidence of a takeover.
     }
     return this.#loss;
   }
@@ -233,7 +234,7 @@ export class OwnerFile {
     return new HoldfastError('disk-failed', text);
   }
 
-  /** May be repeated. */
+  /** Idempotent. */
   release(): void {
     clearInterval(this.#touching);
     if (this.#file === undefined) return;
@@ -243,7 +244,7 @@ export class OwnerFile {
     try {
       if (isOwn) rmSync(this.#path, { force: true });
     } catch {
-      // Nobody touches the file any more.
+      // A leftover file is no longer touched, so it expires.
     }
   }
 }

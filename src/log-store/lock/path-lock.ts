@@ -1,13 +1,14 @@
 /**
- * Lets one store at a time use a file or directory. Three things exclude others:
- * - The kernel's lock on a file beside the store: see `kernel-lock.ts`. A frozen owner keeps it.
- * - A name that the system gives to one process and takes back when it ends. It works where there
- *   is no such lock, and earlier releases look at it. Processes in different networks, such as two
- *   containers with one volume, do not see each other's names. See `name-lock.ts`.
- * - An owner file beside the store, for all who see neither: see `owner-file.ts`.
+ * Lets one store at a time use a file or directory. Three mechanisms exclude other stores:
  *
- * The locks of POSIX are not enough: a process loses them when it closes any descriptor of the
- * file, for instance after copying the file.
+ * - A kernel lock on a file beside the store: see `kernel-lock.ts`. A frozen owner keeps it.
+ * - A socket or pipe name, which the system frees when the process ends. It works without kernel
+ *   locks, and earlier releases check it. Processes in different network namespaces, such as two
+ *   containers with one volume, do not see each other's names. See `name-lock.ts`.
+ * - An owner file beside the store, for processes that see neither: see `owner-file.ts`.
+ *
+ * POSIX locks are not enough: a process loses them when it closes any descriptor of the file, for
+ * instance after copying the file.
  */
 import { statSync } from 'node:fs';
 import { HoldfastError } from '../../base/index.ts';
@@ -20,21 +21,21 @@ const TAKEN: ReadonlySet<unknown> = new Set(['EADDRINUSE', 'EAGAIN', 'EWOULDBLOC
 
 export interface PathLock {
   /**
-   * A former owner may still run: nothing but its silence says that it has ended. It may finish one
-   * step that it was at.
+   * Whether a former owner may still be running: it was only presumed dead after a timeout. It may
+   * finish the one step that it had begun.
    */
   readonly mayHaveFormerOwner: boolean;
-  /** Why the place no longer belongs to this owner; undefined while it does. */
+  /** Returns an error if this process no longer owns the path, otherwise undefined. */
   lost(): HoldfastError | undefined;
-  /** Allows other stores to use the place. May be repeated. */
+  /** Allows other stores to use the path. Idempotent. */
   release(): Promise<void>;
 }
 
 /**
- * Locks the existing file or directory `path`. From then on `ownerFile` names this process, so
- * read the store only afterwards.
+ * Locks the existing file or directory `path`. From then on `ownerFile` names this process, so read
+ * the store only afterwards.
  *
- * @throws HoldfastError `data-in-use` when another store has it, in this process or another.
+ * @throws HoldfastError `data-in-use` when another store holds the lock, in any process.
  */
 export async function lockPath(path: string, ownerFile: string): Promise<PathLock> {
   const pathId = identify(path);

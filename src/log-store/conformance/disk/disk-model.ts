@@ -1,11 +1,12 @@
 /**
- * Follows a trace, and knows which changes are durable. It promises what POSIX does:
- * - The content of a file is durable once a sync of that file has ended that began after the write.
- *   A write with O_DSYNC syncs its own bytes and the size of the file.
- * - A new, renamed or removed name is durable once its directory was synced.
- * - After a failed sync the system takes the data for written, so a second sync does not help.
+ * Replays a trace, and tracks which changes are durable. It guarantees what POSIX does:
  *
- * Like the usual file systems, it keeps the order of the changes of names within one directory.
+ * - A write to a file is durable once a sync of that file, begun after the write, has ended. A
+ *   write with O_DSYNC syncs its own bytes and the size of the file.
+ * - A new, renamed or removed name is durable once its directory was synced.
+ * - After a failed sync the kernel treats the data as written, so a second sync does not help.
+ *
+ * Like the usual file systems, it preserves the order of name changes within one directory.
  */
 import type { Content, Image } from './image.ts';
 import { ROOT } from './trace.ts';
@@ -46,7 +47,7 @@ function changeOfNames(
   return `${added.isDirectory ? 'mkdir' : 'creation'} of '${added.name}'`;
 }
 
-/** Returns the files whose last writes bypass the library. Their syncs may bypass it, too. */
+/** Returns the files whose last writes bypass the preloaded library. Their syncs may do so too. */
 function invisibleFiles(events: readonly TraceEvent[]): Set<number> {
   const ids = new Set<number>();
   for (const event of events) {
@@ -61,7 +62,7 @@ export class DiskModel {
   /** The last change that each running sync covers. */
   readonly #syncs = new Map<number, Unsynced | undefined>();
   readonly #invisible: ReadonlySet<number>;
-  /** The names of the files whose syncs cannot be seen. They lose nothing, and no name is lost. */
+  /** The files whose syncs cannot be observed. The model loses none of their data, and no names. */
   readonly invisibleNames: Set<string> = new Set();
   #call = '';
   #keys = 0;
@@ -148,7 +149,7 @@ export class DiskModel {
     inode.unsynced = inode.unsynced.map(({ call }) => ({ call, state: inode.current }));
   }
 
-  /** The system has written its cache to the disk by itself. */
+  /** Models the kernel writing back its whole page cache. */
   flush(): void {
     for (const inode of this.#inodes.values()) {
       this.#sync(inode, inode.unsynced.at(-1));
@@ -179,7 +180,7 @@ export class DiskModel {
     return { directories, files, links, lost };
   }
 
-  /** The image with one file or directory in another state than its current one. */
+  /** Returns the current image, but with one file or directory in the given state. */
   #imageWith(inode: Inode, state: State): Image {
     return this.#image((one) => (one === inode ? state : one.current));
   }
@@ -188,7 +189,7 @@ export class DiskModel {
     return this.#image(({ current }) => current);
   }
 
-  /** The image after a kill that has let only `count` bytes of the next change through. */
+  /** Returns the image after a kill that let only `count` bytes of the next write through. */
   afterTornWrite(id: number, { at, bytes }: FileChange, count: number): Image {
     const inode = this.#inode(id);
     const size = Math.max(inode.current.content?.change.size ?? 0, at + count);

@@ -5,7 +5,7 @@
 import { ROOT } from './trace.ts';
 import type { DirectoryEntry, TraceEvent } from './trace.ts';
 
-/** Is added to the id of a file that the second process creates. */
+/** The offset for the ids of files that the second process creates. */
 const NEW_IDS = 1e9;
 
 function listings(events: readonly TraceEvent[]): Map<number, readonly DirectoryEntry[]> {
@@ -13,7 +13,8 @@ function listings(events: readonly TraceEvent[]): Map<number, readonly Directory
 }
 
 /**
- * Returns the events of the second process as they continue those of the first.
+ * Returns the events of the second process, renumbered to continue those of the first.
+ *
  * @param second begins with the files of the copy, up to its first mark
  */
 export function continuation(

@@ -45,7 +45,7 @@ export type TraceEvent =
       readonly id: number;
       readonly number: number;
     }
-  /** The last call has met a fault. */
+  /** A fault was injected into the last call. */
   | { readonly type: 'fault'; readonly fault: Fault }
   | { readonly type: 'mark'; readonly text: string };
 
@@ -85,7 +85,7 @@ function eventOf(type: string, [id = 0, a = 0, b = 0]: number[], bytes: Buffer):
   }
 }
 
-/** Returns the events of each watched directory. A record that the kill has cut off is dropped. */
+/** Returns the events of each watched directory. A record that the kill truncated is dropped. */
 export function parseTrace(trace: Buffer): TraceEvent[][] {
   const runs: TraceEvent[][] = [];
   for (let at = 0; trace.includes('\n', at);) {

@@ -22,7 +22,7 @@ import { inBatches, sample } from './sampling.ts';
 import { scripts } from './scripts.ts';
 import { goesOn, STORE_ID } from './steps.ts';
 
-/** How many images are tried beside the required ones. */
+/** How many images are tried in addition to the required ones. */
 const LIMITS = { kill: 70, power: 70, faults: 20, restarts: 12, long: 2000 };
 
 async function record(rig: Rig, options: DurableStoreOptions, task: Task): Promise<CrashPoints[]> {
@@ -31,7 +31,7 @@ async function record(rig: Rig, options: DurableStoreOptions, task: Task): Promi
   return runs.map((events, number) => new CrashPoints(events, number, task.type === 'playFaults'));
 }
 
-/** Opens the image that all of these crashes leave. */
+/** Checks that the store recovers from the image that all of these crashes share. */
 async function recovers(rig: Rig, crashes: readonly Crash[]): Promise<void> {
   const directory = rig.directory();
   let crash = crashes.find(({ isAfterCall }) => isAfterCall) ?? crashes[0]!;
@@ -69,7 +69,7 @@ async function check(rig: Rig, runs: readonly CrashPoints[], groups: Crash[][]):
   for (const { violation } of runs) if (violation !== undefined) throw new Error(violation);
 }
 
-/** Says which files the library could not observe. */
+/** Reports the files that the preloaded library could not observe. */
 function reportInvisible(rig: Rig, runs: readonly CrashPoints[], what: string): void {
   const names = [...new Set(runs.flatMap(({ invisibleNames }) => [...invisibleNames]))];
   if (names.length === 0) return;

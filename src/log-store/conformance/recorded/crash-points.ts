@@ -64,7 +64,7 @@ function tears({ at, bytes }: FileChange): (readonly [where: string, count: numb
 export class CrashPoints {
   readonly events: readonly TraceEvent[];
   readonly crashes: Crash[] = [];
-  /** What the recorded process itself has found. */
+  /** The violation that the recorded process itself has reported, if any. */
   violation: string | undefined;
   readonly #disk: DiskModel;
   readonly #history: History;
@@ -123,7 +123,7 @@ export class CrashPoints {
     } else if (mark.type === 'rejected') {
       this.#addAll(`after ${callText(call)} had rejected`, call, true);
     } else if (mark.type === 'closed' || (mark.type === 'begun' && mark.step === 'restart')) {
-      // The next `open` may find a failed write in the system's cache, and need not sync it.
+      // The next `open` may find a failed write in the page cache, and need not sync it.
       this.#disk.flush();
     }
   }

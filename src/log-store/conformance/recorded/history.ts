@@ -32,7 +32,7 @@ function after(model: Model, { operation }: Call): Model {
 
 export class History {
   readonly #random: Random;
-  /** Has more than one content after a call was rejected, since it may have taken effect. */
+  /** The contents without pending calls: several if a rejected call may have taken effect. */
   #settled: readonly Model[] = [EMPTY_MODEL];
   #pending: Begun[] = [];
   /** Every call so far. A call's number is its position. */
@@ -42,7 +42,7 @@ export class History {
     this.#random = new Random(seed);
   }
 
-  /** The oldest call that is under way. */
+  /** The oldest pending call. */
   get running(): Begun | undefined {
     return this.#pending[0];
   }

@@ -92,8 +92,8 @@ class Run {
   }
 
   /**
-   * Makes a call with a fault, then a write without one, and opens the store again. Returns false
-   * if all of its system calls have met the fault before, under the same label.
+   * Makes a call with a fault, then a write without one, and reopens the store. Returns false if
+   * the fault was already injected into all of the call's system calls, under the same label.
    */
   async playWithFault(step: Step, fault: Fault, label: string): Promise<boolean> {
     this.control(`fault ${fault} ${label}`);
@@ -150,7 +150,7 @@ export async function playFaults(create: CreateStore, home: string, long: boolea
   }
 }
 
-/** What a restarted store reports. `file` has the content that it must keep from now on. */
+/** What a restarted store reports. `file` has the content that the store must keep from now on. */
 export type RestartMark =
   | { readonly type: 'holds'; readonly after: string; readonly file: string }
   | { readonly type: 'violation'; readonly message: string };
@@ -195,7 +195,7 @@ export async function fillDisk(create: CreateStore, home: string): Promise<FullD
   const { store } = run;
   await store.open({ newStoreId: STORE_ID });
   await store.storeEntries(entries(1, 3));
-  // A mark makes the library look for writes that it has not seen.
+  // A mark makes the preloaded library scan for writes that it has not intercepted.
   run.mark({ type: 'opened' });
   run.control('fault full all');
   const full = codeOf(store.storeEntries(entries(4, 5)));

@@ -1,6 +1,6 @@
 /**
- * A kill, a restart, and then a power cut. The restarted store finds data that are only in the
- * system's cache. Its node treats them as stored, so the power cut must not take them away.
+ * A kill, a restart, and then a power cut. The restarted store finds data that are only in the page
+ * cache. Its node treats them as durable, so they must survive the power cut.
  */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ import { startChild, traceOf } from './recording.ts';
 import { inBatches, sample } from './sampling.ts';
 
 interface Kill {
-  /** The power cut at the same moment, which says what was not synced. */
+  /** The power cut at the same moment, which shows what was not synced. */
   readonly crash: Crash;
   readonly run: CrashPoints;
 }
@@ -34,7 +34,7 @@ interface PowerCut {
   readonly file: string;
 }
 
-/** A store has the most data that are not synced just before a sync. */
+/** Chooses kills just before a sync, when a store has the most unsynced data. */
 function chooseKills(runs: readonly CrashPoints[], limit: number): Kill[] {
   const candidates = runs.map(({ crashes, events }) => ({
     crashes: crashes.filter(({ type, isPartial, image, position }) => {

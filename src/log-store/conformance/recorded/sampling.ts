@@ -5,7 +5,7 @@
 import { keyOf } from '../disk/image.ts';
 import type { Crash } from './crash-points.ts';
 
-/** Images that are opened at a time, since a store may wait until a killed owner is silent. */
+/** Images opened concurrently, since `open` may wait for a killed owner's lock to expire. */
 const AT_ONCE = 16;
 
 export interface RunCrashes {
@@ -14,7 +14,7 @@ export interface RunCrashes {
   readonly isRequired: (crash: Crash) => boolean;
 }
 
-/** Numbers and random parts in the names of files make no new kind. */
+/** Masks numbers and random parts of file names, so that they do not create new kinds. */
 function masked(text: string): string {
   return text.replaceAll(/[\da-f]*\d[\da-f-]*/g, '#');
 }

@@ -1,20 +1,20 @@
-/** The orders in which recorded processes make their calls. Each script begins with a new store. */
+/** The sequences of calls that recorded processes make. Each script starts with a new store. */
 import type { Step } from './steps.ts';
 
 export type Line =
   | Step
-  /** Each call is made while the earlier ones may still be under way. */
+  /** Each call is made while the earlier ones may still be pending. */
   | { readonly overlapping: readonly Step[]; readonly pauseMs: number }
   /** The call is made, and awaited, in the middle of a large snapshot. */
   | { readonly duringSnapshot: Step };
 
 export interface Script {
   readonly lines: readonly Line[];
-  /** Whether it repeats itself, so that only the crashes of a new kind are worth their time. */
+  /** Whether the script repeats itself, so that only crashes of a new kind are worth trying. */
   readonly isRepetitive?: boolean;
 }
 
-/** Reads the names of steps. A wrong name fails every test of the suite itself. */
+/** Parses step names without checking them: a wrong name fails the suite's own tests. */
 function steps(text: string): Step[] {
   return text.trim().split(/\s+/) as Step[];
 }
@@ -25,7 +25,7 @@ function times<T>(count: number, lines: readonly T[]): T[] {
 
 const BURST = steps('writeEntry writeEntry writeVote writeEntry truncate append');
 
-/** Every kind of call: in a young log, after a snapshot, and after the store was opened again. */
+/** Every kind of call: in a new log, after a snapshot, and after the store was reopened. */
 const EVERY_CALL: readonly Line[] = [
   ...steps(`term vote append writeEntry writeVote emptyEntry membership truncate voteAndEntries
     deleteSuffix replace shorten truncateAll append append snapshot deletePrefix compact
@@ -69,7 +69,7 @@ export function scripts(long: boolean): Script[] {
   ];
 }
 
-/** The last step of each meets the faults, and the steps before it prepare the store. */
+/** Faults are injected into the last step of each list. The steps before it prepare the store. */
 export const FAULT_TARGETS: readonly (readonly Step[])[] = [
   steps('append vote'),
   steps('append append'),
@@ -79,7 +79,7 @@ export const FAULT_TARGETS: readonly (readonly Step[])[] = [
   steps('append snapshot'),
 ];
 
-/** Calls that bring a store to the system calls that it rarely makes, so these meet faults too. */
+/** Returns calls that trigger a store's rare system calls, so that these get faults too. */
 export function rarePaths(long: boolean): Step[] {
   return [...times(40, steps('writeEntry')), ...growth(long ? 12 : 1)];
 }

@@ -125,11 +125,11 @@ export type Step =
   | 'largeSnapshot'
   | 'receivedSnapshot'
   | 'reopen'
-  /** The same, but the system has written its cache to the disk before. */
+  /** Like `reopen`, but the page cache is flushed to the disk first. */
   | 'restart'
   | 'random';
 
-/** Each step makes a call for the present content. Removals need entries that they may remove. */
+/** Each step builds a call for the current content. A removal needs entries that it may remove. */
 export const STEPS: Readonly<Record<Step, (model: Model, random: Random) => Call>> = {
   term: (model) => storeMetadata(nextTerm(model)),
   vote: (model) => {
