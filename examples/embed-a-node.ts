@@ -32,7 +32,7 @@ if (a === undefined || b === undefined || c === undefined) throw new Error('no n
 
 console.log(`${await a.waitForLeader()} leads`);
 
-// Any node takes any call: followers forward what only the leader can do.
+// Any node accepts any call: followers forward to the leader what only it can do.
 const written = await a.registry.put('config/rate', '100', { ttl: '10m' });
 const read = await b.registry.get('config/rate');
 console.log(`a wrote revision ${written.modRevision}; b reads ${read?.text()}`);

@@ -1,7 +1,7 @@
 /**
  * Why fencing matters. A lock holder pauses so long that its session expires. A second holder takes
  * the lock and writes. Then the first wakes up and writes too, still believing that it holds the
- * lock. A resource that remembers the largest token it has seen refuses this write; one that does
+ * lock. A resource that remembers the largest token it has seen rejects this write; one that does
  * not loses the second holder's work.
  *
  * npm run example fencing
@@ -18,7 +18,7 @@ class Resource {
   }
 }
 
-/** A resource that remembers the largest fencing token and refuses smaller ones. */
+/** A resource that remembers the largest fencing token and rejects smaller ones. */
 class FencedResource extends Resource {
   #largest = 0;
   writeWith(token: number, text: string): void {
@@ -37,8 +37,8 @@ const { registry } = node;
 const plain = new Resource();
 const fenced = new FencedResource();
 
-// The first holder takes the lock and then stands still, as in a long pause of garbage collection
-// or of a virtual machine: it neither renews its session nor checks its signal.
+// The first holder takes the lock and then freezes, as in a long pause of the garbage collector or
+// of a virtual machine: it neither renews its session nor checks its signal.
 const session = await registry.openSession({ ttl: '1s', keepAlive: false });
 const first = await registry.lock('file', { session });
 console.log(`first holds the lock with token ${first.token}, and pauses`);
@@ -61,7 +61,7 @@ try {
 }
 console.log(`with fencing the resource holds: ${fenced.content}`);
 
-// The registry itself is fenced: it refuses a write for a session that has ended.
+// The registry itself is fenced: it rejects a write for a session that has ended.
 const rejection = await registry.put('file', 'stale', { session }).catch((error: unknown) => error);
 const { code = 'nothing' } = rejection as { readonly code?: string };
 console.log(`the registry answers the first one's put with: ${code}`);

@@ -70,17 +70,17 @@ const nodes = await Promise.all(
 );
 const leader = await nodes[0]!.waitForLeader();
 const follower = nodes.find(({ id }) => id !== leader)!;
-// The first write opens a session, so it is not the one to look at.
+// The first write also opens a session, so it is not traced.
 await follower.registry.put('greeting', 'good morning');
 
-/** A call under way. Its steps follow each other, so one of them is open at a time. */
+/** A call in progress. Its steps are sequential, so one of them is open at a time. */
 interface Trace {
   readonly call: Span;
   step: Span;
   isCommitted: boolean;
 }
 
-/** By the bytes of the command, which are the same in all events. */
+/** Keyed by the bytes of the command, which are the same in all events. */
 const traces = new Map<string, Trace>();
 const nameOf = (command: Uint8Array): string => Buffer.from(command).toString('latin1');
 
@@ -106,7 +106,7 @@ subscribe('holdfast:command:appended', (message) => {
   nextStep('replicate', message as CommandEvent);
 });
 subscribe('holdfast:command:committed', (message) => {
-  // Every node tells of the commit. The leader is the first, and answers.
+  // Every node publishes the commit. The leader does so first, and sends the response.
   const event = message as CommandEvent;
   const trace = traces.get(nameOf(event.command));
   if (trace === undefined || trace.isCommitted) return;
@@ -123,7 +123,7 @@ subscribe('holdfast:call:end', (message) => {
   trace.call.end();
 });
 
-// A follower passes the write to the leader.
+// A follower forwards the write to the leader.
 await follower.registry.put('greeting', 'hello');
 
 await follower.stop();

@@ -27,9 +27,9 @@ class Counters implements StateMachine {
   }
 
   /**
-   * Copies the entries at once, since commands go on while the snapshot is read, and yields them in
-   * pages, since the node does nothing else while it makes one. A `Map` has the order in which its
-   * entries were set, which is the same on every replica.
+   * Copies the entries at once, since commands continue while the snapshot is read. Yields them in
+   * pages, since the node is blocked while it builds one. A `Map` iterates in insertion order,
+   * which is the same on every replica.
    */
   async *snapshot(): AsyncIterable<Uint8Array> {
     const entries = [...this.#counts];
@@ -39,7 +39,7 @@ class Counters implements StateMachine {
     }
   }
 
-  /** The chunks need not be those that `snapshot` yielded: a line may be in two of them. */
+  /** The chunks need not be those that `snapshot` yielded: a line may span two of them. */
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#counts.clear();
     const decoder = new TextDecoder();

@@ -30,7 +30,7 @@ export const jobs = defineStateMachine({
   }),
   apply(state, command, { index, effect }) {
     if (command.type === 'add') {
-      // The client did not get an answer, and sent the batch again.
+      // Deduplicate: the client got no response, and sent the batch again.
       if (command.batch <= state.batch) return;
       state.batch = command.batch;
       for (const [i, task] of command.tasks.entries()) {

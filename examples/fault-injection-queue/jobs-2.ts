@@ -1,6 +1,6 @@
 /**
  * The second version of the job queue keeps the jobs that were given up, with the reason. Until all
- * nodes have this code, it does the same as the first: the lines with `version` see to that.
+ * nodes have this code, the check of `version` makes it behave like the first.
  */
 import { defineStateMachine, ofType, StateMap } from 'holdfast';
 import { z } from 'zod';

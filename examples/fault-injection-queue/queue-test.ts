@@ -1,5 +1,5 @@
 /**
- * What clients do with the queue under faults, and how the result is judged. The same test runs in
+ * What clients do with the queue under faults, and how the result is checked. The same test runs in
  * simulated clusters and on real processes:
  *
  *     npm run example fault-injection-queue
@@ -12,7 +12,7 @@ import { jobs as firstVersion } from './jobs-1.ts';
 import { jobs } from './jobs-2.ts';
 import { perform } from './work.ts';
 
-/** Jobs to begin with, which make the state large. */
+/** The number of initial jobs, which make the state large. */
 const BACKLOG = Number(process.env['JOBS'] ?? 0);
 const LARGE_BATCH = 5_000;
 const BATCH = 20;
@@ -34,7 +34,7 @@ export function handOut(version: typeof firstVersion | typeof jobs) {
   };
 }
 
-/** Does open attempts; those of which a call fails stay open. */
+/** Performs pending attempts. They stay pending if a call fails. */
 async function work(client: MachineClient): Promise<void> {
   const queue = jobs.use(client);
   const attempts = await queue.pendingEffects(20);
@@ -49,7 +49,7 @@ async function add(client: MachineClient): Promise<void> {
     const tasks = Array.from({ length: size }, (_, i) => `mail ${first + i}`);
     const adding = () => queue.propose({ type: 'add', batch, tasks });
     const added = await client.invoke('add', { value: batch }, adding);
-    // After an error it sends the same batch again.
+    // After an error, retry the same batch.
     if (added === undefined) continue;
     batch += 1;
     first += size;

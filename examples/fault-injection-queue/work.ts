@@ -11,8 +11,7 @@ export type Report =
     };
 
 /**
- * Does the work. Of a hundred jobs one fails at its first attempt, and of a thousand one always
- * does.
+ * Does the work. One job in a hundred fails its first attempt, and one in a thousand always fails.
  */
 export function perform({ id, task, attempt }: Attempt): Report {
   const number = Number(task.split(' ')[1]);

@@ -7,9 +7,9 @@ const decode = (bytes: Uint8Array) => JSON.parse(Buffer.from(bytes).toString());
 /** Entries in a chunk of a snapshot: far less than 1 MiB. */
 const PAGE = 1000;
 
-/** A command. Its own `id` makes it safe to send again. */
+/** Encodes a command. Its unique `id` makes it safe to retry. */
 export const add = (name: string, by: number, id: string): Uint8Array => encode({ name, by, id });
-/** A query. */
+/** Encodes a query. */
 export const ask = (name: string): Uint8Array => encode(name);
 /** The count in the result of a command or query. */
 export const countOf = (result: Uint8Array): number => Number(decode(result));
@@ -35,9 +35,9 @@ export class Counters implements StateMachine {
   }
 
   /**
-   * Copies the entries at once, since commands go on while the snapshot is read, and yields them in
-   * pages, since the node does nothing else while it makes one. A `Map` has the order in which its
-   * entries were set, which is the same on every replica.
+   * Copies the entries at once, since commands continue while the snapshot is read. Yields them in
+   * pages, since the node is blocked while it builds one. A `Map` iterates in insertion order,
+   * which is the same on every replica.
    */
   async *snapshot(): AsyncIterable<Uint8Array> {
     const entries = [...this.#counts];
@@ -47,7 +47,7 @@ export class Counters implements StateMachine {
     }
   }
 
-  /** The chunks need not be those that `snapshot` yielded: a line may be in two of them. */
+  /** The chunks need not be those that `snapshot` yielded: a line may span two of them. */
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#counts.clear();
     const decoder = new TextDecoder();
@@ -64,8 +64,8 @@ export class Counters implements StateMachine {
 }
 
 /**
- * The planted bug: the machine recognises a repeated command, but its snapshots leave out the ids
- * that it needs for that.
+ * The planted bug: the machine deduplicates commands, but its snapshots leave out the ids that it
+ * needs for that.
  */
 export class ForgetfulCounters extends Counters {
   readonly #results = new Map<string, Uint8Array>();
@@ -78,7 +78,7 @@ export class ForgetfulCounters extends Counters {
   }
 }
 
-/** One counter whose operations happen one after another. `add` and `read` both return the sum. */
+/** The sequential model of one counter. `add` and `read` both return the sum. */
 export const counter: Model<number> = {
   name: 'counter',
   part: ({ key }: Operation) => key,

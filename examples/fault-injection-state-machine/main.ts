@@ -22,7 +22,7 @@ const { passed, summary } = await simulate({
       if (result !== undefined) done.push(command);
       await invoke('read', { key: 'visits' }, () => query(ask('visits')), responded);
       await pause(20 * random());
-      // A client may send a command again, even long after it was answered.
+      // A client may send a command again, even long after it got the result.
       const old = done[Math.floor(10 * random() * done.length)];
       if (old !== undefined) await propose(old).catch(() => undefined);
     }

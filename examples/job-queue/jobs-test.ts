@@ -10,13 +10,13 @@ import { jobsOf, type Job } from './jobs.ts';
 
 const jobs = jobsOf(2);
 
-/** Stands for your work. The task of a job is how many of its attempts fail, up to all three. */
+/** A stand-in for your work. A job's task is the number of its attempts that fail, up to three. */
 function perform(job: Job) {
   if (job.attempt > Number(job.task)) return { type: 'done', job } as const;
   return { type: 'failed', job, reason: 'busy' } as const;
 }
 
-/** Adds a job and a key in one step. So the keys show how many jobs there were, despite errors. */
+/** Adds a job and a key atomically, so the keys count the jobs even if calls fail. */
 async function add({ invoke, machine, registry, random }: ClusterClient, key: string) {
   const task = `${Math.floor(4 * random())}`;
   await invoke('add', { key, value: task }, async () => {
@@ -41,7 +41,7 @@ function mistakeIn({ open, ended, added, counted, reasons }: Seen): string | und
   return reasons.every(([task]) => task === '3') ? undefined : 'a job was given up too early';
 }
 
-/** Simulated nodes have no handlers of effects, so clients do open jobs, too. */
+/** Simulated nodes have no effect handlers, so clients perform open jobs too. */
 async function work(client: ClusterClient): Promise<Seen> {
   const queue = client.machine(jobs);
   const seen = await look(client);
@@ -49,7 +49,9 @@ async function work(client: ClusterClient): Promise<Seen> {
   return seen;
 }
 
-/** Jobs that failed wait for their timers. Without these, they stay open. */
+/**
+ * Works until no job is open. Failed jobs wait for retry timers, and stay open if those are lost.
+ */
 async function workToTheEnd(client: ClusterClient): Promise<Seen> {
   for (let rounds = 1; ; rounds++) {
     const seen = await work(client);

@@ -43,7 +43,7 @@ export const jobsOf = (version: 1 | 2) =>
         return count();
       }
       const { id, task, attempt } = command.job;
-      // After a change of the leader the same report may come twice.
+      // Deduplicate: after a change of leader the same report may arrive twice.
       if (state.open.get(id)?.attempt !== attempt) return;
       if (command.type === 'start') {
         start({ id, task, attempt: attempt + 1 });
@@ -54,7 +54,7 @@ export const jobsOf = (version: 1 | 2) =>
         state.ended += 1;
         count();
         emit({ task, end: command.type === 'done' ? 'done' : 'given up' });
-        // Nodes with version 1 do not know this rule, so it waits until all have version 2.
+        // Nodes with version 1 lack this rule, so it applies only once all nodes have version 2.
         if (command.type === 'failed' && active >= 2) state.reasons.set(task, command.reason);
       }
     },

@@ -16,7 +16,7 @@ const port = Number(process.env['PORT'] ?? 7461);
 const peers = { a: `127.0.0.1:${port}`, b: `127.0.0.1:${port + 1}`, c: `127.0.0.1:${port + 2}` };
 const directory = await mkdtemp(join(tmpdir(), 'holdfast-jobs-'));
 
-/** Stands for your work. Returns why it failed. */
+/** A stand-in for your work. Returns the reason if it fails. */
 function send({ task, attempt }: Job): string | undefined {
   if (task.endsWith('50')) return 'no such address';
   return task.endsWith('5') && attempt === 1 ? 'the mail server is busy' : undefined;
@@ -25,7 +25,7 @@ function send({ task, attempt }: Job): string | undefined {
 async function start(id: keyof typeof peers, version: 1 | 2) {
   const jobs = jobsOf(version);
   const store = new FileLogStore({ path: join(directory, id) });
-  // By default a cluster waits for a minute before it goes over to a new version.
+  // By default a cluster waits for a minute before it activates a new version.
   const settings = { levelDelayMs: 500 };
   const node = await Holdfast.start({ id, peers, store, settings, machines: { jobs } });
   const queue = node.machine(jobs);
@@ -46,7 +46,7 @@ async function addMails(name: string): Promise<void> {
   await using lock = await client.registry.acquire('adding');
   const before = Number((await client.registry.get('added'))?.text() ?? 0);
   for (let i = before + 1; i <= COUNT; i++) {
-    // Both change or none, and only while the lock is still held with this fencing token.
+    // Both changes happen or neither, and only while the lock is held with this fencing token.
     const added = await client.registry
       .txn()
       .if(compare.held(lock))

@@ -1,14 +1,14 @@
 /**
- * A durable log store from scratch: one file that is only appended to, and replayed when it is
- * opened. `BlockBackend` encodes, checksums and cuts the log. It needs a `BlockMedium`: a place
- * that keeps bytes under keys, and changes several of them at once, durably.
+ * A durable log store from scratch: one append-only file, which is replayed when it is opened.
+ * `BlockBackend` encodes, checksums and truncates the log. It needs a `BlockMedium`: a storage
+ * driver that keeps bytes under keys, and changes several of them atomically and durably.
  *
  * The file is a sequence of frames, one for each change:
  *
  * head length (4) | length of the values (4) | CRC of the head (4) | CRC of these 12 bytes (4)
  * head: JSON { remove: [key], put: [[key, length]] } | the values, one after another
  *
- * The values carry checksums of their own. Memory holds all values too.
+ * The values carry their own checksums. All values are also kept in memory.
  */
 import { closeSync, existsSync, fdatasyncSync, ftruncateSync, openSync } from 'node:fs';
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -114,7 +114,7 @@ class JournalMedium implements BlockMedium {
     const file = this.#file;
     if (file === undefined) throw new Error('the journal is closed');
     const frame = frameOf(remove, put);
-    // A failed write of a chunk may have left part of a frame, and the store goes on after it.
+    // A failed write of a chunk may have left part of a frame, and the store continues after it.
     if (this.#isTorn) ftruncateSync(file, this.#size);
     this.#isTorn = true;
     writeFileSync(file, frame);

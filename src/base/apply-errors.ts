@@ -1,4 +1,4 @@
-/** Decides what an exception from `apply` means: the command is refused, or this node stops. */
+/** Classifies an exception from `apply`: either the command is rejected, or this node stops. */
 import { isMadeByPlatform } from './error-origin.ts';
 import { HoldfastError } from './errors.ts';
 
@@ -23,8 +23,8 @@ const MEMORY_CODES: ReadonlyMap<unknown, string> = new Map([
 ]);
 
 /**
- * The whole messages of JavaScript for a lack of memory or stack, which has no class or code of its
- * own. Its other messages quote data, so these patterns are anchored at both ends.
+ * The exact messages for running out of memory or stack, which has no class or code of its own in
+ * JavaScript. Other messages quote data, so these patterns are anchored at both ends.
  */
 const RANGE_MESSAGES = [
   /^Array buffer allocation failed$/,
@@ -36,19 +36,19 @@ const REGEXP_MESSAGE =
 const CLONE_MESSAGE = 'Data cannot be cloned, out of memory.';
 
 /**
- * Whether an exception of `apply` refuses the command, as it then does on every replica.
+ * Whether an exception from `apply` rejects the command, as it then does on every replica.
  *
  * A state machine is a function of its state and the command, so it throws the same on every
  * replica. Exceptions that come from the process are different: a lack of memory or stack, or a
  * failed system call, affects one replica only. If that replica continued without the entry, it
- * would differ from the others, and might lead later. So it stops, and applies the entry after a
+ * would diverge from the others, and might lead later. So it stops, and applies the entry after a
  * restart.
  *
  * Stopping at every exception would be safer for machines that are not deterministic. But one
  * malformed command, at which `apply` throws a `TypeError` on all replicas, would then stop the
- * whole cluster, and again at every start, since the command is in the log. A machine that knows
- * its own refusals can choose the safer way: it throws a `HoldfastError` `internal` for everything
- * else, as the registry does.
+ * whole cluster, and again at every start, since the command is in the log. A machine that can
+ * recognise its own rejections can choose the safer way: it throws a `HoldfastError` `internal` for
+ * everything else, as the registry does.
  */
 export function isRejection(error: unknown): boolean {
   const isReported = someCause(
@@ -60,7 +60,7 @@ export function isRejection(error: unknown): boolean {
 
 /**
  * Whether the process lacked memory or stack, or a system call failed. Users' data can appear in
- * every message and property of an exception, so its class and its origin have to fit as well.
+ * every message and property of an exception, so its class and its origin have to match as well.
  */
 export function comesFromProcess(error: unknown): boolean {
   return someCause(
@@ -69,7 +69,7 @@ export function comesFromProcess(error: unknown): boolean {
   );
 }
 
-/** An exception whose getters throw is made by the user's code, and so passes no test. */
+/** Whether the error or a cause passes `test`. False if a getter throws: that is user code. */
 function someCause(error: unknown, test: (cause: Thrown) => boolean): boolean {
   try {
     return causes(error).some(test);
@@ -111,7 +111,7 @@ function sqliteLacksMemory(error: Thrown): boolean {
   return classOf(error) === 'Error' && code === 'ERR_SQLITE_ERROR' && errcode === SQLITE_NOMEM;
 }
 
-/** The name of the class, or ''. Parsed data cannot imitate it, since it contains no functions. */
+/** The name of the class, or ''. Parsed data cannot forge it, since they contain no functions. */
 function classOf(value: object): string {
   if (Object.hasOwn(value, 'constructor')) return '';
   const prototype: { readonly constructor?: unknown } | null = Object.getPrototypeOf(value);

@@ -34,7 +34,7 @@ export function bytesToByteString(
   return text;
 }
 
-/** Writes one byte for each char from `at` on. There must be room for all of them. */
+/** Writes one byte for each char from `at` on. `bytes` must have space for all of them. */
 export function writeBytes(text: string, bytes: Uint8Array, at: number): void {
   if (native !== undefined && text.length >= MIN_NATIVE) {
     native.latin1Write.call(bytes, text, at, text.length);
@@ -55,7 +55,7 @@ export function utf8ToByteString(text: string): string {
   let ascii = true;
   for (let i = 0; i < text.length && ascii; i++) ascii = text.charCodeAt(i) < 0x80;
   if (ascii) return text;
-  // `encodeURIComponent` encodes UTF-8 without a TextEncoder, which the pure rooms do not have.
+  // `encodeURIComponent` encodes UTF-8 without a TextEncoder, which the pure modules lack.
   const wellFormed = text.replace(/[\uD800-\uDFFF]/gu, '\uFFFD');
   return encodeURIComponent(wellFormed).replace(/%([0-9A-F]{2})/g, (_, hex: string) =>
     String.fromCharCode(Number.parseInt(hex, 16)),

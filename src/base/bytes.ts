@@ -1,6 +1,6 @@
 /**
- * Reads and writes binary records, for every codec. Numbers are little-endian; integers up to 2^53
- * - 1 are LEB128 varints. A *byte string* has one char for each byte, see `byte-strings.ts`.
+ * Reads and writes binary records, for every codec. Numbers are little-endian; integers below 2^53
+ * are LEB128 varints. A *byte string* has one char for each byte, see `byte-strings.ts`.
  */
 import {
   byteStringToUtf8,
@@ -14,7 +14,7 @@ import { MalformedBytesError } from './malformed-bytes.ts';
 const INITIAL_CAPACITY = 256;
 const TWO_POW_32 = 2 ** 32;
 
-/** Converts one `f64`, which saves a view for each buffer. */
+/** A shared scratch view for converting an `f64`, which avoids a view for each buffer. */
 const DOUBLE = new DataView(new ArrayBuffer(8));
 
 /** Appends fields to a growing buffer. */
@@ -45,7 +45,7 @@ export class ByteWriter {
   #reserve(count: number): void {
     const needed = this.#length + count;
     if (needed <= this.#bytes.length) return;
-    // A long value is mostly followed by short fields, which would otherwise double the buffer.
+    // Leave slack: short fields usually follow a long value, and would double the buffer.
     const grown = new Uint8Array(Math.max(needed + INITIAL_CAPACITY, this.#bytes.length * 2));
     grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;
@@ -146,7 +146,7 @@ export class ByteWriter {
 export class ByteReader {
   readonly #bytes: Uint8Array;
   #offset: number;
-  /** How many more items the lists that are read may have. Their decoders count it down. */
+  /** The remaining budget of list items for this input. The list decoders decrement it. */
   itemsLeft: number = 2 ** 30 - 1;
 
   constructor(bytes: Uint8Array, offset = 0) {
@@ -219,7 +219,7 @@ export class ByteReader {
     return this.raw(this.varint());
   }
 
-  /** What was read since `offset` was `begin`. */
+  /** Returns the bytes from offset `begin` up to the current offset. */
   readSince(begin: number): Uint8Array {
     return this.#bytes.subarray(begin, this.#offset);
   }

@@ -1,7 +1,7 @@
 /**
- * The levels of a cluster. A level determines which formats and rules the cluster's log may use, so
- * that members of two releases can work together. New formats are written only from their level on,
- * and the level rises only once every member knows it.
+ * The levels (versions) of a cluster. A level determines which formats and rules the cluster's log
+ * may use, so that members of two releases can work together. New formats are written only from
+ * their level on, and the level rises only once every member supports it.
  */
 
 /** This release; the same as `version` in package.json. */
@@ -9,7 +9,7 @@ export const RELEASE = '0.4.0';
 
 export interface Level {
   readonly level: number;
-  /** The first release that knows this level. */
+  /** The first release that supports this level. */
   readonly release: string;
   /** What a cluster can do, or does differently, from this level on. */
   readonly brings: readonly string[];
@@ -67,10 +67,10 @@ export const LEVELS: readonly Level[] = [
 
 /** The level of a cluster whose log does not name one. */
 export const FIRST_LEVEL = 1;
-/** The highest level that this release knows. */
+/** The highest level that this release supports. */
 export const NEWEST_LEVEL: number = LEVELS.at(-1)!.level;
 
-/** The first release that knows a level; undefined for a level that this release does not know. */
+/** Returns the first release that supports a level; undefined for an unknown level. */
 export function releaseOf(level: number): string | undefined {
   return LEVELS.find((known) => known.level === level)?.release;
 }

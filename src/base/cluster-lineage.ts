@@ -2,11 +2,11 @@
  * The id of a restored cluster names the clusters that it descends from, so that their clients can
  * follow it. The id is the one fact that reaches every member, backup and client at every level.
  *
- *   HASH-MEMBERS                                   a cluster that began empty
- *   HASH-SEED-MEMBERS                              restored by a release before 0.4.0
- *   HASH-SEED-FOUNDED.PARENT.GRANDPARENT-MEMBERS   restored
+ *     HASH-MEMBERS                                 a cluster that began empty
+ *     HASH-SEED-MEMBERS                            restored by a release before 0.4.0
+ *     HASH-SEED-INDEX.PARENT.GRANDPARENT-MEMBERS   restored
  *
- * `FOUNDED` is the first log index in base 36. Each ancestor is the beginning of its own `HASH`.
+ * `INDEX` is the first log index in base 36. Each ancestor is the beginning of its own `HASH`.
  */
 
 /** A running client follows its cluster through this many restores that it has missed. */
@@ -16,8 +16,8 @@ const LINEAGE = /^[0-9a-f]+-[0-9a-f]+-([0-9a-z]{1,11})((?:\.[0-9a-f]{12})+)-[0-9
 
 export interface Lineage {
   /**
-   * The first log index, or 0 if the id has no lineage. It grows with the date of the founding, and
-   * is above the index of the backup.
+   * The first log index, or 0 if the id has no lineage. It grows with the date of the bootstrap,
+   * and is above the index of the backup.
    */
   readonly bootstrappedAt: number;
   /** The fingerprints of the ancestors, the parent first. */

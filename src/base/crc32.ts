@@ -29,7 +29,7 @@ interface MaybeNode {
   };
 }
 
-/** The function of Node.js, if there is one: the pure rooms also run elsewhere. */
+/** The native function of Node.js, if available: the pure modules also run elsewhere. */
 const native = (globalThis as MaybeNode).process?.getBuiltinModule?.('node:zlib')?.crc32;
 /** For fewer bytes the loop is faster than the native function. */
 const MIN_NATIVE = 64;

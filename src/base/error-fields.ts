@@ -1,9 +1,9 @@
-/** The facts of an error that programs decide by, and their bytes. */
+/** The machine-readable fields of an error, and their encoding. */
 import type { ByteReader, ByteWriter } from './bytes.ts';
 import { FieldReader, FieldWriter } from './tagged-fields.ts';
 import { oneLine } from './printable.ts';
 
-/** The level from which on members keep and exchange errors with their fields. */
+/** The first cluster level at which members store and exchange the fields of errors. */
 export const ERROR_FIELDS_LEVEL = 4;
 
 const REASONS = ['anonymous', 'certificate-expired', 'duplicate-key', 'unknown-query'] as const;
@@ -17,7 +17,7 @@ const REASONS = ['anonymous', 'certificate-expired', 'duplicate-key', 'unknown-q
  */
 export type ErrorReason = (typeof REASONS)[number];
 
-/** The facts of an error, for programs. Each field is absent where it does not apply. */
+/** The machine-readable details of an error. Each field is absent where it does not apply. */
 export interface ErrorFields {
   /** The name of the limit that rejected the call, such as `maxValueBytes`. */
   readonly limit?: string;

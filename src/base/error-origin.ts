@@ -14,8 +14,8 @@ const NODE_MODULE = /(?:^|[ (])node:[\w/]+:\d+:\d+\)?$/;
 
 /**
  * Returns false only with proof that the program built the value. An error without a stack trace
- * counts as the platform's: a replica that stops by mistake loses nothing, while one that goes on
- * by mistake differs from the others.
+ * counts as the platform's: a replica that stops by mistake loses nothing, while one that continues
+ * by mistake diverges from the others.
  */
 export function isMadeByPlatform(value: object): boolean {
   if (!ERROR_TAGS.has(Object.prototype.toString.call(value))) return false;
@@ -26,7 +26,7 @@ export function isMadeByPlatform(value: object): boolean {
   // The stack trace begins with the message, whose lines may look like frames.
   const at = stack.indexOf(message);
   const frame = FRAME.exec(at === -1 ? stack : stack.slice(at + message.length))?.[1];
-  // A text with neither message nor frames was assigned.
+  // A `stack` with neither the message nor frames was assigned by the program.
   if (frame === undefined) return at !== -1;
   if (!POSITION.test(frame) || NODE_MODULE.test(frame)) return true;
   return message === STACK_OVERFLOW && mayBeStackOverflow(value);

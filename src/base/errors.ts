@@ -22,7 +22,7 @@ const ERROR_CODES = [
   'disk-failed',
   'disk-full',
   'state-full',
-  // the request is refused by the state
+  // the current state rejects the request
   'locked',
   'lock-conflict',
   'not-held',
@@ -89,7 +89,7 @@ export interface HoldfastErrorOptions {
   readonly resumeFrom?: number;
   /** Every rule that a value breaks, after `invalid-value`. */
   readonly issues?: readonly ValueIssue[];
-  /** Facts for programs, such as the limit that rejected the call. */
+  /** Machine-readable details, such as the limit that rejected the call. */
   readonly fields?: ErrorFields | undefined;
   readonly cause?: unknown;
 }
@@ -106,7 +106,7 @@ export class HoldfastError extends Error {
   declare readonly resumeFrom: number | undefined;
   /** Every rule that a value breaks, after `invalid-value`. */
   declare readonly issues: readonly ValueIssue[] | undefined;
-  /** Facts for programs, such as the limit that rejected the call. Undefined if there are none. */
+  /** Machine-readable details, such as the limit that rejected the call. Undefined without any. */
   declare readonly fields: ErrorFields | undefined;
 
   constructor(code: ErrorCode, message: string, options: HoldfastErrorOptions = {}) {

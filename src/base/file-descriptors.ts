@@ -1,11 +1,11 @@
 const NONE_LEFT: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE']);
-/** The system's text is at the end, behind a path that may contain the same words. */
+/** The system's text is at the end, after a path that may contain the same words. */
 const NONE_LEFT_TEXT = /: too many open files(?: in system)?\.?\s*$/i;
 
-/** Whether an error, or a cause of it, says that no file descriptors are left. */
+/** Whether an error, or a cause of it, means that no file descriptors are left. */
 export function lacksDescriptors(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
   if ('code' in error && NONE_LEFT.has(error.code)) return true;
-  // Databases pass on only the system's text.
+  // Databases report only the system's text, not its code.
   return NONE_LEFT_TEXT.test(error.message) || lacksDescriptors(error.cause);
 }

@@ -1,4 +1,4 @@
-/** Takes all steps of work that pauses at each `yield`, and returns its result. */
+/** Runs a generator to completion, without pausing at its `yield`s, and returns its result. */
 export function finish<T>(steps: Iterator<undefined, T, undefined>): T {
   for (;;) {
     const step = steps.next();

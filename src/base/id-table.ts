@@ -1,13 +1,13 @@
-/** Marks a free place; ids are whole numbers above 0. */
+/** Marks a free slot; ids are positive integers. */
 const FREE = 0;
 const FIRST_CAPACITY = 16;
 /** A larger table is discarded once it is empty. */
 const IDLE_CAPACITY = 1024;
 
 /**
- * Stores values by id: whole numbers above 0 that are given out in order and soon released. Each id
- * has the place of its lowest bits. If a long-lived id keeps that place while there is plenty of
- * room, the new one is kept in a separate map.
+ * Stores values by id. Ids are positive integers that are issued in order and soon released. The
+ * lowest bits of an id select its slot. If a long-lived id occupies that slot while the table is
+ * less than half full, the new id goes into an overflow map.
  *
  * A `Map` is slower here. With constant additions and deletions it builds a new table every few
  * calls, and each old table points to the next. Once an old table has survived a few garbage
@@ -15,10 +15,10 @@ const IDLE_CAPACITY = 1024;
  * times as much.
  */
 export class IdTable<T> {
-  /** The number of places is a power of two. */
+  /** Invariant: the number of slots is a power of two. */
   #ids: number[] = filled(FIRST_CAPACITY, FREE);
   #values: (T | undefined)[] = filled(FIRST_CAPACITY, undefined);
-  /** The number of places in use. */
+  /** The number of slots in use. */
   #taken = 0;
   readonly #aside = new Map<number, T>();
 
@@ -67,7 +67,7 @@ export class IdTable<T> {
     return true;
   }
 
-  /** The present entries in the order of their ids. Later changes do not affect the result. */
+  /** Returns a copy of the entries, in the order of their ids. */
   entries(): [id: number, value: T][] {
     const entries: [number, T][] = [...this.#aside];
     for (let slot = 0; slot < this.#ids.length; slot++) {
@@ -88,7 +88,7 @@ export class IdTable<T> {
     this.#taken = 0;
   }
 
-  /** Ids with different places keep different places. */
+  /** Doubles the table. Ids in different slots stay in different slots, so none collide. */
   #grow(): void {
     const ids = this.#ids;
     const values = this.#values;

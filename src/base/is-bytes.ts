@@ -1,6 +1,6 @@
 /**
- * Whether a value is a Uint8Array, from whichever realm. Test frameworks such as Jest run code in a
- * realm of its own, whose classes are others: there `instanceof` says no to the bytes of Node.
+ * Whether a value is a Uint8Array, from any realm. Test frameworks such as Jest run code in a
+ * separate realm with its own classes, where `instanceof` fails for arrays that Node.js creates.
  */
 export function isBytes(value: unknown): value is Uint8Array {
   if (value instanceof Uint8Array) return true;

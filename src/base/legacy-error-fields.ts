@@ -89,7 +89,7 @@ const PLACEHOLDERS: Readonly<Record<string, string>> = {
   limit: '(?<limit>\\w+)',
   ttl: '(?<ttl>[-+.\\w]+)',
 };
-/** The registry puts this before an error that a state machine did not catch. */
+/** The registry adds this prefix to an error that a state machine did not catch. */
 const OF_MACHINE = '(?:machine "[\\w.-]+": )?';
 
 function patternOf(template: string): RegExp {

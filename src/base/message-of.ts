@@ -3,7 +3,7 @@ export function messageOf(error: unknown): string {
   try {
     return textOf(error instanceof Error ? error.message : error);
   } catch {
-    // Release 0.3.0 refuses a command with this text where its own conversion throws in a machine.
+    // Release 0.3.0 rejects a command with this text if converting a machine's exception throws.
     return 'Cannot convert object to primitive value';
   }
 }

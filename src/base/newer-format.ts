@@ -4,7 +4,7 @@ import { MalformedBytesError } from './malformed-bytes.ts';
 
 /**
  * The bytes are valid, but were written by a newer release. They must neither be skipped nor
- * reported as damaged. From the network they are refused like other malformed bytes; in a store
+ * reported as damaged. From the network they are rejected like other malformed bytes; in a store
  * they stop the node, see `needsNewerRelease`.
  */
 export class NewerFormatError extends MalformedBytesError {
@@ -27,7 +27,7 @@ export function needsNewerRelease(error: NewerFormatError): HoldfastError {
   return new HoldfastError('wrong-version', `${message}. Nothing was changed`, { cause: error });
 }
 
-/** Throws the error for users in place of a `NewerFormatError`; does nothing for other errors. */
+/** Rethrows a `NewerFormatError` as `wrong-version`; does nothing for other errors. */
 export function throwIfNewer(error: unknown): void {
   if (error instanceof NewerFormatError) throw needsNewerRelease(error);
 }

@@ -43,8 +43,8 @@ export function unknownOptions(unknown: readonly string[], known: readonly strin
 }
 
 /**
- * A name may be taken for a longer one that begins with it, such as one with a unit. It needs at
- * least this many letters.
+ * A name also matches a longer one that begins with it, such as one with a unit, if it has at least
+ * this many letters.
  */
 const LEAST_SHARED = 3;
 /** Longer lists of names are not shown. */
@@ -63,7 +63,7 @@ export function nearestName(name: string, known: readonly string[]): string | un
   });
 }
 
-/** The number of letters to add, remove, change or swap with their neighbour (Damerau, 1964). */
+/** The edit distance: insertions, deletions, substitutions and transpositions (Damerau, 1964). */
 function editsBetween(a: string, b: string): number {
   let [beforeLast, last] = [[] as number[], Array.from({ length: b.length + 1 }, (_, j) => j)];
   for (let i = 1; i <= a.length; i++) {

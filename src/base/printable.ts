@@ -21,7 +21,7 @@ export function printable(text: string): string {
 
 /** Escapes the text and limits its length. */
 export function oneLine(text: string, maxChars: number = MAX_CHARS): string {
-  // One character more than the limit shows whether something is missing.
+  // One character more than the limit shows whether the text must be truncated.
   const shown = printable(text.slice(0, maxChars + 1));
   return shown.length > maxChars ? `${shown.slice(0, maxChars - 1)}…` : shown;
 }

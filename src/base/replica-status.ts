@@ -1,4 +1,4 @@
-/** What the status says about a cluster of identical replicas. */
+/** The status of a cluster of identical replicas. */
 
 /**
  * - `voter`: holds the data, and votes.
@@ -9,10 +9,10 @@ export const REPLICA_ROLES = ['voter', 'standby', 'spare'] as const;
 export type ReplicaRole = (typeof REPLICA_ROLES)[number];
 
 /**
- * - `up`: responds, and is to stay.
- * - `filling`: responds, and still receives the data.
+ * - `up`: responds, and is not leaving.
+ * - `filling`: responds, and is still receiving the data.
  * - `unreachable`: does not respond to the leader.
- * - `leaving`: was told to stop, and hands its role over.
+ * - `leaving`: was asked to stop, and is handing its role over.
  */
 export const REPLICA_STATES = ['up', 'filling', 'unreachable', 'leaving'] as const;
 export type ReplicaState = (typeof REPLICA_STATES)[number];
@@ -27,7 +27,7 @@ export interface ReplicaSummary {
   readonly state: ReplicaState;
 }
 
-/** The place of one replica in its cluster. */
+/** The role of one replica, and its view of the cluster. */
 export interface ReplicaStatus {
   readonly role: ReplicaRole;
   readonly zone: string;
@@ -35,8 +35,8 @@ export interface ReplicaStatus {
   readonly waitsFor: string;
   /** Names another cluster that was found among the discovered addresses; '' if there is none. */
   readonly otherCluster: string;
-  /** The number of voters that the cluster is to have. */
+  /** The target number of voters. */
   readonly wantedVoters: number;
-  /** On the leader all replicas. On the others the members, as the leader last reported them. */
+  /** On the leader: all replicas. Elsewhere: the members, as the leader last reported them. */
   readonly replicas: readonly ReplicaSummary[];
 }

@@ -1,5 +1,5 @@
 const SLAB_BYTES = 8 * 1024;
-/** Longer arrays have memory of their own. */
+/** Longer arrays are allocated separately. */
 const MAX_SHARED_BYTES = 1024;
 
 let slab = new Uint8Array(SLAB_BYTES);

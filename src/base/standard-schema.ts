@@ -20,7 +20,7 @@ export interface StandardSchema<Input, Output> {
   };
 }
 
-/** For errors about something that is no schema. */
+/** The text for errors about a value that is not a schema. */
 export const SCHEMA_LIBRARIES =
   'one of zod 3.24 or later, valibot, ArkType or another library that follows Standard Schema';
 
@@ -37,7 +37,7 @@ export function valueIssues(issues: readonly Issue[]): readonly ValueIssue[] {
   }));
 }
 
-/** All issues in one line, each behind its path. */
+/** Formats all issues in one line, each after its path. */
 export function issuesText(issues: readonly ValueIssue[]): string {
   const texts = issues.map(({ message, path }) =>
     path.length === 0 ? message : `${path.map(String).join('.')}: ${message}`,

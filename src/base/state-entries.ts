@@ -18,11 +18,11 @@ export type EntryKey = string | number | readonly (string | number)[];
 /** Members that agree on an entry. */
 export interface StateGroup {
   readonly members: readonly string[];
-  /** They lack the entry. */
+  /** Whether these members lack the entry. */
   readonly isMissing: boolean;
   /**
-   * Only if the comparison was asked for `values`: as JSON, and of a long one the first 16,384
-   * characters.
+   * The value as JSON, truncated to 16,384 characters. Present only if the comparison was called
+   * with `values`.
    */
   readonly value?: string;
 }
@@ -64,6 +64,6 @@ export interface StateVerification {
   readonly differences?: readonly StateDifference[];
   /** There are more differences. */
   readonly hasMore?: boolean;
-  /** Why `differences` may lack some, as a text for people. */
+  /** Why `differences` may be incomplete, as a text for people. */
   readonly note?: string;
 }

@@ -21,8 +21,8 @@ export function composed(text: string): string {
 }
 
 /**
- * Describes the trace that a wrong decoding has left in a new password or name, so that nobody
- * could type it; undefined if there is none.
+ * Describes the traces of a wrong decoding in a new password or name, which would make it
+ * impossible to type; undefined if there are none.
  */
 export function decodingFault(text: string): string | undefined {
   if (text.startsWith('\ufeff')) return 'begins with a byte order mark';

@@ -2,7 +2,7 @@ import { HoldfastError } from './errors.ts';
 
 /**
  * This program lacks code that the cluster's log relies on. A replica that skipped an entry for
- * that reason would differ from the others, so the node stops before it, with its data unchanged.
+ * that reason would diverge, so the node stops before the entry, with its data unchanged.
  */
 export class WrongProgramError extends HoldfastError {
   /** What the cluster uses, and what this program has of it. */

@@ -1,4 +1,4 @@
-/** Backs up what a stopped node's store holds, when there is no cluster left to ask. */
+/** Backs up the store of a stopped node, for when no running cluster is left. */
 import { HoldfastError, WrongProgramError } from '../base/index.ts';
 import { saveBackup } from '../client/index.ts';
 import { NodeLogger, systemEnvironment, type NodeId } from '../node/index.ts';
@@ -10,13 +10,13 @@ export interface StoreBackupOptions extends Pick<ServerOptions, 'log' | 'logLeve
   readonly store: ServerOptions['store'];
   /** The file to write. */
   readonly file: string;
-  /** Replace the file if there is one. */
+  /** Overwrite the file if it exists. */
   readonly force?: boolean;
-  /** The name of the cluster, which a store does not know; `holdfast` by default. */
+  /** The name of the cluster, which a store does not record; `holdfast` by default. */
   readonly clusterName?: string;
   /** The cluster's state machines beside the registry, as its nodes were started with them. */
   readonly machines?: NonNullable<ServerOptions['machines']>;
-  /** The tokens of commands or timers in the log that cannot be applied, as for a node. */
+  /** The tokens of commands or timers in the log that cannot be applied, as in `Holdfast.start`. */
   readonly skipEntries?: readonly string[];
 }
 
@@ -25,32 +25,33 @@ export interface StoreBackup {
   readonly clusterId: string;
   /** The id of the node. */
   readonly node: string;
-  /** The node's own address on record. */
+  /** The node's address in the stored membership. */
   readonly address: string;
-  /** The ids of all members on record. */
+  /** The ids of all members in the stored membership. */
   readonly members: readonly string[];
   /**
-   * Term and index of the last entry in the log. Of several surviving stores, the one with the
-   * highest term has every write that any of them can know to be acknowledged; the highest index
-   * decides between equal terms. A higher `revision` says nothing.
+   * Term and index of the last log entry. Of several surviving stores, restore the most up-to-date
+   * one: highest term first, then highest index. It has every write that any of them knows to be
+   * acknowledged. Do not choose by `revision`.
    */
   readonly term: number;
   readonly index: number;
   readonly revision: number;
-  /** Size of the file. */
+  /** The size of the file. */
   readonly bytes: number;
 }
 
 /**
  * Writes a backup of everything that a stopped node's store holds, to the end of its log. Use it
- * when a majority of the nodes is lost for good: `restoreBackup` makes a new cluster of the backup.
+ * when a majority of the nodes is permanently lost: `restoreBackup` creates a new cluster from it.
  *
- * Writes that this node never received are not in it, though a majority may have acknowledged them.
- * The last writes of its log are in it, though they may never have been acknowledged.
+ * The backup lacks writes that this node never received, though a majority may have acknowledged
+ * them. It includes the last writes of the log, though they may never have been acknowledged.
  *
  * @throws HoldfastError `data-in-use` while the node runs; `configuration-mismatch` when the store
  * never belonged to a cluster; `corrupt-data`; `wrong-version` when `machines` lacks one that the
  * cluster uses; `internal` at an entry that cannot be applied; and the errors of `saveBackup`.
+ *
  * @example
  * await backupStore({ store: new SqliteLogStore({ path: 'data/a.db' }), file: 'rescued.hfb' });
  */

@@ -1,4 +1,4 @@
-/** What replicas and nodes on their own thread share: the program reaches them by a client. */
+/** The base of replicas and of nodes in a Worker: the program reaches both through a client. */
 import type { HoldfastError } from '../base/index.ts';
 import { connectWith } from '../client/connect.ts';
 import { systemClientEnvironment } from '../client/index.ts';
@@ -22,7 +22,7 @@ interface ClientNodeParts {
   readonly address: string;
   readonly leaderships: Leaderships;
   readonly machines: LocalMachines;
-  /** The default of `stop`. */
+  /** The default for the option `handOver` of `stop`. */
   readonly handOverMs: number;
 }
 
@@ -32,7 +32,7 @@ export abstract class ClientNode implements HoldfastNode {
   abstract readonly stopped: Promise<HoldfastError | undefined>;
   abstract readonly certificateExpiresAt: number | undefined;
   abstract logLevel: LogLevel;
-  /** It is set before the program gets the node. */
+  /** Set before the node is returned to the program. */
   protected client!: NodeClient;
   readonly #parts: ClientNodeParts;
   #finishing: Promise<void> | undefined;
@@ -117,7 +117,7 @@ export abstract class ClientNode implements HoldfastNode {
     const forMs = given === undefined ? this.#parts.handOverMs : handOverMs(given);
     const untilMs = systemClientEnvironment.now() + forMs;
     await this.finish();
-    // The orchestrator's grace period has begun with this call.
+    // The orchestrator's grace period began with this call, so subtract the time spent.
     this.leave(Math.max(0, Math.ceil(untilMs - systemClientEnvironment.now())));
     await this.stopped;
   }
@@ -126,7 +126,7 @@ export abstract class ClientNode implements HoldfastNode {
     return this.stop();
   }
 
-  /** Gives a replica a client over the network, so that sessions outlive changes of its role. */
+  /** Connects a replica's client over the network, so that sessions outlive changes of its role. */
   protected connect(
     members: () => readonly { readonly address: string }[],
     settings: Omit<ConnectSettings, 'endpoints' | 'discovery' | 'login'>,
@@ -144,7 +144,7 @@ export abstract class ClientNode implements HoldfastNode {
     return this.#finishing !== undefined;
   }
 
-  /** Finishes the effects that run, and gives the locks back. */
+  /** Waits for running effects, and closes the client, which releases its locks. */
   protected finish(): Promise<void> {
     this.#finishing ??= (async (): Promise<void> => {
       const effects = this.#parts.machines.stop();

@@ -1,14 +1,14 @@
 import { HoldfastError } from '../base/index.ts';
 import { setTimeout } from '../system/index.ts';
 
-/** Profiles that run in this process, which may have several nodes. */
+/** The number of profiles running in this process, which may have several nodes. */
 let running = 0;
-/** Each one costs processor time. A test cluster in one process may be profiled as a whole. */
+/** Each profile costs CPU time, but all nodes of an in-process test cluster may request one. */
 const MAX_RUNNING = 8;
 
 /**
- * Returns which functions of this process take its processor time, as a `.cpuprofile` that the
- * developer tools of browsers and editors open.
+ * Records a CPU profile of this process. Returns it as a `.cpuprofile`, which the developer tools
+ * of browsers and editors open.
  *
  * @throws HoldfastError `overloaded`
  */
@@ -32,7 +32,7 @@ async function profileFor(durationMs: number): Promise<string> {
   try {
     await session.post('Profiler.enable');
     await session.post('Profiler.start');
-    // A process that ends does not wait for its profile.
+    // The timer must not keep the process alive.
     await new Promise<void>((resolve) => void setTimeout(resolve, durationMs).unref());
     const { profile } = await session.post('Profiler.stop');
     return JSON.stringify(profile);

@@ -1,4 +1,4 @@
-/** Answers what an operator asks to find out what is wrong with a node: see `Diagnostic`. */
+/** Serves an operator's diagnostic requests about a node: see `Diagnostic`. */
 import { unreachable } from '../base/index.ts';
 import type { CompareOptions, NodeLogger, StateVerification } from '../node/index.ts';
 import { formatMetrics, type Metric } from '../metrics/index.ts';
@@ -51,7 +51,7 @@ function pretty(value: object): string {
   return `${JSON.stringify(value, withInfinity, 2)}\n`;
 }
 
-/** JSON has no word for a limit that is not set. */
+/** JSON cannot represent `Infinity`, the value of a limit that is not set. */
 function withInfinity(_name: string, value: unknown): unknown {
   return value === Infinity ? 'Infinity' : value;
 }

@@ -36,16 +36,16 @@ export interface EmbeddedNode extends AsyncDisposable {
    * Resolves when the node has ended: to undefined after `stop`, or to the error that stopped it.
    */
   readonly stopped: Promise<HoldfastError | undefined>;
-  /** The present status of this node. */
+  /** Returns the current status of this node. */
   status(): NodeStatus;
   /**
-   * The figures of this node for monitoring, as they are now. `formatMetrics` writes them as text
-   * for Prometheus. docs/reference/metrics.md explains each.
+   * Returns the current metrics of this node. `formatMetrics` formats them for Prometheus.
+   * docs/reference/metrics.md explains each.
    */
   metrics(): readonly Metric[];
   /**
-   * The least important lines that the node logs. Assign another level while the node runs; the
-   * next start begins with the option `logLevel` again.
+   * The minimum level of the lines that the node logs. You can assign it while the node runs; the
+   * next start uses the option `logLevel` again.
    */
   logLevel: LogLevel;
   /** Writes a line into the node's log, where `holdfast debug` finds it too. */
@@ -54,24 +54,24 @@ export interface EmbeddedNode extends AsyncDisposable {
   members(): readonly MemberStatus[];
   /** Adds a member. Rejects with `membership-refused` when the cluster cannot change now. */
   addMember(member: NewMember, options?: WaitOptions): Promise<void>;
-  /** Makes a voter of a learner that has caught up. */
+  /** Promotes a learner that has caught up to a voter. */
   promote(id: string, options?: WaitOptions): Promise<void>;
   demote(id: string, options?: WaitOptions): Promise<void>;
   removeMember(id: string, options?: WaitOptions): Promise<void>;
   /**
-   * Raises the cluster to the highest level that all its members know, at once and regardless of
-   * `holdLevel`. Older releases can no longer take part afterwards. Rejects with
-   * `membership-refused` while a member knows no higher level; see `status().level`.
+   * Raises the cluster's level (its version) to the highest one that all members support, at once
+   * and regardless of `holdLevel`. Older releases can no longer take part afterwards. Rejects with
+   * `membership-refused` while a member supports no higher level; see `status().level`.
    */
   raiseLevel(options?: WaitOptions): Promise<void>;
-  /** Hands leadership to this node, or to the best follower. */
+  /** Transfers leadership to the node `to`, or by default to the best follower. */
   transfer(to?: string, options?: WaitOptions): Promise<void>;
   /** Resolves to the leader's id; rejects with `no-leader` if there is none in time. */
   waitForLeader(options?: WaitOptions): Promise<string>;
   /**
-   * Yields each leadership of this node, the present one included, as soon as the node has applied
-   * everything that was committed before. For work that one node must do at a time. Ends when the
-   * node ends.
+   * Yields once for each term in which this node leads, the current one included, as soon as the
+   * node has applied all earlier committed entries. Use it for work that only one node may do at a
+   * time. Ends when the node ends.
    *
    * @example
    * for await (const { term, signal } of node.leaderships()) {
@@ -80,30 +80,30 @@ export interface EmbeddedNode extends AsyncDisposable {
    */
   leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership>;
   /**
-   * Saves a snapshot of this node's state now, and then shortens its log. Resolves to the log index
-   * of the snapshot. Nodes do this by themselves; see `snapshotEveryEntries`.
+   * Saves a snapshot of this node's state now, and then compacts its log. Resolves to the log index
+   * of the snapshot. Nodes also do this automatically; see `snapshotEveryEntries`.
    */
   saveSnapshot(): Promise<number>;
   /**
-   * When the node's certificate or an authority above it ends, whichever is first, in ms since
-   * 1970; undefined without TLS.
+   * The earliest expiry of the node's certificate and the CAs in its chain, in ms since 1970;
+   * undefined without TLS.
    */
   readonly certificateExpiresAt: number | undefined;
   /**
-   * Takes another certificate with its key for new connections, in both directions. Those that
-   * exist stay open, until their certificate expires or `ca` no longer has its authority.
+   * Replaces the certificate and key for new connections, inbound and outbound. Existing
+   * connections stay open until their certificate expires or `ca` no longer includes its CA.
    *
-   * @throws HoldfastError `invalid-argument` if the texts do not fit together, are not valid now,
-   *   or lack a name or signature that the present certificate has. That one then stays in use.
+   * @throws HoldfastError `invalid-argument` if key, certificate and CA do not match, are not valid
+   * now, or lack a name or signature that the current certificate has. That one then stays in use.
    */
   renewCertificates(tls: CertificateTexts): void;
   /**
-   * Hands leadership over, answers open requests, and closes everything. May be repeated.
+   * Transfers leadership, completes pending requests, and closes everything. Idempotent.
    *
-   * The node saves its state if that shortens the next start and fits into the setting
-   * `stopTimeoutMs`. It goes on serving its clients meanwhile. Before that it closes its own
-   * registry, which gives its locks back, and hands leadership over. Only handlers of effects that
-   * run may finish first, for 2 s at most.
+   * Running effect handlers may finish first, for 2 s at most. Then the node closes its own
+   * registry, which releases its locks, and transfers leadership. It saves a snapshot if that
+   * shortens the next start and fits into the setting `stopTimeoutMs`. It keeps serving its clients
+   * meanwhile.
    */
   stop(): Promise<void>;
 }
@@ -126,7 +126,7 @@ export abstract class NodeControls implements AsyncDisposable {
   readonly #connections: ConnectionTracker;
   #stopping: Promise<void> | undefined = undefined;
 
-  /** `current` returns the present node. Re-installing a node replaces it. */
+  /** `current` returns the current `RaftNode`, which a reinstall replaces. */
   constructor(current: () => RaftNode, { leaderships, tls, log, connections }: NodeSurroundings) {
     this.id = current().id;
     this.#current = current;
@@ -221,7 +221,7 @@ export abstract class NodeControls implements AsyncDisposable {
     return this.stop();
   }
 
-  /** Carries out `stop`; called once. */
+  /** Implements `stop`; called once. */
   protected abstract shutDown(): Promise<void>;
 
   async #change(change: MembershipChange, options: WaitOptions | undefined): Promise<void> {
@@ -254,7 +254,7 @@ export function callOptions(
   return { timeoutMs: parseDuration(options.timeout, 'timeout') };
 }
 
-/** The TLS options in a form that can be renewed. Anything but an object is refused later. */
+/** Wraps the TLS options so that they can be renewed. Anything but an object is rejected later. */
 export function renewableTls(tls: ServerTls | undefined): RenewableTls | undefined {
   return typeof tls === 'object' && tls !== null ? renewable(tls) : undefined;
 }

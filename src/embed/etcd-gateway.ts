@@ -1,4 +1,4 @@
-/** Lets etcd's clients in at the node's own port. */
+/** Connects the etcd gateway to a node, which serves it on its own port. */
 import { HoldfastError } from '../base/index.ts';
 import { connectionOf } from '../connections/index.ts';
 import type { EtcdApiServer, EtcdNode } from '../gateways/etcd/index.ts';
@@ -9,7 +9,7 @@ import { clientOn, GatewayBackpressure, type RunningServer } from '../server/ind
 import { gateways } from './gateways.ts';
 
 /**
- * Undefined unless the option is on.
+ * Loads and creates the etcd server; undefined unless the option is on.
  *
  * @throws HoldfastError `invalid-argument`
  */
@@ -23,8 +23,8 @@ export async function etcdServer(option: boolean | undefined): Promise<EtcdApiSe
 }
 
 /**
- * The metrics of the route `/metrics`. `node.metrics()` lacks etcd's, since a program that embeds
- * the node may have its own with such names as `process_cpu_seconds_total`.
+ * Adds etcd's metrics for the route `/metrics`. `node.metrics()` omits them, since a program that
+ * embeds the node may have its own metrics with such names as `process_cpu_seconds_total`.
  */
 export function withEtcdNames(
   own: readonly Metric[],
@@ -41,7 +41,9 @@ function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {
   return status.appliedIndex < status.commitIndex ? 'behind' : 'leaderless';
 }
 
-/** The node as its door for etcd sees it. Uses the present service; see `startRegistryNode`. */
+/**
+ * Adapts the node for the etcd server. Always uses the current service: a reinstall replaces it.
+ */
 export function etcdView(server: RunningServer, usesTls: boolean, version?: string): EtcdNode {
   // A proxy may send gRPC and JSON over one connection.
   const backlogs = new WeakMap<object, GatewayBackpressure>();
@@ -76,7 +78,7 @@ export function etcdView(server: RunningServer, usesTls: boolean, version?: stri
       const connection = connectionOf(socket);
       const rejection = connection.admit();
       if (rejection !== undefined) return rejection;
-      // The socket forgets its address when it is closed.
+      // Read now, since a closed socket no longer has its address.
       const client = clientOn(socket);
       const backlog =
         backlogs.get(socket) ?? new GatewayBackpressure(connection, server.service.limits);

@@ -1,11 +1,11 @@
-/** Keeps errors of a user's `StateMachine` that belong to no command from ending the process. */
+/** Guards a user's `StateMachine`, so that errors outside commands do not end the process. */
 import type { LeaderSide, StateMachine } from '../node/index.ts';
 import { callGuarded, unawaited } from '../system/index.ts';
 
 type Guard = (name: string, call: () => unknown) => unknown;
 type Method = (...parameters: unknown[]) => unknown;
 
-/** The node handles what these throw, but awaits none of them. */
+/** The node catches what these methods throw, but does not await a promise that they return. */
 const SYNCHRONOUS: readonly (keyof StateMachine)[] = [
   'applyBatch',
   'applyUnanswered',
@@ -14,7 +14,7 @@ const SYNCHRONOUS: readonly (keyof StateMachine)[] = [
   'readAhead',
   'snapshot',
 ];
-/** These change no replicated state, and one that throws would stop each leader in turn. */
+/** These methods change no replicated state, and one that throws would stop every new leader. */
 const OF_LEADERS: readonly (keyof LeaderSide)[] = [
   'opening',
   'reject',
@@ -23,7 +23,7 @@ const OF_LEADERS: readonly (keyof LeaderSide)[] = [
   'due',
 ];
 
-/** Returns a view of the machine for its node. */
+/** Returns a guarded view of the machine for its node. */
 export function guardedMachine(machine: StateMachine): StateMachine {
   const view = guarded(machine, SYNCHRONOUS, (name, call) => unawaited(name, call()));
   const { leaderSide } = machine;
@@ -43,6 +43,6 @@ function guarded<T extends object>(target: T, names: readonly PropertyKey[], gua
     const name = `\`${String(key)}\` of the state machine`;
     return (...parameters: unknown[]) => guard(name, () => method(...parameters));
   };
-  // The proxy of a frozen object could not return other functions than the object has.
+  // The target is empty: a proxy of a frozen object could not return wrapped functions.
   return new Proxy({}, { get }) as T;
 }

@@ -18,13 +18,13 @@ export interface StartOptions extends Omit<
   'peers' | 'limits' | 'serviceLimits' | 'machines' | 'audit'
 > {
   /**
-   * Every founding node with its address, this one included: the same list on each. Absent: this
-   * node is a cluster of its own. Empty: it joins an existing cluster, after one of its members was
-   * told to add it.
+   * The initial members with their addresses, this node included: the same list on each node.
+   * Absent: this node is a single-node cluster. Empty: it joins an existing cluster, once it has
+   * been added there with `addMember`.
    */
   readonly peers?: Readonly<Record<string, string>>;
   /**
-   * Answers HTTP: probes, metrics, and a page that shows the cluster. `true`: on the node's own
+   * Serves HTTP: probes, metrics, and a page that shows the cluster. `true`: on the node's own
    * port. Off by default.
    */
   readonly http?: boolean | Partial<HttpOptions>;
@@ -36,8 +36,8 @@ export interface RegistryNodeOptions
   /** Options for this node's own `registry`. */
   readonly registry?: RegistryOptions;
   /**
-   * Lets clients of etcd use the registry, on the node's own port: a part of its v3 API, by gRPC.
-   * Off by default.
+   * Serves a part of etcd's v3 API over gRPC on the node's own port, so that etcd's clients can use
+   * the registry. Off by default.
    */
   readonly etcd?: boolean;
   /**
@@ -48,7 +48,7 @@ export interface RegistryNodeOptions
   readonly stateMachine?: undefined;
 }
 
-/** One of many identical processes, which find each other and decide who holds the data. */
+/** One of many identical processes, which discover each other and decide which hold the data. */
 export interface ReplicaOptions
   extends DiscoveryOptions, Omit<RegistryNodeOptions, NotForReplicas | 'listen'> {}
 
@@ -67,8 +67,8 @@ export interface StateMachineNodeOptions extends StartOptions {
 }
 
 /**
- * What `start` takes. One signature for both kinds of nodes, so that the compiler names a mistake
- * once: with two, it also refuses every use of the node.
+ * The options of `start`. One signature covers both kinds of nodes, so that the compiler reports a
+ * mistake once: with two overloads, it would also reject every use of the node.
  */
 interface NodeOptions<Machine extends StateMachine | undefined> extends Omit<
   RegistryNodeOptions,
@@ -146,17 +146,18 @@ const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
 });
 
 /**
- * Starts a node in this process. Resolves when it takes part in its cluster (the first start of a
- * cluster waits until all founding nodes have met); it may not have a leader yet.
+ * Starts a node in this process. Resolves when the node takes part in its cluster; it may not have
+ * a leader yet. The first start of a cluster waits until all initial members have connected.
  *
  * With `discover` it starts a replica, and resolves when an orchestrator may stop another one. It
  * rejects with `wrong-version` if the cluster uses a level or machine version that this code lacks.
  *
  * With `thread` the node runs in that Worker: see `Holdfast.serveThread`.
  *
- * @throws HoldfastError `invalid-argument` for options that break a rule, `address-in-use`,
- * `data-directory`, `data-in-use`, `corrupt-data`, `configuration-mismatch` when peers or the
- * stored membership disagree with the options, `aborted` when `signal` ended the start.
+ * @throws HoldfastError `invalid-argument` for invalid options, `address-in-use`, `data-directory`,
+ * `data-in-use`, `corrupt-data`, `configuration-mismatch` when peers or the stored membership
+ * disagree with the options, `aborted` when `signal` ended the start.
+ *
  * @example
  * await using node = await Holdfast.start({
  *   id: 'a',
@@ -263,31 +264,31 @@ function namedOptions(what: string, options: AnyOptions): NamedOptions {
     throw new HoldfastError('invalid-argument', `listen: ${rule}`);
   }
   const peers = options.peers ?? nodeAlone(options.id, options.advertise ?? listen);
-  // A wrong address in `peers` is reported there, and not as that of `listen`, too.
+  // Report an invalid address in `peers` only once, not again as an error of `listen`.
   const isOwn = options.listen !== undefined || addressSchema.safeParse(listen).success;
   const common = { ...others, listen: isOwn ? listen : '127.0.0.1:0', peers };
   if (!isRegistry) return { ...common, stateMachine };
   return registry === undefined ? common : { ...common, registry };
 }
 
-/** A wrong id or address is left out, since it is reported as that of its own option. */
+/** The peers of a single-node cluster. Empty if id or address is invalid, to report that once. */
 function nodeAlone(id: string, address: string): Readonly<Record<string, string>> {
   const isRight = nodeIdSchema.safeParse(id).success && addressSchema.safeParse(address).success;
   return isRight ? { [id]: address } : {};
 }
 
-/** What a node goes by, with all defaults filled in. */
+/** The effective options of a node, with all defaults filled in. */
 export interface CheckedOptions {
-  /** Where other nodes and clients reach it, `host:port`; '' if discovery is to tell. */
+  /** Where other nodes and clients reach it, `host:port`; '' if discovery will determine it. */
   readonly address: string;
   readonly settings: NodeSettings;
   readonly serviceLimits: ServiceLimits;
 }
 
 /**
- * Checks the options as `start` does, and starts nothing.
+ * Validates the options as `start` does, without starting a node.
  *
- * @throws HoldfastError `invalid-argument` for options that break a rule
+ * @throws HoldfastError `invalid-argument` for invalid options
  */
 function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
   let resolved: Pick<ResolvedOptions, keyof CheckedOptions>;

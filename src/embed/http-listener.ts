@@ -1,4 +1,4 @@
-/** Opens HTTP for a node, where its options ask for it. */
+/** Opens the HTTP servers that a node's options ask for. */
 import type { ConnectionTracker } from '../connections/index.ts';
 import { hostOf } from '../wire/index.ts';
 import type {
@@ -24,21 +24,21 @@ export interface ListenerOptions {
   readonly serviceLimits?: Partial<ServiceLimits>;
 }
 
-/** Answers HTTP from before the node's start, which may wait for other nodes, until its end. */
+/** Serves HTTP from before the node's start, which may wait for other nodes, until its end. */
 export interface HttpListener {
-  /** For the node's own port, too: all ports share their limits. */
+  /** Also tracks the node's own port: all ports share their limits. */
   readonly connections: ConnectionTracker;
-  /** Receives the requests to the node's own port; undefined when they are not wanted. */
+  /** Receives HTTP connections on the node's own port; undefined if it serves none. */
   readonly onHttp: HttpHandler | undefined;
-  /** The node takes up its work; `unhealthy` in its status says how far it is. */
+  /** Called when the node begins to start; `unhealthy` in its status reports the progress. */
   starting(node: Pick<RaftNode, 'status'>): void;
-  /** The node takes part in its cluster now. */
+  /** Called once the node takes part in its cluster. */
   started(node: HttpNode): void;
   close(): void;
 }
 
 /**
- * @param mounted another API, whose clients come to the node's own port wherever HTTP is
+ * @param mounted another API, which is served on the node's own port even if HTTP is not
  * @throws HoldfastError `invalid-argument`, `address-in-use`
  */
 export async function openHttpListener(

@@ -3,7 +3,7 @@ import { HoldfastError } from '../base/index.ts';
 import { addressSchema, describeIssues, optionsSchema } from '../protocol/index.ts';
 import { hostOf, parseAddress, type HostAndPort } from '../wire/index.ts';
 
-/** Where a node answers HTTP, if not on its own port. */
+/** Where a node serves HTTP, if not on its own port. */
 export interface HttpOptions {
   /** `host:port`; port 0 selects a free port. */
   readonly listen: string;
@@ -13,8 +13,8 @@ export interface HttpOptions {
    */
   readonly tls?: boolean;
   /**
-   * `false` leaves out the live page and what it reads, so that only probes and metrics are
-   * answered; `true` by default. Without `listen` it concerns the node's own port.
+   * `false` disables the live page and the routes that it reads, so that only probes and metrics
+   * are served; `true` by default. Without `listen` it applies to the node's own port.
    */
   readonly page?: boolean;
 }
@@ -26,7 +26,7 @@ const schema = z.union(
   "http is true, false, { listen: 'host:port' } or { page: false }",
 );
 
-/** Where to answer: nowhere, on the node's port, or on another one. */
+/** Where to serve HTTP: nowhere, on the node's port, or on a separate one. */
 export type HttpBinding =
   | { readonly type: 'off' }
   | { readonly type: 'node'; readonly hasPage: boolean }

@@ -1,4 +1,4 @@
-/** What HTTP shows of a node in this process. */
+/** Adapts a node in this process for the HTTP gateway. */
 import { FIRST_LEVEL, messageOf } from '../base/index.ts';
 import type { NodeStatus, RaftNode } from '../node/index.ts';
 import type { EmbeddedParts } from '../client/embedded.ts';
@@ -23,7 +23,7 @@ export function registryView(
     status: () => server.service.statusReport(),
     members: () => membersOf(server, parts),
     registry: parts.registry,
-    // The present service has them, since the node outlives a re-installation.
+    // A getter, since a reinstall replaces the service.
     get logins() {
       return server.service.webLogins;
     },
@@ -46,7 +46,7 @@ async function membersOf(server: RunningServer, parts: EmbeddedParts): Promise<M
   return [{ id: own.id, address: own.address, status: own }, ...(await Promise.all(asked))];
 }
 
-/** A node with a state machine of its own: it has no registry, and members answer no clients. */
+/** The view of a node with a custom state machine. It has no registry, and serves no clients. */
 export function machineView(
   node: RaftNode,
   clusterName: string,

@@ -3,8 +3,8 @@ import type { RunningServer } from '../server/index.ts';
 const TIMEOUT_MS = 500;
 
 /**
- * Has a leader that stops append the digests of its machines' last commands, so that the next start
- * notices if other code replays them. Without a majority it stops without them.
+ * On a leader that stops, appends the digests of its machines' last commands, so that the next
+ * start detects if different code replays them. Without a quorum the leader stops without them.
  */
 export function recordDigests({ node, registry }: RunningServer): Promise<unknown> | undefined {
   const command = registry.isWhole ? registry.leaderSide.machines.digests() : undefined;

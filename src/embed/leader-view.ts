@@ -2,7 +2,7 @@ import type { ActingUser, EmbeddedParts } from '../client/embedded.ts';
 import type { Registry } from '../client/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 
-/** Only the leader knows how long sessions have left, so a follower asks it for one user. */
+/** A user's client of the leader. Only the leader knows the remaining TTLs of sessions. */
 export class LeaderView {
   readonly #parts: EmbeddedParts;
   readonly #status: () => NodeStatus;
@@ -15,7 +15,7 @@ export class LeaderView {
     this.#status = status;
   }
 
-  /** The registry as the leader sees it; as this node does while there is no other leader. */
+  /** Returns the leader's registry, or this node's own if it leads or knows no leader. */
   registry(): Registry {
     const { id, leader, leaderAddress } = this.#status();
     if (leader === undefined || leader === id || leaderAddress === undefined) {

@@ -1,9 +1,9 @@
-/** Tells the user's program when this node leads: see `EmbeddedNode.leaderships`. */
+/** Notifies the user's program when this node leads: see `EmbeddedNode.leaderships`. */
 import { setMaxListeners } from 'node:events';
 import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import { addAbortListener, checkOnRead, removeAbortListener } from '../system/index.ts';
 
-/** One leadership of a node. */
+/** One term in which a node leads. */
 export interface NodeLeadership {
   /**
    * The term that this node leads. A later leadership, of this or any other node, has a higher one,
@@ -11,8 +11,8 @@ export interface NodeLeadership {
    */
   readonly term: number;
   /**
-   * Aborts when this node no longer leads, or ends. Another node may lead a moment before that:
-   * systems outside of the cluster must refuse a lower `term` than they have seen.
+   * Aborts when this node no longer leads, or ends. Another node may lead a moment before that, so
+   * external systems must reject a lower `term` than they have seen.
    */
   readonly signal: AbortSignal;
 }
@@ -41,8 +41,8 @@ export class Leaderships {
   }
 
   /**
-   * The node leads this term from now on; undefined: it does not lead. `hasEnded` is for a node on
-   * another thread, whose reports may wait for a blocked event loop.
+   * Records the term that the node now leads; undefined if it does not lead. `hasEnded` is for a
+   * node on another thread, whose reports a blocked event loop may delay.
    */
   changed(term: number | undefined, hasEnded?: () => boolean): void {
     const before = this.#present;
@@ -60,7 +60,7 @@ export class Leaderships {
     for (const reader of this.#readers) reader.offer(this.#present.leadership);
   }
 
-  /** The node has ended for good. */
+  /** Ends all iterations, once the node has stopped. */
   end(): void {
     this.changed(undefined);
     this.#isOver = true;
@@ -85,7 +85,7 @@ export class Leaderships {
 
 type Result = IteratorResult<NodeLeadership, undefined>;
 
-/** Gives each leadership once. Those that ended before the reader asked are left out. */
+/** Yields each leadership once. Skips those that ended before `next` was called. */
 class Reader implements AsyncIterableIterator<NodeLeadership> {
   readonly #closed: () => void;
   #next: NodeLeadership | undefined;

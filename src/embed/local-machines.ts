@@ -1,4 +1,4 @@
-/** The state machines of users within a node, for calls that only its own process can serve. */
+/** Gives access to users' state machines in a node, for calls that only its process can serve. */
 import type { MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../base/index.ts';
 import type { NamedMachine, RawMachine } from '../client/index.ts';
@@ -7,21 +7,21 @@ import type { LeadershipOptions, Leaderships, NodeLeadership } from './leadershi
 
 /** One of the `machines` of a node: the same object for as long as the node exists. */
 export interface LocalMachine {
-  /** Returns the machine that the node has now. Re-installing the node replaces it. */
+  /** Returns the node's current instance of the hosted machine. A reinstall replaces it. */
   readonly guest: () => unknown;
   /** False while the node does not serve the machine, since its results differ from the log's. */
   readonly isServed: () => boolean;
-  /** Those of the node, until it is stopped. */
+  /** Yields the node's leaderships, until the node is stopped. */
   readonly leaderships: (options: LeadershipOptions) => AsyncIterable<NodeLeadership>;
   /**
-   * Has the node call `finish` before it stops, and wait a moment for it. Returns a function that
-   * takes it back.
+   * Registers `finish`, which the node calls and briefly awaits before it stops. Returns a function
+   * that unregisters it.
    */
   readonly beforeStop: (finish: () => Promise<void>) => () => void;
   /** Writes a warning about this machine into the node's log. */
   readonly warn: (text: string) => void;
   readonly timers: TimerSource;
-  /** Present if the node runs on another thread. `guest` and `isServed` then know nothing. */
+  /** Present if the node runs on another thread. `guest` and `isServed` are then unavailable. */
   readonly thread?: NodeThread | undefined;
 }
 
@@ -35,7 +35,7 @@ export interface EffectLimits {
 /** A node on another thread, as the handlers of effects see it. */
 export interface NodeThread {
   readonly leads: () => boolean;
-  /** Has the node send the effects of a machine to the port. Resolves like `effects`. */
+  /** Makes the node send the effects of a machine to the port. Resolves like `effects`. */
   readonly handleEffects: (
     machine: string,
     port: MessagePort,
@@ -50,7 +50,7 @@ export interface LocalDefinition<Calls> {
   readonly callsOn: (machine: RawMachine, local: LocalMachine) => Calls;
 }
 
-/** How long a node that is stopped waits for work that it has begun as the leader. */
+/** How long a stopping node waits for work that it has begun as the leader. */
 const FINISHING_MS = 2_000;
 
 interface HostRegistry {
@@ -80,7 +80,7 @@ export class LocalMachines {
     this.#leaderships = leaderships;
   }
 
-  /** The definition as clients use it. Its calls can also do what only this node can. */
+  /** Converts the definition for a client, adding the calls that only this node can serve. */
   withLocal<Calls>({ name, callsOn }: LocalDefinition<Calls>): NamedMachine<Calls> {
     if (typeof callsOn !== 'function') {
       throw new HoldfastError(
@@ -92,8 +92,8 @@ export class LocalMachines {
   }
 
   /**
-   * Ends the work for the leader, while the node can still record what was done. Undefined if there
-   * is none.
+   * Finishes the leader's work, while the node can still record the results. Returns undefined if
+   * there is none.
    */
   stop(): Promise<void> | undefined {
     return this.#finishing.size > 0 ? this.#finish() : undefined;

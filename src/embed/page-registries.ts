@@ -1,6 +1,6 @@
 /**
- * Registries for those who use the live page, so that each has the rights of his login, and each
- * change its author.
+ * One registry client for each user of the live page, so that each has the permissions of their
+ * login, and each change is attributed to its author.
  */
 import { hostname } from 'node:os';
 import { embeddedRegistry, type EmbeddedOptions } from '../client/embedded.ts';
@@ -9,7 +9,7 @@ import type { PageRegistry, PageUser } from '../gateways/http/index.ts';
 import type { RunningServer } from '../server/index.ts';
 import { LeaderView } from './leader-view.ts';
 
-/** Beyond this number, the one that was not used for longest is closed. */
+/** Beyond this number, the least recently used client is closed. */
 const MAX_OPEN = 100;
 const NAME = 'the live page';
 

@@ -1,4 +1,4 @@
-/** Figures of the whole process, which a node shares with the program that it is part of. */
+/** Metrics of the whole process, which a node shares with the program that embeds it. */
 import { getHeapStatistics } from 'node:v8';
 import { lacksDescriptors } from '../base/index.ts';
 import { counter, gauge, type Metric, type Sample } from '../metrics/index.ts';
@@ -37,7 +37,7 @@ export function processMetrics(certificateEnd: number | undefined): readonly Met
   ];
 }
 
-/** No sample while the process has no file descriptor left to ask the system with. */
+/** Returns no sample while the process is out of file descriptors, since the query needs one. */
 function memoryInUse(): readonly Sample[] {
   try {
     return [{ value: process.memoryUsage.rss() }];

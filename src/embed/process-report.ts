@@ -1,19 +1,19 @@
-/** What the process of a node takes of its machine, and what delays it. */
+/** Reports the resource usage and the event loop delays of a node's process. */
 import { availableParallelism, freemem, loadavg, release, totalmem } from 'node:os';
 import { monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { setTimeout } from '../system/index.ts';
 
-/** Delays below this are not seen. */
+/** Shorter delays are not measured. */
 const RESOLUTION_MS = 10;
 
-/** Watches the process for this long. */
+/** Observes the process for `durationMs`, and returns the report. */
 export async function processReport(durationMs: number): Promise<object> {
   const collector = watchCollector();
   const delays = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
   const before = performance.eventLoopUtilization();
   delays.enable();
-  // A process that ends does not wait for this.
+  // The timer must not keep the process alive.
   await new Promise<void>((resolve) => void setTimeout(resolve, durationMs).unref());
   delays.disable();
   const { utilization } = performance.eventLoopUtilization(before);
@@ -24,7 +24,7 @@ export async function processReport(durationMs: number): Promise<object> {
     observedMs: durationMs,
     eventLoop: {
       busy: Math.round(utilization * 1000) / 1000,
-      // The timer that measures is itself due only once in this time.
+      // These include `resolutionMs`, the interval of the measuring timer.
       delayMs: {
         p50: ms(delays.percentile(50)),
         p99: ms(delays.percentile(99)),
@@ -48,7 +48,7 @@ export async function processReport(durationMs: number): Promise<object> {
   };
 }
 
-/** Milliseconds, to two places. */
+/** Converts to milliseconds, with two decimals. */
 function ms(nanoseconds: number): number {
   return Math.round(nanoseconds / 1e4) / 100;
 }

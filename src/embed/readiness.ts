@@ -1,10 +1,10 @@
-/** Whether a node can serve clients, as probes ask it. */
+/** The readiness checks: whether a node can serve clients. */
 import type { Check } from '../gateways/http/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 
 /**
- * The conditions under which the node is `ready` in its status. `quarantined`: why this replica
- * answers no reads.
+ * Returns the conditions under which the node is `ready` in its status. `quarantined` is the reason
+ * why this node serves no reads, if any.
  */
 export function checksOf(status: NodeStatus, quarantined: string | undefined): readonly Check[] {
   const { role, leader, unhealthy, catchingUp } = status;

@@ -44,7 +44,7 @@ import {
 } from '../server/index.ts';
 
 export interface StopOptions {
-  /** For a replica: replaces its option `handOver`. With 0 it stops at once, as a member. */
+  /** For a replica: overrides its option `handOver`. With 0 it stops at once and stays a member. */
   readonly handOver?: Duration;
 }
 
@@ -53,8 +53,8 @@ export interface HoldfastNode extends EmbeddedNode, ReplicaCare {
   /** The registry, used through this node. Work for the leader is forwarded. */
   readonly registry: Registry;
   /**
-   * Returns the calls of one of the state machines in `machines`, used through this node. Beside
-   * those of clients they have `effects`.
+   * Returns the calls of one of the state machines in `machines`, used through this node. They are
+   * those of a client, plus `effects`.
    *
    * @throws HoldfastError `invalid-argument` for a definition without a name
    */
@@ -65,9 +65,9 @@ export interface HoldfastNode extends EmbeddedNode, ReplicaCare {
    */
   backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
   /**
-   * See `EmbeddedNode.stop`. A replica that holds data also waits until others have taken its
-   * place, for `handOver` at most. A later call can shorten that wait; with `handOver: 0` it also
-   * ends the wait for a snapshot.
+   * See `EmbeddedNode.stop`. A replica that holds data also waits until other replicas have
+   * replaced it, for `handOver` at most. A later call can shorten that wait; with `handOver: 0` it
+   * also ends the wait for a snapshot.
    */
   stop(options?: StopOptions): Promise<void>;
 }
@@ -80,7 +80,7 @@ export type RegistryNodeSetup = ServerOptions &
     readonly etcd?: boolean;
   };
 
-/** What a process has from before its node starts. In a replica it outlives the nodes. */
+/** The parts that a process opens before its node starts. In a replica they outlive the nodes. */
 export interface Listeners {
   readonly tls: RenewableTls | undefined;
   readonly log: NodeLogger;
@@ -92,7 +92,7 @@ export interface Listeners {
 interface ReplicaHooks extends Required<Pick<ServerHooks, 'replica' | 'onStarting'>> {
   readonly onLeadership: (term: number | undefined) => void;
   readonly metrics: () => readonly Metric[];
-  /** Is aborted when a stop must not wait for a snapshot. */
+  /** Aborted when a stop must not wait for a snapshot. */
   readonly hurry: AbortSignal;
 }
 
@@ -100,7 +100,7 @@ export interface ServedRegistry {
   readonly node: HoldfastNode;
   readonly server: RunningServer;
   readonly view: HttpNode;
-  /** Stops a node whose store nobody will read again. */
+  /** Stops a removed node without a final snapshot: its store will not be read again. */
   readonly stopRemoved: () => Promise<void>;
 }
 
@@ -129,7 +129,7 @@ export async function startRegistryNode(given: RegistryNodeSetup): Promise<Serve
   return served;
 }
 
-/** Starts a node, and lets its clients in. The caller shows `view` over HTTP. */
+/** Starts a node, and accepts its clients. The caller serves `view` over HTTP. */
 export async function serveRegistry(
   options: RegistryNodeSetup,
   settings: RegistrySettings,
@@ -153,7 +153,7 @@ export async function serveRegistry(
   const environment = options.environment ?? systemClientEnvironment;
   const { clusterName = '' } = options;
   const common = { nodeId: server.node.id, clusterName, environment, settings, tls: options.tls };
-  // Uses the present service, since the registry outlives a re-installation.
+  // Looks the service up each time, since a reinstall replaces it.
   const openChannel: OpenChannel = (events) => server.service.openChannel(events);
   const nodeKeys = (): LoginKeys | undefined => server.service.nodeKeys;
   const parts = embeddedRegistry({ ...common, openChannel, nodeKeys });
@@ -255,7 +255,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   /** Ends the registry's session first, while the cluster can still be reached. */
   protected async shutDown(): Promise<void> {
     const finishing = this.#machines.stop();
-    // Without this condition, calls that come right after `stop` would still be taken.
+    // An unconditional `await` would let calls right after `stop` still be accepted.
     if (finishing !== undefined) await finishing;
     await this.registry.close();
     await recordDigests(this.#server);

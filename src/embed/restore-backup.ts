@@ -1,4 +1,4 @@
-/** Restores a backup as the beginning of a new cluster. */
+/** Restores a backup as the initial state of a new cluster. */
 import { createHash, randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
@@ -9,7 +9,7 @@ import type { ServerOptions } from '../server/index.ts';
 import { loadSource, type EtcdImport, type RestoreSource } from './restore-source.ts';
 
 /**
- * Far more changes than a cluster makes between a backup and its end: a day's at 10,000 a second.
+ * Far more changes than a cluster makes after its last backup: a day's worth at 10,000 a second.
  */
 const DEFAULT_BUMP = 1_000_000_000;
 
@@ -20,14 +20,14 @@ export interface RestoreOptions {
   readonly store: ServerOptions['store'];
   /** The id of the node that will use this store. */
   readonly id: string;
-  /** Every founding node of the new cluster with its address, this one included. */
+  /** The initial members of the new cluster with their addresses, this node included. */
   readonly peers: Readonly<Record<string, string>>;
   /** The name of the new cluster; by default that of the old one, or `holdfast` after etcd. */
   readonly clusterName?: string;
   /**
    * The new cluster's revisions and fencing tokens begin at least this much above those of the
-   * backup; 1,000,000,000 by default. The founding raises them further, by the date, so that no
-   * other cluster from the same backup has used them. Must be the same on every node.
+   * backup; 1,000,000,000 by default. The bootstrap raises them further, based on the date, so that
+   * no other cluster from the same backup has used them. Must be the same on every node.
    */
   readonly bumpRevision?: number;
   /**
@@ -38,15 +38,15 @@ export interface RestoreOptions {
 }
 
 export interface RestoredBackup {
-  /** Identifies what the cluster begins with; part of its id. */
+  /** Identifies the cluster's initial state; part of its id. */
   readonly digest: string;
   readonly clusterName: string;
   /** The lowest revision at which the new cluster can begin: see `bumpRevision`. */
   readonly revision: number;
   readonly keys: number;
-  /** The leases of etcd's clients, which go on with their keys. */
+  /** The number of etcd leases, which are restored with their keys. */
   readonly leases: number;
-  /** The other sessions in the backup, which have ended with the restore. */
+  /** The number of other sessions in the backup, which the restore has ended. */
   readonly endedSessions: number;
   /** Present if the file was a snapshot of etcd. */
   readonly etcd?: EtcdImport;
@@ -96,23 +96,24 @@ const schema = z
   });
 
 /**
- * Puts the contents of a backup into this node's store, as the beginning of a new cluster. Call it
- * once for every founding node, with the same file, peers and `bumpRevision`. Then start the nodes
- * with these peers: they found a cluster with an id of its own once all have met.
+ * Writes the contents of a backup into this node's store, as the initial state of a new cluster.
+ * Call it once for every initial member, with the same file, peers and `bumpRevision`. Then start
+ * the nodes with these peers: once all have connected, they bootstrap a cluster with a new id.
  *
  * The cluster begins with all keys of the backup, at a much higher revision. Cluster time continues
  * from the backup, so a key with a TTL has as long to live as it had then. Sessions are not
- * restored, and neither is what they owned: locks, places in queues, ephemeral keys. The leases of
- * etcd's clients are, with their keys and their whole TTL. There is no earlier history: watches
+ * restored, and neither is what they owned: locks, lock queue entries, ephemeral keys. The leases
+ * of etcd's clients are, with their keys and their full TTL. There is no earlier history: watches
  * from old revisions end with `compacted`. Running clients of the old cluster follow the new one if
  * it has the same name and their endpoints.
  *
- * A snapshot of etcd gives the cluster the keys with their revisions and versions, the leases,
+ * From a snapshot of etcd, the cluster gets the keys with their revisions and versions, the leases,
  * the users and the roles.
  *
  * @throws HoldfastError `corrupt-data` when the backup is damaged, before the store is changed;
  * `configuration-mismatch` when the store holds data; `invalid-argument`; and the errors of the
  * store. If the call fails later or is interrupted, the store does not start; call it again.
+ *
  * @example
  * await restoreBackup({ file: 'monday.hfb', store, id: 'a', peers });
  * const node = await Holdfast.start({ id: 'a', listen: peers.a, peers, store });
@@ -122,8 +123,8 @@ export function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> 
 }
 
 /**
- * The same for a replica. Its cluster always begins at the microseconds since 1970: an empty
- * cluster, which begins there, may have run since the backup was taken.
+ * `restoreBackup` for a replica. Its cluster always starts counting at the microseconds since 1970:
+ * an empty cluster, which starts there too, may have run since the backup was taken.
  */
 export function restoreForReplica(options: RestoreOptions): Promise<RestoredBackup> {
   return restore(options, () => undefined);
@@ -137,7 +138,7 @@ async function restore(options: RestoreOptions, leadFor: typeof leadOf): Promise
   const { id, peers, bumpRevision, clusterName } = parsed.data;
   const source = await loadSource(file, passwords);
   const { image, ancestors, etcd } = source;
-  // Session ids are log indexes, and must not be used again either.
+  // Session ids are log indexes, and must not be reused either.
   const index = source.index + Math.max(bumpRevision, DEFAULT_BUMP);
   if (!Number.isSafeInteger(index)) {
     throw invalid(`bumpRevision: the log index ${source.index} raised by it is above 2^53 - 1`);
@@ -178,7 +179,7 @@ function raised(
   }
 }
 
-/** The digest that all founding nodes must share. */
+/** The digest that all initial members must share. */
 function digestOf(
   index: number,
   ancestors: readonly string[],

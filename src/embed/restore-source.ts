@@ -1,4 +1,4 @@
-/** Loads what a restore begins with: a backup of Holdfast, or a snapshot of etcd. */
+/** Loads the source of a restore: a backup of Holdfast, or a snapshot of etcd. */
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import {
@@ -14,7 +14,7 @@ import { SnapshotImage } from '../server/index.ts';
 import { checkPath } from '../system/typed-path.ts';
 import { gateways } from './gateways.ts';
 
-/** What a restore has taken over from a snapshot of etcd. */
+/** What a restore has imported from a snapshot of etcd. */
 export interface EtcdImport {
   /** The revision of etcd at the time of the snapshot. */
   readonly revision: number;
@@ -85,7 +85,7 @@ async function loadEtcdSnapshot(
   return { ...SnapshotImage.imported(state), ...origin, sessions: leases.length, etcd };
 }
 
-/** Reads the first bytes. The source that it returns begins with them again. */
+/** Peeks at the first bytes. The returned source still includes them. */
 async function opened(file: BackupSource): Promise<{ head: Uint8Array; source: BackupSource }> {
   if (typeof file !== 'string') return await peeked(file);
   if (!(await stat(file)).isFile()) return await peeked(createReadStream(file));

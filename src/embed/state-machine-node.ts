@@ -53,19 +53,19 @@ export interface StateMachineNode extends EmbeddedNode {
   /**
    * Replicates one command, whose bytes are copied at once. Resolves to the state machine's result
    * once the command is durable on a majority. Failed commands are not retried: if the outcome is
-   * `unknown`, only your program can tell whether to propose the command again.
+   * `unknown`, only your program can decide whether to propose the command again.
    */
   propose(command: Uint8Array, options?: WaitOptions): Promise<Uint8Array>;
   /** Reads this node's state machine, once its state is as fresh as `consistency` requires. */
   query(request: Uint8Array, options?: QueryOptions): Promise<Uint8Array>;
   /**
-   * Compares the states of all members at one log index, while commands go on: each hashes a
-   * snapshot taken there. States that differ come from an `apply` that is not deterministic, or
+   * Compares the states of all members at one log index, while commands continue: each member
+   * hashes a snapshot taken there. Differences come from an `apply` that is not deterministic, or
    * from two versions of the code. The result names the entries that differ, if the state machine
-   * is one of `defineStateMachine` or has `entriesToCompare`.
+   * was made by `defineStateMachine` or has `entriesToCompare`.
    */
   verify(options?: StateVerifyOptions): Promise<StateVerification>;
-  /** A node with a state machine of its own has no registry. */
+  /** A node with your own state machine has no registry. */
   readonly registry?: never;
 }
 
@@ -108,7 +108,7 @@ export async function startStateMachineNode(given: Options): Promise<StateMachin
   const around = { leaderships, tls, log, connections: listener.connections };
   let node: MachineNode;
   try {
-    // It reads the configuration of the user's machine.
+    // This may throw, since it reads the configuration of the user's machine.
     node = new MachineNode(options, resolved, listener.onHttp, around);
   } catch (error) {
     listener.close();
@@ -218,7 +218,7 @@ class MachineNode extends NodeControls implements StateMachineNode {
 
   protected async shutDown(): Promise<void> {
     const saving = this.#node.saveForRestart();
-    // Without this condition, commands that come right after `stop` would still be taken.
+    // An unconditional `await` would let commands right after `stop` still be accepted.
     if (saving !== undefined) await saving;
     await this.#node.stop();
     this.#over(undefined);
@@ -250,7 +250,7 @@ function assemble(
   });
 }
 
-/** Keeps a `Buffer` what it is, as state machines may use its methods. */
+/** Copies a `Buffer` as a `Buffer`, since state machines may use its methods. */
 function copyOf(request: Uint8Array): Uint8Array {
   return Buffer.isBuffer(request) ? Buffer.from(request) : new Uint8Array(request);
 }

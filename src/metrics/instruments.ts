@@ -1,5 +1,5 @@
 /**
- * Instruments that code updates as it runs. Each is a `Metric` whose samples show its present
+ * Instruments that code updates as it runs. Each is a `Metric` whose samples show its current
  * value. An update takes nanoseconds and allocates nothing.
  */
 import type { Labels, Metric, Sample } from './metric.ts';
@@ -32,7 +32,7 @@ export class Counter implements Metric {
   }
 }
 
-/** Counters that one label tells apart. */
+/** A family of counters, one for each value of a label. */
 export class LabelledCounter implements Metric {
   readonly type = 'counter';
   readonly name: string;
@@ -41,7 +41,7 @@ export class LabelledCounter implements Metric {
   readonly #counts = new Map<string, number>();
 
   /**
-   * `known`: values that are shown from the start on. A rate begins at the first sample, so without
+   * `known`: label values whose series start at 0. A rate begins at the first sample, so without
    * them it would miss the first event.
    */
   constructor(name: string, help: string, label: string, known: readonly string[] = []) {
@@ -66,7 +66,7 @@ export class LabelledCounter implements Metric {
   }
 }
 
-/** Counts observations by size. The bounds are ascending, and each belongs to the bucket below. */
+/** Counts observations in buckets. The bounds are ascending, inclusive upper bounds. */
 export class Histogram implements Metric {
   readonly type = 'histogram';
   readonly name: string;
@@ -94,7 +94,7 @@ export class Histogram implements Metric {
     numbers[bounds.length + 1]! += value * times;
   }
 
-  /** The buckets with their bounds as the label `le`, each with all smaller ones; sum and count. */
+  /** The cumulative buckets with their bounds as the label `le`, then the sum and the count. */
   get samples(): readonly Sample[] {
     const labels = this.#labels;
     const samples: Sample[] = [];
@@ -111,7 +111,7 @@ export class Histogram implements Metric {
   }
 }
 
-/** Histograms that one label tells apart. */
+/** A family of histograms, one for each value of a label. */
 export class LabelledHistogram implements Metric {
   readonly type = 'histogram';
   readonly name: string;

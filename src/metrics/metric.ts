@@ -10,7 +10,7 @@ export type Labels = Readonly<Record<string, string>>;
 
 export type MetricType = 'counter' | 'gauge' | 'histogram';
 
-/** A figure that monitoring reads, with all its samples. Times are in seconds, sizes in bytes. */
+/** A metric with all its samples. Times are in seconds, sizes in bytes. */
 export interface Metric {
   readonly name: string;
   readonly help: string;
@@ -19,7 +19,7 @@ export interface Metric {
   readonly samples: readonly Sample[];
 }
 
-/** A metric that rises and falls, with its present value or samples. */
+/** A metric that rises and falls, with its current value or samples. */
 export function gauge(name: string, help: string, value: number | readonly Sample[]): Metric {
   const samples = typeof value === 'number' ? [{ value }] : value;
   return { name, help, type: 'gauge', samples };

@@ -12,9 +12,9 @@ interface Listening {
 const listening = new WeakMap<Abortable, Listening>();
 
 /**
- * Calls `listener` when the signal aborts. All listeners of a signal share one of `AbortSignal`.
- * With one for each call, Node.js would warn of a memory leak once a program gives the same signal,
- * such as that of its own end, to more than ten calls at a time.
+ * Calls `listener` when the signal aborts. All listeners of a signal share one native listener.
+ * Otherwise Node.js would warn of a memory leak once a program passes the same signal, such as its
+ * shutdown signal, to more than ten calls at a time.
  */
 export function addAbortListener(signal: Abortable | undefined, listener: () => void): void {
   if (!(signal instanceof AbortSignal)) {
@@ -52,7 +52,7 @@ function forget(signal: Abortable, fire: () => void): void {
 }
 
 /**
- * Has the signal call `check` before `aborted`, `reason` or `throwIfAborted` is used, so that
+ * Makes the signal call `check` before `aborted`, `reason` or `throwIfAborted` is used, so that
  * `check` can abort it first. After a blocked event loop, the timer that does so has not fired yet.
  */
 export function checkOnRead(signal: AbortSignal, check: () => void): AbortSignal {

@@ -3,9 +3,9 @@ import { clearInterval, clearTimeout, setInterval, setTimeout } from './timers.t
 
 /** The longest delay that Node's timers support. Longer delays take several timers. */
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
-/** While alarms are set, the clock is read at least this often, to notice a sleep. */
+/** While alarms are set, the clock is polled at this interval, to detect a suspend. */
 const LOOK_MS = 100;
-/** A longer time between two looks means that the machine or the process stood still. */
+/** A longer gap between two polls means that the machine or the process was paused. */
 const LONG_GAP_MS = 1_000;
 
 interface Alarm {
@@ -15,8 +15,8 @@ interface Alarm {
 }
 
 /**
- * Timers on a clock that counts the time asleep. Node's own timers do not: a timer that had 5 s
- * left when the machine was suspended fires 5 s after waking.
+ * Timers on a clock that counts time spent suspended. Node's own timers do not: a timer that had 5
+ * s left when the machine was suspended fires 5 s after waking.
  */
 export class Alarms {
   readonly #clock: Pick<MachineClock, 'now' | 'leaptAtMs'>;
@@ -24,7 +24,7 @@ export class Alarms {
   readonly #listeners = new Set<() => void>();
   #lookout: NodeJS.Timeout | undefined = undefined;
   #lookedAtMs = 0;
-  /** The last time that a look was late by more than its period. */
+  /** The last stall: a poll that was late by more than its interval. */
   #stall = { endMs: -Infinity, lengthMs: 0 };
 
   constructor(clock: Pick<MachineClock, 'now' | 'leaptAtMs'>) {
@@ -59,8 +59,8 @@ export class Alarms {
   };
 
   /**
-   * Calls `listener` each time after the machine has slept, or may have: see `leaptAtMs`. Returns a
-   * function that ends that.
+   * Calls `listener` each time the machine has been suspended, or may have been: see `leaptAtMs`.
+   * Returns a function that unsubscribes.
    */
   readonly onWake = (listener: () => void): (() => void) => {
     this.#listeners.add(listener);
@@ -69,8 +69,8 @@ export class Alarms {
   };
 
   /**
-   * Returns for how long the event loop last stood still, if that ended after `sinceMs`, and
-   * otherwise 0. It is measured only while an alarm or a listener waits.
+   * Returns the length of the last stall of the event loop, if it ended after `sinceMs`, and
+   * otherwise 0. Stalls are measured only while an alarm or a listener is registered.
    */
   readonly stallSince = (sinceMs: number): number => {
     if (this.#lookout !== undefined) this.#noteStall(this.#clock.now());
@@ -85,11 +85,11 @@ export class Alarms {
   #lookOut(): void {
     if (this.#lookout !== undefined) return;
     this.#lookedAtMs = this.#clock.now();
-    // It must not keep the process from ending.
+    // The poll must not keep the process alive.
     this.#lookout = setInterval(() => this.#look(), LOOK_MS).unref();
   }
 
-  /** After a sleep, alarms that are due by now ring at once. */
+  /** Polls the clock. After a suspend, alarms that are due fire at once. */
   #look(): void {
     const nowMs = this.#clock.now();
     const lastMs = this.#lookedAtMs;

@@ -7,7 +7,7 @@ import { isPromise } from 'node:util/types';
 import { messageOf } from '../base/index.ts';
 import { machineClock } from './machine-clock.ts';
 
-/** A callback may fail for every command, so each causes one warning in this time at most. */
+/** A callback may fail for every command, so each causes at most one warning per interval. */
 const WARNING_INTERVAL_MS = 60_000;
 
 /** When the last warning was emitted, by the name of the callback. The names are a fixed set. */
@@ -67,7 +67,7 @@ function warnOfFailure(name: string, error: unknown): void {
   });
 }
 
-/** The lines of the error's stack that name places in the code. */
+/** Returns the frames of the error's stack, without its message. */
 function framesOf(error: unknown): string {
   try {
     const lines = (error as Error).stack!.split('\n');

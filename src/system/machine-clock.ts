@@ -4,60 +4,61 @@ import { dateNow } from './timers.ts';
 
 /** What a `MachineClock` reads. All are in ms. */
 export interface ClockSources {
-  /** Never goes back. May stand still while the machine sleeps. */
+  /** Never goes back. May stop while the machine is suspended. */
   readonly monotonic: () => number;
-  /** The time of day, which people and NTP set. Counts the time asleep. */
+  /** The time of day, which people and NTP set. Includes time spent suspended. */
   readonly wall: () => number;
-  /** The time since the machine started. Counts the time asleep, in coarse steps. */
+  /** The time since the machine started. Includes time spent suspended; has a coarse resolution. */
   readonly uptime: () => number;
 }
 
 /** The other clocks are compared at most this often, so that most readings cost one call. */
 const COMPARE_MS = 1;
-/** The uptime is read this often even if the wall clock shows nothing. */
+/** The uptime is read at this interval even if the wall clock shows no jump. */
 const UPTIME_MS = 100;
 /** A smaller difference is the rounding of the uptime (10 ms on Linux, 16 ms on Windows). */
 const LEAST_SLEEP_MS = 50;
-/** A difference of the wall clock that makes it worth to read the uptime, which takes 30 µs. */
+/** A wall clock jump above this triggers a reading of the uptime, which takes 30 µs. */
 const SUSPICIOUS_MS = 20;
-/** The least step of one clock alone that counts as a leap. */
+/** The smallest jump of a single clock that counts as a leap. */
 const LEAST_LEAP_MS = 1_000;
-/** Readings of several clocks belong together if they are at most this far apart. */
+/** Readings of several clocks count as simultaneous if they are at most this far apart. */
 const TOGETHER_MS = 1;
 const ATTEMPTS = 5;
 
 /**
  * A monotonic clock that also counts the time for which the machine was suspended.
  *
- * On Linux `performance.now()` stands still during a suspend, so a lease that is judged by it alone
- * looks valid after waking, although it ended long ago:
+ * On Linux `performance.now()` stops during a suspend, so a lease that is measured by it alone
+ * looks valid after waking, although it expired long ago:
  *
- *                        asleep for 60 s
+ *                            asleep for 60 s
  *     performance.now()  5 s ─────────── 5 s
  *     uptime             5 s ────────── 65 s    both have moved ahead by 60 s
  *     wall clock       12:00 ───────── 12:01
  *
- * Only what uptime and wall clock both show counts as a sleep, because each can lie. People and NTP
- * set the wall clock. In a container the uptime is the container's until `/proc/uptime` cannot be
- * read for once, and then that of the host, which may be months ahead.
+ * Only a jump of both uptime and wall clock counts as a suspend, because each alone can be wrong.
+ * People and NTP set the wall clock. In a container the uptime is the container's until one read of
+ * `/proc/uptime` fails, and then that of the host, which may be months ahead.
  *
- * A suspended machine always shows more than `COMPARE_MS` of monotonic time around its sleep, since
- * the kernel stops the processes first and wakes them last. So the first reading after waking
- * compares the clocks.
+ * More than `COMPARE_MS` of monotonic time always passes around a suspend, since the kernel stops
+ * the processes first and wakes them last. So the first reading after waking compares the clocks.
  *
- * A virtual machine that was paused or restored may have no clock that counted. Then only the wall
- * clock steps ahead, once it is set. Such a leap is no proof that time has passed: see `leaptAtMs`.
+ * In a virtual machine that was paused or restored, all clocks may have stopped. Then only the wall
+ * clock jumps ahead, once it is set. Such a leap is no proof that time has passed: see `leaptAtMs`.
  */
 export class MachineClock {
   readonly #sources: ClockSources;
   #asleepMs = 0;
   #comparedAtMs = -Infinity;
   #uptimeReadAtMs = -Infinity;
-  /** How far the other clocks are ahead of the monotonic one. Uptime: without the time asleep. */
+  /**
+   * The offsets of the other clocks from the monotonic one. The uptime's excludes suspended time.
+   */
   #ahead: Readings;
   /**
-   * When one clock last leapt ahead alone, by this clock. The machine may have stood still, so
-   * leases need a new confirmation from then on.
+   * When a single clock last leapt ahead, by this clock. The machine may have been paused, so
+   * leases must be confirmed again from then on.
    */
   leaptAtMs: number = -Infinity;
 
@@ -86,7 +87,7 @@ export class MachineClock {
     if (hasSlept) this.#asleepMs += sleptMs;
     const aloneMs = Math.max(uptimeStepMs, wallStepMs) - (hasSlept ? sleptMs : 0);
     if (aloneMs >= LEAST_LEAP_MS) this.leaptAtMs = awakeMs + this.#asleepMs;
-    // The rounding of the uptime must not add up.
+    // Rounding errors of the uptime must not accumulate.
     const isSameUptime = Math.abs(uptimeStepMs) < LEAST_SLEEP_MS;
     this.#ahead = { uptimeMs: isSameUptime ? before.uptimeMs : uptimeMs - this.#asleepMs, wallMs };
   }

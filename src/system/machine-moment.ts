@@ -9,9 +9,9 @@ export interface MachineMoment {
 }
 
 /**
- * On macOS the monotonic clock counts the time asleep, and the uptime follows the wall clock, so it
- * must not be compared. On Windows both count it. Where the uptime cannot be read, the monotonic
- * clock has to do.
+ * Returns the uptime. On macOS the monotonic clock counts suspended time, and the uptime follows
+ * the wall clock, so it must not be used. On Windows both count it. Falls back to the monotonic
+ * clock on macOS, and where the uptime cannot be read.
  */
 export function readUptimeMs(monotonicMs: number): number {
   if (process.platform === 'darwin') return monotonicMs;
@@ -28,8 +28,8 @@ export function machineMoment(): MachineMoment {
 }
 
 /**
- * Returns the ms that have passed since a moment, which another process may have noted. As in
- * `MachineClock`, only what uptime and wall clock both show counts as time asleep.
+ * Returns the ms that have passed since a moment, which another process may have recorded. As in
+ * `MachineClock`, only a jump of both uptime and wall clock counts as suspended time.
  */
 export function elapsedMs(since: MachineMoment, now: MachineMoment = machineMoment()): number {
   const awakeMs = now.monotonicMs - since.monotonicMs;

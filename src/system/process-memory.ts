@@ -4,11 +4,11 @@ import { getHeapStatistics } from 'node:v8';
 import { resourceLimits } from 'node:worker_threads';
 import { MIB } from '../base/index.ts';
 
-/** The smallest part of the heap limit that V8 has for old objects, if no option says otherwise. */
+/** The smallest share of V8's heap limit that the old space gets, unless an option sets it. */
 const OLD_SHARE = 0.95;
 
 export interface ProcessMemory {
-  /** The limit of the heap for objects that stay. */
+  /** The limit of the old space, the heap for long-lived objects. */
   readonly heapBytes: number;
   /** The memory of the machine, or of the container if that has less. */
   readonly totalBytes: number;
@@ -30,8 +30,8 @@ export function usedHeapBytes(): number {
 }
 
 /**
- * V8 reports one limit, which includes the space of young objects. That takes 48 MiB by default in
- * Node.js 20, 192 in 24 and 96 in 26, also beside a small `--max-old-space-size`. On machines with
+ * V8 reports one limit, which includes the young generation. That takes 48 MiB by default in
+ * Node.js 20, 192 in 24 and 96 in 26, even with a small `--max-old-space-size`. On machines with
  * little memory, it takes less.
  */
 function oldSpaceBytes(): number {
@@ -41,7 +41,7 @@ function oldSpaceBytes(): number {
   const old = Math.min(ofThread, optionBytes('old') ?? Infinity);
   if (old < Infinity) return Math.min(old, limit);
   const semi = optionBytes('semi');
-  // Young objects have two semi-spaces, and as much as one of them for large objects.
+  // The young generation has two semi-spaces, and a space of the same size for large objects.
   return semi === undefined ? OLD_SHARE * limit : Math.max(limit - 3 * semi, limit / 2);
 }
 

@@ -5,7 +5,7 @@ import { setImmediate } from './timers.ts';
 const STDERR = 2;
 const ignore = (): void => undefined;
 
-/** Prints a line to standard error. A pipe whose reader is gone does not end the process. */
+/** Prints a line to standard error. A broken pipe does not end the process. */
 export function printToStderr(line: string): void {
   if (!isMainThread) {
     // A worker's `console` writes through the main thread, which may be blocked.

@@ -1,7 +1,7 @@
 /**
- * The timers of Node.js, taken once when this file is loaded. Test frameworks replace the global
- * ones (`vi.useFakeTimers`, `jest.useFakeTimers`, sinon), and a node or client that used those
- * would stand still with the test's clock.
+ * The timers of Node.js, captured when this file is loaded. Test frameworks replace the global ones
+ * (`vi.useFakeTimers`, `jest.useFakeTimers`, sinon), and a node or client that used those would
+ * stop along with the test's clock.
  */
 import timers from 'node:timers';
 import { HoldfastError } from '../base/index.ts';
@@ -14,15 +14,15 @@ export const setImmediate: typeof timers.setImmediate = timers.setImmediate;
 export const queueMicrotask: typeof globalThis.queueMicrotask = globalThis.queueMicrotask;
 export const nextTick: typeof process.nextTick = process.nextTick.bind(process);
 
-/** Ms since 1970. Taken once, like the timers. */
+/** Ms since 1970. Captured at load time, like the timers. */
 export const dateNow: () => number = Date.now;
 
 /** Marks that fake timers carry: those of sinon, which vitest and Jest use, and Jest's old ones. */
 const MARKS = ['clock', '_isMockFunction'];
 
 /**
- * Refuses to start if the timers had been replaced before this file was loaded: then no timer fires
- * until the test says so, and calls would wait for ever.
+ * Throws if the timers had been replaced before this file was loaded: no timer would then fire
+ * until the test advances its clock, and calls would wait for ever.
  *
  * @throws HoldfastError `invalid-argument`
  */

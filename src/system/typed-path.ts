@@ -1,6 +1,6 @@
 /**
- * Finds what a shell would have removed from a path or replaced in it. Env files, YAML and programs
- * have no shell, and a node that took such a path literally would found a new, empty cluster.
+ * Detects shell syntax in a path, such as quotes, `~` or variables. Env files, YAML and programs
+ * have no shell, and a node that took such a path literally would bootstrap a new, empty cluster.
  */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -11,9 +11,9 @@ import { warnOnce } from './warnings.ts';
 export interface DoubtfulPath {
   /** For messages, such as `'~/data' begins with ~`. */
   readonly description: string;
-  /** What a shell would have made of it; undefined if that is unknown. */
+  /** The path as a shell would have expanded it; undefined if that is unknown. */
   readonly meant: string | undefined;
-  /** Whether a file or directory really has this name, at least up to its last odd part. */
+  /** Whether a file or directory really has this name, at least up to its last suspicious part. */
   readonly isLiteral: boolean;
 }
 

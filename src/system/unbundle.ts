@@ -44,7 +44,7 @@ function redirectsOf(root: URL): Redirects {
   );
 }
 
-/** Node.js 20 has only hooks on a thread of their own, which `require` does not call. */
+/** Node.js 20 has only off-thread module hooks, which `require` does not call. */
 function redirectWithoutSyncHooks(redirects: Redirects): void {
   const hook = `const redirects = ${JSON.stringify(redirects)};
 export async function resolve(specifier, context, next) {

@@ -1,4 +1,4 @@
-/** The options of a replica, and their rules. */
+/** The options of a replica, and their validation. */
 import { z } from 'zod';
 import { HoldfastError } from '../../base/index.ts';
 import { parseDuration, type Discover, type Duration } from '../../client/index.ts';
@@ -8,26 +8,26 @@ import { httpBinding } from '../http-options.ts';
 import { resolveOptions, type ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import type { RegistryNodeSetup } from '../registry-node.ts';
 
-/** What replicas have in place of `id` and `peers`. */
+/** The options that replicas have instead of `id` and `peers`. */
 export interface DiscoveryOptions {
   /** Where to find all replicas, this one and those that are not ready included. */
   readonly discover: Discover;
   /**
-   * Whether a new, empty cluster may be bootstrapped when none is found; a date: only until then.
-   * With `true`, a service that has lost all its stores begins anew. That suits locks and caches.
-   * For data that matter, give a date shortly after the first deploy.
+   * Whether a new, empty cluster may be bootstrapped when none is found; with a date, only until
+   * then. With `true`, a service that has lost all its stores starts empty. That suits locks and
+   * caches. For data that matter, give a date shortly after the first deploy.
    */
   readonly create: boolean | Date;
   /** How many replicas vote: 3 by default, or 5 to survive the loss of two at once. */
   readonly voters?: number;
-  /** The zone or host of this replica. The voters are spread over as many as there are. */
+  /** The zone or host of this replica. The voters are spread over as many zones as possible. */
   readonly zone?: string | undefined;
   /**
    * How long `stop` waits for other replicas to take the data over; 20 s by default. The
    * orchestrator's grace period must be longer.
    */
   readonly handOver?: Duration;
-  /** The file of a backup with which a new cluster begins, in place of an empty state. */
+  /** A backup file from which a new cluster is bootstrapped, instead of an empty state. */
   readonly restore?: string | undefined;
   /**
    * Where to listen, `host:port`. Absent: at the first discovered address that belongs to this

@@ -46,7 +46,7 @@ export async function openAtOwnAddress<T>(
     for (const address of listed) {
       if (where !== undefined && parseAddress(address).port !== where.port) continue;
       const fault = await tryListening(address);
-      // With `listen` no other port will do, so `open` reports that it is in use.
+      // With `listen` the port is fixed, so let `open` report that it is in use.
       if (fault !== undefined && (listen === undefined || fault !== 'EADDRINUSE')) continue;
       try {
         return await open({ listen: listen ?? address, advertise: address });
@@ -68,7 +68,7 @@ export async function openAtOwnAddress<T>(
   }
 }
 
-/** A function of the user may never settle. */
+/** Runs discovery with a timeout, since a user's function may never settle. */
 async function discoverInTime(
   discovery: Discovery,
   signal: AbortSignal | undefined,

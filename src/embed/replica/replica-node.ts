@@ -74,7 +74,7 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
   }
 }
 
-/** The host's name tells operators which replica it is. The rest makes it unique. */
+/** The host name identifies the replica for operators. The random suffix makes the id unique. */
 function newId(environment: Environment): string {
   const [name = ''] = /[A-Za-z0-9][\w-]*/.exec(hostname()) ?? ['replica'];
   return `${name.slice(0, MAX_HOST_CHARS)}-${environment.newId().slice(0, RANDOM_CHARS)}`;
@@ -125,7 +125,7 @@ class ReplicaNode extends ClientNode {
     await this.#checkAccess(client);
   }
 
-  /** Closed access needs certificates, or anybody could join and `registry` would lack rights. */
+  /** Closed access needs certificates, or any process could join and `registry` would be denied. */
   async #checkAccess(client: HoldfastClient): Promise<void> {
     if (this.#listeners.tls?.ca !== undefined) return;
     const statuses = await client.status();

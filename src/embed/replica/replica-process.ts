@@ -1,4 +1,4 @@
-/** Gives a `Replica` its real host: the port, the store, and the nodes that it starts. */
+/** The real `ReplicaHost`: the port, the store, and the nodes that a `Replica` starts. */
 import { NEWEST_LEVEL, RELEASE, type ReplicaStatus } from '../../base/index.ts';
 import type { RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
@@ -44,7 +44,7 @@ export class ReplicaProcess {
   readonly #options: ReplicaProcessOptions;
   readonly #port: ReplicaPort;
   readonly #offers: OfferClient;
-  /** The node that starts or runs. */
+  /** The node that is starting or running. */
   #raft: RaftNode | undefined;
   #served: ServedRegistry | undefined;
   #isClosed = false;
@@ -164,7 +164,7 @@ export class ReplicaProcess {
     return reportOf(this.status(), { revision: 0, clusterName, certificate });
   }
 
-  /** HTTP shows the node while there is one. */
+  /** Points HTTP at the node while there is one, and otherwise at the spare's view. */
   #show(served: ServedRegistry | undefined): void {
     this.#served = served;
     const { http: listener, tls } = this.#options.listeners;
@@ -200,7 +200,7 @@ export class ReplicaProcess {
     };
   }
 
-  /** See `Replica.leave`. A repeated call without time also gives up the last snapshot. */
+  /** See `Replica.leave`. A repeated call with 0 also aborts the final snapshot. */
   leave(handOverMs: number): void {
     if (this.#isLeaving && handOverMs === 0) this.#hurry.abort();
     this.#isLeaving = true;

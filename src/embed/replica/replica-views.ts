@@ -1,14 +1,14 @@
-/** What HTTP shows of a replica, with a node and without one. */
+/** Adapts a replica for the HTTP gateway, as a member and as a spare. */
 import { NEWEST_LEVEL, type ReplicaStatus } from '../../base/index.ts';
 import type { Check, HttpNode } from '../../gateways/http/index.ts';
 
-/** Readiness is always that of the replica, which lasts when the leader is lost. */
+/** Readiness is that of the replica, not of its node: it persists when the leader is lost. */
 function readinessOf({ waitsFor }: ReplicaStatus): Check[] {
   return [{ name: 'replica', fault: waitsFor || undefined }];
 }
 
 export function memberView(node: HttpNode, replica: () => ReplicaStatus): HttpNode {
-  // The node's view has getters, which a copy would freeze.
+  // Inherit from the node's view: a copy would evaluate its getters only once.
   return Object.assign(Object.create(node) as HttpNode, {
     readiness: () => readinessOf(replica()),
     health: () => [...readinessOf(replica()), ...node.readiness()],

@@ -1,4 +1,4 @@
-/** What the program's thread and the node's thread ask of each other. */
+/** The RPC interfaces between the program's thread and the node's thread. */
 import type { MessagePort } from 'node:worker_threads';
 import type { Metric } from '../../metrics/index.ts';
 import type { LogLevel, NodeStatus } from '../../node/index.ts';
@@ -19,7 +19,7 @@ export interface Hello {
   readonly reads: MessagePort;
   /** Shared memory: the number of responses on `reads`. */
   readonly responses: Int32Array;
-  /** Shared memory: the number of the node's present leadership, from 1; 0 without one. */
+  /** Shared memory: the sequence number of the node's current leadership, from 1; 0 without one. */
   readonly leadership: Int32Array;
   /** Whether the program has given `Holdfast.start` the option `log`. */
   readonly hasLog: boolean;

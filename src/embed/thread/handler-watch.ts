@@ -1,17 +1,17 @@
-/** Hands leadership over when the thread with the handlers of effects no longer responds. */
+/** Transfers leadership when the thread that runs the effect handlers stops responding. */
 import { machineClock, systemTimers } from '../../system/index.ts';
 import type { EmbeddedNode } from '../embedded-node.ts';
 
 const LOOK_MS = 500;
-/** Effects wait through a shorter stall, which costs less than a change of the leader. */
+/** A shorter stall only delays effects, which costs less than a change of leader. */
 const SILENT_MS = 5_000;
-/** Identical replicas often stall together, and must not pass leadership around. */
+/** The pause between transfers. Identical replicas often stall together, and must not flap. */
 const AGAIN_MS = 10_000;
 
 export class HandlerWatch {
   readonly #node: EmbeddedNode;
   readonly #ping: () => Promise<void>;
-  /** When the ping without a response was sent. */
+  /** When the pending ping was sent. */
   #pingedAtMs: number | undefined;
   #transferredAtMs = -Infinity;
 
@@ -43,7 +43,7 @@ export class HandlerWatch {
     this.#transferredAtMs = nowMs;
     const what = `the event loop of the program has been blocked for ${SILENT_MS} ms`;
     this.#node.log('warn', `${what}, so it handles no effects: handing leadership over`);
-    // A transfer that fails is tried again after `AGAIN_MS`.
+    // A failed transfer is retried after `AGAIN_MS`.
     this.#node.transfer().catch(() => undefined);
   }
 }

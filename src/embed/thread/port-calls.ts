@@ -8,7 +8,7 @@ type Functions<T> = { readonly [Name in keyof T]: (...args: never[]) => unknown 
 
 /** An error as plain data, since a copy between threads loses its class and its fields. */
 export interface SentError extends HoldfastErrorOptions {
-  /** Undefined if it is no `HoldfastError`. */
+  /** Undefined if the error is not a `HoldfastError`. */
   readonly code: ErrorCode | undefined;
   readonly message: string;
 }
@@ -95,7 +95,7 @@ export class PortCalls<Theirs extends Functions<Theirs>> {
     this.#port.close();
   }
 
-  /** Ports among the arguments move to the other thread. */
+  /** Ports among the arguments are transferred to the other thread. */
   #post(request: Request): void {
     const isPort = (arg: unknown): arg is MessagePort => arg instanceof this.#port.constructor;
     this.#port.postMessage(request, request.args.filter(isPort));
@@ -130,7 +130,7 @@ export class BlockingCalls<Theirs extends Functions<Theirs>> {
     this.#responses = responses;
   }
 
-  /** Whether the other thread still owes the response to a call that has timed out. */
+  /** Whether the response to a call that has timed out is still pending. */
   get isBehind(): boolean {
     return Atomics.load(this.#responses, 0) < this.#lastId;
   }

@@ -26,7 +26,7 @@ export interface ThreadOptions {
   readonly registry?: RegistryOptions;
   /** Receives the lines of the node's log. Absent: warnings and errors go to standard error. */
   readonly log?: (level: LogLevel, line: string) => void;
-  /** Ends a start that still waits. */
+  /** Aborts a start that is still waiting. */
   readonly signal?: AbortSignal;
 }
 
@@ -37,7 +37,7 @@ export async function startThreadNode(options: ThreadOptions): Promise<HoldfastN
   const { thread, log, signal } = options;
   checkRealTimers();
   const settings = registrySettings(options.registry ?? {});
-  // The node's own log decides which lines are written.
+  // Pass every line: the node's own logger has already filtered by level.
   const lines = new NodeLogger({ ...(log && { log }), logLevel: 'debug' });
   const link = new WorkerLink(thread, lines, log !== undefined);
   const node = new ThreadNode(link, await link.start(signal), settings);
@@ -69,7 +69,7 @@ class ThreadNode extends ClientNode {
     this.#tls = tls;
     let parts: EmbeddedParts | undefined;
     if (handOverMs === undefined) {
-      // As on one thread, the registry then has all rights, whatever the certificates are.
+      // As without a Worker, the registry then has all permissions, whatever the certificates are.
       parts = embeddedRegistry({
         openChannel: channelsOverPorts((port) => link.calls.notify('openChannel', port)),
         nodeKeys: () => link.read('nodeKeys'),

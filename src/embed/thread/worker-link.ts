@@ -9,7 +9,7 @@ import { HELLO, type Hello, type NodeCalls, type NodeReads } from './contract.ts
 import type { ProgramCalls, StartedNode } from './contract.ts';
 import { BlockingCalls, PortCalls, receivedError, threadEnded } from './port-calls.ts';
 
-/** A node that is busy for longer, as with a slow `apply`, must not block the program, too. */
+/** The timeout of a read. A busy node, as with a slow `apply`, must not block the program too. */
 const READ_MS = 250;
 const CHANGE_MS = 10_000;
 const SERVING_MS = 10_000;
@@ -109,7 +109,7 @@ export class WorkerLink {
     }
   }
 
-  /** Returns the present value, or the last known one if the thread is busy or has ended. */
+  /** Returns the current value, or the last known one if the thread is busy or has ended. */
   read<Name extends Read>(name: Name): Values[Name] {
     if (this.isClosed || this.#reads.isBehind) return this.#last[name];
     const response = this.#reads.call<Read>(READ_MS, name);
