@@ -1,4 +1,4 @@
-/** The parts of a node that takes part in a cluster, and how they are connected. */
+/** Creates and connects the components of a node that takes part in a cluster. */
 import type { HoldfastError, Outcome } from '../base/index.ts';
 import { NO_INDEX, NO_TERM } from '../raft/index.ts';
 import type { Entry, LogIndex, NodeId, Raft, SnapshotMeta, Term } from '../raft/index.ts';
@@ -49,9 +49,9 @@ export interface EngineContext {
   readonly raft: Raft;
   readonly peers: Peers;
   readonly storeId: string;
-  /** Whether this node founded or joined its cluster since it was started. */
+  /** Whether this node bootstrapped or joined its cluster since it was started. */
   readonly isNew: boolean;
-  /** Recovered: the term on disk, and where the state machine stands. */
+  /** Recovered from the store: the term on disk, and the state machine's applied position. */
   readonly startTerm: Term;
   readonly applied: {
     readonly index: LogIndex;
@@ -61,17 +61,17 @@ export interface EngineContext {
   readonly fatal: (error: HoldfastError) => void;
 }
 
-/** What a part does by itself as time passes, and when this node stops. */
+/** A component's hooks for the passing of time, and for the node's stop. */
 interface Part {
   tick?(now: number): void;
-  /** Answers the calls whose time is over. */
+  /** Fails the calls whose deadline has passed. */
   expire?(now: number): void;
-  /** Uses disk and network no more, and waits for neither. */
+  /** Stops using disk and network, without waiting for either. */
   stop?(): void;
 }
 
 export class Engine {
-  /** In the order in which they were made. */
+  /** In order of creation. */
   readonly parts: Part[] = [];
   readonly context: EngineContext;
   readonly raft: Raft;
@@ -114,7 +114,7 @@ export class Engine {
     const stamp = (): number => this.clock.stamp();
     this.context = context;
     this.raft = raft;
-    // A snapshot is restored after the start, and tells again.
+    // Nothing is applied yet. A snapshot is restored after the start, and reports its index then.
     raft.applied(NO_INDEX);
     this.peers = this.#part(peers);
     this.clock = new ClusterClock(
@@ -180,11 +180,11 @@ export class Engine {
     return part;
   }
 
-  /** Answers every call that still waits. */
+  /** Fails every pending call. */
   failAll(message: string): void {
     this.calls.failAll(message);
     this.reads.failAll('stopped', message);
-    // Nodes that forwarded calls to this one are answered, too.
+    // Send the errors to the nodes that forwarded calls to this one, too.
     this.calls.forwardReceiver.flush();
     this.context.options.transport.flush();
   }
@@ -292,7 +292,9 @@ export class Engine {
     if (!isNote) this.comparisons.applied(entry);
   }
 
-  /** Where a snapshot can be taken now; undefined while the state cannot be read. */
+  /**
+   * The position at which a snapshot can be taken now; undefined while the state cannot be read.
+   */
   #position(): AppliedPosition {
     const { index, time, isReadable } = this.applier;
     return isReadable ? { index, time, term: this.raft.termAt(index) ?? NO_TERM } : undefined;
@@ -344,7 +346,7 @@ export class Engine {
   #createCalls(unavailable: UnavailableResult): LeaderCalls {
     const { runtime, startTerm } = this.context;
     const { raft, peers, proposals, capacity, leaderSide, changes, transfers } = this;
-    // Commands that the leader proposes by itself need no room: they go past this.
+    // Commands that the leader proposes by itself bypass these admission checks.
     const propose: LeaderService = {
       lead: (waiters) => proposals.lead(capacity.admit(leaderSide.admit(waiters))),
       failAll: (result) => proposals.failAll(result),

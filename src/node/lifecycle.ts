@@ -45,7 +45,7 @@ import { markOutdated, checkNotOutdated, type OutdatedBy } from './members/outda
 import { MainLoop } from './main-loop.ts';
 
 /**
- * A node that stops spends at most this many election timeouts on handing leadership over, and as
+ * A stopping node spends at most this many election timeouts on transferring leadership, and as
  * many on finishing calls.
  */
 const STOP_TIMEOUTS = 3;
@@ -71,7 +71,7 @@ export class Lifecycle {
   #mainLoop: MainLoop | undefined;
   #fatal: HoldfastError | undefined;
   #sitsOut: string | undefined;
-  /** Set when a peer knows that this store is out of date. */
+  /** Set when a peer reports that this store is out of date. */
   #outdatedBy: OutdatedBy | undefined;
 
   constructor(options: NodeOptions, clock: CallTiming) {
@@ -122,7 +122,7 @@ export class Lifecycle {
     return this.#hasRestored;
   }
 
-  /** What this node does while its store is opened, in words that follow its name. */
+  /** What this node does while its store is being opened, as a phrase to follow its name. */
   get opening(): string | undefined {
     return this.#phase === 'starting' && this.#storeId === '' ? OPENS_STORE : undefined;
   }
@@ -132,7 +132,7 @@ export class Lifecycle {
     return this.#engine;
   }
 
-  /** The founding record, until a newer snapshot replaces it. */
+  /** The bootstrap record, until a newer snapshot replaces it. */
   get bootstrap(): SnapshotMeta | undefined {
     return this.#bootstrapRecord;
   }
@@ -206,7 +206,7 @@ export class Lifecycle {
     const seeksCluster = seed !== undefined || !knowsCluster(recovered);
     if (seeksCluster) {
       await transport.start(this.#handlers());
-      // From here on `stop` can end the search; it could not before.
+      // `stop` can abort `#find`, but not the steps before it, so check here.
       this.#checkStillStarting();
       recovered = await this.#find(recovered, seed, isNew);
     }
@@ -228,7 +228,7 @@ export class Lifecycle {
     throw new HoldfastError('stopped', 'the node was stopped while it was starting');
   }
 
-  /** Founds or finds the cluster, and stores what the cluster began with. */
+  /** Bootstraps or joins the cluster, and stores the cluster's initial state. */
   async #find(
     recovered: RecoveredLog,
     seed: Seed | undefined,
@@ -263,7 +263,7 @@ export class Lifecycle {
     return initializeCluster(this.#options, recovered, seed, outcome.record);
   }
 
-  /** Other nodes and clients reach this node while it restores a large state. */
+  /** Other nodes and clients can reach this node while it restores a large state. */
   async #restore(snapshot: SnapshotMeta | undefined): Promise<void> {
     if (snapshot === undefined || snapshot.index === 0) return;
     const { applier } = this.#engine!;
@@ -411,8 +411,8 @@ export class Lifecycle {
   }
 
   /**
-   * Hands leadership over, so that the cluster has a new leader before an election timeout has
-   * passed.
+   * Transfers leadership, so that the cluster has a new leader without waiting for an election
+   * timeout.
    */
   async #handOver(): Promise<void> {
     const { raft } = this.#engine!;
@@ -433,7 +433,7 @@ export class Lifecycle {
     });
   }
 
-  /** Resolves when `check` returns true after a turn, or when the time for stopping is over. */
+  /** Resolves when `check` returns true after a loop iteration, or when the stop timeout passes. */
   #waitFor(check: () => boolean): Promise<void> {
     const { environment, settings } = this.#runtime;
     return new Promise((resolve) => {

@@ -1,6 +1,6 @@
 /**
- * One turn of the event loop. The order of effects is decided here. Nothing is awaited in a turn,
- * so nothing can change between checking the role and appending.
+ * One iteration of the main loop, which decides the order of effects. Nothing is awaited in an
+ * iteration, so nothing can change between checking the role and appending.
  */
 import { unreachable } from '../base/index.ts';
 import { encodeRecords } from '../log-store/index.ts';
@@ -17,11 +17,11 @@ export interface MainLoopHooks {
 
 const LEADER_REST_MS = 80;
 /**
- * With the default settings a follower rests longer than the time between two heartbeats, each of
- * which postpones its timer. So an idle follower runs half as many turns.
+ * With the default settings a follower sleeps longer than the heartbeat interval, and each
+ * heartbeat postpones its timer. So an idle follower runs half as many iterations.
  */
 const FOLLOWER_REST_MS = 120;
-/** A rest must leave most of a short election timeout to notice a stall. */
+/** A sleep lasts at most this fraction of a short election timeout, so that stalls are detected. */
 const FOLLOWER_REST_SHARE = 0.3;
 
 interface Arrival {
@@ -57,7 +57,7 @@ export class MainLoop {
     this.#scheduler.schedule();
   }
 
-  /** Takes effect at once, without a turn: it only puts off what a later tick would do. */
+  /** A peer's message has begun to arrive. This needs no iteration: it only postpones timeouts. */
   arriving(peer: PeerIdentity): void {
     this.#engine.peers.alive(peer);
     this.#engine.raft.peerSending(peer.id);
@@ -68,7 +68,7 @@ export class MainLoop {
     this.#scheduler.schedule();
   }
 
-  /** Runs `check` at the end of every turn until it returns true. */
+  /** Runs `check` at the end of every iteration until it returns true. */
   until(check: () => boolean): void {
     const again = (): void => {
       if (!check()) this.#afterIteration.push(again);
@@ -77,10 +77,10 @@ export class MainLoop {
   }
 
   /**
-   * When the next turn must run if nothing arrives before. While calls wait, each tick counts: they
-   * are tried again, and have deadlines. Otherwise a turn is needed for each heartbeat, and one
-   * after the longest rest or when the state machine wants one: it asks the state machine for
-   * commands that are due. If its timer is late, the process stood still.
+   * When the next iteration must run if nothing arrives before. While calls are pending, that is at
+   * every tick, for their retries and deadlines. Otherwise it is at the next heartbeat, after the
+   * longest sleep, or when the state machine has a command due, whichever is first. If the timer
+   * fires late, the process has stalled.
    */
   get nextIterationAt(): number {
     const { raft, context, leaderSide } = this.#engine;
@@ -105,7 +105,7 @@ export class MainLoop {
 
   run(): void {
     const now = this.#engine.context.runtime.environment.now();
-    // Ticks come first: a lease may only be trusted once all the time that has passed is counted.
+    // Ticks come first: a lease may only be trusted once all elapsed time is counted.
     this.#passTime(now);
     this.#scheduler.runCompletions();
     this.#hearPeers();
@@ -123,15 +123,15 @@ export class MainLoop {
     let unfinished: boolean;
     do {
       this.#carryOut();
-      // Applying may take long, so finished messages leave first.
+      // Applying may take long, so flush the queued messages first.
       if (applier.hasWork) this.#engine.context.options.transport.flush();
       unfinished = applier.run();
       if (applier.isReadable) reads.applied(applier.index);
       else if (leaderSide.isActive) reads.confirmed();
-      // Applying may have made a command due, which is proposed and written in this same turn.
+      // Applying may have made a command due, which is proposed and written in this iteration.
     } while (!unfinished && raft.hasOutput());
     if (unfinished) this.#carryOut();
-    // Committed entries make room for commands that had to wait.
+    // Committed entries free capacity for commands that had to wait.
     const hasCapacity = calls.queues.propose.length > 0 && applier.index > before;
     if (unfinished || hasCapacity) this.#scheduler.schedule();
   }
@@ -143,7 +143,7 @@ export class MainLoop {
     if (due <= 0) return;
     this.#tickedAt += due * tickMs;
     const hasStalled = due > this.#longestRestMs() / tickMs + 1;
-    // After a stall that is enough: every lease has ended by then, and every timeout has passed.
+    // After a stall this many ticks suffice: they end every lease and every timeout.
     const mostTicks = 2 * Math.ceil(electionTimeoutMs / tickMs);
     for (let i = Math.min(due, mostTicks); i > 0; i--) {
       if (hasStalled) this.#excuseSilence();
@@ -153,7 +153,7 @@ export class MainLoop {
     for (const part of this.#engine.parts) part.expire?.(now);
   }
 
-  /** A removed node gets no further entries, so its calls fail at once and move to a member. */
+  /** A removed node gets no further entries, so its calls fail at once and clients try a member. */
   #failCallsIfRemoved(): void {
     const { raft, applier, ownMembership, parts } = this.#engine;
     if (raft.leader !== undefined || applier.index < raft.commitIndex) return;
@@ -162,8 +162,8 @@ export class MainLoop {
   }
 
   /**
-   * While this process stood still, it could hear nobody: messages may wait in its sockets. So that
-   * time does not count as silence of connected peers, while leases count it like any other.
+   * A stalled process receives nothing: messages may be waiting in its sockets. So a stall does not
+   * count as silence of connected peers, though it does count against leases.
    */
   #excuseSilence(): void {
     const { peers, raft } = this.#engine;
@@ -180,7 +180,7 @@ export class MainLoop {
       this.#engine.raft.peerUnreachable(id);
       this.#engine.calls.forwardSender.lost(id);
     }
-    // A node that was removed is no longer dialed: another may get its address.
+    // Stop dialing a removed node: another node may get its address.
     if (lost.length > 0) this.#engine.peers.announce();
   }
 
@@ -229,7 +229,7 @@ export class MainLoop {
     if (notice !== undefined) this.#engine.sender.send(notice);
   }
 
-  /** Everything that arrived in one turn is one batch: one append, one read index, one message. */
+  /** All calls of one iteration form one batch: one append, one read index, one message. */
   #submitCalls(now: number): void {
     const { calls, reads, applier, leaderSide, health } = this.#engine;
     if (reads.length > 0) health.beforeReads();
@@ -242,7 +242,7 @@ export class MainLoop {
     const { raft, applier } = this.#engine;
     while (raft.hasOutput()) {
       this.#perform(raft.takeOutput());
-      // A write that blocked this thread has finished already.
+      // A synchronous write has already finished.
       this.#scheduler.runCompletions();
     }
     if (!applier.hasBacklog) this.#engine.entryReader.resume();
@@ -257,8 +257,8 @@ export class MainLoop {
       encodeRecords(output.persist.entries);
       this.#engine.proposals.encoded(output.persist.entries);
     }
-    // 1. Entries are sent to followers while the leader's own disk still works: a store may block
-    // this thread until it has synced.
+    // 1. Entries are sent to followers before the leader's own write: a store may block this thread
+    //    until it has synced.
     for (const message of output.sendNow) this.#send(message);
     if (output.persist !== undefined) this.#engine.context.options.transport.flush();
     // 2., 3. Votes and acknowledgements are sent once the state they report is durable.
@@ -272,7 +272,7 @@ export class MainLoop {
     forwardSender.committed(output.committed);
     applier.add(output.committed);
     entriesCommitted(this.#engine.context.runtime, output.committed);
-    // 5. The remaining outputs have no order among themselves.
+    // 5. The remaining outputs may be handled in any order.
     for (const result of output.reads) reads.onResult(result);
     for (const request of output.fetch) entryReader.wanted(request);
     for (const request of output.snapshotReads) snapshotSender.wanted(request);

@@ -1,4 +1,4 @@
-/** Collects the metrics of a node: what it has counted, and what its state shows now. */
+/** Collects a node's metrics: its counters and histograms, and gauges of its current state. */
 import { RELEASE } from '../base/index.ts';
 import { gauge, type Metric, type Sample } from '../metrics/index.ts';
 import type { Engine } from './engine.ts';
@@ -74,7 +74,7 @@ function ofEngine(engine: Engine, now: number): readonly Metric[] {
     return { labels: { peer }, value: flag(peers.connected(peer as typeof id)) };
   });
   const { lastIndex, progress } = raft.status();
-  // A leader knows no more of a member that it has not heard from, and a log may begin late.
+  // `match` is 0 for a member that has not responded yet, and the log may begin at a high index.
   const first = raft.firstIndex - 1;
   const lags = Object.entries(progress).map(([peer, { match }]) => {
     return { labels: { peer }, value: lastIndex - Math.max(match, first) };
@@ -130,7 +130,7 @@ function flag(value: unknown): number {
   return value === undefined ? 0 : 1;
 }
 
-/** A metric without samples while its value is not known. */
+/** Returns no samples while the value is unknown. */
 function known(value: number | undefined): readonly Sample[] {
   return value === undefined ? [] : [{ value }];
 }

@@ -109,7 +109,7 @@ class HoldfastNode implements RaftNode {
     }
   }
 
-  /** Why a command is refused before it is queued. */
+  /** Returns the error if a command must be rejected before it is queued. */
   #rejection(engine: Engine, command: Uint8Array): CallResult | undefined {
     const { maxCommandBytes } = this.#options.settings;
     if (command.length > maxCommandBytes) {
@@ -210,7 +210,7 @@ class HoldfastNode implements RaftNode {
     });
   }
 
-  /** Returns the engine while calls are accepted. Otherwise answers `done` with the reason. */
+  /** Returns the engine while calls are accepted. Otherwise calls `done` with the error. */
   #accepting(done: (result: CallResult) => void): Engine | undefined {
     const { engine, rejection } = this.#lifecycle;
     if (rejection === undefined && engine !== undefined) return engine;
@@ -219,8 +219,8 @@ class HoldfastNode implements RaftNode {
   }
 
   /**
-   * A function of its own, because a function that contains a closure is slower even when it
-   * creates none.
+   * A separate function, because a function that contains a closure is slower even when it creates
+   * none.
    */
   #rejectLater(done: (result: CallResult) => void, rejection: HoldfastError | undefined): void {
     const error = rejection ?? new HoldfastError('stopped', `node ${this.id} is not running`);

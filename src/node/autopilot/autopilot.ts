@@ -1,4 +1,4 @@
-/** On the leader, makes the membership follow the replicas that offer themselves. */
+/** On the leader, adjusts the membership to the replicas that send offers to join. */
 import { releaseOf, type ReplicaSummary } from '../../base/index.ts';
 import { isJoint, levelOf, memberOf } from '../../raft/index.ts';
 import type { Member, NodeId, Raft, RaftStatus, Term } from '../../raft/index.ts';
@@ -11,18 +11,18 @@ import { Roster, summaryOf } from './roster.ts';
 
 const PLAN_EVERY_MS = 50;
 /**
- * A new leader first collects offers. Otherwise it might see the replicas that leave before those
- * that stay. The same holds after its own process has stood still.
+ * A new leader collects offers for this long before it plans. Otherwise it might see the leaving
+ * replicas before the staying ones. The same wait follows a stall of its own process.
  */
 const COLLECT_MS = 1_500;
 const STALL_MS = 1_000;
-/** A transfer of leadership delays writes, so one that fails is not repeated at once. */
+/** A leadership transfer delays writes, so a failed one is retried only after this long. */
 const TRANSFER_AGAIN_MS = 5_000;
 
-/** Stands for the spares whose offers may still come, so that no version rises without them. */
+/** Placeholder for spares whose offers may still arrive, so that no version rises without them. */
 const UNKNOWN_SPARE: Known = { id: 'a spare' as NodeId, identity: undefined, isSpare: true };
 
-/** What is known for one term of this leader. It is never stored. */
+/** The leader's state for one term. It is never persisted. */
 interface Leadership {
   readonly term: Term;
   readonly roster: Roster;
@@ -74,7 +74,7 @@ export class Autopilot implements AutopilotCalls {
     if (leadership === undefined) return undefined;
     const lacks = this.#lacks(offer);
     const nowMs = this.#options.environment.now();
-    // A replica that cannot hold the data counts as one that leaves.
+    // A replica that cannot hold the data counts as leaving.
     const isKnown = leadership.roster.add(lacks ? { ...offer, state: 'leaving' } : offer, nowMs);
     const { membership, membershipIndex, commitIndex } = this.#raft.status();
     const isRemoved =
@@ -96,11 +96,11 @@ export class Autopilot implements AutopilotCalls {
     this.#peers.hint(id as NodeId, address);
   }
 
-  /** Versions rise only when the spares have them too, since any may have to hold the data. */
+  /** Versions rise only when the spares support them too, since any spare may become a member. */
   spares(): Known[] {
     const leadership = this.#leadership();
     if (leadership === undefined) return [];
-    // The only member is the replica that has bootstrapped the cluster, or the last one.
+    // A sole member either has just bootstrapped the cluster, or is its last replica.
     const isAlone = Object.keys(this.#raft.membership.members).length === 1;
     if (!isAlone && this.#options.environment.now() < leadership.planFromMs) return [UNKNOWN_SPARE];
     return leadership.roster.spares(this.#raft).map((offer) => {
@@ -149,7 +149,9 @@ export class Autopilot implements AutopilotCalls {
     return true;
   }
 
-  /** A leaving replica no longer handles effects, so it leads only if no other voter stays. */
+  /**
+   * A leaving replica no longer handles effects, so it transfers leadership if another voter stays.
+   */
   #passOnIfLeaving(leadership: Leadership, nowMs: number): void {
     const voters = leadership.replicas.filter(({ role }) => role === 'voter');
     const staying = voters.filter(({ state, isFilled }) => state === 'up' && isFilled);

@@ -1,10 +1,10 @@
-/** The policy of a cluster of identical replicas: who votes, and who else holds the data. */
+/** The policy of a cluster of identical replicas: which of them vote, and which hold the data. */
 import type { ReplicaRole } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 
 /** An orchestrator stops the old replicas within this time after their successors became ready. */
 const DEPLOY_MS = 60_000;
-/** So many of a deploy's new replicas hold the data before the first of them is ready. */
+/** This many of a deploy's new replicas hold the data before the first of them is ready. */
 const NEW_COPIES = 2;
 const ROLE_ORDER: readonly ReplicaRole[] = ['voter', 'standby', 'spare'];
 
@@ -14,28 +14,28 @@ export interface Candidate {
   readonly zone: string;
   readonly role: ReplicaRole;
   /**
-   * - `quiet`: it does not respond just now. `dead`: it has not for long.
-   * - `replaced`: it does not respond, and another replica has its address.
-   * - `late`: it is leaving, and cannot wait much longer.
+   * - `quiet`: briefly unresponsive. `dead`: unresponsive for a long time.
+   * - `replaced`: unresponsive, and another replica has its address.
+   * - `late`: leaving, and cannot wait much longer.
    */
   readonly state: 'up' | 'quiet' | 'dead' | 'replaced' | 'leaving' | 'late';
-  /** It responds, and holds what is committed. */
+  /** The replica responds, and has all committed entries. */
   readonly isFilled: boolean;
   readonly uptimeMs: number;
-  /** How long it has been ready; 0 before that. */
+  /** How long the replica has been ready; 0 before that. */
   readonly readyMs: number;
 }
 
 export interface Plan {
   readonly voters: readonly NodeId[];
   readonly standbys: readonly NodeId[];
-  /** The replicas that are to vote or to hold the data, and do not yet. */
+  /** The replicas that should vote or hold the data, but do not yet. */
   readonly pending: readonly NodeId[];
 }
 
 /**
  * Returns the next membership, with `seats` as the wanted number of voters. It is safe to reach
- * from the present one in one joint change. Standbys are Raft's learners.
+ * from the current one in one joint change. Standbys are Raft's learners.
  */
 export function plan(replicas: readonly Candidate[], seats: number): Plan {
   const wanted = wantedMembers(replicas, seats);
@@ -107,7 +107,7 @@ function newestOf(replicas: readonly Candidate[]): Candidate[] {
   return recent.filter(({ readyMs }) => readyMs <= sinceMs);
 }
 
-/** The voters change once all successors are filled, or when a voter cannot wait for that. */
+/** The voters change once all successors have caught up, or when a leaving voter cannot wait. */
 function nextVoters(
   replicas: readonly Candidate[],
   successors: readonly Candidate[],
@@ -115,12 +115,12 @@ function nextVoters(
 ): readonly Candidate[] {
   const present = replicas.filter(({ role }) => role === 'voter');
   const isLate = present.some(({ state }) => state === 'late');
-  // A voter that responds but cannot serve, as in quarantine, must not hold the others up.
+  // A voter that responds but cannot serve, as in quarantine, must not block the change.
   const next = successors.filter(({ role, state, isFilled }) => {
     return isFilled || (role === 'voter' && !(isLate && state === 'up'));
   });
   if (next.length === successors.length || isLate) {
-    // Silence alone never makes the cluster smaller: the voter may return.
+    // An unresponsive voter alone never shrinks the cluster: it may return.
     for (const one of present.filter(({ state }) => state === 'dead')) {
       if (next.length < seats && hasMajority([...next, one], serves)) next.push(one);
     }

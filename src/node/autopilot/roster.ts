@@ -1,18 +1,18 @@
-/** What one leader knows of the replicas: their offers, and whether the members respond. */
+/** The leader's view of the replicas: their offers, and whether the members respond. */
 import type { ReplicaRole, ReplicaState, ReplicaSummary } from '../../base/index.ts';
 import { hasStore, isVoter, memberOf } from '../../raft/index.ts';
 import type { Member, NodeId, RaftStatus } from '../../raft/index.ts';
 import type { Offer } from '../../transport/index.ts';
 import type { Candidate } from './plan.ts';
 
-/** A spare or a standby that has been silent for so long gives way to other replicas. */
+/** A spare or standby that has been silent for this long loses its role to other replicas. */
 const QUIET_MS = 3_000;
-/** With disks that end with their replicas, a longer wait is the greater risk. */
+/** A member is dead after this much silence. Disks are ephemeral, so waiting longer is riskier. */
 const DEAD_MS = 10_000;
-/** A replica that the leader could not reach, or whose store failed, gets no data for so long. */
+/** A replica that the leader could not reach, or whose store failed, gets no data for this long. */
 const SHUN_MS = 30_000;
 const MAX_REPLICAS = 1_000;
-/** The age of a member that makes no offers, such as one with fixed peers. */
+/** The uptime assumed for a member that sends no offers, such as one with fixed peers. */
 const OLDEST_MS = Number.MAX_SAFE_INTEGER;
 
 interface Received {
@@ -39,7 +39,7 @@ export class Roster {
     return true;
   }
 
-  /** The last offer of each replica that is no member, unless it has left or is dead. */
+  /** The last offer of each non-member, unless it has left or is dead. */
   spares(raft: Pick<RaftStatus, 'membership'>): Offer[] {
     return Array.from(this.#offers.values(), ({ offer }) => offer).filter(({ id, state }) => {
       return state === 'up' && memberOf(raft.membership, id as NodeId) === undefined;
@@ -50,7 +50,7 @@ export class Roster {
     return this.#shunnedUntil.has(id as NodeId);
   }
 
-  /** Forgets what is outdated, and returns the members and the spares. */
+  /** Drops stale records, and returns the members and the spares. */
   update(raft: RaftStatus, nowMs: number): Candidate[] {
     const { members } = raft.membership;
     const isMember = (id: NodeId): boolean => Object.hasOwn(members, id);
@@ -81,7 +81,7 @@ export class Roster {
     return { ...this.#offered(id, nowMs), address, role: 'spare', state, isFilled: false };
   }
 
-  /** A member is judged by its responses to Raft, since it may make no offers. */
+  /** A member's state follows from its responses to Raft, since it may send no offers. */
   #member(
     raft: RaftStatus,
     id: NodeId,
@@ -94,7 +94,7 @@ export class Roster {
     const offer = this.#offers.get(id)?.offer;
     const { state: offered = 'up', isFilled = true, hasStoreFailed = false } = offer ?? {};
     const isActive = isSelf || (progress?.recentlyActive === true && this.#isConnected(id));
-    // A member that cannot write responds to heartbeats, but confirms no entry.
+    // A member that cannot write responds to heartbeats, but acknowledges no entry.
     const responds = isActive && !hasStoreFailed;
     if (responds || !this.#respondedAt.has(id)) this.#respondedAt.set(id, nowMs);
     const silentMs = nowMs - this.#respondedAt.get(id)!;
@@ -102,7 +102,7 @@ export class Roster {
     const holdsLog = isSelf || (progress?.state === 'replicate' && hasStore(member));
     let state: Candidate['state'] = offered;
     if (!responds && isTaken) state = 'replaced';
-    // A silent leaver may have been killed. The other leavers may be next, so the plan hurries.
+    // A silent leaving replica may have been killed, and others may be next, so the plan hurries.
     else if (offered !== 'up') state = silentMs > QUIET_MS ? 'late' : offered;
     else if (silentMs > DEAD_MS) state = 'dead';
     else if (!responds && (role === 'voter' || silentMs > QUIET_MS)) state = 'quiet';

@@ -1,6 +1,7 @@
 /**
- * What founding nodes agree on before any of them founds the cluster: the exact stores that it
- * begins with. See docs/internals/decisions/founding.md for the protocol and its proof.
+ * The agreement that the initial members reach before any of them bootstraps the cluster: the exact
+ * stores that it begins with. See docs/internals/decisions/bootstrap.md for the protocol and its
+ * proof.
  */
 import type { LogIndex, Metadata, NodeId, Term } from '../../raft/index.ts';
 import type { PeerIdentity } from '../../transport/index.ts';
@@ -12,22 +13,22 @@ export interface BootstrapAgreement {
    * Rounds only grow: a node never agrees to an earlier round, nor to two agreements of one round.
    */
   readonly round: number;
-  /** The store id of every founding node. */
+  /** The store id of every initial member. */
   readonly storeIds: ReadonlyMap<NodeId, string>;
   /**
-   * Where the log begins: 0, or beyond any index that earlier clusters from the same backup can
-   * reach.
+   * The index at which the log begins: 0, or beyond any index that earlier clusters from the same
+   * backup can reach.
    */
   readonly index: LogIndex;
 }
 
-/** The text of an agreement; the same for equal agreements. */
+/** Serializes an agreement. Equal agreements give equal texts. */
 export function agreementText({ round, storeIds, index }: BootstrapAgreement): string {
   const stores = [...storeIds].toSorted(([a], [b]) => (a < b ? -1 : 1));
   return `${MARK}${JSON.stringify([round, index, ...stores])}`;
 }
 
-/** Returns undefined for a text that is no agreement. */
+/** Returns undefined if the text is not an agreement. */
 export function parseAgreement(text: string): BootstrapAgreement | undefined {
   if (!text.startsWith(MARK)) return undefined;
   let parts: unknown;
@@ -48,8 +49,8 @@ function isStore(part: unknown): part is [NodeId, string] {
 }
 
 /**
- * An agreement is stored in place of a vote: it is a vote for a future cluster, given before the
- * first term. Every store keeps votes, and no election reads a vote of term 0.
+ * An agreement is stored as a vote: a vote for a future cluster, cast before the first term. Every
+ * store persists votes, and no election reads a vote of term 0.
  */
 export function agreementAsVote(agreement: BootstrapAgreement): Metadata {
   return { term: 0 as Term, votedFor: agreementText(agreement) as NodeId };
@@ -59,7 +60,7 @@ export function storedAgreement({ term, votedFor }: Metadata): BootstrapAgreemen
   return term === 0 && votedFor !== undefined ? parseAgreement(votedFor) : undefined;
 }
 
-/** The metadata without an agreement, as elections need it. */
+/** Returns the metadata with any agreement removed, for use in elections. */
 export function withoutAgreement(metadata: Metadata): Metadata {
   return storedAgreement(metadata) === undefined ? metadata : { ...metadata, votedFor: undefined };
 }
@@ -69,13 +70,13 @@ export interface InitialMember {
   readonly storeId: string;
   readonly peers: ReadonlyMap<NodeId, string>;
   readonly agreed: BootstrapAgreement | undefined;
-  /** The other founding nodes that have connected and have no cluster yet. */
+  /** The other initial members that have connected and have no cluster yet. */
   readonly met: ReadonlyMap<NodeId, PeerIdentity>;
-  /** Where the log begins if this node proposes. */
+  /** The index at which the log begins if this node proposes. */
   readonly index: LogIndex;
 }
 
-/** Whether all founding nodes have stored the same agreement, as far as this node was told. */
+/** Whether all initial members have reported that they stored the same agreement. */
 export function isUnanimous({ peers, agreed, met }: InitialMember): boolean {
   if (agreed === undefined || met.size < peers.size - 1) return false;
   const text = agreementText(agreed);
@@ -90,8 +91,8 @@ export function offeredAgreement(initialMember: InitialMember): BootstrapAgreeme
 }
 
 /**
- * The agreement that this node proposes once it has met all others. Undefined when the others only
- * need to accept its present one.
+ * The agreement that this node proposes once all other initial members have connected. Undefined
+ * when they only need to accept its current one.
  */
 export function proposedAgreement(initialMember: InitialMember): BootstrapAgreement | undefined {
   const { peers, agreed, met, index } = initialMember;
@@ -113,7 +114,7 @@ export function proposedAgreement(initialMember: InitialMember): BootstrapAgreem
   return { round, storeIds, index: (alike.length === 0 ? latest : highest) as LogIndex };
 }
 
-/** The store ids of this node and of all nodes it has met. */
+/** The store ids of this node and of the initial members that have connected. */
 export function storesSeen({ id, storeId, met }: InitialMember): Map<NodeId, string> {
   const storeIds = new Map([[id, storeId]]);
   for (const [peer, identity] of met) storeIds.set(peer, identity.storeId);

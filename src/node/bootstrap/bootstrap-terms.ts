@@ -1,6 +1,4 @@
-/**
- * The settings that all founding nodes of a cluster must share, and how differences are described.
- */
+/** The settings that all initial members must share, and messages that describe differences. */
 import { createHash } from 'node:crypto';
 import { formatLineage } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
@@ -8,7 +6,7 @@ import type { Seed } from './seed.ts';
 
 const IDS_HASH_CHARS = 8;
 const CLUSTER_HASH_CHARS = 32;
-/** Characters of a seed's digest in messages and in the id of the cluster founded from it. */
+/** Characters of a seed's digest in messages and in the id of a cluster bootstrapped from it. */
 const SHOWN_DIGEST_CHARS = 16;
 const SEEDED = ' seeded with ';
 
@@ -17,7 +15,7 @@ const ABSENT = 'nothing';
 const MAX_DIFFERENCES = 8;
 const MAX_SHOWN_CHARS = 200;
 
-/** The founding members as one text: equal for equal lists. */
+/** Serializes the initial members. Equal lists give equal texts. */
 export function bootstrapText(peers: ReadonlyMap<NodeId, string>): string {
   return [...peers]
     .map(([id, address]) => `${id}=${address}`)
@@ -34,7 +32,7 @@ export function bootstrapTerms(
   return seedDigest === undefined ? list : `${list}${SEEDED}${seedDigest}`;
 }
 
-/** Says why two nodes with different terms cannot found a cluster. */
+/** Explains why two nodes with different bootstrap settings cannot form a cluster. */
 export function describeDifference(
   here: { readonly id: NodeId; readonly terms: string },
   there: { readonly id: NodeId; readonly terms: string },
@@ -57,15 +55,15 @@ function describeSeed(digest: string | undefined): string {
   return digest === undefined ? 'no backup' : `the restored backup ${shownDigest(digest)}`;
 }
 
-/** Enough of a digest to distinguish it. */
+/** Shortens a digest to a prefix that still identifies it. */
 export function shownDigest(digest: string): string {
   return digest.slice(0, SHOWN_DIGEST_CHARS);
 }
 
 /**
- * The id of a new cluster. Its parts are a hash of everything the cluster begins with, the digest
- * of the seed and the lineage if it was restored, and a hash of the founding members' ids. All but
- * the first can be checked long after the founding record is gone.
+ * Returns the id of a new cluster. Its parts are a hash of everything the cluster begins with, the
+ * seed's digest and the lineage if it was restored, and a hash of the initial members' ids. All but
+ * the first can be checked long after the bootstrap record is gone.
  */
 export function newClusterId(
   clusterName: string,
@@ -104,9 +102,7 @@ export interface DifferingLine {
   readonly there: string;
 }
 
-/**
- * The lines whose names stand on one side only, or whose values differ; at most `MAX_DIFFERENCES`.
- */
+/** Returns the lines that only one side has, or whose values differ; at most `MAX_DIFFERENCES`. */
 export function differingLines(here: string, there: string): DifferingLine[] {
   if (here === there) return [];
   const [ours, theirs] = [linesByName(here), linesByName(there)];
@@ -117,7 +113,7 @@ export function differingLines(here: string, there: string): DifferingLine[] {
     .map((name) => ({ here: ours.get(name) ?? ABSENT, there: theirs.get(name) ?? ABSENT }));
 }
 
-/** The lines of a text, each by the name before its `=`. */
+/** Maps the lines of a text by the name before their `=`. */
 function linesByName(text: string): Map<string, string> {
   const lines = text.split('\n').filter((line) => line !== '');
   return new Map(lines.map((line) => [nameOf(line), line.slice(0, MAX_SHOWN_CHARS)]));

@@ -1,6 +1,4 @@
-/**
- * How a node without data gets a cluster: it founds one with its peers, or joins one that exists.
- */
+/** A node without data either bootstraps a cluster with its peers, or joins an existing one. */
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import { initialMembership, bootstrapSnapshot, memberOf } from '../../raft/index.ts';
 import type { LogIndex, Member, NodeId, SnapshotMeta } from '../../raft/index.ts';
@@ -28,8 +26,8 @@ const NEW_PROPOSAL_MS = 200;
 const ASK_AGAIN_MS = 3_000;
 
 /**
- * The first snapshot of a new cluster. It follows from the peer list, the store ids and the seed,
- * so it is the same on every founding node.
+ * The bootstrap record: the first snapshot of a new cluster. It follows from the peer list, the
+ * store ids and the seed, so it is the same on every initial member.
  */
 export function bootstrapRecord(
   clusterName: string,
@@ -48,16 +46,16 @@ export function bootstrapRecord(
 }
 
 export type BootstrapOutcome =
-  /** Store this record, then take part. */
+  /** The node stores this record, then starts Raft. */
   | {
       readonly type: 'record';
       readonly record: SnapshotMeta;
       readonly how: string;
-      /** The member that the record is from; undefined for a new cluster. */
+      /** The member that sent the record; undefined for a new cluster. */
       readonly from?: PeerIdentity;
     }
   /**
-   * The cluster exists, and its founding record is gone already: its leader will send a snapshot.
+   * The cluster exists, and no longer has its bootstrap record: its leader will send a snapshot.
    */
   | { readonly type: 'join'; readonly from: PeerIdentity; readonly how: string }
   | { readonly type: 'refused'; readonly error: HoldfastError };
@@ -69,13 +67,13 @@ export interface BootstrapNode {
   readonly mayFound: boolean;
   /** The agreement this node had stored when it was stopped. */
   readonly agreed: BootstrapAgreement | undefined;
-  /** Connects to all peers again, so that each side tells its present state. */
+  /** Reconnects to all peers, so that each side sends its current state. */
   readonly connectAnew: () => void;
 }
 
 /**
- * Waits until all founding nodes have agreed to the same stores, or a peer belongs to a cluster
- * already. Either way the node learns its place: it is a member if the record names its own store
+ * Waits until all initial members have agreed on the same stores, or a peer already belongs to a
+ * cluster. Either way the node learns its role: it is a member if the record names its own store
  * id. Otherwise it is new or has lost its disk, and neither votes nor campaigns until the leader
  * has made it a learner and promoted it.
  */
@@ -86,13 +84,13 @@ export class Bootstrap {
   readonly #settle: (outcome: BootstrapOutcome) => void;
   readonly #choice: ClusterChoice;
   readonly #met = new Map<NodeId, PeerIdentity>();
-  /** Those met at any time: connections are renewed, and the log tells of each peer once. */
+  /** Peers that have ever connected, so that each is logged only once despite reconnects. */
   readonly #known = new Set<NodeId>();
   #agreed: BootstrapAgreement | undefined;
   #isAgreeing = false;
   #isProposing = false;
   #settled = false;
-  /** Functions that cancel the timers which are set. */
+  /** Functions that cancel the pending timers. */
   readonly #timers = new Set<() => void>();
 
   constructor(
@@ -111,13 +109,13 @@ export class Bootstrap {
     });
   }
 
-  /** The founding nodes that have not connected yet. */
+  /** The initial members that have not connected yet. */
   missing(): NodeId[] {
     const { id, peers } = this.#options;
     return [...peers.keys()].filter((peer) => peer !== id && !this.#met.has(peer));
   }
 
-  /** The agreement that this node tells its peers: see `StartIdentity`. */
+  /** The agreement that this node sends to its peers: see `StartIdentity`. */
   get agreement(): string {
     return this.#agreed === undefined ? '' : agreementText(this.#agreed);
   }
@@ -139,8 +137,8 @@ export class Bootstrap {
   }
 
   /**
-   * Sets a timer that is cancelled with the founding: otherwise it would keep the process from
-   * ending.
+   * Sets a timer that is cancelled when the bootstrap ends, so that it does not keep the process
+   * alive.
    */
   #after(delayMs: number, callback: () => void): void {
     const cancel = this.#options.environment.setTimer(delayMs, () => {
@@ -174,7 +172,7 @@ export class Bootstrap {
     this.#met.delete(id);
   }
 
-  /** Stores and decides nothing more, because the node stops or the founding is over. */
+  /** Stops storing and deciding, because the node stops or the bootstrap is over. */
   abandon(): void {
     this.#settled = true;
     for (const cancel of this.#timers) cancel();
@@ -183,7 +181,7 @@ export class Bootstrap {
 
   disagreement(text: string): void {
     const error = new HoldfastError('configuration-mismatch', text);
-    // The peers must see the difference, too, so this node answers them for a while.
+    // The peers must see the mismatch too, so this node keeps responding to them for a while.
     this.#after(DISAGREEMENT_MS, () => this.#end({ type: 'refused', error }));
   }
 
@@ -197,7 +195,7 @@ export class Bootstrap {
       this.#found(this.#agreed!);
       return;
     }
-    // Release 0.1.0 knows no agreements: it founds the cluster once it has met all its peers.
+    // Release 0.1.0 has no agreements: it bootstraps once all its peers have connected.
     const cannotAgree = [...this.#met.values()].some(({ start }) => start === undefined);
     if (peers.size === 1 || cannotAgree) {
       const agreed = cannotAgree ? (seed?.index ?? (0 as LogIndex)) : index;
@@ -257,11 +255,13 @@ export class Bootstrap {
     this.#end({ type: 'record', record, how });
   }
 
-  /** Admission has refused clusters that were not founded from this node's seed. */
+  /**
+   * Peer admission has already rejected clusters that were not bootstrapped from this node's seed.
+   */
   #joinExisting(peer: PeerIdentity): void {
     const record = peer.founding;
     const { seed, storeId } = this.#self;
-    // A node without the seed cannot begin where the founding members did.
+    // A node without the seed cannot begin at the same state as the initial members.
     if (record === undefined || record.index > 0 !== (seed !== undefined)) {
       this.#end({ type: 'join', from: peer, how: `joining the cluster of ${peer.id}` });
       return;

@@ -2,7 +2,7 @@
 import type { PeerIdentity } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 
-/** Longer than any node waits before it dials a member again. */
+/** How long to wait for a second cluster: longer than any node waits before it redials a member. */
 const OTHERS_MS = 1_500;
 
 export interface ChoiceHooks {

@@ -1,19 +1,19 @@
-/** Stores the beginning of a cluster in a node that founds it or takes its founding record over. */
+/** Stores a cluster's initial state on a node that bootstraps it or adopts its bootstrap record. */
 import { contentOf, type RecoveredLog } from '../../log-store/index.ts';
 import { NO_TERM, type LogIndex, type SnapshotMeta, type Term } from '../../raft/index.ts';
 import type { Environment, NodeOptions } from '../runtime/contract.ts';
 import { nextTurn } from '../runtime/runtime.ts';
 import type { Seed } from './seed.ts';
 
-/** The node answers others after so long, while the first state is made. */
+/** While it builds the initial state, the node yields to the event loop after this long. */
 const TURN_MS = 5;
 
-/** A cluster holds far fewer elections than one for so many of the indexes that the date gives. */
+/** The first index grows with the date. A cluster has far fewer than one election per this many. */
 const INDEXES_PER_TERM = 1_000;
 
 /**
- * Terms serve as fencing tokens, too. So a cluster that begins with a seed begins at a term that
- * grows with its first index, above those of the clusters before it.
+ * Terms also serve as fencing tokens. So a cluster that begins with a seed starts at a term
+ * proportional to its first index, above the terms of earlier clusters.
  */
 export async function withFirstTerm(
   store: NodeOptions['store'],
@@ -43,17 +43,17 @@ export async function initializeCluster(
   const { index } = record;
   const state = index > seed.index ? await stateMachine.beginAt?.(index, chunks) : undefined;
   await store.saveSnapshot(record, state === undefined ? chunks : pacedChunks(state, environment));
-  // The log continues after the snapshot, wherever the seed was.
+  // The log continues after the snapshot's index, whatever the seed's index was.
   if (index > seed.index) await store.write({ compactThrough: index });
   const firstIndex = (index + 1) as LogIndex;
   return { ...recovered, snapshot: record, firstIndex, lastIndex: index };
 }
 
 async function* noChunks(): AsyncGenerator<Uint8Array> {
-  // The founding record consists of its description only.
+  // The bootstrap record has only metadata.
 }
 
-/** Lets the event loop go on while the chunks are made, and leaves out empty ones. */
+/** Yields to the event loop while the chunks are produced, and drops empty ones. */
 async function* pacedChunks(
   chunks: AsyncIterable<Uint8Array>,
   environment: Environment,

@@ -6,8 +6,8 @@ import { wasBootstrappedBy } from './bootstrap-terms.ts';
 
 /**
  * Compares the peer list with the members in the store. After membership changes it accepts the
- * founding list, today's members, and any list in between that names another member. It refuses a
- * list that was never true. Returns lines for the log.
+ * initial list, the current members, and any list in between that names another member. It throws
+ * for a list that never matched the membership. Returns lines to log.
  */
 export function checkConfiguration(
   options: NodeOptions,
@@ -40,7 +40,7 @@ export function checkConfiguration(
   return ids.flatMap((other) => {
     const listed = peers.get(other);
     const { address } = membership.members[other]!;
-    // A node does not look for itself.
+    // A node does not dial itself.
     if (other === id || listed === undefined || listed === address) return [];
     const text = `the peer list has ${other} at ${listed}, the members know it at ${address}`;
     return [`${text}: this node looks for it at both`];

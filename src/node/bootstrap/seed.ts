@@ -1,8 +1,8 @@
 /**
- * A seed is the state with which a new cluster begins, put into a store before the node's first
+ * A seed is the state with which a new cluster begins, written to a store before the node's first
  * start. It is a snapshot at an index above 0 and of term 0, which no entry has. Until the cluster
- * is founded, its membership only describes what the seed is for; founding stores the same bytes
- * again under the real membership.
+ * is bootstrapped, the snapshot's membership only describes what the seed is for. The bootstrap
+ * stores the same bytes again under the real membership.
  */
 import { HoldfastError } from '../../base/index.ts';
 import type { LogStore, OpenOptions, RecoveredLog } from '../../log-store/index.ts';
@@ -10,20 +10,22 @@ import type { Environment } from '../runtime/contract.ts';
 import { initialMembership, bootstrapSnapshot, NO_TERM } from '../../raft/index.ts';
 import type { LogIndex, Member, Membership, NodeId, SnapshotMeta } from '../../raft/index.ts';
 
-/** These marks take the place of a cluster id, which never looks like them. */
+/** These markers are stored as the cluster id. No real id looks like them. */
 const SEED_MARK = 'seed of ';
 const UNFINISHED_MARK = 'unfinished seed';
 
 /** The digest, the ancestors and the lead. Releases before 0.4.0 know only the digest. */
 const ORIGIN = /^([0-9a-f]{64}(?:\.[0-9a-f]+)*)(?:\+(\d+))?$/;
 
-/** The index clock counts from this date, and has at most 14 digits until the year 2057. */
+/**
+ * The index clock derives a log index from the time since this date: at most 14 digits until 2057.
+ */
 const INDEX_EPOCH_MS = Date.UTC(2026, 0, 1);
 const INDEXES_PER_MS = 100;
-/** Lua's JSON library rounds numbers from here on. */
+/** Lua's JSON library rounds numbers of this size and above. */
 const FIRST_LONG_NUMBER = 1e14;
 
-/** The index of a seed that holds no data. That of a backup is far higher. */
+/** The index of a seed that holds no data. A backup's seed has a far higher one. */
 export const EMPTY_SEED_INDEX: LogIndex = 1 as LogIndex;
 
 /** The seed in a node's store. */
@@ -50,10 +52,9 @@ function seedMembership(mark: string, { id, peers }: Seed, storeId: string): Mem
 }
 
 /**
- * Puts a seed into a store that holds nothing yet, or an unfinished seed, and closes it. A store
- * that was being seeded when the process died refuses to start until it is seeded again.
- *
- * @throws HoldfastError `configuration-mismatch` when the store holds something already.
+ * Writes a seed to a store that is empty or holds an unfinished seed, and closes the store. If the
+ * process dies meanwhile, no node starts on that store until it is seeded again.
+ * @throws HoldfastError `configuration-mismatch` when the store already holds data.
  */
 export async function writeSeed(
   store: LogStore,
@@ -92,7 +93,7 @@ export function isBlank(
   return snapshot === undefined && lastIndex === 0 && metadata.term === 0;
 }
 
-/** Whether a store holds what a new cluster is to begin with, and no cluster yet. */
+/** Whether this membership marks a seed, finished or not, rather than a cluster. */
 export function isSeed({ clusterId }: Membership): boolean {
   return clusterId === UNFINISHED_MARK || clusterId.startsWith(SEED_MARK);
 }
@@ -102,9 +103,8 @@ function isUnfinishedSeed(snapshot: SnapshotMeta | undefined): boolean {
 }
 
 /**
- * The seed that waits in a store, if one does.
- *
- * @throws HoldfastError `corrupt-data` when the seeding was cut off.
+ * Returns the seed in a store, if there is one.
+ * @throws HoldfastError `corrupt-data` when the seeding was interrupted.
  */
 export function findSeed(recovered: RecoveredLog): Seed | undefined {
   const { snapshot, storeId } = recovered;
@@ -130,8 +130,8 @@ export function findSeed(recovered: RecoveredLog): Seed | undefined {
 }
 
 /**
- * Checks that the node was started with the options its seed was made for. @throws HoldfastError
- * `configuration-mismatch`
+ * Checks that the node was started with the options its seed was made for.
+ * @throws HoldfastError `configuration-mismatch`
  */
 export function checkSeed(
   seed: Seed,
@@ -157,7 +157,7 @@ export function checkSeed(
   }
 }
 
-/** Addresses may have changed since; founding compares them. */
+/** Leaves out the addresses, which may have changed. The bootstrap compares them. */
 function idsOf(peers: ReadonlyMap<NodeId, string>): string {
   return peers.size === 0 ? 'none' : [...peers.keys()].toSorted().join(',');
 }
@@ -169,9 +169,9 @@ export function withoutSeed(recovered: RecoveredLog): RecoveredLog {
 }
 
 /**
- * Where the log of a new cluster begins: at 0, or for a restored one, beyond the indexes of all
- * earlier clusters from the same backup. Session ids are log indexes, and revisions begin at this
- * index. So it has to grow faster than a cluster makes changes on average.
+ * The index at which a new cluster's log begins: 0, or for a restored cluster, beyond the indexes
+ * of all earlier clusters from the same backup. Session ids are log indexes, and revisions begin at
+ * this index. So it has to grow faster than a cluster makes changes on average.
  *
  * A seed with a `lead` follows the index clock, which counts 100,000 a second and keeps revisions
  * short. Any other seed begins at the microseconds since 1970, as all did before release 0.4.0.
@@ -184,9 +184,10 @@ export function bootstrapIndex(seed: Seed | undefined, environment: Environment)
 }
 
 /**
- * The `lead` of a seed whose numbers reach `highest`, from a backup of that date. With it the first
- * index grows from that date on, so two restores of a recent backup begin apart. Numbers that are
- * long already get none: an earlier restore may have begun at the microseconds.
+ * Returns the `lead` for a backup that was saved at `savedAt` and whose numbers reach `highest`.
+ * With it the first index grows from that date on, so two restores of a recent backup begin at
+ * different indexes. Returns undefined if the numbers are already long: an earlier restore may have
+ * begun at the microseconds since 1970.
  */
 export function leadOf(highest: number, savedAt: number): number | undefined {
   return highest < FIRST_LONG_NUMBER ? Math.max(0, highest - indexClock(savedAt)) : undefined;

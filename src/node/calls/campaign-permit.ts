@@ -16,7 +16,7 @@ export class CampaignPermit {
     return this.#against.size === 0;
   }
 
-  /** A leader gives its leadership up at once. */
+  /** A leader steps down at once. */
   forbid(party: Party): void {
     this.#against.add(party);
     this.#raft.setCampaignAllowed(false);

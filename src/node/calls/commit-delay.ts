@@ -1,32 +1,32 @@
 /**
- * Delays the write of a batch for a moment, so that more commands join it, as `commit_delay` of
- * PostgreSQL does: a write of a hundred commands costs about as much as a write of one.
+ * Briefly delays the write of a batch so that more commands join it, like PostgreSQL's
+ * `commit_delay`: writing a hundred commands costs about as much as writing one.
  */
 import type { Runtime } from '../runtime/runtime.ts';
 
 /**
- * The longest delay. Callers on a busy machine take longer than a millisecond to come back. If too
- * few have come when the delay ends, it was in vain.
+ * The longest delay. On a busy machine, callers take over a millisecond to send their next command.
+ * If too few have sent one by the end, the delay was wasted.
  */
 const MAX_DELAY_MS = 2;
 /** With fewer callers the delay gains nothing. */
 const MIN_CALLERS = 4;
-/** The delay ends when this many commands are here for each that is still expected. */
+/** The delay ends when this many commands are queued for each one that is still expected. */
 const HERE_PER_AWAITED = 20;
 const FIRST_SKIPPED = 8;
 const MAX_SKIPPED = 256;
 
 /**
- * Callers that work in a loop send the next command as soon as the last was answered. While more
- * than a few of the callers just answered have not done so, the commands that are here wait for
- * them, at most `MAX_DELAY_MS`. Without that, 100 callers that put get a third fewer answers.
+ * Callers in a loop send the next command as soon as they have the last result. While more than a
+ * few of the callers that just got a result have not done so, the queued commands wait for them, at
+ * most `MAX_DELAY_MS`. Without the delay, 100 callers of `put` get a third less throughput.
  *
- * If the expected commands do not come, the next 8 batches are written without delay, then 16 after
- * the next vain delay, and so on up to 256. So callers that do not come back are hardly delayed.
+ * If the expected commands do not arrive, the next 8 batches are written without delay, then 16
+ * after the next wasted delay, and so on up to 256. So one-off callers are hardly delayed.
  */
 export class CommitDelay {
   readonly #runtime: Runtime;
-  /** Callers that were answered and have not sent a new command since. */
+  /** Callers that got a result and have not sent a new command since. */
   #awaited = 0;
   /** Commands that were waiting at the last check. */
   #seen = 0;
@@ -41,12 +41,12 @@ export class CommitDelay {
     this.#runtime = runtime;
   }
 
-  /** `count` callers were answered. */
+  /** `count` callers got their results. */
   onSettled(count: number): void {
     this.#awaited += count;
   }
 
-  /** Whether the `queued` commands should wait for more; if so, another turn follows in time. */
+  /** Whether the `queued` commands should wait for more. If so, a timer schedules an iteration. */
   waits(queued: number, now: number): boolean {
     this.#awaited = Math.max(0, this.#awaited - Math.max(0, queued - this.#seen));
     this.#seen = queued;

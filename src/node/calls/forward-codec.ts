@@ -1,4 +1,4 @@
-/** The payloads of forwarded requests and of their answers. */
+/** Encodes the payloads of forwarded requests and their responses. */
 import {
   ByteReader,
   ByteWriter,
@@ -17,14 +17,15 @@ const EPOCHS = 2 ** 20;
 const REQUESTS_PER_EPOCH = 2 ** 32;
 
 /**
- * The first request id after a start of a node, drawn at random. So an answer to a request made
- * before the restart matches no new request, and a repeated old request is not taken for a new one.
+ * The first request id after a node starts, drawn at random. So a response to a request from before
+ * the restart matches no new request, and a duplicate of an old request is not mistaken for a new
+ * one.
  */
 export function firstIdOfLife(random: number): number {
   return Math.floor(random * EPOCHS) * REQUESTS_PER_EPOCH;
 }
 
-/** Names the start of the node during which an id was given. */
+/** Identifies the node's incarnation (one run between restarts) that issued a request id. */
 export function lifeOf(node: NodeId, id: number): string {
   return `${node}/${Math.floor(id / REQUESTS_PER_EPOCH)}`;
 }
@@ -33,7 +34,9 @@ export function lifeOf(node: NodeId, id: number): string {
 export interface ForwardedWork {
   /** The sender's term. The leader accepts the work only in this term, see `ForwardReceiver`. */
   readonly term: Term;
-  /** The longest timeout among the callers. The forwarding node ends each call at its own time. */
+  /**
+   * The longest timeout among the callers. The forwarding node enforces each call's own deadline.
+   */
   readonly timeoutMs: number;
   readonly commands: readonly Uint8Array[];
 }

@@ -1,4 +1,4 @@
-/** The leader's side of forwarding: accepts each request at most once and collects its answers. */
+/** The leader's side of forwarding: accepts each request at most once and collects its results. */
 import { FIRST_LEVEL, messageOf } from '../../base/index.ts';
 import type { Outcome } from '../../base/index.ts';
 import type { Raft, Term } from '../../raft/index.ts';
@@ -12,10 +12,10 @@ import type { ResultBatch } from '../runtime/waiter.ts';
 /** Ids remembered for each sender. A request older than all of them is never accepted. */
 const REMEMBERED_IDS = 4096;
 /**
- * Starts of senders that are remembered. Each restart of a node counts, so a node that fails at
- * every start could use many; those heard of least recently are forgotten. This never applies a
- * command twice: a sender that waits for an answer repeats its request within seconds, so
- * it is heard of long before a thousand others have started.
+ * How many incarnations of senders are remembered. Each restart is one, so a node in a crash loop
+ * could use many; the least recently heard are evicted. This never applies a command twice: a
+ * sender that awaits a response resends its request within seconds, long before a thousand other
+ * incarnations have started.
  */
 const REMEMBERED_LIVES = 1024;
 
@@ -26,19 +26,19 @@ export interface ForwardReceiverOptions {
   readonly startTerm: Term;
 }
 
-/** The accepted ids of one start of a sender. */
+/** The accepted request ids of one incarnation of a sender. */
 interface TakenIds {
   readonly ids: Set<number>;
   /** Ids up to this one count as accepted. */
   through: number;
-  /** The number of the last request from this sender, counted over all requests. */
+  /** The sequence number, over all senders, of this sender's last request. Used for eviction. */
   heardAt: number;
 }
 
-/** Names a request in its answer. */
+/** The fields of a request that its response needs. */
 type Sent = Pick<ForwardRequest, 'from' | 'to' | 'requestId'>;
 
-/** Collects the answers given in one turn, so that they are sent in one message. */
+/** Collects the results of one loop iteration, so that they are sent in one message. */
 class ForwardedBatch implements ResultBatch {
   readonly request: Sent;
   readonly #settled: (batch: ForwardedBatch) => void;
@@ -57,12 +57,12 @@ class ForwardedBatch implements ResultBatch {
 }
 
 /**
- * The network may repeat a request, even long after it was sent. So only the leader of the term
+ * The network may duplicate a request, even long after it was sent. So only the leader of the term
  * that the request names accepts it, and remembers its id.
  *
- * `not-applied` lets the sender try another leader. It is answered only when this node knows that
+ * `not-applied` lets the sender try another leader. It is returned only when this node knows that
  * it never accepted the request, which excludes requests of a term that was on its disk when it
- * started. A request that was accepted before gets no second answer.
+ * started. A duplicate of an accepted request gets no response.
  */
 export class ForwardReceiver {
   readonly #runtime: Runtime;
@@ -94,7 +94,7 @@ export class ForwardReceiver {
     this.#options.take(request, work, batch);
   }
 
-  /** Sends the answers given since the last call; called at least once a turn. */
+  /** Sends the results collected since the last call. Called at least once per loop iteration. */
   flush(): void {
     if (this.#settled.length === 0) return;
     const batches = this.#settled;
@@ -109,7 +109,7 @@ export class ForwardReceiver {
   #decode(request: ForwardRequest): ForwardedWork | undefined {
     try {
       const work = decodeWork(request.payload);
-      // The code that carries out these changes relies on readable commands.
+      // Validate now: the code that executes these requests assumes that they decode.
       if (request.kind === 'membership') for (const one of work.commands) decodeChange(one);
       if (request.kind === 'transfer') for (const one of work.commands) decodeTarget(one);
       return work;
@@ -121,8 +121,8 @@ export class ForwardReceiver {
   }
 
   /**
-   * Whether this id is new. Ids of refused requests are remembered too: the sender retries under
-   * another.
+   * Records the id, and returns whether it is new. Ids of rejected requests are remembered too: the
+   * sender retries with a new id.
    */
   #takeOnce({ from, requestId }: ForwardRequest): boolean {
     const life = lifeOf(from, requestId);

@@ -1,4 +1,4 @@
-/** The follower's side of forwarding: sends work to the leader and matches the answers. */
+/** The follower's side of forwarding: sends calls to the leader and matches the responses. */
 import { messageOf, SLOWEST_LINK_BYTES_PER_MS } from '../../base/index.ts';
 import type { Entry, NodeId, SnapshotMeta, Term } from '../../raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../transport/index.ts';
@@ -18,7 +18,7 @@ interface Outstanding {
   readonly kind: ForwardKind;
   readonly request: ForwardRequest;
   readonly term: Term;
-  /** Entries of its commands can only come after this index. */
+  /** The log entries of the request's commands can only come after this index. */
   readonly afterIndex: number;
   readonly waiters: (Waiter | undefined)[];
   remaining: number;
@@ -27,11 +27,11 @@ interface Outstanding {
   readonly takenAt: number;
 }
 
-/** Commands in one message at most, so that no message exceeds the frame limit. */
+/** The most commands in one message, so that no message exceeds the frame limit. */
 const MAX_COMMANDS = 4096;
 
 /**
- * These errors mean that the command was certainly not applied, for a reason that lies outside it.
+ * After these errors the command was certainly not applied, and was not the cause: it is retried.
  */
 const RETRIED: ReadonlySet<string> = new Set(['not-leader', 'transferring', 'stopped']);
 
@@ -39,20 +39,20 @@ export interface ForwardSenderOptions {
   readonly send: (request: ForwardRequest) => void;
   readonly term: () => Term;
   readonly leader: () => NodeId | undefined;
-  /** The last index whose entry is committed, or was appended by the present leader. */
+  /** The last index whose entry is committed, or was appended by the current leader. */
   readonly settledIndex: () => number;
   /** Whether this node has not heard from a peer for about an election timeout. */
   readonly isSilent: (peer: NodeId) => boolean;
   readonly unavailable: UnavailableResult;
-  /** Receives an answer that matches no request under way. */
+  /** Receives a response that matches no pending request. */
   readonly unasked: (response: ForwardResponse) => void;
   readonly retry: (kind: ForwardKind, waiters: readonly Waiter[]) => void;
 }
 
 /**
- * The leader accepts a request at most once. While it does not answer, the request is repeated
- * under the same id, by which the leader recognises it. It gets a new id only after the leader has
- * answered that it did not accept it, or the log shows that. Otherwise the outcome is unknown.
+ * The leader accepts a request at most once. Until it responds, the request is resent with the same
+ * id, by which the leader deduplicates it. The request gets a new id only after the leader's
+ * response or the log shows that it was not accepted. Otherwise the outcome is unknown.
  */
 export class ForwardSender {
   readonly #runtime: Runtime;
@@ -74,12 +74,12 @@ export class ForwardSender {
     this.#nextId = firstIdOfLife(runtime.environment.random());
   }
 
-  /** Callers whose work is with a leader now. */
+  /** The number of forwarded calls that await a result. */
   get length(): number {
     return this.#count;
   }
 
-  /** How many of them ask the leader's state machine. */
+  /** How many of these calls are leader queries. */
   get queries(): number {
     return this.#queries;
   }
@@ -138,8 +138,9 @@ export class ForwardSender {
   }
 
   /**
-   * Repeats requests without an answer: one sent before the connection was up is lost without
-   * notice. A long request may still be on its way, and its copies would fill a slow link.
+   * Resends requests that have no response: one sent before the connection was up is silently lost.
+   * A large request gets more time, since it may still be in transit and copies would saturate a
+   * slow link.
    */
   tick(now: number): void {
     const { electionTimeoutMs } = this.#runtime.settings;
@@ -165,7 +166,7 @@ export class ForwardSender {
     this.#committedIn(last.term);
   }
 
-  /** A snapshot takes the place of entries that this node has not seen. */
+  /** A snapshot replaces entries that this node has not seen. */
   skipped({ index, term }: SnapshotMeta): void {
     this.#committed.restartAfter(index);
     this.#committedIn(term);
@@ -193,7 +194,7 @@ export class ForwardSender {
         retried.push(waiter);
       });
       if (retried.length > 0) this.#options.retry(kind, retried);
-      // A leader that has handed over still sends the results of the other calls.
+      // A leader that has transferred leadership still sends the results of the other calls.
       if (outstanding.remaining > 0 && !this.#options.isSilent(to)) continue;
       this.#remove(requestId, outstanding);
       const text = `the leader ${to} fell silent, and was replaced before its response came`;
@@ -201,7 +202,7 @@ export class ForwardSender {
     }
   }
 
-  /** A connection to this peer is up: repeats what may have been sent before it was. */
+  /** A connection to this peer is up. Requests that may have been sent before it are resent. */
   reached(peer: NodeId): void {
     for (const outstanding of this.#outstanding.values()) {
       if (outstanding.to === peer) outstanding.sentAt = -Infinity;
@@ -234,7 +235,7 @@ export class ForwardSender {
     if (retried.length > 0) this.#options.retry(outstanding.kind, retried);
   }
 
-  /** If a leader refuses a whole request, either none of it was accepted, or nothing is known. */
+  /** When a leader rejects a whole request, either none of it was accepted, or nothing is known. */
   #rejected(
     outstanding: Outstanding,
     { outcome }: Extract<ForwardResponse['result'], { type: 'error' }>,
@@ -251,7 +252,7 @@ export class ForwardSender {
     }
   }
 
-  /** A damaged message answers no caller: each of them gets `unknown` when its time is over. */
+  /** A corrupt message settles no call: each fails with the outcome `unknown` at its deadline. */
   #decode(from: NodeId, payload: Uint8Array): readonly SlotResult[] {
     try {
       return decodeResults(payload);
@@ -262,7 +263,7 @@ export class ForwardSender {
     }
   }
 
-  /** Requests to this peer and answers from it may be lost. */
+  /** The connection to this peer broke, so requests and responses may be lost. */
   lost(peer: NodeId): void {
     const message = `the connection to the leader ${peer} broke before its answer came`;
     const result = failure('connection-lost', message, { outcome: 'unknown' });

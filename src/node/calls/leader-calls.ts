@@ -15,10 +15,10 @@ import type { ForwardKind } from './forward-sender.ts';
 import { LeaderQueue } from './leader-queue.ts';
 import type { LeaderService } from './leader-queue.ts';
 
-/** A leader that is replaced for its silence was not heard for this share of the timeout. */
+/** A peer counts as silent once it has not been heard for this fraction of the election timeout. */
 const SILENT_SHARE = 0.75;
 
-/** Calls that were taken from their queue and have no answer yet. */
+/** Calls that were dequeued and have no result yet. */
 interface Begun {
   readonly length: number;
 }
@@ -32,7 +32,7 @@ export interface LeaderCallsOptions {
   readonly isReachable: (leader: NodeId) => boolean;
   /** The time since this node last heard from a peer. */
   readonly silentMs: (peer: NodeId) => number;
-  /** Receives an answer that matches no forwarded call. */
+  /** Receives a response that matches no forwarded call. */
   readonly unasked: (response: ForwardResponse) => void;
   readonly unavailable: UnavailableResult;
   /** The term on disk when this node started. */
@@ -41,9 +41,9 @@ export interface LeaderCallsOptions {
 
 export class LeaderCalls {
   readonly queues: Readonly<Record<ForwardKind, LeaderQueue>>;
-  /** Calls of this node at another leader. */
+  /** Calls that this node forwards to the leader. */
   readonly forwardSender: ForwardSender;
-  /** Calls of other nodes here. */
+  /** Calls that other nodes forward to this one. */
   readonly forwardReceiver: ForwardReceiver;
   readonly #runtime: Runtime;
   readonly #options: LeaderCallsOptions;
@@ -89,7 +89,7 @@ export class LeaderCalls {
     this.#inOrder = Object.values(this.queues);
   }
 
-  /** Commands that callers of this node wait for: queued, in its log, or with another leader. */
+  /** Commands that this node's callers wait for: queued, in its log, or forwarded to the leader. */
   get pendingCommands(): number {
     return this.queues.propose.length + this.#options.proposals.length + this.forwardSender.length;
   }
@@ -102,7 +102,7 @@ export class LeaderCalls {
     return this.pendingCommands > 0 || this.#inOrder.some(({ length }) => length > 0);
   }
 
-  /** Everything that arrived in one turn is one batch. */
+  /** Everything that arrived in one loop iteration is one batch. */
   submit(now: number): void {
     for (const queue of this.#inOrder) queue.submit(now);
   }
@@ -116,7 +116,7 @@ export class LeaderCalls {
     for (const queue of this.#inOrder) queue.expire(now);
   }
 
-  /** The node stops. Calls that were never begun are certainly not applied. */
+  /** Called when the node stops. Calls that are still queued are certainly not applied. */
   failAll(message: string): void {
     for (const queue of this.#inOrder) queue.failAll('stopped', message);
     const unknown = failure('stopped', message, { outcome: 'unknown' });
@@ -125,8 +125,7 @@ export class LeaderCalls {
   }
 
   /**
-   * The `overloaded` answer when there is no room for `count` more leader queries; undefined when
-   * there is.
+   * Returns an `overloaded` error if `count` more leader queries exceed the limit, else undefined.
    */
   overloadedByQueries(count: number): CallResult | undefined {
     const { maxPendingReads } = this.#runtime.settings;
@@ -135,10 +134,7 @@ export class LeaderCalls {
     return { type: 'error', error: tooManyPending('maxPendingReads', maxPendingReads) };
   }
 
-  /**
-   * The `overloaded` answer when there is no room for `count` more commands; undefined when there
-   * is.
-   */
+  /** Returns an `overloaded` error if `count` more commands exceed a limit, else undefined. */
   overloadedBy(count: number, bytes: number): CallResult | undefined {
     const { maxPendingCommands, maxPendingBytes } = this.#runtime.settings;
     if (this.pendingCommands + count > maxPendingCommands) {

@@ -9,11 +9,11 @@ import type { ResultBatch, UnavailableResult, Waiter } from '../runtime/waiter.t
 
 /** Serves one kind of call on the node that leads. */
 export interface LeaderService {
-  /** Begins the calls that can begin now; returns the others, which need a later turn. */
+  /** Starts the calls that can start now. Returns the rest, which wait for a later iteration. */
   lead(waiters: Waiter[]): Waiter[];
-  /** The answer to a call that could not begin in time. Absent: `unavailable`. */
+  /** The result of a call that could not start in time. Default: `unavailable`. */
   notBegun?(): CallResult;
-  /** Gives all calls that were begun this answer. */
+  /** Settles all started calls with this result. */
   failAll?(result: CallResult): void;
   /** Decides whether to wait for more calls first. */
   readonly delay?: CommitDelay;
@@ -26,7 +26,9 @@ export interface LeaderQueueOptions {
   readonly unavailable: UnavailableResult;
 }
 
-/** Is emptied once a turn: into the service if this node leads, otherwise to the leader. */
+/**
+ * Drained once per loop iteration: into the service if this node leads, otherwise to the leader.
+ */
 export class LeaderQueue {
   readonly #runtime: Runtime;
   readonly #raft: Raft;
@@ -34,10 +36,10 @@ export class LeaderQueue {
   #queue: Waiter[] = [];
   #queuedBytes = 0;
   #earliestDeadline = Infinity;
-  /** After a refusal, the next attempt is made at the next tick. */
+  /** After a rejection, the retry waits for the next tick. */
   #notBefore = 0;
   /**
-   * Refusals that are answered in the next turn, since a call must return before its answer comes.
+   * Rejections to deliver in the next iteration, since a call must return before its callback runs.
    */
   #rejected: { readonly waiter: Waiter; readonly result: CallResult }[] = [];
 
@@ -75,7 +77,7 @@ export class LeaderQueue {
     }
   }
 
-  /** Answers in the next turn, without queueing anything. */
+  /** Delivers the result in the next loop iteration, without queueing the call. */
   reject(done: (response: CallResult) => void, result: CallResult): void {
     const command = new Uint8Array(0);
     const none = { holder: undefined, batch: undefined, slot: 0, deadline: 0, arrivedAt: 0 };
@@ -85,8 +87,7 @@ export class LeaderQueue {
   }
 
   /**
-   * Queues calls again that another node certainly did not serve; the next attempt is at the next
-   * tick.
+   * Requeues calls that another node certainly did not serve. They are retried at the next tick.
    */
   retry(waiters: readonly Waiter[]): void {
     const { environment, settings } = this.#runtime;
@@ -97,7 +98,7 @@ export class LeaderQueue {
   submit(now: number): void {
     if (this.#rejected.length > 0) this.#settleRejected();
     if (this.#queue.length === 0) return;
-    // Even during a pause: senders rely on their calls being begun in the term of their request.
+    // Even while retries are paused: senders rely on a call starting only in its request's term.
     if (this.#raft.role !== 'leader') this.#returnForwarded();
     if (now < this.#notBefore) return;
     if (this.#raft.role === 'leader') {

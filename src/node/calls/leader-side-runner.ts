@@ -1,4 +1,6 @@
-/** Runs the `LeaderSide` of the state machine while this node leads, and asks it for clients. */
+/**
+ * Runs the state machine's `LeaderSide` while this node leads, and passes clients' queries to it.
+ */
 import { isBytes } from '../../base/index.ts';
 import { levelOf } from '../../raft/index.ts';
 import type { Entry, Raft, Role, Term } from '../../raft/index.ts';
@@ -16,10 +18,10 @@ export interface LeaderSideRunnerOptions {
   readonly stamp: () => number;
   readonly proposals: Proposals;
   readonly reads: Reads;
-  /** Sends the queries again, to the node that leads by then. */
+  /** Retries the queries on whichever node leads by then. */
   readonly retry: (waiters: readonly Waiter[]) => void;
   readonly deadline: () => number;
-  /** Raises the level of a new cluster. Must precede every command of a leadership. */
+  /** Raises the level of a new cluster. Must precede every command of the leader's term. */
   readonly raiseLevel: () => void;
   /** Whether all connected nodes were started with the same configuration. */
   readonly isAgreed: () => boolean;
@@ -38,7 +40,7 @@ export class LeaderSideRunner implements LeaderService {
   readonly #options: LeaderSideRunnerOptions;
   /** Getters, because the state machine rarely asks whether the nodes agree. */
   readonly #cluster: ClusterView;
-  /** The term in which state machine and program were told that this node leads. */
+  /** The term in which the state machine and the program were notified that this node leads. */
   #term: Term | undefined;
   /** The term for which `opening` was called. */
   #opened: Term | undefined;
@@ -88,7 +90,7 @@ export class LeaderSideRunner implements LeaderService {
     if (role !== 'leader') this.stop();
   }
 
-  /** This node leads no longer, or takes part no longer. */
+  /** Called when this node steps down or leaves Raft. */
   stop(): void {
     if (this.#term === undefined) return;
     this.#term = undefined;
@@ -96,12 +98,12 @@ export class LeaderSideRunner implements LeaderService {
     this.#options.onLeadership?.(undefined);
   }
 
-  /** Whether the leader side belongs to the present term. */
+  /** Whether the leader side belongs to the current term. */
   get isActive(): boolean {
     return this.#raft.role === 'leader' && this.#term === this.#raft.term;
   }
 
-  /** How many ms the state machine can wait until it is asked again for what is due. */
+  /** Milliseconds until the state machine's `due` has to be polled again. */
   get restMs(): number {
     const { side, stamp } = this.#options;
     const { nextDueAt = Infinity } = side ?? {};
@@ -109,7 +111,7 @@ export class LeaderSideRunner implements LeaderService {
   }
 
   /**
-   * Proposes what must precede all clients' commands of this leadership: the level of a new
+   * Proposes the entries that must precede all clients' commands in this term: the level of a new
    * cluster, and the commands of `opening`.
    */
   open(): void {
@@ -145,7 +147,7 @@ export class LeaderSideRunner implements LeaderService {
       deadline: deadline(),
       arrivedAt: 0,
     };
-    // It was not accepted (a transfer, no room): the next poll asks for it again.
+    // Not accepted (a transfer, or backpressure): the next poll returns the command again.
     if (proposals.lead([waiter]).length > 0) done();
   }
 
@@ -160,7 +162,7 @@ export class LeaderSideRunner implements LeaderService {
     });
   }
 
-  /** Confirms leadership once for all queries, then asks the leader side. */
+  /** Confirms leadership once for all queries, then runs them on the leader side. */
   lead(waiters: Waiter[]): Waiter[] {
     const { side, reads } = this.#options;
     if (side === undefined) {

@@ -1,13 +1,15 @@
 /**
- * Notes of the leader in the log, beside the commands. They stand in entries without a command: the
- * first of each term, and later ones when a note no longer holds.
+ * Notes are data that the leader writes to the log beside the commands. They are stored in no-op
+ * entries: the first of each term, and later ones when a note is outdated.
  */
 import { levelOf, NO_BYTES } from '../../raft/index.ts';
 import type { Entry, Raft } from '../../raft/index.ts';
 import type { LogNoteKeeper } from '../runtime/contract.ts';
 import { encodeNote, noteIn } from '../runtime/log-note.ts';
 
-/** The first level whose log has notes: release 0.2 takes them for marks of comparisons. */
+/**
+ * The first level whose log has notes: release 0.2 mistakes them for marks of state comparisons.
+ */
 const NOTES_LEVEL = 3;
 /** Two notes of a term are at least this far apart. */
 const LEAST_GAP_MS = 1_000;
@@ -34,7 +36,7 @@ export class LogNotes {
     return true;
   }
 
-  /** The leader notes again what no longer holds. */
+  /** On the leader, appends a new note if the last one is outdated. */
   tick(time: number): void {
     if (this.#keeper === undefined || time < this.#lastTime + LEAST_GAP_MS) return;
     if (!this.#keeper.isOutdated(time)) return;
@@ -43,7 +45,7 @@ export class LogNotes {
   }
 }
 
-/** Returns the data of an entry with a note; none below the level that knows notes. */
+/** Returns the data of an entry with a note; empty below `NOTES_LEVEL`. */
 export function noteAt(
   keeper: LogNoteKeeper,
   { membership }: Pick<Raft, 'membership'>,

@@ -8,28 +8,28 @@ import type { Runtime } from '../runtime/runtime.ts';
 import { settleMeasured, failure } from '../runtime/waiter.ts';
 import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
-/** The log's copy of a command takes the place of the caller's from this length on. */
+/** From this size on, the caller's copy of a command is replaced by the log's, to save memory. */
 const LONG_COMMAND_BYTES = KIB;
 
-/** Commands appended together: consecutive indexes, one term. They are answered from the front. */
+/** Commands appended together: consecutive indexes, one term. They are settled in order. */
 interface Run {
   readonly firstIndex: number;
   readonly term: Term;
   readonly waiters: (Waiter | undefined)[];
   /** When they were appended; see `CallTiming`. */
   readonly takenAt: number;
-  /** How many commands they join beyond one for each entry. */
+  /** How many commands are batched into these entries beyond one per entry. */
   readonly batched: number;
-  /** How many were answered, counted from the front. */
+  /** How many are settled, counted from the first. */
   resolved: number;
 }
 
 /**
- * Decides the outcome of a command, which was appended at an index in a term:
- * - That very entry is applied: the caller gets its result.
+ * Decides the outcome of a command that was appended at an index in a term:
+ * - That same entry is applied: the caller gets its result.
  * - An entry of another term is applied at that index: the command can never be committed. It is
  *   not applied, and may be retried.
- * - The caller's time ends before either happens: the outcome is unknown.
+ * - The caller's deadline passes first: the outcome is unknown.
  */
 export class Proposals {
   readonly #runtime: Runtime;
@@ -57,14 +57,15 @@ export class Proposals {
     this.#clock = runtime.clock;
   }
 
-  /** The number of unanswered commands. */
+  /** The number of commands that await a result. */
   get length(): number {
     return this.#count;
   }
 
   /**
-   * Whether a caller may wait for the result of this entry. A new leader has commands waiting while
-   * it replays its log, and results of large values made that restart a fifth longer.
+   * Whether a caller may be waiting for this entry's result. A new leader has commands pending
+   * while it replays its log, and building unneeded results of large values made a restart a fifth
+   * longer.
    */
   mayAwait(index: LogIndex): boolean {
     return this.#count > 0 && (!this.#inOrder || this.#runs[0]!.firstIndex <= index);
@@ -74,12 +75,12 @@ export class Proposals {
     return this.#bytes;
   }
 
-  /** About how many commands are in the log beyond one for each entry. */
+  /** Roughly how many pending commands are batched into entries beyond one per entry. */
   get batched(): number {
     return this.#runs.reduce((sum, { batched }) => sum + batched, 0);
   }
 
-  /** How many commands were answered since the last call. */
+  /** How many commands were settled since the last call. */
   takeSettled(): number {
     const settled = this.#settled;
     this.#settled = 0;
@@ -87,7 +88,7 @@ export class Proposals {
   }
 
   /**
-   * Appends as many commands as allowed; returns those that wait for room or for a transfer to end.
+   * Appends as many commands as allowed. Returns those that wait for capacity or a transfer's end.
    */
   lead(waiters: Waiter[]): Waiter[] {
     const commands = waiters.map(({ command }) => command);
@@ -118,8 +119,8 @@ export class Proposals {
   }
 
   /**
-   * These entries have been encoded, and have data of their own. So the bytes that callers sent are
-   * released. They may be part of a much larger buffer.
+   * These entries have been encoded, and now own their data. Releases the callers' bytes, which may
+   * be part of a much larger buffer.
    */
   encoded(entries: readonly Entry[]): void {
     if (this.#unwritten.length === 0 || entries.length === 0) return;
@@ -163,7 +164,7 @@ export class Proposals {
   }
 
   /**
-   * A snapshot replaced the log up to `index`: whether these commands were applied cannot be seen.
+   * A snapshot replaced the log up to `index`, so the outcome of commands up to there is unknown.
    */
   skippedThrough(index: LogIndex): void {
     const result = failure('not-leader', 'a snapshot overtook the command', { outcome: 'unknown' });
@@ -209,7 +210,7 @@ export class Proposals {
 
   #resolve(run: Run, term: Term, result: Uint8Array | HoldfastError): void {
     const slot = run.resolved;
-    // The loop in `applied` also visits runs whose last waiter was answered.
+    // The loop in `applied` also visits runs whose last waiter is settled.
     if (slot >= run.waiters.length) return;
     run.resolved += 1;
     this.#clock.applied(run.takenAt, run.firstIndex + slot);

@@ -10,13 +10,13 @@ import type { UnavailableResult } from '../runtime/waiter.ts';
 type ReadingCore = Pick<Raft, 'leader' | 'read' | 'leaseReadIndex'>;
 
 /**
- * Queries that may be slow get so much of each turn, and at least one is answered. Otherwise many
- * that are ready together would delay heartbeats and all other calls.
+ * The time budget per loop iteration for queries that may be slow; at least one runs. Otherwise
+ * many that are ready together would delay heartbeats and all other calls.
  */
 const BUDGET_MS = 10;
 /**
- * Quick queries come first in a turn, for this long. Those that are left share `BUDGET_MS` with the
- * slow ones, or wait for the next turn. A quick query takes about 1 us, but 1 ms for the longest
+ * Quick queries run first in an iteration, for this long. The rest share `BUDGET_MS` with the slow
+ * ones, or wait for the next iteration. A quick query takes about 1 us, but 1 ms for the largest
  * value, so the clock is read after every few of them.
  */
 const QUICK_BUDGET_MS = 5;
@@ -25,8 +25,9 @@ const QUICK_AT_ONCE = 4;
 export type ReadDone = (error: HoldfastError | undefined) => void;
 
 /**
- * `leadership`: for queries to the leader side, which need to know that this node leads. Unlike
- * others they are served while a command is unfinished, since sessions must be renewed meanwhile.
+ * `leadership` is for queries to the leader side, which only need leadership confirmed. Unlike
+ * other reads, they are served while a command is partly applied, since sessions must be renewed
+ * meanwhile.
  */
 type ReadKind = Consistency | 'leadership';
 
@@ -43,7 +44,7 @@ interface Reader {
 /** Readers that share one read index. */
 interface Barrier {
   readonly context: number;
-  /** When it was asked for and when it was confirmed, in ticks of `CallTiming`. */
+  /** When the read index was requested and confirmed, in ticks of `CallTiming`. */
   readonly takenAt: number;
   decidedAt: number;
   /** Undefined until the read index is confirmed. */
@@ -52,10 +53,10 @@ interface Barrier {
 }
 
 /**
- * All linearizable reads of one turn share one ReadIndex (thesis 6.4), on the leader and on
- * followers. Contexts begin at a random number at each start, so that a late confirmation for a
- * read before the restart does not confirm a new one. Raft confirms or refuses every context, and
- * repeats lost requests itself.
+ * All linearizable reads of one loop iteration share one ReadIndex (thesis 6.4), on the leader and
+ * on followers. Contexts begin at a random number at each start, so that a late confirmation for a
+ * read from before the restart does not confirm a new one. Raft confirms or rejects every context,
+ * and resends lost requests itself.
  */
 export class Reads {
   readonly #runtime: Runtime;
@@ -68,11 +69,11 @@ export class Reads {
   #notBefore = 0;
   #count = 0;
   #earliestDeadline = Infinity;
-  /** What is left of the budget in this turn. */
+  /** The remaining time budget of this iteration. */
   #leftMs = BUDGET_MS;
-  /** Quick reads that were served in this turn, whatever they waited for. */
+  /** Quick reads served in this iteration, over all barriers. */
   #quickServed = 0;
-  /** When the quick reads of this turn will have had their time; undefined for the first few. */
+  /** When this iteration's budget for quick reads ends; undefined for the first few. */
   #quickUntil: number | undefined;
   #isQuickOver = false;
   #rejected: { readonly done: ReadDone; readonly error: HoldfastError }[] = [];
@@ -109,8 +110,8 @@ export class Reads {
   }
 
   /**
-   * Starts the reads that came since the last turn. `applied` is undefined while the state cannot
-   * be read.
+   * Starts the reads that arrived since the last iteration. `applied` is undefined while the state
+   * cannot be read.
    */
   submit(now: number, applied: LogIndex | undefined): void {
     this.#leftMs = BUDGET_MS;
@@ -142,7 +143,7 @@ export class Reads {
   #serveCheap(now: number, applied: LogIndex | undefined): void {
     if (this.#queue.every(({ kind }) => kind !== 'local' && kind !== 'lease')) return;
     const { environment, settings } = this.#runtime;
-    // Ticks were counted at the beginning of this turn, so they do not include a stall within it.
+    // Ticks were counted at the start of this iteration, so they do not include a stall within it.
     const isTimely = environment.now() - now < settings.tickMs;
     const isTrusted = isTimely && !this.#mayHaveStoodStill(now);
     const leased = isTrusted ? this.#raft.leaseReadIndex() : undefined;
@@ -157,11 +158,11 @@ export class Reads {
     this.#queue = rest;
     this.#confirm(applied, local);
     this.#confirm(leased, leasing);
-    // Now, because applying may be put off, or take long.
+    // Serve now, because applying may be deferred or take long.
     if (applied !== undefined) this.applied(applied);
   }
 
-  /** For reads that need no answer from a leader. */
+  /** Adds a confirmed barrier, for reads that need no response from a leader. */
   #confirm(index: LogIndex | undefined, readers: Reader[]): void {
     if (readers.length === 0) return;
     const { ticks } = this.#clock;
@@ -170,8 +171,8 @@ export class Reads {
   }
 
   /**
-   * Whether the machine may have stood still, uncounted, since a lease that is valid now began. The
-   * nodes may have elected another leader meanwhile.
+   * Whether the host may have been paused, unnoticed by the tick count, since the current lease
+   * began. The other nodes may have elected a new leader meanwhile.
    */
   #mayHaveStoodStill(now: number): boolean {
     const { environment, settings } = this.#runtime;
@@ -196,7 +197,7 @@ export class Reads {
 
   /**
    * Serves the reads that waited for this index: first quick ones, then all others, each for as
-   * long as their budget lasts. The rest wait for later turns.
+   * long as their budget lasts. The rest wait for later iterations.
    */
   applied(index: LogIndex): void {
     if (this.#barriers.length === 0) return;
@@ -211,7 +212,9 @@ export class Reads {
     this.#runtime.schedule();
   }
 
-  /** `serve` returns the readers that it leaves. Returns the barriers that still have any. */
+  /**
+   * `serve` returns the readers that it did not serve. Returns the barriers that still have any.
+   */
   #serveEach(barriers: Barrier[], serve: (readers: Reader[]) => Reader[]): Barrier[] {
     for (const barrier of barriers) {
       this.#clock.passed(barrier.takenAt, barrier.decidedAt);
@@ -220,7 +223,7 @@ export class Reads {
     return barriers.filter(({ readers }) => readers.length > 0);
   }
 
-  /** Returns the slow ones, and after them the quick ones that would have taken too long. */
+  /** Serves the quick readers. Returns the slow ones, then the quick ones beyond the budget. */
   #serveQuick(readers: Reader[]): Reader[] {
     const slow = readers.filter(({ isQuick }) => !isQuick);
     const quick = slow.length === 0 ? readers : readers.filter(({ isQuick }) => isQuick);
@@ -237,7 +240,7 @@ export class Reads {
     return [...slow, ...this.#unserved(quick, served)];
   }
 
-  /** Returns those for which this turn has no time. */
+  /** Serves readers while the budget lasts, and returns the rest. */
   #serveInTime(readers: Reader[]): Reader[] {
     const { environment } = this.#runtime;
     let served = 0;
@@ -259,7 +262,7 @@ export class Reads {
     return isAll ? [] : readers.slice(served);
   }
 
-  /** Serves those that only need to know that this node led when they arrived. */
+  /** Serves the reads that only need to know that this node led when they arrived. */
   confirmed(): void {
     const served: Reader[] = [];
     for (const barrier of this.#barriers) {
@@ -317,7 +320,7 @@ export class Reads {
     for (const { done, error } of rejected) done(error);
   }
 
-  /** Their queries were carried out as they were answered, so the clock is read after them. */
+  /** The queries ran inside the readers' callbacks, so the clock is read again after them. */
   #measure(completed: readonly Reader[]): void {
     if (completed.length === 0) return;
     this.#runtime.environment.now();

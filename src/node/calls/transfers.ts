@@ -1,4 +1,4 @@
-/** Hands leadership over on request. */
+/** Transfers leadership on request. */
 import { unreachable } from '../../base/index.ts';
 import type { NodeId, Raft, RaftEvent } from '../../raft/index.ts';
 import type { CallResult } from '../runtime/contract.ts';
@@ -13,7 +13,7 @@ export class Transfers implements LeaderService {
   readonly #raft: Raft;
   readonly #unavailable: UnavailableResult;
   #pending: Waiter[] = [];
-  /** The target for which requests wait, since it still applies its log or does not answer. */
+  /** The target for which requests wait, since it is still applying its log or does not respond. */
   #busy: NodeId | undefined;
 
   constructor(raft: Raft, unavailable: UnavailableResult) {
@@ -21,7 +21,7 @@ export class Transfers implements LeaderService {
     this.#unavailable = unavailable;
   }
 
-  /** The answer to a request that could not begin in time. */
+  /** The result of a request that could not start in time. */
   notBegun(): CallResult {
     const busy = this.#busy;
     if (busy === undefined || !this.#raft.isFollowerBehind(busy)) {
@@ -48,7 +48,7 @@ export class Transfers implements LeaderService {
       settleWaiter(waiter, failure('no-quorum', 'no other voter can be reached to take over'));
       return true;
     }
-    // As the leader it would answer nobody until then, and this one still serves.
+    // A target that is behind could serve no client until it has caught up; this leader still can.
     this.#busy = this.#raft.isFollowerBehind(to) ? to : undefined;
     if (this.#busy !== undefined) return false;
     const result = this.#raft.transfer(to);
@@ -74,7 +74,7 @@ export class Transfers implements LeaderService {
   ended(event: Extract<RaftEvent, { type: 'transferEnded' }>): void {
     const pending = this.#pending;
     this.#pending = [];
-    // The target may have been told to campaign, and can still win. Or this leader has stepped
+    // The target may have been asked to campaign, and can still win. Or this leader has stepped
     // down, and another node was elected.
     const text = `${event.to} did not take leadership over in time`;
     const missed = failure('timeout', text, { outcome: 'unknown' });

@@ -1,4 +1,4 @@
-/** Finds the entries in which replicas differ. */
+/** Finds the state entries in which replicas differ. */
 import { createHash } from 'node:crypto';
 import { messageOf } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
@@ -10,7 +10,7 @@ import { bucketsToList, differencesIn } from './differences.ts';
 import { decodeList, decodeSums, type BucketSum } from './entry-hashes.ts';
 import type { EntryQuery, EntryQueries } from './entry-queries.ts';
 
-/** The first level of the releases that answer questions about entries. */
+/** The first level whose releases respond to an `EntryQuery`. */
 const RESPONDS_FROM_LEVEL = 3;
 
 export type Differences = Pick<StateVerification, 'differences' | 'hasMore' | 'note'>;
@@ -21,9 +21,9 @@ export interface Search {
   readonly mark: (text: string) => Promise<void>;
 }
 
-/** The answers of all members, and why some are missing. */
+/** The responses of all members, and why some are missing. */
 interface Responses<T> {
-  /** The log index at which they were given. */
+  /** The log index at which they were computed. */
   index: number;
   readonly found: Map<NodeId, T>;
   readonly problems: Map<NodeId, string>;
@@ -48,7 +48,7 @@ export class DifferenceSearch {
 
   /**
    * Compares the entries of these members. Returns undefined while a member runs a release that
-   * cannot answer. Rejects if the cluster serves no calls.
+   * cannot respond. Rejects if the cluster is unavailable.
    */
   async compare(
     members: readonly NodeId[],
@@ -69,9 +69,8 @@ export class DifferenceSearch {
   }
 
   /**
-   * Names the entries that differ.
-   *
-   * @param members those whose states differ, or some of them
+   * Lists the entries that differ.
+   * @param members the members whose states differ, or some of them
    */
   async run(members: readonly NodeId[], search: Search): Promise<Differences> {
     const older = this.#olderMember();
@@ -97,7 +96,7 @@ export class DifferenceSearch {
     });
   }
 
-  /** Asks for the entries of buckets whose sums differ. */
+  /** Requests the entries of the buckets whose sums differ. */
   async #named(sums: Responses<Sums>, search: Search): Promise<Differences> {
     if (sums.found.size < 2) return { differences: [], note: noteOf(sums) };
     const byMember = new Map(Array.from(sums.found, ([id, { buckets }]) => [id, buckets]));
@@ -115,7 +114,7 @@ export class DifferenceSearch {
     };
   }
 
-  /** A release that takes each question for a mark would hash its whole state for it. */
+  /** Names a member whose release would mistake each query for a mark, and hash its whole state. */
   #olderMember(): string | undefined {
     for (const { id, release } of this.#peers.all()) {
       if (release !== undefined && release.newestLevel >= RESPONDS_FROM_LEVEL) continue;
@@ -125,7 +124,7 @@ export class DifferenceSearch {
     return undefined;
   }
 
-  /** The first question may take half of the time that is left, since another one may follow. */
+  /** The first query may take half of the remaining time, since a second one may follow. */
   async #ask<T>(
     question: EntryQuery,
     members: readonly NodeId[],

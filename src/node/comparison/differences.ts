@@ -1,17 +1,17 @@
-/** Finds the entries in which replicas differ, and says it in words. */
+/** Finds the state entries in which replicas differ, and describes the differences. */
 import type { StateDifference, StateGroup } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import type { StateVerification } from '../runtime/contract.ts';
 import type { BucketSum, ListedEntry } from './entry-hashes.ts';
 
-/** The most differences that are named. */
+/** The most differences that are reported. */
 const MOST_NAMED = 100;
-/** The most that a line of the log names. */
+/** The most differences in one log line. */
 const MOST_LOGGED = 5;
-/** A list of entries gets about this long: a few milliseconds of work. */
+/** The approximate size limit of a list of entries: a few milliseconds of work. */
 const MOST_CHARS = 512 * 1024;
 
-/** The answers of the members that were asked. */
+/** The responses of the queried members. */
 type Responses<T> = ReadonlyMap<NodeId, T>;
 
 /** Buckets in which members differ, as many as may be listed: at least one, if there is any. */
@@ -33,7 +33,7 @@ export function bucketsToList(sums: Responses<ReadonlyMap<number, BucketSum>>): 
   return { buckets, hasMore: buckets.length < differing.length };
 }
 
-/** An entry as each member has it; a member that lacks it is not among them. */
+/** Each member's version of an entry. A member that lacks the entry is absent. */
 type Versions = Map<NodeId, ListedEntry>;
 
 export function differencesIn(lists: Responses<readonly ListedEntry[]>): {
@@ -42,9 +42,11 @@ export function differencesIn(lists: Responses<readonly ListedEntry[]>): {
 } {
   const members = [...lists.keys()].toSorted();
   const found: StateDifference[] = [];
-  /** Properties with an entry that some members lack, which also changes the place of the next. */
+  /**
+   * Properties with an entry that some members lack, which also changes the next entry's position.
+   */
   const isIncomplete = new Set<string>();
-  /** By property, the first entry that follows another one. */
+  /** By property, the first entry whose predecessor differs between members. */
   const moved = new Map<string, Versions>();
   for (const versions of byEntry(lists)) {
     const { property } = entryOf(versions);
@@ -104,7 +106,7 @@ function groupsOf(
   });
 }
 
-/** The members that agree stand together: the largest group first, those without a hash last. */
+/** Groups the members that agree: the largest group first, those without a hash last. */
 function grouped<Id extends string>(
   members: readonly Id[],
   hashAt: (id: Id) => unknown,

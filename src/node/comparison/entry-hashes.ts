@@ -1,13 +1,13 @@
 /**
- * Hashes of the entries of a state, by which replicas find those in which they differ.
+ * Hashes of a state's entries, by which replicas find the entries in which they differ.
  *
  * Each entry belongs to a bucket, which follows from its property and key. The hashes of a bucket
- * are added up, so one more entry changes one sum, wherever it is. Where the order of entries
- * counts, the hash of an entry includes the key of the one before it.
+ * are added up, so an extra entry changes only one sum, whatever its position. Where the order of
+ * entries matters, an entry's hash includes the key of its predecessor.
  */
 import { ByteReader, ByteWriter, type EntryKey, type StateEntry } from '../../base/index.ts';
 
-/** Enough to tell a hundred differences apart among some million entries. */
+/** Enough to separate a hundred differences among a few million entries. */
 const BUCKETS = 16_384;
 /** Hashes have 48 bits, so that sums of two are exact. */
 const HASHES = 2 ** 48;
@@ -18,35 +18,35 @@ const HIGH_FACTOR = 0x85ebca77;
 /** A list shows this much of a value. */
 const MAX_VALUE_CHARS = 16 * 1024;
 
-/** What two replicas compare of an entry. */
+/** The parts of an entry that replicas compare. */
 export interface ListedEntry {
   readonly property: string;
   readonly key?: EntryKey;
   /** The hash of the value. */
   readonly hash: number;
-  /** The hash of the entry before it; 0 where the order does not count. */
+  /** The hash of the preceding entry's name; 0 where order does not matter. */
   readonly before: number;
   /** How many entries of the property precede it. */
   readonly position: number;
-  /** The beginning of the value, if it was asked for. */
+  /** The beginning of the value, if requested. */
   readonly value?: string;
 }
 
-/** What the entries of a bucket come to. */
+/** The totals of a bucket's entries. */
 export interface BucketSum {
   readonly sum: number;
-  /** About how long a list of them would be. */
+  /** The approximate length of a list of these entries. */
   readonly chars: number;
 }
 
 /** Reads the entries of one state in their order. */
 class EntryWalk {
   bucket = 0;
-  /** The hash of the present entry's property and key. */
+  /** The hash of the current entry's property and key. */
   name = 0;
   before = 0;
   position = 0;
-  /** The length of the present key. */
+  /** The length of the current key. */
   keyChars = 0;
   #property: string | undefined;
   #propertyHash = 0;
@@ -101,7 +101,7 @@ export class BucketSums {
   }
 }
 
-/** What an entry takes in a list beside its key and its value. */
+/** An entry's overhead in a list, beyond its key and value. */
 const LISTED_CHARS = 100;
 
 /** @throws MalformedBytesError */
@@ -154,7 +154,7 @@ export function decodeList(bytes: Uint8Array): readonly ListedEntry[] {
 }
 
 /**
- * Detects accidents, as the registry's hashes do: see `registry/hash-tree/tree-hash.ts`. Another
+ * A non-cryptographic hash, like the registry's: see `registry/hash-tree/tree-hash.ts`. Another
  * `seed` gives another hash.
  */
 function hashOf(text: string, seed: number): number {

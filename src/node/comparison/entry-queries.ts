@@ -1,9 +1,9 @@
 /**
- * Asks all members about the entries of their states at one log index.
+ * Queries all members about the entries of their states at one log index.
  *
- * The question is the text of a mark in the log: an entry without a command. So each member answers
- * from the state at the same moment, while commands go on, and keeps nothing between questions.
- * Only the member that asked gets the answers, so its release knows them.
+ * The query is the text of a mark: a no-op entry in the log. So each member responds from the state
+ * at the same index while commands continue, and keeps nothing between queries. Responses go only
+ * to the member that asked, so its release can decode them.
  */
 import { messageOf, type StateEntry } from '../../base/index.ts';
 import type { Entry, NodeId } from '../../raft/index.ts';
@@ -34,11 +34,11 @@ interface Open {
 }
 
 /**
- * The most questions that are answered at a time, since each keeps a copy of the state. A node that
- * was away may meet many at once.
+ * The most queries that run at a time, since each keeps a copy of the state. A node that was down
+ * may find many in its log.
  */
 const MOST_AT_ONCE = 4;
-/** Other work may go on after about this much text: one or two milliseconds. */
+/** Yield to other work after about this much text: one or two milliseconds. */
 const PIECE_CHARS = 64 * 1024;
 
 export class EntryQueries {
@@ -55,7 +55,7 @@ export class EntryQueries {
     this.#send = send;
   }
 
-  /** Resolves to the answers that arrived in time. Rejects if the question could not be asked. */
+  /** Resolves to the responses that arrived in time. Rejects if the mark could not be appended. */
   ask(
     question: EntryQuery,
     { members, timeoutMs, mark }: Asking,
@@ -88,8 +88,8 @@ export class EntryQueries {
   }
 
   /**
-   * To be called with each mark, right after it was applied. Returns whether it is a question; then
-   * it is answered.
+   * Call with each mark right after it was applied. Returns whether the mark is a query, and if so
+   * responds to it.
    */
   applied({ index }: Entry, mark: string): boolean {
     const asked = questionIn(mark);
@@ -119,7 +119,7 @@ export class EntryQueries {
     });
   }
 
-  /** Cuts the state at once, and reads it while commands go on. */
+  /** Captures the state at once, and reads it while commands continue. */
   async #read(question: EntryQuery): Promise<Uint8Array> {
     if (this.#responding === MOST_AT_ONCE) throw new Error(`${MOST_AT_ONCE} others are under way`);
     const entries = this.#stateMachine.entriesToCompare?.();
@@ -154,7 +154,7 @@ export class EntryQueries {
   }
 }
 
-/** The question in a mark. Other marks are random ids. */
+/** Parses the query in a mark. Other marks are random ids. */
 function questionIn(mark: string): Asked | undefined {
   if (!mark.startsWith('{')) return undefined;
   try {

@@ -1,9 +1,9 @@
 /**
  * Compares the states of all replicas at one log index, by the hashes of their snapshots.
  *
- * The leader appends an entry without a command that carries a mark. Each node that applies it
- * takes a snapshot there, and sends the hash to all members. So commands go on meanwhile, and all
- * hashes show the same moment. If some differ, further marks ask for the entries that do.
+ * The leader appends a mark: a no-op entry with an id. Each node that applies it takes a snapshot
+ * there, and sends the hash to all members. So commands continue meanwhile, and all hashes are of
+ * the same index. If some differ, further marks query the entries that differ.
  */
 import { createHash } from 'node:crypto';
 import { HoldfastError, messageOf } from '../../base/index.ts';
@@ -22,7 +22,7 @@ import { EntryQueries } from './entry-queries.ts';
 
 /**
  * The most states that are hashed at a time, since each keeps a copy of the state. A node that was
- * away may meet many marks at once.
+ * down may find many marks in its log.
  */
 const MAX_HASHING = 4;
 
@@ -38,9 +38,9 @@ export interface CompareRequest {
 
 interface Comparison {
   readonly hashes: Map<NodeId, StateHash>;
-  /** From then on, the search does not wait for members that have not answered. */
+  /** After this time, the search does not wait for members that have not responded. */
   readonly patientUntil: number;
-  /** Looks for the entries that differ; does so once. */
+  /** Starts the search for the entries that differ, at most once. */
   readonly search: () => void;
   readonly resolve: (verification: StateVerification) => void;
   readonly reject: (error: HoldfastError) => void;
@@ -174,7 +174,7 @@ export class StateComparisons {
     else this.#searchIfDue(message.mark);
   }
 
-  /** Members that are away take all the time there is, so the search does not wait for them. */
+  /** Disconnected members would use up the whole timeout, so the search does not wait for them. */
   #searchIfDue(mark: string): void {
     const comparison = this.#open.get(mark);
     if (comparison === undefined || !isDiverged(comparison)) return;
@@ -228,7 +228,7 @@ export class StateComparisons {
     });
   }
 
-  /** Takes the snapshot at once, and hashes it while commands go on. */
+  /** Takes the snapshot at once, and hashes it while commands continue. */
   async #hashAt(index: LogIndex): Promise<string> {
     if (this.#hashing === MAX_HASHING) throw new Error(`${MAX_HASHING} others are under way`);
     const version = machineVersionOf(this.#raft.membershipAt(index));

@@ -1,4 +1,4 @@
-/** Gives committed entries to the state machine, in order and each exactly once. */
+/** Passes committed entries to the state machine, in order and each exactly once. */
 import { HoldfastError, invariant, MIB } from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import { decodeMembership } from '../../raft/index.ts';
@@ -14,28 +14,27 @@ import type { Runtime } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 
 /**
- * A turn applies entries for at most this long; then messages and ticks are handled. The clock is
- * read after each entry: a state machine can take milliseconds for one, and a leader that handles
- * no messages for an election timeout is replaced.
+ * A loop iteration applies entries for at most this long; then messages and ticks are handled. The
+ * clock is read after each entry: a state machine can take milliseconds for one, and a leader that
+ * handles no messages for an election timeout is replaced.
  */
 const BUDGET_MS = 10;
 /** The state machine gets at most this many commands at once. */
 const MAX_BATCH = 256;
-/** The state machine may read this many commands ahead: what they change fits into the cache. */
+/**
+ * The state machine may prefetch for this many commands: the data they change fits in the cache.
+ */
 const READ_AHEAD = 64;
 /** With more entries or bytes waiting, no further ones are fetched from the store. */
 const BACKLOG_ENTRIES = 4096;
 const BACKLOG_BYTES = 4 * MIB;
-/**
- * When a restore fails because the store is being reopened, the next attempt follows after this
- * long.
- */
+/** The retry delay of a restore that failed because the store is being reopened. */
 const RESTORE_RETRY_MS = 100;
 
 export interface ApplierHandlers {
   /**
-   * Called for each entry once it is applied. `isLast`: the state shows no later entry, as it does
-   * within a batch.
+   * Called for each entry once it is applied. `isLast` is false if the state already includes later
+   * entries of the same batch.
    */
   applied(entry: Entry, result: Result, isLast: boolean): void;
   /** Whether a caller of this node may wait for the result of this entry. */
@@ -58,15 +57,15 @@ export class Applier {
   #queue: Entry[] = [];
   /** Entries of the queue that are already applied. The next one may be applied in part. */
   #head = 0;
-  /** How many commands the state machine gets at once; follows from how long it needs. */
+  /** How many commands the state machine gets at once; adapts to how long it takes. */
   #batchSize = 1;
   /** The log index up to which the state machine has read commands ahead. */
   #readAheadIndex = 0;
-  /** Bytes of the entries of the queue that are not applied yet. */
+  /** The size of the queued entries that are not applied yet. */
   #queuedBytes = 0;
   #index: LogIndex;
   #time: number;
-  /** The version of the state machine in force. */
+  /** The active version of the state machine. */
   #version: number;
   /** How long the state machine has worked since the start. */
   #workedMs = 0;
@@ -76,7 +75,7 @@ export class Applier {
   #restoreBegunAt = 0;
   /** How much of the snapshot is read, and its size. */
   #restoredBytes = { done: 0, all: 0 };
-  /** The snapshot to restore after the present one. */
+  /** The snapshot to restore after the current one. */
   #restoreNext: SnapshotMeta | undefined;
 
   constructor(
@@ -113,14 +112,14 @@ export class Applier {
   }
 
   /**
-   * Whether the state machine shows the state at `index`. It does not while a snapshot is restored
-   * or a command is unfinished.
+   * Whether the state machine holds exactly the state at `index`. It does not while a snapshot is
+   * being restored or a command is partly applied.
    */
   get isReadable(): boolean {
     return !this.#restoring && !this.#calls.isUnfinished;
   }
 
-  /** How far the restore is that goes on; undefined while none does. */
+  /** The progress of the running restore; undefined if there is none. */
   get restored(): StartupProgress | undefined {
     if (!this.#restoring) return undefined;
     const tookMs = this.#runtime.environment.now() - this.#restoreBegunAt;
@@ -141,7 +140,7 @@ export class Applier {
     return this.#queuedBytes > BACKLOG_BYTES;
   }
 
-  /** Data of the entries that wait here. */
+  /** The size of the queued entries' data. */
   get queuedBytes(): number {
     return this.#queuedBytes;
   }
@@ -157,7 +156,7 @@ export class Applier {
     }
   }
 
-  /** A million entries may wait, so they are copied only when at least half of all is applied. */
+  /** The queue may hold a million entries, so it is copied only once at least half is applied. */
   #dropApplied(): void {
     if (2 * this.#head < this.#queue.length) return;
     this.#queue = this.#queue.slice(this.#head);
@@ -204,7 +203,7 @@ export class Applier {
     this.#index = snapshot.index;
     this.#time = snapshot.time;
     this.#version = notifyVersions(this.#stateMachine, snapshot);
-    // It may be newer than the one that was asked for.
+    // The restored snapshot may be newer than the requested one.
     this.#queue = this.#queue.filter(({ index }) => index > snapshot.index);
     this.#queuedBytes = this.#queue.reduce((sum, { data }) => sum + data.length, 0);
     this.#handlers.restored(snapshot);
@@ -216,21 +215,21 @@ export class Applier {
   }
 
   /**
-   * Applies waiting entries, for at most `BUDGET_MS`. Returns true when some are left for another
-   * turn.
+   * Applies queued entries, for at most `BUDGET_MS`. Returns true when some are left for another
+   * iteration.
    */
   run(): boolean {
     if (!this.hasWork) return false;
     const { environment } = this.#runtime;
     const calls = this.#calls;
-    // After a command that took several turns, reads come before the next one.
+    // After a command that took several iterations, reads run before the next command.
     const isResumed = calls.isUnfinished;
     let now = environment.now();
     const until = now + BUDGET_MS;
     do {
       const begunAt = now;
       const results = calls.isUnfinished ? calls.goOn(this.#queue[this.#head]!) : this.#applyNext();
-      // Read before the callers are answered, which takes time, too.
+      // Read the clock before the callers get their results, which also takes time.
       now = environment.now();
       this.#took(now - begunAt);
       if (results !== undefined) this.#finished(results);
@@ -283,7 +282,10 @@ export class Applier {
     this.#calls.readAhead(next);
   }
 
-  /** An entry at which this node stops does not count as applied, so this comes afterwards. */
+  /**
+   * Advances the applied index only after `apply`, since an entry that stops the node is not
+   * applied.
+   */
   #finished(results: readonly Result[]): void {
     if (results.length === 0) return;
     const first = this.#head;

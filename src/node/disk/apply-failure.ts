@@ -8,10 +8,10 @@ import {
   WrongProgramError,
 } from '../../base/index.ts';
 
-/** Lines of the log are cut, and the token behind the cause has to stay. */
+/** Log lines are truncated, and the skip token that follows the cause must survive. */
 const MAX_CAUSE_CHARS = 1000;
 
-/** Says what `apply` returned in place of bytes, and what it must do. */
+/** Describes what `apply` returned instead of bytes, and the remedy. */
 export function describeResult(result: unknown): string {
   if (isPromise(result)) {
     // A promise that rejects without a listener would end the process.
@@ -24,7 +24,7 @@ export function describeResult(result: unknown): string {
   return `\`apply\` returned ${kindOf(result)}. Return a Uint8Array, which may be empty`;
 }
 
-/** Names a value that should have been bytes. */
+/** Describes a value that should have been bytes. */
 export function kindOf(result: unknown): string {
   if (result === undefined) return 'nothing';
   if (result === null) return 'null';
@@ -32,8 +32,8 @@ export function kindOf(result: unknown): string {
 }
 
 /**
- * The error that stops the node at this entry, which says what to do. `tokens` skip the failing
- * part; undefined when a batch has failed, and any of its entries may be the cause.
+ * The error that stops the node at this entry, with the remedy. `tokens` are the skip tokens for
+ * the failing part; undefined when a batch has failed, and any of its entries may be the cause.
  */
 export function applyFailure(
   index: number,

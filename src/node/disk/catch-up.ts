@@ -1,4 +1,4 @@
-/** What a node has to do before it can answer reads. */
+/** Reports the work that a node has to finish before it can serve reads. */
 import type { LogIndex, Raft } from '../../raft/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Applier } from './applier.ts';
@@ -9,7 +9,7 @@ export class CatchUp {
   readonly #runtime: Runtime;
   readonly #raft: Raft;
   readonly #applier: Applier;
-  /** From where and since when the log in the store is applied. */
+  /** The index and time at which the replay of the stored log began. */
   #from: { readonly index: LogIndex; readonly at: number };
 
   constructor(runtime: Runtime, raft: Raft, applier: Applier) {
@@ -24,13 +24,13 @@ export class CatchUp {
     this.#from = { index: this.#applier.index, at: this.#runtime.environment.now() };
   }
 
-  /** How far the restore is that goes on, in words that follow this node's name. */
+  /** The progress of the running restore, as a phrase to follow this node's name. */
   get restoring(): string | undefined {
     const { restored } = this.#applier;
     return restored && restoreText(restored, this.#raft.inheritedIndex - this.#from.index);
   }
 
-  /** What is left to do, in words that follow this node's name; undefined once all is done. */
+  /** The remaining work, as a phrase to follow this node's name; undefined once all is done. */
   get work(): string | undefined {
     if (this.restoring !== undefined) return this.restoring;
     const progress = this.#replayed;

@@ -17,9 +17,9 @@ const LEADERLESS_TIMEOUTS = 3;
 const OWNER_CHECK_MS = 250;
 
 /**
- * Watches how long writes take. With a hung or failing disk a leader would go on sending
- * heartbeats, but could commit slowly or not at all (hashicorp/raft #503, #614). So a leader whose
- * write takes longer than `slowWriteMs` hands over. Its node does not campaign until its writes
+ * Monitors how long writes take. With a hung or failing disk a leader would keep sending
+ * heartbeats, but commit slowly or not at all (hashicorp/raft #503, #614). So a leader whose write
+ * takes longer than `slowWriteMs` transfers leadership. The node does not campaign until its writes
  * have been fast for a while.
  */
 export class DiskHealth {
@@ -32,7 +32,7 @@ export class DiskHealth {
   #slowAt = -Infinity;
   #ownerCheckedAt = -Infinity;
   #leaderAt: number;
-  /** If the handover has not succeeded by then, leadership is given up without a successor. */
+  /** If the transfer has not succeeded by then, the leader steps down without a successor. */
   #handoverUntil: number | undefined;
   #waitsForSuccessor = false;
 
@@ -50,7 +50,7 @@ export class DiskHealth {
     return this.#reason;
   }
 
-  /** What a slow disk costs while this node may campaign all the same. */
+  /** Describes a disk that is slow, but not too slow for this node to campaign. */
   get slowDisk(): string | undefined {
     if (this.#reason !== undefined) return undefined;
     return this.#pace.trouble(this.#raft.role === 'leader');
@@ -66,13 +66,13 @@ export class DiskHealth {
     const what = error.code === 'disk-full' ? 'the disk is full' : 'the disk fails';
     this.#reason = `${what}: ${error.message}`;
     this.#runtime.environment.log('error', this.#reason);
-    // A handover waits until entries are appended, which a broken disk cannot do.
+    // A transfer waits until entries are appended, which a broken disk cannot do.
     this.#dropLeadership();
   }
 
   /**
-   * A sole voter answers reads without asking another node. After it stood still, another process
-   * may have its store, and newer data.
+   * A sole voter serves reads without contacting another node. After a stall, another process may
+   * own its store and have newer data.
    */
   beforeReads(): void {
     if (this.#soleVoter()) this.#writer.checkOwner();

@@ -1,11 +1,11 @@
-/** Notices a disk that delays every write, long before it is too slow for a leader. */
+/** Detects a disk that delays every write, long before it is too slow for a leader. */
 import type { Runtime } from '../runtime/runtime.ts';
 
-/** A disk is slow if its writes take this share of `slowWriteMs` on average: 100 ms by default. */
+/** A disk is slow if its average write takes this fraction of `slowWriteMs`: 100 ms by default. */
 const SLOW_SHARE = 0.1;
-/** The average counts about this many of the latest writes. */
+/** The moving average covers about this many of the latest writes. */
 const WRITES = 16;
-/** Older writes say nothing about the disk as it is now. */
+/** The average is stale after this long without a write. */
 const STALE_MS = 20_000;
 
 export class DiskLatency {
@@ -32,7 +32,7 @@ export class DiskLatency {
     }
   }
 
-  /** What the disk costs, in one line; undefined while it is quick. */
+  /** Describes the slow disk in one line; undefined while it is fast. */
   trouble(isLeader: boolean): string | undefined {
     const isRecent = this.#runtime.environment.now() - this.#wroteAt <= STALE_MS;
     if (!this.#isSlow || !isRecent) return undefined;

@@ -1,4 +1,4 @@
-/** Writes to the store, one durable write at a time, and sends what waits for them. */
+/** Writes to the store, one durable write at a time, and sends the messages that wait for each. */
 import { backoffMs, HoldfastError, lacksDescriptors, messageOf } from '../../base/index.ts';
 import type { Backoff, ErrorCode } from '../../base/index.ts';
 import { WRITTEN } from '../../log-store/index.ts';
@@ -26,7 +26,7 @@ export interface DiskWriterHandlers {
   /** Everything up to `token` is durable; the last write took `tookMs`. */
   durable(token: PersistToken, tookMs: number): void;
   send(message: Message): void;
-  /** A write failed; the writer keeps trying. */
+  /** A write failed; the writer keeps retrying. */
   failed(error: HoldfastError): void;
   /** The store was reopened and has accepted the write that had failed. */
   recovered(): void;
@@ -44,9 +44,9 @@ interface QueuedWrite {
 }
 
 /**
- * Gives writes to the store in order, one at a time. Writes that queue up meanwhile are merged into
- * one where that changes nothing (group commit). After a failure the queue is kept: the store is
- * reopened, and the same batch is written again, replacing any part of it that was stored.
+ * Passes writes to the store in order, one at a time. Writes that queue up meanwhile are merged
+ * into one where the result is the same (group commit). After a failure the queue is kept: the
+ * store is reopened, and the same batch is written again, replacing any part of it that was stored.
  */
 export class DiskWriter {
   readonly #runtime: Runtime;
@@ -56,7 +56,7 @@ export class DiskWriter {
   #inFlight: QueuedWrite[] = [];
   #startedAt = 0;
   #failure: HoldfastError | undefined;
-  /** What was certainly on the disk before the present write. A store that failed may not know. */
+  /** What was certainly on disk before the current write. A store that failed may not know. */
   #durable: Pick<RecoveredLog, 'lastIndex' | 'metadata'>;
   #retries = 0;
   #reopenFailures = 0;
@@ -80,7 +80,7 @@ export class DiskWriter {
   }
 
   /**
-   * Whether the store still belongs to this process. If not, the node ends: another process may
+   * Whether the store still belongs to this process. If not, the node stops: another process may
    * have acknowledged writes that this one does not know.
    */
   checkOwner(): boolean {
@@ -90,12 +90,15 @@ export class DiskWriter {
     return false;
   }
 
-  /** How long the present write has taken so far; 0 when there is none. */
+  /** How long the current write has taken so far; 0 when there is none. */
   waitedMs(now: number): number {
     return this.#inFlight.length === 0 ? 0 : this.#withoutStalls(now) - this.#startedAt;
   }
 
-  /** While the event loop is blocked, a finished write goes unnoticed. The disk is not at fault. */
+  /**
+   * Leaves out stalls of the event loop: a finished write goes unnoticed then, which is not the
+   * disk's fault.
+   */
   #withoutStalls(now: number): number {
     return now - (this.#runtime.stalls?.totalMs ?? 0);
   }
@@ -135,8 +138,7 @@ export class DiskWriter {
     this.#durable = durableIn(this.#store);
     const writing = this.#store.write(batch);
     const written = (): void => this.#written();
-    // The store has blocked this thread until it was done, so the present turn continues with the
-    // result.
+    // The store wrote synchronously, so the current loop iteration continues with the result.
     if (writing === WRITTEN) this.#runtime.post(written);
     else settle(this.#runtime, writing, written, (error) => this.#writeFailed(error));
   }
@@ -148,7 +150,7 @@ export class DiskWriter {
     this.#failure = undefined;
     this.#retries = 0;
     const tookMs = this.#withoutStalls(this.#runtime.environment.now()) - this.#startedAt;
-    // The disk works while the rest of this turn runs.
+    // Start the next write first, so that the disk works during the rest of this iteration.
     this.#next();
     this.#handlers.durable(done.at(-1)!.request.token, tookMs);
     for (const { messages } of done) for (const message of messages) this.#handlers.send(message);
@@ -156,7 +158,7 @@ export class DiskWriter {
   }
 
   #writeFailed(error: unknown): void {
-    // Opened again, a lost store would only show what its next owner has written.
+    // Do not reopen a lost store: it would only show what its new owner has written.
     if (this.#stopped || !this.checkOwner()) return;
     this.#failure = diskError(error);
     if (this.#failure.code === 'data-in-use') {
@@ -186,7 +188,7 @@ export class DiskWriter {
 
   async #openAnew(): Promise<RecoveredLog> {
     await this.#store.close();
-    // The node was stopped meanwhile, which has closed the store for the last time.
+    // The node was stopped meanwhile, which closed the store for good.
     if (this.#stopped) throw new HoldfastError('stopped', 'the node was stopped');
     return this.#store.open({ newStoreId: this.#runtime.environment.newId() });
   }
@@ -194,7 +196,7 @@ export class DiskWriter {
   #reopenFailed(error: HoldfastError): void {
     if (this.#stopped) return;
     this.#failure = error;
-    // These end by themselves, and then the node goes on.
+    // A shortage of disk space or file descriptors is temporary, so the node keeps retrying.
     const isShortage = error.code === 'disk-full' || lacksDescriptors(error);
     if (!isShortage) this.#reopenFailures += 1;
     const isOver = error.code === 'data-in-use' || this.#reopenFailures >= MAX_REOPEN_FAILURES;
@@ -242,7 +244,7 @@ export class DiskWriter {
   }
 }
 
-/** What the store holds; it must be open, and have no write under way. */
+/** What the store holds. It must be open, with no write in flight. */
 function durableIn(store: LogStore): Pick<RecoveredLog, 'lastIndex' | 'metadata'> {
   return { lastIndex: store.lastIndex(), metadata: store.getMetadata() };
 }
@@ -279,7 +281,7 @@ function merge(writes: readonly QueuedWrite[]): WriteBatch {
   return { metadata, truncateFrom: first.truncateFrom, entries, compactThrough };
 }
 
-/** The same batch in a form that succeeds even if part or all of it is stored already. */
+/** Makes the batch idempotent: it succeeds even if part or all of it is already stored. */
 function asReplacement(batch: WriteBatch): WriteBatch {
   const first = batch.entries?.[0]?.index;
   if (first === undefined) return batch;

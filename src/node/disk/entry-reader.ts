@@ -1,4 +1,4 @@
-/** Reads entries from the store that the core no longer has in memory. */
+/** Reads entries from the store that the Raft core no longer has in memory. */
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import type { FetchRequest, Raft } from '../../raft/index.ts';
@@ -6,7 +6,7 @@ import { settle } from '../runtime/runtime.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
 export interface EntryReaderOptions {
-  /** Whether the state machine has enough entries already. */
+  /** Whether enough entries already wait for the state machine (backpressure). */
   readonly applierBusy: () => boolean;
   /** An entry that must be applied next is damaged: this node cannot continue. */
   readonly lost: (error: HoldfastError) => void;
@@ -19,7 +19,7 @@ export class EntryReader {
   readonly #options: EntryReaderOptions;
   /** Requests that wait until the state machine has applied more. */
   #waiting: FetchRequest[] = [];
-  /** Requests that failed and are repeated at the next tick. */
+  /** Failed requests, to be retried at the next tick. */
   #unreadable: FetchRequest[] = [];
   /** Failed requests that were logged already. */
   readonly #logged = new WeakSet<FetchRequest>();
@@ -44,7 +44,7 @@ export class EntryReader {
     }
   }
 
-  /** Makes the requests that waited for the state machine. */
+  /** Issues the requests that waited for the state machine. */
   resume(): void {
     if (this.#waiting.length === 0) return;
     const waiting = this.#waiting;
@@ -53,7 +53,7 @@ export class EntryReader {
   }
 
   /**
-   * Repeats failed requests. They wait for a tick, because a closed store fails at once: without a
+   * Retries failed requests. They wait for a tick, because a closed store fails at once: without a
    * pause they would keep the thread busy, and the store could never be reopened.
    */
   tick(): void {
@@ -70,8 +70,8 @@ export class EntryReader {
     const { from, through, maxBytes } = request;
     const { environment } = this.#runtime;
     settle(
-      // Stores may read without a pause, and `post` runs a turn at once, which asks for the next
-      // entries: without this pause nothing else would be heard until all of the log is read.
+      // A store may read synchronously, and `post` runs an iteration at once, which requests the
+      // next entries. Without `defer`, no I/O would be handled until the whole log is read.
       { post: (completion) => environment.defer(() => this.#runtime.post(completion)) },
       this.#store.slice(from, through, maxBytes),
       (entries) => this.#raft.entriesFetched(request, entries),
@@ -91,7 +91,7 @@ export class EntryReader {
       this.#options.lost(new HoldfastError(code, text, { cause: error }));
       return;
     }
-    // The core asks only once, so the request is repeated until the store answers.
+    // The Raft core asks only once, so the request is retried until it succeeds.
     if (!this.#logged.has(request)) this.#runtime.environment.log('warn', text);
     this.#logged.add(request);
     this.#unreadable.push(request);

@@ -1,10 +1,10 @@
-/** Knows which part of which entry is being applied, and whether an operator has it skipped. */
+/** Tracks which part of which entry is being applied, and whether `skipEntries` skips it. */
 import type { Entry } from '../../raft/index.ts';
 import type { Environment } from '../runtime/contract.ts';
 import type { EntryParts } from '../runtime/state-machine.ts';
 import { indexInToken, partInToken, tokensOf, WHOLE_COMMAND } from './skip-token.ts';
 
-/** What the skips need to know of the log that is applied. */
+/** What `EntrySkips` needs to know about the log. */
 interface AppliedLog {
   readonly clusterId: () => string;
   /** The last entry that was in the store at the start. */
@@ -14,14 +14,14 @@ interface AppliedLog {
 export class EntrySkips implements EntryParts {
   readonly #environment: Environment;
   readonly #log: AppliedLog;
-  /** The option `skipEntries`, without the tokens that turned out to name nothing. */
+  /** The option `skipEntries`, without the tokens that turned out not to match their entry. */
   readonly #tokens: Set<string>;
   readonly #indexes: ReadonlySet<number>;
-  /** A command resumes after each timer, and its skip is logged once. */
+  /** Tokens already logged. A command resumes after each timer, but its skip is logged once. */
   readonly #logged = new Set<string>();
   #entry: Entry | undefined;
   #part: number | string = WHOLE_COMMAND;
-  /** Set only while an entry that `concerns` these skips is open: checksums take time. */
+  /** Set only while `concerns` is true for the open entry, since checksums take time. */
   #tokenOf: ((part: number | string) => string) | undefined;
 
   constructor(tokens: readonly string[], environment: Environment, log: AppliedLog) {
@@ -31,12 +31,12 @@ export class EntrySkips implements EntryParts {
     this.#indexes = new Set(tokens.map(indexInToken));
   }
 
-  /** Whether an entry must reach the state machine alone: it may be skipped, or it is traced. */
+  /** Whether an entry must be applied outside a batch: it may be skipped, or it is traced. */
   concerns(entry: Entry): boolean {
     return (this.#indexes.size > 0 && this.#indexes.has(entry.index)) || this.#isTraced(entry);
   }
 
-  /** An entry that ends the process leaves no error, so the last debug line has to name it. */
+  /** An entry that crashes the process leaves no error, so the last debug line has to name it. */
   #isTraced({ index }: Entry): boolean {
     return this.#environment.logsDebug === true && index <= this.#log.inheritedIndex();
   }
@@ -70,7 +70,7 @@ export class EntrySkips implements EntryParts {
     return token;
   }
 
-  /** The value of `skipEntries` with which the next start also skips the part that has begun. */
+  /** The value of `skipEntries` with which the next start also skips the current part. */
   withPresentPart(): readonly string[] {
     const token = tokensOf(this.#log.clusterId(), this.#entry!)(this.#part);
     return [...new Set([...this.#tokens, token])];

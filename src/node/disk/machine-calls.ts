@@ -1,4 +1,4 @@
-/** Calls the state machine for committed commands, and makes answers of what it returns. */
+/** Calls the state machine for committed commands, and converts what it returns into results. */
 import {
   HoldfastError,
   isBytes,
@@ -21,8 +21,8 @@ export type Result = Uint8Array | HoldfastError;
 export const NO_RESULT: Uint8Array = new Uint8Array(0);
 
 /**
- * State machines offer different ways to apply commands. Here they all look alike: commands that
- * follow each other go in, and their results come out, at once or after some steps.
+ * One interface over the different apply methods of state machines: it takes consecutive commands,
+ * and returns their results at once or after several steps.
  */
 export class MachineCalls {
   readonly #machine: StateMachine;
@@ -31,11 +31,11 @@ export class MachineCalls {
   /** Whether the machine skips the parts of an entry by itself. */
   readonly #hasParts: boolean;
   #hasLoggedResult = false;
-  /** Until the machine throws. */
+  /** False once `readAhead` has thrown. */
   #mayReadAhead = true;
-  /** What is left of an unfinished command. */
+  /** The remaining steps of a partly applied command. */
   #rest: Iterator<unknown, unknown, undefined> | undefined;
-  /** Commands up to this log index are applied one by one, because the machine refused a batch. */
+  /** Commands up to this log index are applied one by one, because the machine rejected a batch. */
   #oneByOneThrough = 0;
 
   constructor(machine: StateMachine, environment: Environment, skips: EntrySkips) {
@@ -45,13 +45,13 @@ export class MachineCalls {
     this.#hasParts = 'skippedEntries' in machine;
   }
 
-  /** Whether the machine takes this command together with those that follow it. */
+  /** Whether this command may be batched with those that follow it. */
   takesBatch(entry: Entry): boolean {
     if (this.#machine.applyBatch === undefined || entry.type !== 'command') return false;
     return entry.index > this.#oneByOneThrough && !this.#skips.concerns(entry);
   }
 
-  /** Whether a command is applied in part. */
+  /** Whether a command is partly applied. */
   get isUnfinished(): boolean {
     return this.#rest !== undefined;
   }
@@ -73,8 +73,9 @@ export class MachineCalls {
   }
 
   /**
-   * Returns the results, or undefined for a command that takes long: `goOn` does the rest. There
-   * are no results if the machine refuses a batch: none of it is applied, and `takesBatch` changes.
+   * Returns the results, or undefined for a long command, which `goOn` continues. The array is
+   * empty if the machine rejects a batch: none of it is applied, and `takesBatch` returns false for
+   * its entries.
    */
   apply(
     entries: readonly Entry[],
@@ -111,7 +112,7 @@ export class MachineCalls {
     }
   }
 
-  /** Forgets the unfinished command, which holds on to the state that it was changing. */
+  /** Drops the unfinished command, which keeps a reference to the state that it was changing. */
   giveUp(): void {
     this.#rest = undefined;
   }
@@ -141,7 +142,7 @@ export class MachineCalls {
     return new HoldfastError('invalid-command', text, { cause: error });
   }
 
-  /** The replicas have changed their state all the same, so the command may have had effects. */
+  /** Checks that a result is bytes. If not, the outcome is unknown: the state may have changed. */
   #checked({ index }: Entry, result: unknown): Result {
     if (isBytes(result)) return result;
     const text = `${describeResult(result)} (at log index ${index})`;
@@ -152,8 +153,8 @@ export class MachineCalls {
 }
 
 /**
- * Calls the method that suits the command best, of those that the machine has. Returns what it
- * returns: bytes, which may be empty unless the result `isNeeded`, or the rest of the work.
+ * Calls the most suitable apply method that the machine has. Returns its return value: bytes, which
+ * may be empty unless `isNeeded`, or an iterator of the remaining steps.
  */
 export function applyCommand(
   machine: StateMachine,
@@ -166,7 +167,7 @@ export function applyCommand(
   return NO_RESULT;
 }
 
-/** Whether `applyCommand` returned the rest of the work. */
+/** Whether `applyCommand` returned an iterator of the remaining steps. */
 export function isUnfinished(
   applied: unknown,
 ): applied is Iterator<undefined, Uint8Array, undefined> {
@@ -176,7 +177,7 @@ export function isUnfinished(
   );
 }
 
-/** Errors that the other replicas may not have had stop this one. */
+/** An error that the other replicas may not have hit stops this node. */
 function stopsNode(error: unknown): boolean {
   return (
     error instanceof NewerFormatError || error instanceof WrongProgramError || !isRejection(error)

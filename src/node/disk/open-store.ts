@@ -3,12 +3,12 @@ import type { NodeOptions } from '../runtime/contract.ts';
 
 export const OPENS_STORE = 'opens its store, and reads the log in it';
 
-/** Shorter openings are over before anybody asks. */
+/** An opening that takes longer than this is logged, and the node starts listening early. */
 const LONG_OPENING_MS = 300;
 
 /**
- * Opens the store of a node that starts. If that takes long, because the store has to read a large
- * log, probes are answered meanwhile. Clients are not: nobody knows the cluster of this node yet.
+ * Opens the store of a starting node. If that takes long, because the store has to read a large
+ * log, health probes are served meanwhile. Clients are not: the node's cluster is still unknown.
  */
 export async function openStore(options: NodeOptions): Promise<RecoveredLog> {
   const { id, store, transport, environment } = options;

@@ -10,7 +10,7 @@ const BATCH_BYTES = MIB;
 
 /**
  * A node starts from its snapshot, and applies its log only once a leader sends the commit index.
- * Until then its state may be older than one that it has shown before.
+ * Until then its state may be older than one that it served before the restart.
  */
 export class ReplayTarget {
   readonly #runtime: Runtime;

@@ -23,10 +23,10 @@ export interface ReplayedLog {
 }
 
 /**
- * Gives a state machine everything that a stopped node's store holds, to the end of the log, and
- * `notes` what leaders have noted there. Nobody can tell which of the last entries a majority had:
- * they count here, since what is lost otherwise may have been acknowledged. The store is open
- * afterwards. Only a machine that has `skippedEntries` follows `skipEntries`.
+ * Replays a stopped node's store into a state machine, to the end of the log, and passes the
+ * leaders' notes to `notes`. It is unknown which of the last entries were committed: all are
+ * applied, since dropping them could lose acknowledged writes. The store stays open. Only a machine
+ * that has `skippedEntries` honours `skipEntries`.
  */
 export async function replayStore(
   store: LogStore,
@@ -40,7 +40,7 @@ export async function replayStore(
   let at: SnapshotMeta | undefined;
   let version = FIRST_MACHINE_VERSION;
   if (snapshot !== undefined) {
-    // A founding snapshot is empty, and no state machine reads it.
+    // A bootstrap snapshot is empty, and no state machine reads it.
     at = snapshot.index === 0 ? snapshot : await restoreFrom(store, machine, environment);
     version = notifyVersions(machine, at);
   }
@@ -49,7 +49,7 @@ export async function replayStore(
       storeId === newStoreId
         ? 'nothing'
         : 'what `restore` or `recover` has put there: start its node, which begins the new cluster';
-    // An empty store that this call created must not become a node's.
+    // Delete an empty store that this call created, so that no node starts on it.
     if (storeId === newStoreId) await store.close().then(() => store.destroy());
     throw new HoldfastError('configuration-mismatch', `this store holds ${what}`);
   }

@@ -20,8 +20,8 @@ import type { ApplyContext, StateMachine } from '../runtime/state-machine.ts';
 const RESTORE_CHUNK_BYTES = 256 * 1024;
 
 /**
- * Tells the state machine which level the cluster has at this place of the log. Returns the version
- * of the state machine in force there.
+ * Notifies the state machine of the cluster's level at this log position. Returns the state machine
+ * version that is active there.
  */
 export function notifyVersions(machine: StateMachine, at: SnapshotMeta): number {
   const { index, term, time, membership } = at;
@@ -33,7 +33,7 @@ export function notifyVersions(machine: StateMachine, at: SnapshotMeta): number 
 }
 
 /**
- * Restores the state from the store's current snapshot; returns the snapshot's description.
+ * Restores the state from the store's current snapshot, and returns the snapshot's metadata.
  * `onRead` gets the bytes read so far, and the size of the snapshot.
  */
 export async function restoreFrom(
@@ -57,7 +57,7 @@ export async function restoreFrom(
     });
     return reader.meta;
   } catch (error) {
-    // The read error is the cause, whatever error the state machine makes of it.
+    // Prefer the read error: it is the cause, whatever error the state machine throws.
     throw unreadable ?? error;
   } finally {
     await reader.close();
@@ -67,7 +67,7 @@ export async function restoreFrom(
 export function restoreError(error: unknown): HoldfastError {
   if (error instanceof NewerFormatError) return needsNewerRelease(error);
   if (error instanceof WrongProgramError) return error;
-  // An operator who reads `corrupt-data` deletes the store.
+  // Avoid a false `corrupt-data`: an operator who sees it deletes the store.
   const otherwise = comesFromProcess(error) ? 'internal' : 'corrupt-data';
   const code = error instanceof HoldfastError ? error.code : otherwise;
   return new HoldfastError(code, `the snapshot cannot be restored: ${messageOf(error)}`, {
@@ -88,7 +88,7 @@ async function* chunksOf(
     offset += chunk.length;
     yield plainBytes(chunk);
     hooks.read(offset);
-    // Lets a follower answer its leader during a restore.
+    // Lets a follower respond to its leader during a restore.
     await nextTurn(environment);
   }
 }

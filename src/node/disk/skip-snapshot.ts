@@ -1,8 +1,8 @@
 /**
- * Makes a skip permanent: takes a snapshot behind the skipped entry, and drops the log up to it.
+ * Makes a skip permanent: takes a snapshot after the skipped entry, and compacts the log up to it.
  *
  * Until then the skip is pending, and the node connects only to nodes that have its token. So the
- * leader of the present term has the token, and no node without it holds an entry of that term. The
+ * leader of the current term has the token, and no node without it holds an entry of that term. The
  * snapshot waits for such an entry. The log of a node without the token then matches no entry that
  * a leader still has. That node gets the snapshot, and never applies the entry from its own log.
  */
@@ -11,7 +11,7 @@ import type { Raft, SnapshotMeta } from '../../raft/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 import { indexInToken } from './skip-token.ts';
 
-/** A snapshot that failed is requested again after this long. */
+/** A failed snapshot is retried after this long. */
 const RETRY_MS = 5000;
 
 interface SnapshotHooks {
@@ -38,7 +38,7 @@ export class SkipSnapshot {
     this.#pending = options.skipEntries ?? [];
     this.#isRestored = raft.snapshotIndex === 0;
     this.#isReported = this.#pending.length === 0;
-    // The process may have ended between saving the snapshot and dropping the log.
+    // The process may have ended between saving the snapshot and compacting the log.
     this.#dropLog();
   }
 
@@ -53,7 +53,7 @@ export class SkipSnapshot {
     return this.#raft.leader !== undefined && term === this.#raft.term;
   }
 
-  /** Throws if the node was started on a state that has applied an entry which it is to skip. */
+  /** Throws if the node was started on a snapshot that includes an entry which it should skip. */
   restored({ index }: SnapshotMeta): void {
     this.#isRestored = true;
     if (index !== this.#startIndex) return;

@@ -1,7 +1,7 @@
 /**
  * The token by which an operator names one part of one log entry: `INDEX-PART-CHECKSUM`. The
- * checksum covers the cluster, the entry and the part, so a mistyped token or one of another
- * cluster names nothing. Tokens are kept in the state, so their form never changes.
+ * checksum covers the cluster, the entry and the part, so a mistyped token or one from another
+ * cluster matches nothing. Tokens are stored in the state, so their format never changes.
  */
 import { ByteWriter, crc32 } from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';

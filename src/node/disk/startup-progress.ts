@@ -1,16 +1,16 @@
-/** Says how far long work has come that a node does at its start, and when it will be done. */
+/** Formats the progress of long startup work, with an estimate of the remaining time. */
 
-/** Part of a known amount, such as bytes of a snapshot or entries of the log. */
+/** Progress through a known total, such as bytes of a snapshot or entries of the log. */
 export interface StartupProgress {
   readonly done: number;
   readonly all: number;
   readonly tookMs: number;
 }
 
-/** Before that much time has passed and work is done, nobody can tell how long the rest takes. */
+/** The remaining time is estimated only after this much time, and this fraction of the work. */
 const ESTIMATED_AFTER_MS = 500;
 const ESTIMATED_FROM = 0.05;
-/** Fewer log entries take no time worth mentioning. */
+/** Fewer log entries than this are applied too quickly to mention. */
 const MANY_ENTRIES = 20_000;
 
 export function progressText(work: string, { done, all, tookMs }: StartupProgress): string {
@@ -20,7 +20,7 @@ export function progressText(work: string, { done, all, tookMs }: StartupProgres
   return `${text}, about ${Math.ceil(leftMs / 1000)} s left`;
 }
 
-/** How far the restore of a snapshot is, and how many log entries are to be applied after it. */
+/** Describes the progress of a snapshot restore, and how many log entries follow it. */
 export function restoreText(restored: StartupProgress, entries: number): string {
   const text = progressText('restores its state from a snapshot', restored);
   return entries < MANY_ENTRIES ? text : `${text}, then applies ${entries} log entries`;

@@ -19,26 +19,28 @@ import { wholeTimeout } from '../runtime/effective-settings.ts';
 import { versionOf } from '../runtime/machine-version.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
-/** A member, and what it told when it connected; undefined while it is not connected. */
+/**
+ * A member, and the release that it announced in its hello; undefined while it is not connected.
+ */
 export interface Known {
   readonly id: NodeId;
   readonly identity: ReleaseIdentity | undefined;
-  /** It is no member, but may become one at any time. */
+  /** A spare is not a member, but may become one at any time. */
   readonly isSpare?: boolean;
 }
 
 interface ClusterLevelOptions {
   readonly stamp: () => number;
-  /** Whether this node founded or joined its cluster since it was started. */
+  /** Whether this node bootstrapped or joined its cluster since it was started. */
   readonly isNew: boolean;
   /** Undefined without an autopilot. */
   readonly spares: (() => readonly Known[]) | undefined;
 }
 
 /**
- * A level cannot be taken back: from then on the log holds entries that older releases cannot read.
- * So it rises once every member, learners included, has run a release that knows it for a while. If
- * a member was started with `holdLevel`, an operator has to raise it.
+ * A level cannot be rolled back: from then on the log holds entries that older releases cannot
+ * read. So it rises once every member, learners included, has run a release that supports it for a
+ * while. If a member was started with `holdLevel`, an operator has to raise it.
  *
  * A new cluster has no data that an older release could use. Its first leader raises the level at
  * once, before the first command.
@@ -90,7 +92,10 @@ export class ClusterLevel {
     };
   }
 
-  /** Logs a level that was reached. The leader also raises the level once it may rise by itself. */
+  /**
+   * Logs a newly reached level. On the leader, also raises the level once it may rise
+   * automatically.
+   */
   tick(): void {
     const { environment, settings } = this.#runtime;
     const level = levelOf(this.#raft.membership);
@@ -116,13 +121,13 @@ export class ClusterLevel {
   }
 
   /**
-   * The present membership, at the highest level and version that all members know. Throws
+   * The current membership, at the highest level and version that all members support. Throws
    * `membership-refused` with the reason if the level cannot rise.
    */
   target(): MembershipTarget {
     const members = this.members();
     const { newestLevel } = newestOf(members, this.#peers.release);
-    // Otherwise the cluster is at the highest level already, so nothing can prevent it.
+    // A cluster that is already at the highest level needs no check.
     if (levelOf(this.#raft.membership) < newestLevel) throwIfBlocked(this.#obstacle(members));
     return this.#risen(members);
   }
@@ -136,7 +141,7 @@ export class ClusterLevel {
     return machineVersion === undefined ? target : { ...target, machineVersion };
   }
 
-  /** The first election timeout of all members is this leader's. */
+  /** The cluster-wide election timeout starts as this leader's setting. */
   #timeoutAt(level: number): Pick<Membership, 'electionTimeoutMs'> {
     const isNamed = this.#raft.membership.electionTimeoutMs !== undefined;
     if (level < TIMEOUT_LEVEL || isNamed) return {};
@@ -145,14 +150,14 @@ export class ClusterLevel {
 
   /**
    * Throws `membership-refused` when a connected member runs an older release. This is checked
-   * first, because such a member, if it leads, cannot read a request to raise the level and would
-   * not answer.
+   * first, because such a member, if it leads, cannot decode a request to raise the level and would
+   * not respond.
    */
   checkReleases(): void {
     throwIfBlocked(this.#older(this.members()));
   }
 
-  /** The target when something may rise by itself, apart from `levelDelayMs`. */
+  /** The target membership if level or version may rise automatically, ignoring `levelDelayMs`. */
   #ready(): MembershipTarget | undefined {
     const { membership } = this.#raft;
     const { release } = this.#peers;
@@ -194,12 +199,12 @@ export class ClusterLevel {
     return missing(members) ?? this.#older(members) ?? this.#silent(members);
   }
 
-  /** Names a member that may have been replaced by an older one since it was heard. */
+  /** Names a member that may have been downgraded since it was last heard. */
   unreachable(members: readonly Known[]): string | undefined {
     return missing(members) ?? this.#silent(members);
   }
 
-  /** The version of the state machine in force, and why it is not the newest. */
+  /** The active version of the state machine, and why it is not the newest. */
   machineStatus(): MachineVersionStatus | undefined {
     const members = this.members();
     const version = machineVersionOf(this.#raft.membership);
@@ -217,9 +222,9 @@ export class ClusterLevel {
   }
 
   /**
-   * Names a member that is connected but does not answer: a connection can outlast its other end by
-   * many minutes. Only a leader can tell, since all members answer it regularly. The first leader
-   * of a new cluster skips this check, since it has not heard from all members yet.
+   * Names a member that is connected but does not respond: a connection can outlast its other end
+   * by many minutes. Only a leader can detect this, since all members respond to it regularly. The
+   * first leader of a new cluster skips this check, since it has not heard from all members yet.
    */
   #silent(members: readonly Known[]): string | undefined {
     if (!this.leads || this.isUnused()) return undefined;
@@ -257,17 +262,17 @@ function missing(members: readonly Known[]): string | undefined {
   return away && `${away.id} is not connected, and may run an older release`;
 }
 
-/** The highest version of the state machine that all members know. */
+/** The highest version of the state machine that all members support. */
 function commonVersion(members: readonly Known[]): number {
   return Math.min(...members.map(({ identity }) => versionOf(identity)));
 }
 
-/** The highest level that all members know. */
+/** The highest level that all members support. */
 function commonLevel(members: readonly Known[]): number {
   return Math.min(...members.map(({ identity }) => identity?.newestLevel ?? FIRST_LEVEL));
 }
 
-/** The release that knows the highest level. */
+/** The release that supports the highest level. */
 function newestOf(members: readonly Known[], own: ReleaseIdentity): ReleaseIdentity {
   return members.reduce((newest, { identity }) => {
     return identity !== undefined && identity.newestLevel > newest.newestLevel ? identity : newest;

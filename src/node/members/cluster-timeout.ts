@@ -1,4 +1,4 @@
-/** Keeps the cluster's election timeout at what its nodes are started with. */
+/** Makes the cluster's election timeout follow the setting that its nodes are started with. */
 import { majority } from '../../raft/index.ts';
 import type { NodeId, Raft } from '../../raft/index.ts';
 import type { NodeSettings } from '../runtime/settings.ts';
@@ -7,8 +7,8 @@ import type { Runtime } from '../runtime/runtime.ts';
 import type { Peers } from './peers.ts';
 
 /**
- * Leases rest on the election timeout of all voters, so it is part of the membership. To change it,
- * operators restart the nodes with another setting, in any order and as quickly as they like:
+ * Leases depend on the election timeout of all voters, so it is part of the membership. To change
+ * it, operators restart the nodes with another setting, in any order and as quickly as they like:
  *
  *     a 400, b 400, c 400    the cluster has 400
  *     a 900, b 400, c 400    a follows the cluster
@@ -41,7 +41,7 @@ export class ClusterTimeout {
     const { electionTimeoutMs } = this.#raft.membership;
     if (electionTimeoutMs === undefined) return;
     if (electionTimeoutMs !== this.#loggedMs) this.#log(electionTimeoutMs);
-    // If all agree on another one, this node has it, too.
+    // If all nodes agree on a new timeout, it is this leader's own setting too.
     if (electionTimeoutMs === this.#ownMs || this.#raft.role !== 'leader') return;
     if (!this.#isAgreed()) return;
     const { voters, learners, promotable, members } = this.#raft.membership;

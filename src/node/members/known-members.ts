@@ -1,17 +1,16 @@
-/** Whom this node takes for a member when it checks the certificates of its peers. */
+/** Which nodes count as members when this node verifies the certificates of its peers. */
 import { givenUp, memberOf } from '../../raft/index.ts';
 import type { Membership, NodeId } from '../../raft/index.ts';
 import type { MembersOnRecord, PeerIdentity } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 
 /**
- * A node without data learns its cluster's members only from the leader, which it must let in
- * before. Even a founding record that it took over may name none of today's members. So until the
- * membership in its log names its present store, the node also takes these for members:
+ * A node without data learns its cluster's members only from the leader, whose connection it must
+ * accept first. Even an adopted bootstrap record may name none of the current members. So until the
+ * membership in its log names its current store, the node also treats these as members:
  * - the nodes of its own peer list,
  * - the members that it knew before its store was emptied,
- * - the peer whose cluster it joins. That one tells which others there are.
- *
+ * - the peer whose cluster it joins, which announces the other members.
  * From then on only the membership counts: the list may name nodes that were removed.
  */
 export class KnownMembers {
@@ -28,8 +27,8 @@ export class KnownMembers {
   }
 
   /**
-   * Only a peer that tells its members can stand for them. Without one, the members are known by
-   * their certificates alone.
+   * Only a peer that announces its members can vouch for them. Without one, the members are known
+   * by their certificates alone.
    */
   joins({ id, address, members = '' }: PeerIdentity): void {
     if (members !== '' && !this.#assumed.has(id)) this.#assumed.set(id, address);

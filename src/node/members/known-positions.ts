@@ -1,11 +1,11 @@
 /**
- * Remembers how far the store of each peer has been, and notices a store that has gone back: the
- * snapshot of a machine or a file backup was put in place of its data. Such a store has forgotten
- * entries that it acknowledged and votes that it gave. With it, a majority could form that lacks
- * acknowledged writes. Here a leads in term 5:
+ * Remembers the furthest position of each peer's store, and detects a store that was rolled back:
+ * its data were replaced by a VM snapshot or a file backup. Such a store has forgotten entries that
+ * it acknowledged and votes that it cast. With it, a majority could form that lacks acknowledged
+ * writes. Here a leads in term 5:
  *
  *     a   1 2 3 4 5   committed 4 and 5 with c
- *     b   1 2 3       was away
+ *     b   1 2 3       was down
  *     c   1 2 3       was 1 2 3 4 5 before an older copy replaced its data
  *
  * If c took part again and a failed, b would lead with the vote of c, and without 4 and 5.
@@ -14,10 +14,10 @@ import { unreachable } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import type { PeerIdentity, PeerMessage, TransportHandlers } from '../../transport/index.ts';
 
-/** What a store had on disk for certain. */
+/** What a store is known to have had on disk. */
 interface Known {
   readonly storeId: string;
-  /** The process that has shown it. */
+  /** The start id of the process that reported this position. */
   startId: string;
   term: number;
   /** The last entry that the store acknowledged in this term; 0 for none. */
@@ -25,29 +25,28 @@ interface Known {
 }
 
 /**
- * A sound store is never refused:
- *
- * - Its term never falls. Only messages count that leave once the sender's term is durable: votes,
- *   requests for votes, acknowledgements, and the messages of a leader, whose vote for itself was
- *   durable before it was elected. Answers to heartbeats and pre-votes leave earlier.
+ * An intact store is never rejected:
+ * - Its term never decreases. Only messages that are sent once the sender's term is durable count:
+ *   votes, vote requests, acknowledgements, and the messages of a leader, whose vote for itself was
+ *   durable before it was elected. Heartbeat responses and pre-votes are sent earlier.
  * - Within a term, a log never becomes shorter than what it acknowledged to the leader of that
  *   term, since only a conflict with this leader's log truncates it. A later leader may truncate
  *   more, and then the term on disk is a later one, too: both are written at once. A snapshot that
- *   replaces the log reaches further, or leaves the entries behind it in place.
- * - Entries that a leader has sent are not counted for the leader itself: they leave before its own
- *   disk has them.
+ *   replaces the log reaches further, or keeps the entries after it.
+ * - Entries that a leader has sent are not counted for the leader itself: it sends them before its
+ *   own disk has them.
  * - A hello may be read later than messages that were sent after it, on another connection. So a
- *   process is only compared with what earlier processes have shown. They had ended before it
- *   opened the store.
+ *   process is only compared with what earlier processes reported. They had ended before it opened
+ *   the store.
  * - A wiped store has another id.
  *
- * Only the memory of running processes is compared. If all peers that know better have restarted,
- * or cannot be reached, the older store is not noticed.
+ * Positions are kept only in memory. If all peers that saw the newer position have restarted, or
+ * cannot be reached, the older store is not detected.
  */
 export class KnownPositions {
   readonly #known = new Map<NodeId, Known>();
 
-  /** Must be called when the message arrives, before any later hello is judged. */
+  /** Must be called when the message arrives, before any later hello is checked. */
   received(message: PeerMessage, { id, storeId, start }: PeerIdentity): void {
     let index = 0;
     switch (message.type) {
@@ -64,7 +63,7 @@ export class KnownPositions {
       case 'snapshotChunkRequest':
       case 'timeoutNowRequest':
         break;
-      // These may leave before the term of their sender is durable, or have no term.
+      // These may be sent before their sender's term is durable, or have no term.
       case 'heartbeatResponse':
       case 'preVoteRequest':
       case 'preVoteResponse':
@@ -79,7 +78,7 @@ export class KnownPositions {
       default:
         unreachable(message);
     }
-    // Release 0.1.0 does not tell its position.
+    // Release 0.1.0 does not announce its position.
     if (start === undefined) return;
     const { startId } = start;
     const { term } = message;

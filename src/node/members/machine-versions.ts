@@ -1,4 +1,4 @@
-/** Decides which machines within the state machine may come in force, and in which versions. */
+/** Decides which hosted state machines may become active, and in which versions. */
 import type { DroppedMachine, NamedMachineStatus } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { InnerMachines, StateMachine } from '../runtime/state-machine.ts';
@@ -12,20 +12,22 @@ const NO_NAMES: ReadonlySet<string> = new Set();
 const LOOK_MS = 1_000;
 
 /**
- * The rules are those of the cluster's level. Every member, learners included, must have had a
+ * The same rules apply as for the cluster's level. Every member, learners included, must have had a
  * version for a while, because a member without it stops. If a member was started with `holdLevel`,
- * an operator decides. In a new cluster, and in a cluster of one, the machines come before the
- * first command.
+ * an operator decides. In a new cluster, and in a cluster of one, the machines become active before
+ * the first command.
  */
 export class MachineVersions {
   readonly #runtime: Runtime;
   readonly #machine: StateMachine;
   readonly #level: ClusterLevel;
-  /** What all members have, and since when; undefined while this node does not lead. */
+  /**
+   * The versions that all members have, and since when; undefined while this node does not lead.
+   */
   #common: { readonly text: string; readonly sinceMs: number } | undefined;
-  /** What needs no delay: an operator has asked for it, or the cluster is new. */
+  /** The versions that need no delay, because an operator approved them or the cluster is new. */
   #approved = '';
-  /** The versions in force that this process has logged, and the machines that were dropped. */
+  /** The active versions and the dropped machines that this process has logged. */
   #logged: Versions = NONE;
   #loggedDropped: ReadonlySet<string> = new Set();
   readonly #lacksDrop: () => boolean;
@@ -46,7 +48,9 @@ export class MachineVersions {
     this.#level = level;
   }
 
-  /** To be called before the level of a new cluster rises, which is an entry in its log. */
+  /**
+   * Call before the level of a new cluster rises, since that appends an entry and ends `isUnused`.
+   */
   tick(): void {
     if (this.#machine.machines === undefined) return;
     this.#logDropped(this.#machine.machines);
@@ -86,7 +90,7 @@ export class MachineVersions {
     this.#logged = active;
   }
 
-  /** Says so once the program can do without the machine. */
+  /** Logs a dropped machine once the program can be started without it. */
   #logDropped({ dropped, known }: InnerMachines): void {
     if (dropped === this.#loggedDropped || this.#lacksDrop()) return;
     for (const name of dropped) {
@@ -97,12 +101,12 @@ export class MachineVersions {
     this.#loggedDropped = dropped;
   }
 
-  /** What all members have now may come in force without further delay. */
+  /** Lets the versions that all members have now become active without further delay. */
   approve(): void {
     this.#approved = textOf(this.#allHave());
   }
 
-  /** See `ClusterView.machines`. To be called again and again, since it watches the time. */
+  /** See `ClusterView.machines`. Must be polled, since it measures the delay between calls. */
   ready(): Versions {
     const versions = this.#allHave();
     const text = textOf(versions);
@@ -114,7 +118,7 @@ export class MachineVersions {
     return mayRise || text === this.#approved ? versions : NONE;
   }
 
-  /** The machines that all members have, in the highest versions that all know. */
+  /** The machines that all members have, in the highest versions that all support. */
   #allHave(): Versions {
     const members = this.#level.members();
     if (this.#level.unreachable(members) !== undefined) return NONE;

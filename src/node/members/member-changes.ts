@@ -21,7 +21,7 @@ import { settleWaiter, failure } from '../runtime/waiter.ts';
 import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
 const DONE = new Uint8Array(0);
-/** The autopilot would take these changes back. */
+/** The autopilot would undo these changes. */
 const BY_HAND: ReadonlySet<string> = new Set(['add', 'promote', 'demote', 'remove']);
 
 function managedError(): HoldfastError {
@@ -67,7 +67,7 @@ export class MemberChanges implements LeaderService {
     this.#unavailable = unavailable;
   }
 
-  /** Starts the changes that may start now; returns those that wait for the one before. */
+  /** Starts the changes that may start now. Returns those that wait for an earlier change. */
   lead(waiters: Waiter[]): Waiter[] {
     return waiters.filter((waiter) => !this.#begin(waiter));
   }
@@ -105,7 +105,7 @@ export class MemberChanges implements LeaderService {
     return true;
   }
 
-  /** A change that leaves too few reachable voters could never be finished, nor taken back. */
+  /** A change that leaves too few reachable voters could neither finish nor be rolled back. */
   #checkQuorum({ voters }: MembershipTarget): void {
     if (this.#raft.role !== 'leader' || voters.length === 0) return;
     const { membership } = this.#raft;
@@ -117,7 +117,7 @@ export class MemberChanges implements LeaderService {
     throw new HoldfastError('membership-refused', `${text}; ${needed} are needed`);
   }
 
-  /** The voters that answer with the store on record; this leader counts. */
+  /** The voters that respond and run on their recorded store, including this leader. */
   #alive(voters: readonly NodeId[]): NodeId[] {
     const { id, progress, membership } = this.#raft.status();
     const responds = (voter: NodeId): boolean => {
@@ -143,7 +143,7 @@ export class MemberChanges implements LeaderService {
     if (missing.length > 0) reject(`${missing.join(', ')} cannot be reached`);
   }
 
-  /** Only one node that votes, or will vote again, may be without its data. */
+  /** Only one current or future voter at a time may be without its data. */
   #checkAlone(id: NodeId): void {
     const { role, membership } = this.#raft;
     const { learners, promotable } = membership;

@@ -9,10 +9,10 @@ import type { Runtime } from '../runtime/runtime.ts';
 type Announced = Pick<PeerIdentity, 'id' | 'address' | 'storeId'>;
 
 /**
- * When a voter connects with another store than the one on record, it has lost its disk. A first
- * change makes it a learner, a second one records its new store, and it is promoted once it has
- * caught up. A member that was added before it was started gets its store recorded, and a member
- * that has moved its new address.
+ * A voter that connects with a store other than the recorded one has lost its disk. A first change
+ * makes it a learner, a second one records its new store, and it is promoted once it has caught up.
+ * This class also records the store of a member that was added before it was started, and the new
+ * address of a member that has moved.
  */
 export class MemberUpdater {
   readonly #runtime: Runtime;
@@ -29,7 +29,7 @@ export class MemberUpdater {
     this.#stamp = stamp;
   }
 
-  /** Proposes at most one change. A refused change is proposed again at the next tick. */
+  /** Proposes at most one change. A rejected change is proposed again at the next tick. */
   tick(): void {
     if (this.#raft.role !== 'leader') return;
     const { membership } = this.#raft;
@@ -42,7 +42,7 @@ export class MemberUpdater {
     const member = memberOf(membership, seen.id);
     if (member === undefined) return false;
     if (member.storeId === seen.storeId && member.address === seen.address) return false;
-    // It still runs on the store that was given up.
+    // The member still runs on the store that was given up.
     if (member.storeId === givenUp(seen.storeId)) return false;
     const wiped = member.storeId !== '' && member.storeId !== seen.storeId;
     if (!wiped || !membership.voters.includes(seen.id)) return this.#record(membership, seen);
@@ -79,9 +79,9 @@ export class MemberUpdater {
 }
 
 /**
- * Whether this node still has to delete its store: the cluster has stopped counting on that store,
- * because the node is being re-installed. This follows from the node's own log, and the leader
- * may know more.
+ * Whether this node still has to delete its store: the cluster no longer relies on that store,
+ * because the node is being reinstalled. This follows from the node's own log, and the leader may
+ * know more.
  */
 export function isToBeEmptied({
   id,
@@ -90,7 +90,7 @@ export function isToBeEmptied({
 }: Pick<NodeStatus, 'id' | 'storeId' | 'membership'>): boolean {
   const recorded = membership === undefined ? undefined : memberOf(membership, id);
   if (recorded === undefined) return false;
-  // A node that is being filled also reads memberships that name its earlier stores.
+  // A node that is catching up also reads memberships that name its earlier stores.
   const standsDown = recorded.standsDown === true && recorded.storeId === storeId;
   return standsDown || recorded.storeId === givenUp(storeId);
 }

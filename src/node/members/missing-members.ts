@@ -1,16 +1,16 @@
-/** Goes on saying which members are missing, before the next loss stops all writes. */
+/** Warns repeatedly about missing members, before the next failure stops all writes. */
 import { memberAt } from '../../base/index.ts';
 import { isMember, majority, memberOf } from '../../raft/index.ts';
 import type { NodeId, Raft } from '../../raft/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Peers } from './peers.ts';
 
-/** A new leader has not heard of everybody yet. */
+/** A grace period, since a new leader has not heard from every member yet. */
 const NEW_LEADER_MS = 2_000;
-/** A member that is restarted in order is back sooner. */
+/** The first warning waits this long: a graceful restart takes less. */
 const FIRST_WARNING_MS = 10_000;
 const NEXT_WARNING_MS = 600_000;
-/** So many election timeouts without a message are no chance. */
+/** After this many election timeouts without a message, this node counts as unreachable. */
 const UNHEARD_TIMEOUTS = 10;
 const LOOK_MS = 1_000;
 
@@ -24,7 +24,10 @@ export class MissingMembers {
   readonly #raft: Raft;
   readonly #peers: Peers;
   readonly #address: string;
-  /** Nodes that wait for a founding peer are connected, and have nothing to send. */
+  /**
+   * Silence counts from here: nodes that wait for an initial member are connected, but send
+   * nothing.
+   */
   readonly #begunMs: number;
   readonly #absent = new Map<NodeId, Absence>();
   #isUnheard = false;
@@ -39,8 +42,8 @@ export class MissingMembers {
   }
 
   /**
-   * Why this node hears no leader although it reaches the others: they do not reach it. Undefined
-   * while that is not the case.
+   * Explains why this node hears no leader although it reaches its peers: they cannot reach it.
+   * Undefined while that is not the case.
    */
   get fault(): string | undefined {
     if (!this.#isUnheard) return undefined;
@@ -49,11 +52,11 @@ export class MissingMembers {
     return `no member reaches ${where}, though it reaches them: ${remedy}`;
   }
 
-  /** Members that do not answer this leader, in words; undefined when all do. */
+  /** Describes the members that do not respond to this leader; undefined when all do. */
   get missing(): string | undefined {
     if (this.#absent.size === 0) return undefined;
     const now = this.#runtime.environment.now();
-    // A member may have come back since the last look.
+    // A member may have come back since the last check.
     const responds = this.#responsive();
     const long = [...this.#absent].filter(([id, { since }]) => {
       return now >= since + NEW_LEADER_MS && !responds(id);
@@ -76,7 +79,9 @@ export class MissingMembers {
     this.#watchSelf();
   }
 
-  /** This node stops in order, perhaps because its program takes it for a client. */
+  /**
+   * Warns if this node's graceful stop costs the quorum. Its program may mistake it for a client.
+   */
   leaves(): void {
     const { id, environment } = this.#runtime;
     const { voters } = this.#raft.membership;
@@ -113,7 +118,7 @@ export class MissingMembers {
     }
   }
 
-  /** What the cluster can still do without, in words. */
+  /** Describes how many more failures the cluster tolerates. */
   #left(): string {
     const { voters } = this.#raft.membership;
     const present = voters.filter((voter) => !this.#absent.has(voter)).length;
@@ -122,7 +127,10 @@ export class MissingMembers {
     return `${present} of ${voters.length} voters are present, and ${next}`;
   }
 
-  /** Without a leader, every voter that reaches this node asks it for its vote. */
+  /**
+   * Without a leader, every voter that reaches this node asks for its vote, so silence means none
+   * does.
+   */
   #watchSelf(): void {
     const { id, environment, settings } = this.#runtime;
     const { leader, membership } = this.#raft;

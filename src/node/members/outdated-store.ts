@@ -1,19 +1,19 @@
 /**
- * Marks a store as out of date once another node has said so and this node had to stop. Otherwise
- * the store could take part again later, when the nodes that know better have been restarted.
+ * Marks a store as out of date once a peer has reported that and this node had to stop. Otherwise
+ * the store could take part again later, after the peers that detected it have restarted.
  */
 import { HoldfastError } from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import type { Metadata, NodeId } from '../../raft/index.ts';
 
 /**
- * The code of the refusal. `data-in-use`: another process runs on a copy of the store, and
- * acknowledges writes in the name of this member from then on. `corrupt-data`: the store is an
- * older copy of itself.
+ * The code of the peer's rejection. `data-in-use`: another process runs on a copy of the store, and
+ * acknowledges writes as this member from then on. `corrupt-data`: the store is an older copy of
+ * itself.
  */
 export type OutdatedBy = 'data-in-use' | 'corrupt-data';
 
-/** Stored in place of a vote, which every store keeps. No node has such a name. */
+/** Stored as the vote, which every store persists. No node has such an id. */
 const MARKS: Readonly<Record<OutdatedBy, string>> = {
   'data-in-use': 'superseded by another process on a copy of this store',
   'corrupt-data': 'older than what this store had acknowledged',

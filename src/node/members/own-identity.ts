@@ -1,4 +1,4 @@
-/** What this node tells its peers about itself. */
+/** The identity that this node sends to its peers. */
 import { FIRST_LEVEL, HoldfastError, NEWEST_LEVEL, RELEASE } from '../../base/index.ts';
 import { memberOf } from '../../raft/index.ts';
 import type { Membership, NodeId, SnapshotMeta } from '../../raft/index.ts';
@@ -19,7 +19,7 @@ import { bootstrapIndex, type Seed } from '../bootstrap/seed.ts';
 export interface IdentityHooks {
   /** Undefined before this node knows its cluster. */
   readonly membership: () => Membership | undefined;
-  /** The founding record, while the store holds it. */
+  /** The bootstrap record, while the store holds it. */
   readonly bootstrap: () => SnapshotMeta | undefined;
   /**
    * The id of the cluster that this node is joining; '' when it joins none, or has not chosen yet.
@@ -32,10 +32,10 @@ export interface IdentityHooks {
   readonly pendingSkips: () => readonly string[] | undefined;
 }
 
-/** Room for the configuration in a hello, beside everything else. */
+/** The size limit of the configuration in a hello, which also has other fields. */
 const MAX_CONFIGURATION_CHARS = 8 * 1024;
 
-/** Release 0.1.0 does not tell its release. */
+/** Assumed for a peer that announces no release, as 0.1.0 does. */
 export const FIRST_RELEASE: ReleaseIdentity = {
   release: '0.1.0',
   newestLevel: FIRST_LEVEL,

@@ -1,14 +1,11 @@
-/** Whether this node still is a member, and what its clients are told if it is not. */
+/** Tracks whether this node still is a member, and which error its clients get if it is not. */
 import type { ErrorCode } from '../../base/index.ts';
 import { givenUp, isMember, memberOf, NO_TERM } from '../../raft/index.ts';
 import type { Message, NodeId, Raft } from '../../raft/index.ts';
 import type { ForwardResponse } from '../../transport/index.ts';
 
 const REMOVED: ErrorCode = 'removed-node';
-/**
- * The id of the request that a notice answers. No node makes it: the ids of requests are far
- * smaller.
- */
+/** The request id in a removal notice. No request has it: real ids are far smaller. */
 const NOTICE_ID = Number.MAX_SAFE_INTEGER;
 
 /** Why this node cannot serve calls while it knows no leader. */
@@ -18,17 +15,17 @@ export interface MembershipFault {
 }
 
 /**
- * A removed node has to be told. The leader stops sending to it with the very entry that removes
- * it, so its own log ends before that entry. In this example the cluster removes c:
+ * A removed node has to be notified. The leader stops replicating to it with the very entry that
+ * removes it, so its own log ends before that entry. In this example the cluster removes c:
  *
  *     log of a, the leader   7: a,b,c   8: a,b,c and a,b   9: a,b
  *     log of c               7: a,b,c   8: a,b,c and a,b
  *
  * c still counts itself as a voter, and asks a and b for their votes. Each of them finds that its
  * own log goes further than that of c and does not name c any more, and sends c a notice. Entry 9
- * follows only when entry 8 is committed, so no later leader can take the removal back.
+ * follows only when entry 8 is committed, so no later leader can roll the removal back.
  *
- * A notice is an answer to forwarded work under an id that is never used: release 0.1.0 ignores it.
+ * A notice is a `ForwardResponse` with a request id that is never used: release 0.1.0 ignores it.
  */
 export class OwnMembership {
   readonly #raft: Raft;
@@ -51,7 +48,7 @@ export class OwnMembership {
     this.#wasMember ||= memberOf(this.#raft.membership, this.#id)?.storeId === this.#storeId;
   }
 
-  /** A leader sends only to members, so a notice no longer holds. */
+  /** A leader sends only to members, so an earlier notice is obsolete. */
   leaderChanged(leader: NodeId | undefined): void {
     if (leader !== undefined) this.#removedBy = undefined;
   }
@@ -82,13 +79,13 @@ export class OwnMembership {
     };
   }
 
-  /** Receives an answer that matches no request of this node: it may be a notice. */
+  /** Receives a response that matches no request of this node: it may be a notice. */
   received({ requestId, from, result }: ForwardResponse): void {
     if (requestId !== NOTICE_ID || result.type !== 'error' || result.code !== REMOVED) return;
     if (this.#wasMember && this.#raft.leader === undefined) this.#removedBy = from;
   }
 
-  /** Undefined while this node is a member with its present store, as far as it knows. */
+  /** Undefined while this node is a member with its current store, as far as it knows. */
   get fault(): MembershipFault | undefined {
     const member = memberOf(this.#raft.membership, this.#id);
     if (this.#removedBy !== undefined || (member === undefined && this.#wasMember)) {

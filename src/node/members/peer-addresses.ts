@@ -1,4 +1,4 @@
-/** Where this node looks for its peers. */
+/** Chooses the addresses at which this node dials its peers. */
 import { backoffMs, type Backoff } from '../../base/index.ts';
 import { isMember } from '../../raft/index.ts';
 import type { Membership, NodeId } from '../../raft/index.ts';
@@ -8,17 +8,17 @@ import type { Environment } from '../runtime/contract.ts';
 const TRY_BACKOFF: Backoff = { firstMs: 1_000, maxMs: 8_000 };
 
 interface Search {
-  /** How many addresses have been tried in vain. */
+  /** How many addresses have been tried without success. */
   readonly tried: number;
   readonly sinceMs: number;
 }
 
 /**
- * There are up to three addresses for a peer: the one at which it was last seen, the one in this
- * node's peer list, and the one in the membership. Each can be out of date. If all nodes have moved
- * at once, only the lists are right; if a node has moved since the lists were written, only the
- * membership is. So while a peer is not connected, its addresses are tried in turn. What is found
- * there has to prove with its ids that it is the peer.
+ * A peer has up to three addresses: the one at which it was last seen, the one in this node's peer
+ * list, and the one in the membership. Each can be stale. If all nodes have moved at once, only the
+ * lists are right; if a node has moved since the lists were written, only the membership is. So
+ * while a peer is not connected, its addresses are tried round-robin. The node at an address has to
+ * prove with its ids that it is the peer.
  */
 export class PeerAddresses {
   readonly #listed: ReadonlyMap<NodeId, string>;
@@ -32,7 +32,7 @@ export class PeerAddresses {
     this.#environment = environment;
   }
 
-  /** The peer is connected, and has told its address. */
+  /** The peer is connected, and has announced its address. */
   seen(id: NodeId, address: string): void {
     this.#seen.set(id, address);
     this.#searches.delete(id);
@@ -42,7 +42,7 @@ export class PeerAddresses {
     this.#seen.delete(id);
   }
 
-  /** Whether the next address of some peer is due. */
+  /** Returns whether it is time to try the next address of some peer. */
   tick(membership: Membership | undefined, isConnected: (id: NodeId) => boolean): boolean {
     const now = this.#environment.now();
     let isDue = false;
@@ -75,7 +75,7 @@ export class PeerAddresses {
     const knowsMembers = membership !== undefined && membership.clusterId !== '';
     for (const [id, address] of this.#seen) {
       if (addresses.has(id)) continue;
-      // A node that is no member is kept while it is connected: it may be added soon.
+      // A non-member is kept while it is connected: it may be added soon.
       if (!knowsMembers || isMember(membership, id) || isConnected(id)) addresses.set(id, address);
     }
     return addresses;

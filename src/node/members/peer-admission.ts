@@ -68,8 +68,8 @@ export class PeerAdmission {
   }
 
   /**
-   * Why a peer may not take part, or undefined. The transport has compared its id and its cluster
-   * with this node's before: see `refusePeer`.
+   * Returns why a peer may not take part, or undefined. The transport has already compared its id
+   * and its cluster with this node's: see `checkPeer`.
    */
   admit(peer: PeerIdentity): string | undefined {
     const membership = this.#hooks.membership();
@@ -85,8 +85,8 @@ export class PeerAdmission {
   }
 
   /**
-   * Two processes were started with one id. The one that meets itself at the address of another
-   * node is wrong for certain.
+   * Two processes were started with one id. The one that reaches itself at another node's address
+   * is certainly the misconfigured one.
    */
   #namesake(peer: PeerIdentity, membership: Membership | undefined): string {
     const { id, address } = this.#options;
@@ -99,7 +99,7 @@ export class PeerAdmission {
     return text;
   }
 
-  /** Machines made from one image may share a store id, even if the store was empty then. */
+  /** Hosts cloned from one image may share a store id, even if the store was empty then. */
   #cloned({ id }: PeerIdentity, membership: Membership | undefined): string {
     const text = `${id} and ${this.#options.id} run on copies of one store`;
     if (membership === undefined && this.#options.peers.has(id)) {
@@ -108,7 +108,9 @@ export class PeerAdmission {
     return text;
   }
 
-  /** An older release, or older code of the state machine, would part from the other replicas. */
+  /**
+   * An older release, or older code of the state machine, would diverge from the other replicas.
+   */
   #outdated(peer: PeerIdentity, membership: Membership | undefined): string | undefined {
     const level = membership === undefined ? FIRST_LEVEL : levelOf(membership);
     const { release, newestLevel } = peer.release ?? FIRST_RELEASE;
@@ -125,7 +127,7 @@ export class PeerAdmission {
     );
   }
 
-  /** A node that is to found a cluster from a seed joins no other cluster. */
+  /** A node that is to bootstrap a cluster from a seed joins no other cluster. */
   #foreign(peer: PeerIdentity, membership: Membership | undefined): string | undefined {
     const seed = this.#self.seed;
     if (seed === undefined || membership !== undefined || peer.clusterId === '') return undefined;
@@ -133,7 +135,7 @@ export class PeerAdmission {
     const text =
       `${this.#options.id} is to found a cluster from the restored backup ` +
       `${shownDigest(seed.digest)}, but ${peer.id} belongs to another, ${peer.clusterId}`;
-    // A cluster at another address does not prevent the founding.
+    // A cluster at another address does not prevent the bootstrap.
     if (this.#options.peers.get(peer.id) === peer.address) {
       this.#hooks.disagreement(`${text}: stop it, or restore on ${peer.id} too`);
     }
@@ -166,7 +168,7 @@ export class PeerAdmission {
 
   /**
    * Replicas whose state machines are configured differently would silently diverge. If the log
-   * decides the configuration, only founding nodes have to agree.
+   * decides the configuration, only the initial members have to agree.
    */
   #differences(peer: PeerIdentity, membership: Membership | undefined): string | undefined {
     const { id, peers } = this.#options;
@@ -196,13 +198,13 @@ export class PeerAdmission {
   }
 
   /**
-   * Refuses a second node under an id in use: two of them would take turns at being the one that
-   * has lost its disk. The first to connect stays.
+   * Rejects a second node with an id that is in use: the two would alternately count as having lost
+   * their disk. The first to connect stays.
    *
-   * A connection can outlast its process for a while. A leader notices that, because every member
-   * answers it regularly, and lets the new node in; once it has recorded the new store, the
-   * followers do so, too. A follower hears nothing from other followers, and waits until its
-   * transport notices.
+   * A connection can outlast its process for a while. A leader detects that, because every member
+   * responds to it regularly, and admits the new node. Once it has recorded the new store, the
+   * followers admit it too. A follower hears nothing from other followers, and waits until its
+   * transport detects the dead connection.
    */
   #duplicate(peer: PeerIdentity, membership: Membership | undefined): string | undefined {
     const present = this.#hooks.connected(peer.id);

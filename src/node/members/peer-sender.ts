@@ -1,4 +1,4 @@
-/** Sends messages to other nodes, and holds some back for a moment. */
+/** Sends messages to other nodes, and briefly delays some to coalesce them. */
 import type { AppendRequest, HeartbeatRequest, NodeId } from '../../raft/index.ts';
 import type { PeerMessage, Transport } from '../../transport/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -9,12 +9,12 @@ import { RoundTrips } from './round-trips.ts';
 const HOLD_MS = 3;
 
 /**
- * Sends in order, except for two kinds of messages that `mayWait`:
- * - A heartbeat for reads. These need the responses of a majority, and others were asked at once.
- *   So many reads share one message to this follower, and if the others are slow, its response
- *   still comes soon.
- * - The notice of a commit for which nothing on the follower waits. The next append usually carries
- *   it, which saves 15% of the nodes' processor time with one put in flight.
+ * Sends in order, except for two kinds of messages with `mayWait`:
+ * - A heartbeat for reads. Reads need responses from a majority, and enough other followers were
+ *   sent one at once. Many reads then share one message to this follower, and if the others are
+ *   slow, its response still comes soon.
+ * - A new commit index that nothing on the follower waits for. The next append usually carries it,
+ *   which saves 15% of the nodes' CPU time with one put in flight.
  */
 export class PeerSender {
   readonly roundTrips: RoundTrips;
@@ -22,7 +22,7 @@ export class PeerSender {
   readonly #runtime: Pick<Runtime, 'environment' | 'instruments'>;
   readonly #isConnected: (id: NodeId) => boolean;
   readonly #messages: MessageLogger;
-  /** The last message of each kind that waits, by receiver. */
+  /** The latest held message of each kind, by receiver. */
   readonly #heartbeats = new Map<NodeId, HeartbeatRequest>();
   readonly #commits = new Map<NodeId, AppendRequest>();
   #cancelTimer: (() => void) | undefined;
@@ -43,7 +43,8 @@ export class PeerSender {
     if (message.type === 'heartbeatRequest') this.#replace(this.#heartbeats, message);
     else if (message.type === 'appendRequest') this.#replace(this.#commits, message);
     else {
-      // The follower may need the commit for this message: a read index, say, or a handover.
+      // The follower may need the commit index for this message, such as a read index or a
+      // transfer.
       const commit = this.#commits.get(message.to);
       if (commit !== undefined) this.#transmit(commit);
       this.#commits.delete(message.to);
@@ -51,7 +52,7 @@ export class PeerSender {
     }
   }
 
-  /** Sends or holds a message in place of the one that waits, since it says the same and more. */
+  /** Sends or holds a message, and drops the held one, which it supersedes. */
   #replace<M extends HeartbeatRequest | AppendRequest>(held: Map<NodeId, M>, message: M): void {
     if (message.mayWait === true) {
       held.set(message.to, message);

@@ -1,4 +1,4 @@
-/** The other nodes: who is connected, at which address, and whose replies count. */
+/** Tracks the other nodes: which are connected, at which address, and whose responses count. */
 import { givenUp, isMember, majority, memberOf } from '../../raft/index.ts';
 import type { Membership, NodeId } from '../../raft/index.ts';
 import type {
@@ -25,8 +25,8 @@ const REPLIES: ReadonlySet<PeerMessage['type']> = new Set([
 ]);
 
 /**
- * A member that has not answered its leader for this many election timeouts counts as gone, even if
- * its connection is open.
+ * A member that has not responded to its leader for this many election timeouts counts as gone,
+ * even if its connection is open.
  */
 const SILENT_TIMEOUTS = 5;
 
@@ -37,9 +37,9 @@ export class Peers {
   readonly #membership: () => Membership | undefined;
   /** Peers whose handshake was completed and whose connection is open. */
   readonly #connected = new Map<NodeId, PeerIdentity>();
-  /** When each connected peer was last heard from, with its present store. */
+  /** When each connected peer was last heard from, with its current store. */
   readonly #aliveAt = new Map<NodeId, number>();
-  /** The last message of any peer, or when the first of them connected. */
+  /** The time of the last message from any peer, or when the first of them connected. */
   #heardAt: number | undefined = undefined;
   /** Connected peers that have sent messages as the leader. */
   readonly #heard = new Set<NodeId>();
@@ -48,10 +48,10 @@ export class Peers {
   readonly positions: KnownPositions = new KnownPositions();
   readonly #promises = new Map<NodeId, number>();
   readonly #isConnected = (id: NodeId): boolean => this.#connected.has(id);
-  /** The memory that each peer has for the state, as it told when it was last connected. */
+  /** Each peer's memory budget for the state, as announced when it last connected. */
   readonly #budgets = new Map<NodeId, StateBudget>();
   #announced = '';
-  /** The cluster id that peers were told last; undefined before the first time. */
+  /** The cluster id last announced to peers; undefined before the first time. */
   #announcedClusterId: string | undefined;
 
   constructor(options: NodeOptions, self: OwnIdentity, membership: () => Membership | undefined) {
@@ -72,7 +72,7 @@ export class Peers {
 
   /**
    * Whether a node belongs to this node's cluster, so that its messages are accepted. Release 0.1.0
-   * does not tell its peers when it has found its cluster after it connected.
+   * does not notify connected peers when it finds its cluster.
    */
   isOfThisCluster({ clusterId, start }: PeerIdentity): boolean {
     const own = this.#self.clusterId;
@@ -83,7 +83,7 @@ export class Peers {
     return this.#known.onRecord(this.#membership());
   }
 
-  /** This node joins the cluster of a peer that has let it in. */
+  /** This node joins the cluster of a peer that has admitted it. */
   joins(peer: PeerIdentity): void {
     this.#known.joins(peer);
   }
@@ -104,7 +104,7 @@ export class Peers {
       if (ids.length > 0 && ids.filter(present).length < majority(ids.length)) return false;
     }
     return [...this.#connected.values()].every(({ release }) => {
-      // Peers that do not tell theirs were compared when they connected.
+      // Peers that announce no proposed configuration were compared when they connected.
       const theirs = release?.proposedConfiguration;
       return theirs === undefined || theirs === proposedConfiguration;
     });
@@ -119,7 +119,7 @@ export class Peers {
     return Math.max(0, ...this.#promises.values());
   }
 
-  /** The memory for the state of each member that has told it, this node included. */
+  /** The memory budget for the state of each member that has announced one, this node included. */
   *stateBudgets(): Generator<{ readonly id: NodeId; readonly budget: StateBudget }> {
     const { id: own, stateBudget } = this.#options;
     if (stateBudget !== undefined) yield { id: own, budget: stateBudget };
@@ -129,7 +129,7 @@ export class Peers {
     }
   }
 
-  /** Whether a member has not answered a leader for so long that it must be gone. */
+  /** Whether a member has not responded to this leader for so long that it must be gone. */
   isSilent(id: NodeId): boolean {
     const { settings } = this.#options;
     const { electionTimeoutMs = settings.electionTimeoutMs } = this.#membership() ?? {};
@@ -203,12 +203,12 @@ export class Peers {
     return this.#connected.values();
   }
 
-  /** Looks for members that are not connected at another address, if there is one. */
+  /** Dials disconnected members at their next address, if they have another. */
   tick(): void {
     if (this.#addresses.tick(this.#membership(), this.#isConnected)) this.announce();
   }
 
-  /** Tells the transport which nodes to connect to. */
+  /** Gives the transport the addresses of the nodes to connect to. */
   announce(): void {
     this.#announceCluster();
     const addresses = this.#addresses.current(this.#membership(), this.#isConnected);
@@ -258,7 +258,7 @@ export class Peers {
     const membership = this.#membership();
     const recorded = membership && memberOf(membership, id)?.storeId;
     if (recorded === undefined || recorded === '' || recorded === storeId) return true;
-    // The node may not have read yet that its store was given up. It does not vote.
+    // The node may not have learned yet that its store was given up. It does not vote.
     return recorded === givenUp(storeId);
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Keeps the replicated state within the memory of the smallest member. All replicas hold the same
- * state, so a member that runs out of memory would do so again at every start. The leader refuses
+ * state, so a member that runs out of memory would do so again at every start. The leader rejects
  * commands before they enter its log. It can only estimate their growth, so the state machine also
  * gets the limit through the log, and enforces it as it applies each command.
  */
@@ -13,15 +13,19 @@ import type { StateMachine } from '../runtime/state-machine.ts';
 import { settleWaiter } from '../runtime/waiter.ts';
 import type { Waiter } from '../runtime/waiter.ts';
 
-/** From this share of the limit on, the node warns. */
+/** The node warns from this fraction of the limit on. */
 const WARN_SHARE = 0.8;
-/** Below this share it has recovered. */
+/** Below this fraction it has recovered. */
 const CALM_SHARE = 0.75;
-/** What a command that waits in the log takes beside its bytes, about; its client included. */
+/**
+ * The approximate memory overhead of an unapplied command beyond its bytes, including its client's.
+ */
 const COMMAND_BYTES = 1_500;
-/** The log holds the bytes of such a command, and so does a client in this process. */
+/** Copies of an unapplied command's bytes: one in the log, one in a client in this process. */
 const COPIES = 2;
-/** The smallest operation of a transaction adds so many times its own length at most. */
+/**
+ * The smallest operation of a transaction grows the state by at most this many times its length.
+ */
 const MAX_GROWTH_FACTOR = 64;
 
 interface Limit {
@@ -53,7 +57,10 @@ export class StateCapacity {
     this.#limit = this.#smallest();
   }
 
-  /** Use and limit of the memory that is nearest to its limit; undefined when there is no limit. */
+  /**
+   * Usage and limit of the budget, heap or total, that is closer to full; undefined without a
+   * limit.
+   */
   status(): StateCapacityStatus | undefined {
     const { memory } = this.#machine;
     const limit = this.#limit;
@@ -66,18 +73,18 @@ export class StateCapacity {
       : { usedBytes: totalBytes, limitBytes: limit.totalBytes, smallest: limit.totalOf };
   }
 
-  /** What the smallest member has; undefined when no member has a limit. */
+  /** The smallest member's budget; undefined when no member has a limit. */
   get limit(): Pick<Limit, 'heapBytes' | 'totalBytes'> | undefined {
     return this.#limit;
   }
 
-  /** Use divided by limit; 0 when there is no limit. */
+  /** Usage divided by limit; 0 when there is no limit. */
   get share(): number {
     const status = this.status();
     return status === undefined ? 0 : status.usedBytes / status.limitBytes;
   }
 
-  /** Members come and go, and can have been restarted with other memory. */
+  /** Recomputes the limit, since members come and go, or restart with another budget. */
   tick(): void {
     this.#limit = this.#smallest();
     const { share } = this;
@@ -91,7 +98,7 @@ export class StateCapacity {
     }
   }
 
-  /** Returns the commands that there is room for; answers the others with `state-full`. */
+  /** Returns the commands that fit, and fails the others with `state-full`. */
   admit(waiters: Waiter[]): Waiter[] {
     const status = this.status();
     const side = this.#machine.leaderSide;

@@ -1,9 +1,11 @@
-/** A leader whose state is suspect hands over to a voter whose state is not. */
+/** A leader whose state is suspect transfers leadership to a voter whose state is not. */
 import type { LogIndex, Raft } from '../../raft/index.ts';
 import type { ReliefMessage } from '../../transport/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
-/** A handover that fails holds up commands for one election timeout. The next waits for so many. */
+/**
+ * A failed transfer delays commands for one election timeout, so a retry waits this many timeouts.
+ */
 const RETRY_TIMEOUTS = 30;
 
 export interface HandoverHooks {
@@ -15,15 +17,15 @@ export interface HandoverHooks {
 }
 
 /**
- * The leader asks all voters once in each election timeout, and leads on until one offers to take
- * over. A suspect node never offers, so leadership does not return to it this way, and it stays
- * where it is if all voters are suspect.
+ * The leader asks all voters once per election timeout, and keeps leading until one offers to take
+ * over. A suspect node never offers, so leadership does not return to it this way, and does not
+ * move if all voters are suspect.
  */
 export class SuspectHandover {
   readonly #runtime: Runtime;
   readonly #raft: Raft;
   readonly #hooks: HandoverHooks;
-  /** What this leader had applied when it first asked. Undefined while it needs no relief. */
+  /** This leader's applied index when it first asked. Undefined unless it leads and is suspect. */
   #index: LogIndex | undefined;
   #askAt = -Infinity;
 

@@ -15,11 +15,16 @@ interface Situation {
   readonly peers: Peers;
   readonly missingMembers: MissingMembers;
   readonly ownMembership: OwnMembership;
-  /** What this node has to do before it can answer, in words that follow its name. */
+  /**
+   * The work that this node must finish before it can serve calls, as a phrase to follow its name.
+   */
   readonly work: string | undefined;
 }
 
-/** The cause: this node is no member, it reaches no majority, or the leader is slow. */
+/**
+ * Returns an error with the cause: this node is not a member, it has no quorum, or the leader is
+ * slow.
+ */
 export function unavailableResult(
   { id, raft, peers, missingMembers, ownMembership, work }: Situation,
   outcome: Outcome,

@@ -1,7 +1,7 @@
 import type { Histogram } from '../../metrics/index.ts';
 
 const TICKS_PER_MS = 100;
-/** Turns whose commits are remembered. */
+/** How many of the latest commits are remembered. */
 const MARKS = 1024;
 
 /**
@@ -15,33 +15,33 @@ const MARKS = 1024;
 export interface CallStages {
   /** Undefined while the call waits in the queue of this node. */
   readonly takenAt: number | undefined;
-  /** Undefined while it is not decided, and for work that another node does. */
+  /** Undefined while the call is not decided, and for a forwarded call. */
   readonly decidedAt: number | undefined;
   readonly doneAt: number;
 }
 
 /**
- * Times the calls of a node without reading the clock for them: the node reads it for each call
- * that it takes and after each entry that it applies, and this object keeps the last reading.
+ * Times a node's calls without extra clock reads: the node already reads the clock for each call
+ * that it accepts and after each entry that it applies, and this object keeps the last reading.
  *
- * Times are counted in ticks of 1/100 ms as 32-bit numbers, which start again after 11 hours. V8
- * stores such numbers in an object without allocating memory, unlike fractions.
+ * Times are 32-bit counts of ticks of 1/100 ms, which wrap around after 11 hours. V8 stores such
+ * numbers in an object without allocating memory, unlike fractions.
  */
 export class CallTiming {
   /** The last reading. */
   ticks = 0;
-  /** The stages of the calls that are being answered now. */
+  /** The stages of the calls that are being settled now. */
   #takenAt: number | undefined = undefined;
   #decidedAt: number | undefined = undefined;
   #doneAt = 0;
-  /** The log index that was applied for them; 0 for reads. */
+  /** The log index that was applied for these calls; 0 for reads. */
   #index = 0;
-  /** A ring of commits: the last index of each, and when it was committed. */
+  /** A ring buffer of commits: the last index of each, and when it was committed. */
   readonly #committed = new Float64Array(MARKS);
   readonly #committedAt = new Int32Array(MARKS);
   #marks = 0;
 
-  /** Notes a reading of the clock. */
+  /** Records a reading of the clock. */
   read(nowMs: number): number {
     this.ticks = (nowMs * TICKS_PER_MS) | 0;
     return nowMs;
@@ -54,14 +54,14 @@ export class CallTiming {
     this.#committedAt[slot] = this.ticks;
   }
 
-  /** The commands answered from now on were taken at that time, and `index` was applied. */
+  /** The commands settled from now on were taken at `takenAt`, and applied at `index`. */
   applied(takenAt: number, index: number): void {
     this.#takenAt = takenAt;
     this.#doneAt = this.ticks;
     this.#index = index;
   }
 
-  /** The calls answered from now on passed these stages. */
+  /** The calls settled from now on passed these stages. */
   passed(takenAt: number, decidedAt: number | undefined): void {
     this.#takenAt = takenAt;
     this.#decidedAt = decidedAt;
@@ -69,14 +69,14 @@ export class CallTiming {
     this.#index = 0;
   }
 
-  /** The calls answered from now on never left the queue. */
+  /** The calls settled from now on never left the queue. */
   reset(): void {
     this.#takenAt = undefined;
     this.#decidedAt = undefined;
     this.#index = 0;
   }
 
-  /** The stages of the call that is being answered. Valid until its answer was given. */
+  /** The stages of the call that is being settled. Valid only during its callback. */
   stages(): CallStages {
     const decidedAt = this.#index > 0 ? this.#commitOf(this.#index) : this.#decidedAt;
     const doneAt = this.#takenAt === undefined ? this.ticks : this.#doneAt;
@@ -94,14 +94,14 @@ export class CallTiming {
   }
 
   /**
-   * Adds the time since `begunAt`, a value of `ticks`, for so many calls. 0 stands for a call not
-   * to be measured.
+   * Records the time since `begunAt`, a value of `ticks`, for `calls` calls. A `begunAt` of 0 means
+   * that the call is not measured.
    */
   measure(histogram: Histogram, begunAt: number, calls?: number): void {
     if (begunAt !== 0) histogram.observe(this.msBetween(begunAt, this.ticks) / 1000, calls);
   }
 
-  /** The oldest commit that is remembered and contains the index. */
+  /** The time of the oldest remembered commit that includes the index. */
   #commitOf(index: number): number {
     for (let mark = Math.max(0, this.#marks - MARKS); mark < this.#marks; mark++) {
       if (this.#committed[mark % MARKS]! >= index) return this.#committedAt[mark % MARKS]!;

@@ -6,12 +6,12 @@ import type { LogIndex, Raft, Term } from '../../raft/index.ts';
  * while none does:
  *
  *     a leads    put at 0 s ............ 7 s   the last heartbeat that b hears
- *     nobody leads                       7 s
+ *     no leader                          7 s
  *     b leads    its first entry has     7 s   and not 0 s, the time of the entry before
  *
- * So followers count, too: from when they got the last entry of their log until they last heard the
- * leader. The entry is older than that, so no follower counts more than the time that has passed
- * since, and no key ends early by it.
+ * So followers count time, too: from when they got the last entry of their log until they last
+ * heard the leader. The entry was stamped before they got it, so no follower counts more than the
+ * time that has really passed, and no key expires early.
  */
 export class ClusterClock {
   readonly #raft: Raft;
@@ -26,8 +26,8 @@ export class ClusterClock {
   #lastTerm: Term | undefined;
 
   /**
-   * @param longestMs returns the longest time between two calls that counts: after a longer one,
-   *   the node stood still, or its clock has leapt, and another node may have led
+   * @param longestMs returns the longest interval between two calls that is counted. A longer one
+   * means that the node stalled or its clock jumped, and another node may have led.
    */
   constructor(raft: Raft, now: () => number, longestMs: () => number) {
     this.#raft = raft;
@@ -35,7 +35,7 @@ export class ClusterClock {
     this.#longestMs = longestMs;
   }
 
-  /** Whole ms. Only a leader calls this, at least with every tick. */
+  /** Returns cluster time in whole ms. Only a leader calls this, at least once per tick. */
   stamp(): number {
     const { term, lastTime } = this.#raft;
     this.#count(this.#ledTerm === term ? undefined : lastTime);
@@ -43,7 +43,7 @@ export class ClusterClock {
     return Math.floor(this.#time);
   }
 
-  /** This node has handled a message of the present leader. */
+  /** This node has handled a message from the current leader. */
   heardLeader(): void {
     const { lastIndex, lastTime } = this.#raft;
     const lastTerm = this.#raft.termAt(lastIndex);
@@ -53,7 +53,7 @@ export class ClusterClock {
     this.#lastTerm = lastTerm;
   }
 
-  /** Adds the time since the last call, or begins anew at `from`. */
+  /** Adds the time since the last call, or restarts at `from`. */
   #count(from: number | undefined): void {
     const now = this.#now();
     this.#time = from ?? this.#time + Math.min(now - this.#countedAt, this.#longestMs());

@@ -1,6 +1,6 @@
 /**
- * Tells subscribers of `node:diagnostics_channel` how far a command has come on this node. Without
- * a subscriber each of these functions costs one comparison.
+ * Publishes a command's progress on this node to `node:diagnostics_channel`. Without a subscriber
+ * each of these functions costs one comparison.
  */
 import { channel } from 'node:diagnostics_channel';
 import { publishGuarded } from '../../system/index.ts';
@@ -16,7 +16,7 @@ export interface CommandEvent {
   readonly node: string;
   /** The command as it was proposed: the same bytes in all events, also on other nodes. */
   readonly command: Uint8Array;
-  /** Its place in the log, which it may share with others; absent before it has one. */
+  /** The command's log index, which batched commands share; absent before it is appended. */
   readonly index?: number;
   readonly term?: number;
 }
@@ -27,7 +27,7 @@ const committed = channel('holdfast:command:committed');
 
 type Publisher = Pick<Runtime, 'id' | 'joinedIn' | 'sentAs'>;
 
-/** The commands that one entry of the log holds. */
+/** The commands in one log entry. */
 function partsOf({ joinedIn, sentAs }: Publisher, command: Uint8Array): readonly Uint8Array[] {
   return joinedIn?.(command) ?? [sentAs?.(command) ?? command];
 }

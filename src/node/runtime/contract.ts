@@ -1,7 +1,4 @@
-/**
- * The interface of a node, and everything it takes from outside, so that a simulation can provide
- * it.
- */
+/** The interface of a node, and all its dependencies, so that a simulation can provide them. */
 import type {
   Consistency,
   HoldfastError,
@@ -27,13 +24,13 @@ export interface Environment {
    */
   now(): number;
   /**
-   * When the machine may last have stood still without a clock that counted it, in ms of `now`. No
-   * lease from before then is trusted. Absent: never.
+   * The last time, in ms of `now`, at which the host may have been paused without the clock
+   * counting it. No lease from before then is trusted. Absent: never.
    */
   leaptAt?(): number;
   /**
-   * Ms since 1970. Used for the ends of logins, and for log indexes that must grow between clusters
-   * restored from the same backup. Absent: the backup alone decides about these indexes.
+   * Ms since 1970. Used for the expiry of logins, and for log indexes that must grow between
+   * clusters restored from the same backup. Absent: these indexes follow from the backup alone.
    */
   date?(): number;
   /** Calls `callback` once, not before `delayMs` has passed; returns a function that cancels it. */
@@ -44,22 +41,23 @@ export interface Environment {
    */
   defer(callback: () => void): void;
   /**
-   * Whether a command that is applied in steps has to pause now, although its turn has time left.
-   * For simulations, whose clock stands still within a turn. Absent: never.
+   * Whether a command that is applied in steps has to yield now, although the loop iteration has
+   * time left. For simulations, whose clock does not advance within an iteration. Absent: never.
    */
   endsTurn?(): boolean;
   /** Uniform in [0, 1). */
   random(): number;
-  /** A new id that cannot be guessed, such as that of a store. */
+  /** A new unguessable id, such as a store id. */
   newId(): string;
   /**
-   * Whether lines of level `debug` are read now. Absent: they are not. The node then spares the
-   * work of writing them.
+   * Whether lines of level `debug` are logged now. If false or absent, the node saves the work of
+   * formatting them.
    */
   readonly logsDebug?: boolean;
   /**
-   * `isRoutine` marks a warning that a healthy cluster also has, as when its nodes start and stop.
-   * A program without a log is spared those: another warning follows if the trouble lasts.
+   * `isRoutine` marks a warning that also occurs in a healthy cluster, as when its nodes start and
+   * stop. A program without the option `log` does not print these: another warning follows if the
+   * problem lasts.
    */
   log(level: LogLevel, line: string, isRoutine?: boolean): void;
 }
@@ -71,28 +69,28 @@ export interface JoinedCluster {
 }
 
 /**
- * Writes and reads notes that leaders put into the log. From the third level on, the first entry of
- * each term has one. Another follows when it no longer holds.
+ * Writes and reads the notes that leaders put into the log. From level 3 on, the first entry of
+ * each term has one. Another follows when it is outdated.
  */
 export interface LogNoteKeeper {
-  /** Returns the note for an entry of this cluster time, which holds from there on. */
+  /** Returns the note for an entry of this cluster time. The note is valid from that entry on. */
   write(time: number): Uint8Array;
-  /** Whether the last note no longer holds at this cluster time. */
+  /** Whether the last note is outdated at this cluster time. */
   isOutdated(time: number): boolean;
   /**
-   * Called when an entry with a note is applied: at the same place of the log on every replica, and
-   * before a snapshot is taken there.
+   * Called when an entry with a note is applied: at the same log index on every replica, and before
+   * a snapshot is taken there.
    */
   read(note: Uint8Array, time: number, index: number): void;
 }
 
 export interface NodeOptions {
   readonly id: NodeId;
-  /** Both ends of every connection must have the same. */
+  /** Both ends of every connection must have the same cluster name. */
   readonly clusterName: string;
   /** Where other nodes reach this one. */
   readonly address: string;
-  /** Founding members with addresses, this node included; empty to join a cluster that exists. */
+  /** The initial members with addresses, this node included; empty to join an existing cluster. */
   readonly peers: ReadonlyMap<NodeId, string>;
   /** The cluster to join, if it is known: the node then joins no other. */
   readonly joins?: JoinedCluster | undefined;
@@ -105,13 +103,13 @@ export interface NodeOptions {
   readonly settings: NodeSettings;
   /** The memory that this node has for the state; absent: it does not limit the state. */
   readonly stateBudget?: StateBudget | undefined;
-  /** While this node leads, the membership follows the replicas that offer themselves. */
+  /** While this node leads, the membership follows the replicas that send offers to join. */
   readonly autopilot?: { readonly voters: number } | undefined;
   /** Keeps the cluster at its level until an operator raises it. */
   readonly holdLevel?: boolean;
   /** The tokens of the parts of log entries that are not applied: see `EntrySkips`. */
   readonly skipEntries?: readonly string[];
-  /** The highest level that this node knows: for tests of clusters with two releases. */
+  /** The highest level that this node supports: for tests of clusters with two releases. */
   readonly newestLevel?: number;
   /**
    * Called after each batch of applied entries and after a restore, so that watches can be served.
@@ -125,21 +123,27 @@ export interface NodeOptions {
   /** This node now knows another leader, or none: see `status()`. */
   readonly onLeaderChanged?: () => void;
   /**
-   * This node leads the given term, and has applied everything that was committed before; or, with
-   * undefined, it leads no longer.
+   * Called with the term once this node leads and has applied everything that was committed before,
+   * and with undefined when it no longer leads.
    */
   readonly onLeadership?: ((term: number | undefined) => void) | undefined;
   /** The node cannot continue (broken invariant, failed restore) and has stopped itself. */
   readonly onFatal?: (error: HoldfastError) => void;
 }
 
-/** What a replica needs of its node. */
+/** The calls that a replica makes to its node. */
 export interface AutopilotCalls {
-  /** Takes an offer of this cluster, or of none. Returns undefined unless this node leads. */
+  /**
+   * Handles an offer from a replica of this cluster, or of none. Returns undefined unless this node
+   * leads.
+   */
   place(offer: Offer): Placement | undefined;
   /** All replicas; undefined unless this node leads. */
   replicas(): readonly ReplicaSummary[] | undefined;
-  /** A replica of this cluster was found at this address, which the membership may not have. */
+  /**
+   * Reports that a replica of this cluster was found at this address, which the membership may
+   * lack.
+   */
   peerAt(id: string, address: string): void;
 }
 
@@ -151,20 +155,21 @@ export interface CallOptions {
   readonly timeoutMs?: number;
 }
 
-/** Holds the bytes of a command while its answer is awaited. */
+/** Holds the bytes of a command while its result is pending. */
 export interface CommandHolder {
   command: Uint8Array;
 }
 
 export interface ProposeOptions extends CallOptions {
-  /** Once the log has a long command, this gets the log's bytes, so that there are no others. */
+  /**
+   * Once a large command is in the log, the holder gets the log's bytes, so that no second copy
+   * stays.
+   */
   readonly holder?: CommandHolder;
 }
 
 export interface ReadOptions extends CallOptions {
-  /**
-   * The query mostly takes a few microseconds, so it is answered before slower ones. Absent: false.
-   */
+  /** The query usually takes a few microseconds, so it runs before slower ones. Absent: false. */
   readonly isQuick?: boolean;
 }
 
@@ -172,21 +177,23 @@ export interface ReadOptions extends CallOptions {
 export interface MemberRelease {
   readonly id: NodeId;
   readonly release: string | undefined;
-  /** The highest level that its release knows. */
+  /** The highest level that its release supports. */
   readonly newestLevel: number | undefined;
 }
 
 /** The cluster's level, and what keeps it from rising. */
 export interface LevelStatus {
   readonly level: number;
-  /** The highest level that any connected member knows. */
+  /** The highest level that any connected member supports. */
   readonly newestLevel: number;
-  /** Why the level is still below `newestLevel`, as a text for people; undefined when it is not. */
+  /**
+   * Why the level is still below `newestLevel`, in human-readable form; undefined when it is not.
+   */
   readonly waitsFor: string | undefined;
   readonly members: readonly MemberRelease[];
 }
 
-/** A snapshot that could not be saved. The node goes on, and keeps its log until one is saved. */
+/** A snapshot that could not be saved. The node continues, and keeps its log until one is saved. */
 export interface SnapshotFailure {
   /** The log index of the last attempt. */
   readonly index: number;
@@ -198,20 +205,20 @@ export interface SnapshotFailure {
 /** The version of the state machine that all replicas follow: see `StateMachine.version`. */
 export interface MachineVersionStatus {
   readonly version: number;
-  /** The highest version that any connected member knows. */
+  /** The highest version that any connected member supports. */
   readonly newest: number;
-  /** Why `newest` is not in force yet, as a text for people. */
+  /** Why `newest` is not active yet, in human-readable form. */
   readonly waitsFor: string | undefined;
 }
 
-/** One of the machines within the state machine: see `StateMachine.machines`. */
+/** One of the machines that the state machine hosts: see `StateMachine.machines`. */
 export interface NamedMachineStatus extends MachineVersionStatus {
   readonly name: string;
-  /** 0 while the machine is not in force. */
+  /** 0 while the machine is not active. */
   readonly version: number;
 }
 
-/** A machine that was in force once, and never is again. */
+/** A machine that was active once, and can never be activated again. */
 export interface DroppedMachine {
   readonly name: string;
   /** The node still needs the machine's code for its next start, until its state is saved. */
@@ -244,8 +251,8 @@ export interface NodeStatus {
    */
   readonly ready?: boolean;
   /**
-   * In words: members that do not answer this leader, or that no member reaches this node. Absent
-   * when neither is the case.
+   * Describes the members that do not respond to this leader, or reports that no member reaches
+   * this node. Absent when neither is the case.
    */
   readonly missing?: string;
   /** This node was removed from the cluster, and knows it. */
@@ -273,16 +280,16 @@ export interface NodeStatus {
   readonly storeId: string;
   readonly store: string;
   readonly membership: Membership | undefined;
-  /** The node to which this leader is handing leadership. */
+  /** The node to which this leader is transferring leadership. */
   readonly transferTo: NodeId | undefined;
   /** Why this node cannot lead, or undefined when it may. */
   readonly unhealthy: string | undefined;
   /**
-   * What the node still does before it can answer reads as the others do: it restores its state, or
-   * applies what was committed before. Absent once that is done.
+   * What the node has to finish before it serves reads like the other members: restoring its state,
+   * or applying earlier committed entries. Absent once that is done.
    */
   readonly catchingUp?: string;
-  /** What a slow disk costs, though this node may still lead; absent while the disk is quick. */
+  /** Describes a slow disk with which this node may still lead; absent while the disk is fast. */
   readonly slowDisk?: string;
   /** Present for a minute after the node's event loop was blocked for 500 ms or longer. */
   readonly blockedLoop?: string;
@@ -291,9 +298,9 @@ export interface NodeStatus {
   readonly level?: LevelStatus;
   /** Absent when nothing limits the state. */
   readonly state?: StateCapacityStatus;
-  /** Absent while no member knows more than version 1. */
+  /** Absent while no member supports a version of the state machine above 1. */
   readonly machine?: MachineVersionStatus;
-  /** Absent while no member has any. */
+  /** Absent while no member hosts any machine. */
   readonly machines?: readonly NamedMachineStatus[];
   /** Absent while there are none. */
   readonly droppedMachines?: readonly DroppedMachine[];
@@ -302,11 +309,11 @@ export interface NodeStatus {
 }
 
 export type MembershipChange =
-  /** Raises the cluster to the highest level that all its members know, without waiting. */
+  /** Raises the cluster to the highest level that all its members support, without waiting. */
   | { readonly type: 'raiseLevel' }
-  /** Changes no member: marks a place in the log at which all replicas are compared. */
+  /** Changes no member: marks a log index at which all replicas are compared. */
   | { readonly type: 'mark'; readonly mark: string }
-  /** Adds a learner. With `promote` it becomes a voter by itself once it has caught up. */
+  /** Adds a learner. With `promote` it automatically becomes a voter once it has caught up. */
   | {
       readonly type: 'add';
       readonly id: NodeId;
@@ -317,13 +324,13 @@ export type MembershipChange =
   | { readonly type: 'demote'; readonly id: NodeId }
   | { readonly type: 'remove'; readonly id: NodeId }
   /**
-   * Makes a voter a learner whose store is about to be given up. Allowed for one member at a time,
-   * not for the leader, and only while every other voter can be reached. The node becomes a voter
-   * again by itself once another store of it was filled.
+   * Demotes a voter to a learner whose store is about to be given up. Allowed for one member at a
+   * time, not for the leader, and only while every other voter can be reached. The node
+   * automatically becomes a voter again once it has caught up on a new store.
    */
   | { readonly type: 'standDown'; readonly id: NodeId }
   /**
-   * Ignores this store of a learner from now on, whether it is the one on record or not yet. The
+   * Ignores this store of a learner from now on, whether or not the membership records it yet. The
    * next store with which the learner connects counts.
    */
   | { readonly type: 'giveUpStore'; readonly id: NodeId; readonly storeId: string };
@@ -337,33 +344,33 @@ export interface RaftNode {
   /** Times the calls of this node without reading the clock for each. */
   readonly clock: CallTiming;
   /**
-   * Opens the store, listens, and founds or joins a cluster. Resolves when the node takes part,
+   * Opens the store, listens, and bootstraps or joins a cluster. Resolves when the node takes part,
    * which may be before it has a leader.
    */
   start(): Promise<void>;
   /**
-   * Replicates one command. The answer is the state machine's result, sent once the command is
-   * durable on a majority.
+   * Replicates one command. `done` gets the state machine's result once the command is durable on a
+   * majority.
    */
   propose(command: Uint8Array, done: (result: CallResult) => void, options?: ProposeOptions): void;
-  /** Calls `done` with undefined once the local state is fresh enough to answer a read. */
+  /** Calls `done` with undefined once the local state is fresh enough to serve a read. */
   readBarrier(
     consistency: Consistency,
     done: (error: HoldfastError | undefined) => void,
     options?: ReadOptions,
   ): void;
-  /** Asks the leader's `LeaderSide`, once a majority has confirmed that leader. */
+  /** Queries the leader's `LeaderSide`, once a majority has confirmed that leader. */
   leaderQuery(request: Uint8Array, done: (result: CallResult) => void, options?: CallOptions): void;
   changeMembership(change: MembershipChange, options?: CallOptions): Promise<void>;
   /**
-   * Saves a snapshot of the present state, and then shortens the log. Resolves to the log index of
+   * Saves a snapshot of the current state, and then compacts the log. Resolves to the log index of
    * the snapshot.
    */
   saveSnapshot(): Promise<number>;
   /**
-   * To be called before `stop`, while the node still takes calls. Saves the state if that shortens
-   * the next start and fits into `stopTimeoutMs`; a leader hands over first. Returns undefined if
-   * there is nothing to wait for. `signal` ends the wait.
+   * Call before `stop`, while the node still accepts calls. Saves the state if that shortens the
+   * next start and fits into `stopTimeoutMs`; a leader transfers leadership first. Returns
+   * undefined if there is nothing to wait for. `signal` ends the wait.
    */
   saveForRestart(signal?: AbortSignal): Promise<void> | undefined;
   /**
@@ -371,21 +378,18 @@ export interface RaftNode {
    * entries that differ.
    */
   compareStates(options?: CompareOptions): Promise<StateVerification>;
-  /** Hands leadership to `to`, or to the best follower. */
+  /** Transfers leadership to `to`, or to the best follower. */
   transfer(to: NodeId | undefined, options?: CallOptions): Promise<void>;
-  /**
-   * Gives leadership up and does not campaign until called with undefined. Not kept across
-   * restarts.
-   */
+  /** Steps down and does not campaign until called with undefined. Not kept across restarts. */
   sitOut(reason: string | undefined): void;
   status(): NodeStatus;
-  /** What this node does and has done since it was started, for monitoring. */
+  /** This node's metrics since it was started, for monitoring. */
   metrics(): readonly Metric[];
   /** The index up to which the state machine has applied the log. Cheaper than `status()`. */
   readonly appliedIndex: number;
   /**
-   * Whether other nodes can answer linearizable reads sooner, since this one still applies its log.
-   * Absent: false.
+   * Whether other nodes can serve linearizable reads sooner, since this one is still applying its
+   * log. Absent: false.
    */
   readonly isBehind?: boolean;
   /**
@@ -403,16 +407,16 @@ export interface RaftNode {
    * if the store cannot read them.
    */
   unreplayed?(): AsyncIterable<readonly Entry[]>;
-  /** The members by their ids. Another object after each change. Absent: not known. */
+  /** The members by id. A new object after each change. Absent: not known. */
   readonly members?: Membership['members'] | undefined;
   /** Absent without the option `autopilot`, and until this node takes part in its cluster. */
   readonly autopilot?: AutopilotCalls | undefined;
-  /** Its last write has failed, and no later one has succeeded. */
+  /** The store's last write has failed, and no later one has succeeded. */
   readonly hasStoreFailed?: boolean;
   /** Resolves when this node knows a leader; rejects with `no-leader` after the timeout. */
   waitForLeader(options?: CallOptions): Promise<NodeId>;
   /**
-   * Hands leadership over, finishes the calls under way, and closes everything. May be repeated.
+   * Transfers leadership, finishes pending calls, and closes everything. May be called repeatedly.
    */
   stop(): Promise<void>;
 }

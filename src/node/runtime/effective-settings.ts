@@ -1,9 +1,9 @@
-/** The settings of a node whose cluster has an election timeout for all its members. */
+/** A node's effective settings, when the cluster has one election timeout for all its members. */
 import type { NodeSettings } from './settings.ts';
 
 /**
- * Follows the cluster's election timeout instead of the node's own. If that is shorter, heartbeats
- * come more often, in proportion: the others would miss them otherwise.
+ * Uses the cluster's election timeout instead of the node's own. If that is shorter, the heartbeat
+ * interval shrinks in proportion: followers would time out otherwise.
  */
 export class EffectiveSettings {
   readonly #own: NodeSettings;
@@ -33,7 +33,7 @@ export function following(own: NodeSettings, electionTimeoutMs: number | undefin
   return { ...own, electionTimeoutMs, heartbeatMs: own.heartbeatMs * share };
 }
 
-/** The setting as it stands in a membership. */
+/** The election timeout in whole ms, as a membership stores it. */
 export function wholeTimeout({ electionTimeoutMs }: NodeSettings): number {
   return Math.max(1, Math.round(electionTimeoutMs));
 }

@@ -1,4 +1,4 @@
-/** What a node counts and measures as it works. `metrics.ts` adds what its state shows anyway. */
+/** The counters and histograms that a node updates as it works. `metrics.ts` adds the gauges. */
 import {
   Counter,
   Histogram,
@@ -86,7 +86,7 @@ export class Instruments {
     'holdfast_snapshots_failed_total',
     'Snapshots that could not be saved. The log grows until one is saved.',
   );
-  /** How late the timer of the event loop is: see `LoopScheduler`. */
+  /** How late the main loop's timer fires: see `LoopScheduler`. */
   readonly delays: Histogram = new Histogram(
     'holdfast_event_loop_delay_seconds',
     'How late a timer was that is due at least every 120 ms. Code that holds the event loop ' +

@@ -1,7 +1,9 @@
-/** How a note of the leader stands in an entry without a command; see `LogNoteKeeper`. */
+/** Encodes a leader's note in a no-op entry; see `LogNoteKeeper`. */
 import type { Entry } from '../../raft/index.ts';
 
-/** Distinguishes a note from the mark of a comparison, which is text. */
+/**
+ * The first byte, which distinguishes a note from the mark of a state comparison, which is text.
+ */
 const NOTE = 0;
 
 export function encodeNote(note: Uint8Array): Uint8Array {

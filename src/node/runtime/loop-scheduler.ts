@@ -1,21 +1,25 @@
 /**
- * Decides when turns run: after arrivals that came together, after a finished write, and when a
- * timeout, a heartbeat or a retry is due.
+ * Decides when iterations of the main loop run: after a batch of arrivals, after a finished write,
+ * and when a timeout, a heartbeat or a retry is due.
  */
 import type { Histogram } from '../../metrics/index.ts';
 import type { Environment } from './contract.ts';
 
 export interface SchedulerHooks {
   readonly iterate: () => void;
-  /** When the next turn must run if nothing arrives before; Infinity if that is not known yet. */
+  /**
+   * When the next iteration must run if nothing arrives before; Infinity if that is not known yet.
+   */
   readonly nextIterationAt: () => number;
-  /** Called before each turn with the time since it was due, which is negative if it is early. */
+  /**
+   * Called before each iteration with the time since it was due, which is negative if it is early.
+   */
   readonly late?: (lateMs: number) => void;
-  /** Called once, when a turn throws. No turn follows. */
+  /** Called once, when an iteration throws. No iteration follows. */
   readonly failed: (error: unknown) => void;
 }
 
-/** Never runs `iterate` inside another turn, nor after it has thrown or the loop was stopped. */
+/** Never calls `iterate` reentrantly, nor after it has thrown or the loop was stopped. */
 export class LoopScheduler {
   readonly #environment: Environment;
   readonly #delays: Histogram;
@@ -28,7 +32,9 @@ export class LoopScheduler {
   #cancelTimer: (() => void) | undefined;
   /** When the timer is due; Infinity without one. */
   #timerDueAt = Infinity;
-  /** When the next turn is due at the latest. The time that a turn takes does not make it late. */
+  /**
+   * When the next iteration is due at the latest. Time spent in the last one does not make it late.
+   */
   #iterationDueAt = Infinity;
 
   constructor(environment: Environment, delays: Histogram, hooks: SchedulerHooks) {
@@ -44,8 +50,8 @@ export class LoopScheduler {
   }
 
   /**
-   * Runs a turn at once for the completion, because work that waits for a disk should wait no
-   * longer. A completion that comes during a turn is handled by that turn or the next.
+   * Runs an iteration at once for the completion, so that work that waited for the disk waits no
+   * longer. A completion posted during an iteration is handled by that iteration or the next.
    */
   post(completion: () => void): void {
     if (this.#stopped) return;
@@ -62,7 +68,7 @@ export class LoopScheduler {
     });
   }
 
-  /** Called by the turn at the right place in its order. */
+  /** Runs the posted completions. The main loop calls this at fixed points of an iteration. */
   runCompletions(): void {
     const completions = this.#completions;
     if (completions.length === 0) return;
@@ -70,29 +76,29 @@ export class LoopScheduler {
     for (const completion of completions) completion();
   }
 
-  /** Moves the timer at the end of this turn, even if the next turn is due later than before. */
+  /** Resets the timer at the end of this iteration, even if that moves it later. */
   postpone(): void {
     this.#postpones = true;
   }
 
-  /** A timer that is due early enough stays. So most turns set none. */
+  /** Keeps a timer that is due early enough, so most iterations set none. */
   #setTimer(): void {
     const dueAt = this.#hooks.nextIterationAt();
     const stays = this.#postpones ? this.#timerDueAt === dueAt : this.#timerDueAt <= dueAt;
     this.#postpones = false;
     if (stays || this.#stopped) return;
     const now = this.#environment.now();
-    // After a stall, a heartbeat may be read before the timer that is late goes off.
+    // After a stall, a heartbeat may be read before the late timer fires.
     if (now > this.#timerDueAt) this.#delays.observe((now - this.#timerDueAt) / 1000);
     this.#cancelTimer?.();
     this.#timerDueAt = dueAt;
-    // Timers drop fractions. One that goes off too early would find nothing due, and be set again.
+    // Timers truncate fractions. One that fires early would find nothing due, and be set again.
     const delayMs = Math.max(1, Math.ceil(dueAt - now));
     this.#cancelTimer = this.#environment.setTimer(delayMs, () => {
       this.#timerDueAt = Infinity;
       if (this.#stopped) return;
       this.#delays.observe(Math.max(0, this.#environment.now() - dueAt) / 1000);
-      // Not at once, so that messages that arrived during a stall are part of the same turn.
+      // Deferred, so that messages that arrived during a stall are part of the same iteration.
       this.schedule();
     });
   }

@@ -1,7 +1,7 @@
 /** Counts and reports the time in which other code of the process kept the node from running. */
 import type { Environment } from './contract.ts';
 
-/** A turn that is late by less was only delayed by ordinary load. */
+/** An iteration that is late by less than this was only delayed by ordinary load. */
 const STALL_MS = 50;
 /** The log and the status report a stall from this length on. */
 const LONG_MS = 500;
@@ -23,7 +23,7 @@ export class LoopStalls {
     this.#environment = environment;
   }
 
-  /** The length of all stalls so far. Durations of I/O are measured without it. */
+  /** The total length of all stalls so far. It is subtracted from measured I/O durations. */
   get totalMs(): number {
     return this.#totalMs;
   }
@@ -34,7 +34,7 @@ export class LoopStalls {
     return `the event loop was blocked for ${Math.round(this.#lastMs)} ms. ${REMEDY}`;
   }
 
-  /** A turn begins `lateMs` after it was due. */
+  /** A loop iteration begins `lateMs` after it was due. */
   late(lateMs: number): void {
     if (lateMs < STALL_MS) return;
     this.#totalMs += lateMs;

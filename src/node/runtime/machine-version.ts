@@ -1,25 +1,25 @@
-/** The version of the state machine: what this node knows, and what the cluster has in force. */
+/** The version of the state machine: which one this node supports, and which one is active. */
 import { HoldfastError } from '../../base/index.ts';
 import { FIRST_MACHINE_VERSION, machineVersionOf } from '../../raft/index.ts';
 import type { Membership } from '../../raft/index.ts';
 import type { ReleaseIdentity } from '../../transport/index.ts';
 import type { StateMachine } from './state-machine.ts';
 
-/** The newest version that a state machine knows. */
+/** The newest version that a state machine supports. */
 export function knownVersion({ version = FIRST_MACHINE_VERSION }: StateMachine): number {
   if (Number.isSafeInteger(version) && version >= FIRST_MACHINE_VERSION) return version;
   const text = `version of the state machine is a whole number from 1 on, not ${String(version)}`;
   throw new HoldfastError('invalid-argument', text);
 }
 
-/** The newest version that a member knows; a member that is away may know only the first. */
+/** The newest version that a member supports. For a disconnected member, assumes the first. */
 export function versionOf(identity: ReleaseIdentity | undefined): number {
   return identity?.machineVersion ?? FIRST_MACHINE_VERSION;
 }
 
 /**
- * Throws `wrong-version` when the cluster has gone over to a version that this state machine does
- * not know: it would apply commands by other rules than the other replicas.
+ * Returns the active version. Throws `wrong-version` if this state machine does not support it,
+ * since it would apply commands by other rules than the other replicas.
  */
 export function checkVersion(machine: StateMachine, membership: Membership): number {
   const [known, active] = [knownVersion(machine), machineVersionOf(membership)];

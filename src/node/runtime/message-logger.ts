@@ -1,12 +1,12 @@
 /**
- * Writes what raft's messages say into the log, at level `debug`: votes, rejected entries, and
- * messages that raft ignores. Nothing is written while nobody reads that level.
+ * Logs Raft messages at level `debug`: votes, rejected entries, and messages that Raft ignores.
+ * Does nothing while that level is off.
  */
 import type { Message } from '../../raft/index.ts';
 import type { PeerMessage } from '../../transport/index.ts';
 import type { Environment } from './contract.ts';
 
-/** One line for each reason in this time. */
+/** At most one line per reason in this interval. */
 const REPEAT_MS = 1_000;
 
 export class MessageLogger {
@@ -32,7 +32,7 @@ export class MessageLogger {
     this.#environment.log('debug', `${text} ${result.hintIndex}`);
   }
 
-  /** Raft did nothing with the message, for this reason. */
+  /** Logs that Raft ignored the message, and why. */
   ignored({ type, from, term }: Message, reason: string): void {
     if (this.#environment.logsDebug !== true) return;
     const now = this.#environment.now();

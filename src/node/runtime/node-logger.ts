@@ -1,4 +1,4 @@
-/** The log of a node: it keeps the newest lines, and its level may change while the node runs. */
+/** A node's logger: it keeps the newest lines in memory, and its level may change at run time. */
 import { HoldfastError, LOG_LEVELS, oneLine, type LogLevel } from '../../base/index.ts';
 import { callGuarded, dateNow, printToStderr } from '../../system/index.ts';
 
@@ -6,9 +6,9 @@ interface KeptLogOptions {
   readonly id?: string;
   /** Receives the lines too. Absent: warnings and errors go to standard error. */
   readonly log?: (level: LogLevel, line: string) => void;
-  /** The least important lines that are written; `info` by default. */
+  /** The lowest level that is logged; `info` by default. */
   readonly logLevel?: LogLevel;
-  /** An environment of the program's own, which then has the log of the node. */
+  /** A custom environment, which then does the node's logging. */
   readonly environment?: object;
 }
 
@@ -19,7 +19,7 @@ interface KeptLine {
   readonly text: string;
 }
 
-/** Characters in half of the lines that are kept, each counted with this much for itself. */
+/** Lines are kept in two halves of this many characters. Each line counts `LINE_CHARS` extra. */
 const HALF_CHARS = 512 * 1024;
 const LINE_CHARS = 64;
 
@@ -30,7 +30,7 @@ let hasPrinted = false;
 export class NodeLogger {
   readonly #options: KeptLogOptions;
   #level: LogLevel;
-  /** Once the newer half is full, it takes the place of the older one. */
+  /** Once the newer half is full, it replaces the older one. */
   #older: readonly KeptLine[] = [];
   #newer: KeptLine[] = [];
   #newerChars = 0;
@@ -40,7 +40,7 @@ export class NodeLogger {
     this.#level = options.logLevel ?? 'info';
   }
 
-  /** The least important lines that are written. */
+  /** The lowest level that is logged. */
   get level(): LogLevel {
     return this.#level;
   }
@@ -60,10 +60,10 @@ export class NodeLogger {
   /** See `Environment.log`. */
   readonly write = (level: LogLevel, line: string, isRoutine = false): void => {
     if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(this.#level)) return;
-    // Names of nodes and reasons come from outside: they must not begin a new line of the log.
+    // Node names and reasons come from outside, and must not inject line breaks.
     const text = oneLine(line);
     this.#keep({ at: dateNow(), level, text });
-    // The disk of the log may be full. A node in the middle of its work goes on without it.
+    // `log` may throw, for instance on a full disk. That must not interrupt the node.
     const { log = isRoutine ? undefined : this.#print } = this.#options;
     callGuarded('`log`', () => log?.(level, text));
   };

@@ -1,4 +1,4 @@
-/** Converts the settings of a node to the units of the core: ticks and bytes. */
+/** Converts a node's settings to the units of the Raft core: ticks and bytes. */
 import { MIB } from '../../base/index.ts';
 import type { NodeId, Paces, RaftOptions } from '../../raft/index.ts';
 import type { NodeOptions } from './contract.ts';
@@ -7,9 +7,9 @@ import type { NodeSettings } from './settings.ts';
 
 /** Bytes of committed entries given to the state machine at once. */
 const MAX_COMMITTED_BYTES = MIB;
-/** A lease ends this share of an election timeout early, since clocks run at different speeds. */
+/** A lease ends this fraction of an election timeout early, to allow for clock drift. */
 const LEASE_MARGIN = 0.2;
-/** The share of the election timeout for which a node refuses its vote at least. */
+/** The minimum fraction of the election timeout for which a node withholds its vote. */
 const LEAST_PROMISE = 0.9;
 
 /** See `StartIdentity.promisedMs`. */
@@ -53,7 +53,7 @@ export function raftOptions(
 }
 
 /**
- * For how long a node refuses its vote after it heard a leader. The first tick may come at once, so
+ * How long a node withholds its vote after it heard a leader. The first tick may come at once, so
  * it does not count.
  */
 export function promiseOf(settings: NodeSettings): number {
@@ -61,8 +61,9 @@ export function promiseOf(settings: NodeSettings): number {
 }
 
 /**
- * Nodes of one cluster may have ticks of different lengths. Whatever theirs are, all refuse their
- * votes for nine tenths of the election timeout at least, and leases are shorter than that.
+ * Nodes of one cluster may have ticks of different lengths. Whatever the length, each node
+ * withholds its vote for at least nine tenths of the election timeout, and leases are shorter than
+ * that.
  */
 function paces({ electionTimeoutMs, heartbeatMs, tickMs }: NodeSettings): Paces {
   const leastTicks = Math.ceil((LEAST_PROMISE * electionTimeoutMs) / tickMs) + 1;

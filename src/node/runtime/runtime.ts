@@ -1,5 +1,5 @@
 /**
- * What every part of a node gets: the node's id, its settings, and the way back into the turn loop.
+ * What every component of a node gets: the node's id, its settings, and access to the main loop.
  */
 import type { NodeId } from '../../raft/index.ts';
 import type { CallTiming } from './call-timing.ts';
@@ -14,20 +14,22 @@ export interface Runtime {
   readonly settings: NodeSettings;
   readonly environment: Environment;
   readonly instruments: Instruments;
-  /** Notes the stages of calls. */
+  /** Records the stages of calls. */
   readonly clock: CallTiming;
-  /** Absent where no loop runs the turns. */
+  /** Absent if there is no main loop. */
   readonly stalls?: LoopStalls;
   /** See `StateMachine`. */
   readonly joinedIn?: StateMachine['joinedIn'];
   readonly sentAs?: StateMachine['sentAs'];
-  /** Gives a finished asynchronous step to the loop, which runs it inside a turn. */
+  /**
+   * Passes the completion of an asynchronous step to the main loop, which runs it in an iteration.
+   */
   post(completion: () => void): void;
-  /** Asks for a turn, to run after everything that has arrived so far. */
+  /** Requests a loop iteration, to run after everything that has arrived so far. */
   schedule(): void;
 }
 
-/** Runs `settled` or `failed` inside a turn once the promise has settled. */
+/** Runs `settled` or `failed` inside a loop iteration once the promise has settled. */
 export function settle<T>(
   runtime: Pick<Runtime, 'post'>,
   promise: Promise<T>,

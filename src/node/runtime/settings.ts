@@ -10,58 +10,61 @@ import {
 
 /**
  * Every limit and interval of a node. Names contain the units; `defaultSettings` has the defaults.
- * Give the snapshot settings the same values on all nodes: a transfer can only continue from
- * another sender if its snapshot is the same. That is so for a state of up to 8 MiB.
+ *
+ * Give the snapshot settings the same values on all nodes: a snapshot transfer can resume from
+ * another sender only if that sender has the same snapshot. With equal settings it does, for a
+ * state of up to 8 MiB.
  */
 export interface NodeSettings {
   /** The length of one Raft tick. Every Raft timeout is a multiple of it. */
   readonly tickMs: number;
   /**
-   * A follower that hears no leader for one to two times this long begins an election. It is at
-   * least twice `heartbeatMs`. All nodes follow the cluster's value, which changes once all of them
-   * are started with another one.
+   * A follower that hears no leader for one to two times this long starts an election. It is at
+   * least twice `heartbeatMs`. All nodes use the cluster's value, which changes once all of them
+   * are started with a new one.
    */
   readonly electionTimeoutMs: number;
   /** A leader without entries to send sends a heartbeat this often. It is at least `tickMs`. */
   readonly heartbeatMs: number;
-  /** The size of the entries in one message to a follower. */
+  /** The maximum size of the entries in one message to a follower. */
   readonly maxAppendBytes: number;
-  /** The number of append messages that one follower has not acknowledged yet. */
+  /** The maximum number of unacknowledged append messages to one follower. */
   readonly maxInflightMessages: number;
-  /** The size of the entries that one follower has not acknowledged yet. */
+  /** The maximum size of the unacknowledged entries sent to one follower. */
   readonly maxInflightBytes: number;
-  /** The size of the uncommitted commands in a leader's log. Further commands wait. */
+  /** The maximum size of the uncommitted commands in a leader's log. Further commands wait. */
   readonly maxUncommittedBytes: number;
-  /** The size of the applied entries that a leader keeps in memory for followers that lack them. */
+  /** The maximum size of the applied entries that a leader caches for followers that lack them. */
   readonly maxCachedBytes: number;
-  /** The number of commands that wait in the node. Further ones fail with `overloaded`. */
+  /** The maximum number of pending commands on the node. Further ones fail with `overloaded`. */
   readonly maxPendingCommands: number;
-  /** The size of the commands that wait in the node. Further ones fail with `overloaded`. */
+  /** The maximum size of all pending commands on the node. Further ones fail with `overloaded`. */
   readonly maxPendingBytes: number;
-  /** The number of reads that wait in the node. Further ones fail with `overloaded`. */
+  /** The maximum number of pending reads on the node. Further ones fail with `overloaded`. */
   readonly maxPendingReads: number;
   /**
-   * The size of one command. A longer one fails with `too-large`. It has to hold a key and a value
-   * of the largest size that the cluster's limits allow.
+   * The maximum size of one command. A larger one fails with `too-large`. It must fit a key and a
+   * value of the largest size that the cluster's limits allow.
    */
   readonly maxCommandBytes: number;
   /** A leader transfers leadership if a write to its disk takes longer than this. */
   readonly slowWriteMs: number;
   /**
-   * The number of writes between two snapshots. Writes that share a log entry count one by one.
-   * With a large state the node waits until a snapshot frees much of the disk or shortens a
-   * restart.
+   * The number of writes between two snapshots. Writes that share a log entry count individually.
+   * With a large state the node waits until a snapshot frees much disk space or shortens a restart.
    */
   readonly snapshotEveryEntries: number;
-  /** The size of the entries between two snapshots, if it is reached before their number. */
+  /**
+   * The size of the log entries between two snapshots, if reached before `snapshotEveryEntries`.
+   */
   readonly snapshotEveryBytes: number;
-  /** The number of entries that stay in the log before a snapshot, for followers that lag. */
+  /** The number of entries before a snapshot that compaction keeps, for followers that lag. */
   readonly trailingEntries: number;
-  /** The size of the part of a snapshot that one message carries. */
+  /** The size of the snapshot chunk that one message carries. */
   readonly snapshotChunkBytes: number;
   /**
    * The cluster rises to a higher level once all members have been connected for this long, each
-   * with a release that knows the level.
+   * with a release that supports the level.
    */
   readonly levelDelayMs: number;
   /**
@@ -75,7 +78,7 @@ export interface NodeSettings {
    * it to save its state, so that it restarts quickly. For a replica it begins after `handOver`.
    */
   readonly stopTimeoutMs?: number;
-  /** The time that a command or a read waits in the node, unless the call has its own timeout. */
+  /** The timeout of a command or a read on the node, unless the call has its own. */
   readonly requestTimeoutMs: number;
   /** The node checks the invariants of Raft after every step. This is slow, and meant for tests. */
   readonly checkInvariants: boolean;

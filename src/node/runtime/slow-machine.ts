@@ -1,14 +1,14 @@
-/** Warns when the state machine holds the event loop for long. */
+/** Warns when the state machine blocks the event loop for long. */
 import type { Runtime } from './runtime.ts';
 
-/** Work that takes longer than this share of the election timeout endangers a leader. */
+/** Work that takes longer than this fraction of the election timeout risks an election. */
 const SHARE = 1 / 4;
 /** The warning comes at most this often. */
 const REPEAT_MS = 10_000;
 
 /**
  * While `apply` or `query` runs, a node sends no heartbeats. If one call takes as long as an
- * election timeout, the others elect another leader.
+ * election timeout, the followers elect another leader.
  */
 export class SlowMachineMonitor {
   readonly #runtime: Pick<Runtime, 'environment' | 'settings'>;
@@ -18,7 +18,7 @@ export class SlowMachineMonitor {
     this.#runtime = runtime;
   }
 
-  /** `what` is what the state machine did, in words that follow "to". */
+  /** `what` names the state machine's work, as a phrase to follow "to". */
   took(what: string, tookMs: number): void {
     if (tookMs > this.#runtime.settings.electionTimeoutMs * SHARE) this.#warn(what, tookMs);
   }

@@ -203,7 +203,7 @@ export interface MachineServerHooks {
   beginAt?(index: number, snapshot: AsyncIterable<Uint8Array>): Promise<AsyncIterable<Uint8Array>>;
 }
 
-/** Where a command stands in the log. It is the same on every replica. */
+/** A command's position in the log. It is the same on every replica. */
 export interface ApplyContext {
   /** The log index of the command. Later commands have higher ones, with gaps. */
   readonly index: number;

@@ -19,7 +19,7 @@ export function systemEnvironment(log: NodeLogger = new NodeLogger()): Environme
     now: machineClock.now,
     leaptAt: () => machineClock.leaptAtMs,
     date: dateNow,
-    // The turns of the node read the clock often enough to notice that the machine slept.
+    // A plain timer suffices: the main loop reads the clock often enough to notice a host's sleep.
     setTimer: (delayMs, callback) => {
       const timer = setTimeout(callback, delayMs);
       return () => clearTimeout(timer);

@@ -1,7 +1,7 @@
 import type { CallTiming } from './call-timing.ts';
 import type { Environment } from './contract.ts';
 
-/** Returns the same environment, except that `clock` notes each reading of its clock. */
+/** Returns the same environment, except that `clock` records each reading of `now`. */
 export function timedEnvironment(environment: Environment, clock: CallTiming): Environment {
   return {
     now: () => clock.read(environment.now()),

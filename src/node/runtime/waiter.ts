@@ -4,7 +4,7 @@ import type { ErrorCode, HoldfastErrorOptions, Outcome } from '../../base/index.
 import type { CallResult, CommandHolder } from './contract.ts';
 import type { Runtime } from './runtime.ts';
 
-/** Takes the answers to one forwarded request; see `ForwardReceiver`. */
+/** Collects the results of one forwarded request; see `ForwardReceiver`. */
 export interface ResultBatch {
   settle(slot: number, result: CallResult): void;
 }
@@ -14,7 +14,7 @@ export interface ResultBatch {
  * of this node), or `batch` and `slot` (a caller of another node, which forwarded the request).
  */
 export interface Waiter {
-  /** As it arrived. Once a long command is in the log, this is a view of the log's bytes. */
+  /** The bytes as they arrived. Once a large command is in the log, a view of the log's bytes. */
   command: Uint8Array;
   readonly holder: CommandHolder | undefined;
   readonly done: ((result: CallResult) => void) | undefined;
@@ -26,7 +26,7 @@ export interface Waiter {
   readonly arrivedAt: number;
 }
 
-/** The answer to a call that was not served in time; it says why. */
+/** Returns the error for a call that was not served in time, with the cause. */
 export type UnavailableResult = (outcome: Outcome) => CallResult;
 
 export function settleWaiter(waiter: Waiter, result: CallResult): void {
@@ -34,7 +34,7 @@ export function settleWaiter(waiter: Waiter, result: CallResult): void {
   else waiter.batch?.settle(waiter.slot, result);
 }
 
-/** Also measures how long the caller has waited. */
+/** Settles the waiter, and records how long the caller has waited. */
 export function settleMeasured(
   { clock, instruments, joinedIn }: Pick<Runtime, 'clock' | 'instruments' | 'joinedIn'>,
   waiter: Waiter,
@@ -53,13 +53,13 @@ export function failure(
   return { type: 'error', error: new HoldfastError(code, message, options) };
 }
 
-/** The error of a call for which a queue of the node has no room. */
+/** The error of a call that finds a queue of the node full. */
 export function tooManyPending(limit: string, value: number): HoldfastError {
   const fields = limitFields(limit, value);
   return new HoldfastError('overloaded', `${limit} (${value}) are pending here`, { fields });
 }
 
-/** Gives all waiters left in the list the same answer. */
+/** Settles all waiters left in the list with the same result. */
 export function settleAll(waiters: readonly (Waiter | undefined)[], result: CallResult): void {
   for (const waiter of waiters) {
     if (waiter !== undefined) settleWaiter(waiter, result);

@@ -1,24 +1,24 @@
 /**
  * Estimates what a snapshot costs, and how much time it would save the next start. All times come
- * from the environment's clock, so a simulation repeats them.
+ * from the environment's clock, so they are deterministic in a simulation.
  */
 import { MIB } from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';
 import type { SaveEffort } from './snapshot-stream.ts';
 import { isLarge, MAX_COMMON_BYTES } from './snapshot-schedule.ts';
 
-/** Reading the log from the store takes this long, beside what the state machine needs for it. */
+/** The time to read the log from the store, excluding the state machine's work. */
 const READ_MS_PER_ENTRY = 0.005;
 const READ_MS_PER_BYTE = 0.6 / MIB;
-/** The store takes this much processor time to copy, checksum and write a snapshot. */
+/** The store's CPU time to copy, checksum and write a snapshot. */
 const WRITE_MS_PER_BYTE = 1.5 / MIB;
-/** Restoring a state takes about this many times as much processor time as saving it. */
+/** Restoring a state takes about this many times as much CPU time as saving it. */
 const RESTORE_PER_SAVE = 2;
 
 /** Milliseconds for each byte of the state; see `SaveEffort`. */
 type Rates = Pick<SaveEffort, 'workMs' | 'durationMs'>;
 
-/** These rates hold until the node has saved a large state. */
+/** These rates apply until the node has saved a large state. */
 const ASSUMED: Rates = { workMs: 1.5 / MIB, durationMs: 10 / MIB };
 
 /** A position in the log: the time to replay the log up to it, and the size of the state there. */
@@ -33,7 +33,7 @@ export class RestartCosts {
   #readMs = 0;
   #rates = ASSUMED;
   #snapshot: Mark = { replayMs: 0, stateBytes: 0 };
-  /** The last snapshot that was begun. It may be under way, or have failed. */
+  /** The last snapshot that was started. It may be in progress, or have failed. */
   #attempt = this.#snapshot;
 
   constructor(applier: { readonly workedMs: number }) {
@@ -48,7 +48,7 @@ export class RestartCosts {
     this.#readMs += READ_MS_PER_ENTRY + READ_MS_PER_BYTE * entry.data.length;
   }
 
-  /** A snapshot of the present state is being saved. */
+  /** A snapshot of the current state is being saved. */
   saving(stateBytes: number): void {
     this.#attempt = { replayMs: this.#replayMs, stateBytes };
   }
@@ -68,7 +68,7 @@ export class RestartCosts {
     this.#snapshot = this.#attempt;
   }
 
-  /** The processor time of saving a state of this size. */
+  /** The CPU time of saving a state of this size. */
   saveMs(stateBytes: number): number {
     return countedBytes(stateBytes) * this.#saveMsPerByte;
   }
@@ -77,13 +77,15 @@ export class RestartCosts {
     return this.#rates.workMs + WRITE_MS_PER_BYTE;
   }
 
-  /** How long saving a state of this size takes without rests, waiting for the disk included. */
+  /**
+   * How long saving a state of this size takes without throttling, including waits for the disk.
+   */
   durationMs(stateBytes: number): number {
     return countedBytes(stateBytes) * this.#rates.durationMs;
   }
 
   /**
-   * How much shorter a restart would be if the present state were saved. It would not replay the
+   * How much shorter a restart would be if the current state were saved. It would not replay the
    * log, but it would restore what that log has added to the state.
    */
   gainMs(stateBytes: number, since: 'snapshot' | 'attempt'): number {

@@ -1,4 +1,4 @@
-/** Lets a node that stops use its remaining time for a snapshot. */
+/** Lets a stopping node use its remaining time for a snapshot. */
 import type { Raft } from '../../raft/index.ts';
 import { MAX_TIMER_MS } from '../../system/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -8,7 +8,9 @@ import type { SnapshotSaver } from './snapshot-saver.ts';
 /** This part of `stopTimeoutMs` is kept for finishing effects and calls, and closing the store. */
 const RESERVE_MS = 4000;
 
-/** See `RaftNode.saveForRestart`. If saving fails or takes too long, the next start replays. */
+/**
+ * See `RaftNode.saveForRestart`. If saving fails or is too slow, the next start replays the log.
+ */
 export function saveShutdownSnapshot(
   runtime: Runtime,
   raft: Raft,

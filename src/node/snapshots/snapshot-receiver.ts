@@ -62,14 +62,14 @@ interface Staging {
   nextOffset: number;
   /** The last chunk has arrived, and the store is making the snapshot durable. */
   finishing: boolean;
-  /** The chunk whose sender waits for the store. */
+  /** The chunk whose response waits for the store. */
   pending: SnapshotChunkRequest | undefined;
 }
 
 /**
- * Snapshots of the same log index have the same bytes on every replica. So a transfer continues
- * where it was, even if the leader changes, as long as the next leader sends the same snapshot. It
- * starts over with another snapshot, or if the store refuses this one.
+ * Snapshots of the same log index have the same bytes on every replica. So a transfer resumes at
+ * its offset even if the leader changes, as long as the next leader sends the same snapshot. It
+ * starts over with another snapshot, or if the store rejects this one.
  */
 export class SnapshotReceiver {
   readonly #runtime: Runtime;
@@ -105,9 +105,10 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Tells the sender where to continue. If a repeated chunk were answered at once, each answer
-   * would fetch another chunk, and the repetitions would never end. So right after an answer there
-   * is no second one. Only the last chunk gets a late answer, since the core waits for it.
+   * Sends the offset at which the sender should continue. If every duplicate chunk got an immediate
+   * response, each response would fetch another chunk, and the duplicates would never end. So no
+   * second response follows right after one. Only the last chunk then gets a delayed response,
+   * since the Raft core waits for it.
    */
   #correct(chunk: SnapshotChunkRequest, nextOffset: number): void {
     const { environment } = this.#runtime;
@@ -179,7 +180,7 @@ export class SnapshotReceiver {
     if (environment.logsDebug === true) {
       environment.log('debug', `has received the snapshot at ${meta.index}`);
     }
-    // This node has applied the entries up to the snapshot meanwhile, so it is like one of its own.
+    // This node has applied past the snapshot meanwhile, so it treats the snapshot like its own.
     if (snapshotIndex < meta.index && meta.index <= appliedIndex) this.#raft.snapshotSaved(meta);
   }
 
@@ -188,7 +189,7 @@ export class SnapshotReceiver {
     this.#staging = undefined;
     const text = `the snapshot at ${staging.meta.index} was not taken: ${messageOf(error)}`;
     this.#runtime.environment.log('warn', text);
-    // A store that refuses once may refuse again, so the next attempt comes later.
+    // A store that fails once may fail again, so the retry is delayed.
     if (staging.pending !== undefined) this.#respondLater(staging.pending, 0);
   }
 

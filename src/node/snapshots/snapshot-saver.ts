@@ -14,22 +14,23 @@ import type { RestartCosts } from './restart-costs.ts';
 import { UnsavedPermissions } from './unsaved-permissions.ts';
 
 /**
- * A running node saves a large state once that shortens a restart by this time, and by this many
- * times the processor time of saving. So these snapshots add a quarter to the time of `apply`.
+ * A running node saves a large state once that shortens a restart by `leastGainMs`, and by
+ * `gainPerSave` times the CPU time of saving. So these snapshots add a quarter to the time of
+ * `apply`.
  */
 const RUNNING = { leastGainMs: 1000, gainPerSave: 4 };
-/** A node that stops has nothing better to do, and a restart is certain. So less is enough. */
+/** A stopping node has no other work, and a restart is certain. So a smaller gain is enough. */
 const STOPPING = { leastGainMs: 250, gainPerDuration: 0.25 };
-/** A state that may be wrong is saved once so many snapshots were due, or the disk would fill. */
+/** A suspect state is saved anyway once this many snapshots were due, or the disk would fill. */
 const SUSPECT_POINTS = 10;
 
 /** The last entry applied; undefined while the state is being replaced. */
 export type AppliedPosition = Pick<SnapshotMeta, 'index' | 'term' | 'time'> | undefined;
 
-/** What the saver asks the node about applying its log. */
+/** What the saver needs to know about how the node applies its log. */
 interface SaverHooks {
   readonly applied: () => AppliedPosition;
-  /** Whether it still applies what was in its store when it was started. */
+  /** Whether the node is still replaying the log that its store had at the start. */
   readonly isReplaying: () => boolean;
   readonly costs: RestartCosts;
   /** Whether a snapshot may be taken at this entry; otherwise it waits for a later one. */
@@ -49,12 +50,11 @@ interface Request {
 }
 
 /**
- * Saves one snapshot at a time. A point reached meanwhile is skipped; the next one counts again
- * (openraft dropped all later ones).
+ * Saves one snapshot at a time. A snapshot point (see `SnapshotSchedule`) that is reached meanwhile
+ * is skipped; the next one counts again (openraft dropped all later ones).
  *
- * A snapshot that fails changes nothing else: the node goes on, keeps its log, and tries again at
- * the next point. For a large state that may be far away, so it is also tried again when the log
- * hardly grows.
+ * A failed snapshot changes nothing else: the node continues, keeps its log, and retries at the
+ * next point. For a large state that may be far away, so it also retries when the log hardly grows.
  */
 export class SnapshotSaver {
   readonly #runtime: Runtime;
@@ -67,25 +67,25 @@ export class SnapshotSaver {
   readonly #costs: RestartCosts;
   readonly #points: SnapshotSchedule;
   readonly #permissions: UnsavedPermissions;
-  /** The pace of the snapshot that is being saved. */
+  /** The throttle of the snapshot that is being saved. */
   #underWay: SnapshotThrottle | undefined;
   #isHurried = false;
-  /** Points that were passed within a batch, or while the log in the store was applied. */
+  /** Snapshot points that were passed within a batch, or while the stored log was replayed. */
   #duePoints = 0;
-  /** The size of the state after the last entry; undefined before. */
+  /** The size of the state after the last applied entry; undefined before the first. */
   #bytes: number | undefined;
   #stopped = false;
   #hasLoggedSize = false;
-  /** Calls that the next snapshot answers. */
+  /** Requests that wait for the next snapshot. */
   #requests: Request[] = [];
-  /** Calls that the snapshot under way answers: all that came before it was taken. */
+  /** Requests that wait for the snapshot in progress: all that came before it was taken. */
   #served: Request[] = [];
   #failure: SnapshotFailure | undefined;
   #startedAt = 0;
   #last: SavedSnapshot | undefined;
   /**
-   * How many inner machines the state has dropped: in the last snapshot, and when the last one was
-   * asked for on that account.
+   * How many hosted machines the state had dropped: in the last snapshot, and when a snapshot was
+   * last requested because of a drop.
    */
   readonly #dropped = { saved: 0, asked: 0 };
 
@@ -116,7 +116,7 @@ export class SnapshotSaver {
     return this.#underWay !== undefined;
   }
 
-  /** This node's place among the members, from 0 to 1. */
+  /** This node's rank among the members, from 0 to 1. */
   #staggerAt(index: LogIndex): number {
     const ids = Object.keys(this.#raft.membershipAt(index).members);
     return ids.filter((id) => id < this.#runtime.id).length / Math.max(ids.length, 1);
@@ -138,9 +138,9 @@ export class SnapshotSaver {
 
   /**
    * Must be called right after each entry is applied, so that the snapshot shows the state at that
-   * entry. Within a batch the state is ahead, so a snapshot that is due waits for `isLast`. One of
-   * a large state also waits until a started node is up to date, since it takes much time; but not
-   * beyond the next point, so that a node that is ended again and again makes progress.
+   * entry. Within a batch the state is ahead, so a snapshot that is due waits for `isLast`. A
+   * snapshot of a large state is slow, so it also waits until the replay after a start is done; but
+   * not beyond the next point, so that a node that is killed repeatedly makes progress.
    */
   applied(entry: Entry, isLast: boolean): void {
     const bytes = this.#stateBytes();
@@ -163,8 +163,8 @@ export class SnapshotSaver {
   }
 
   /**
-   * Whether the last snapshot still has a machine that was dropped since. The next start applies
-   * the log from there, and needs the code of that machine.
+   * Whether the last snapshot still has a machine that has since been dropped. The next start
+   * applies the log from there, and needs the code of that machine.
    */
   get lacksDrop(): boolean {
     return this.#drops > this.#dropped.saved;
@@ -177,11 +177,11 @@ export class SnapshotSaver {
   #saveDrop(): void {
     if (this.#drops === this.#dropped.asked) return;
     this.#dropped.asked = this.#drops;
-    // If it fails, the log says so, and the next snapshot will do.
+    // A failure is logged, and the next snapshot serves as well.
     this.saveNow().catch(() => undefined);
   }
 
-  /** The size only spaces the snapshots, so a machine that fails to tell it may go on. */
+  /** The size only spaces the snapshots, so the node continues if `snapshotBytes` throws. */
   #stateBytes(): number {
     try {
       return this.#stateMachine.snapshotBytes ?? 0;
@@ -196,15 +196,15 @@ export class SnapshotSaver {
   }
 
   /**
-   * Saves a large state if a point was passed before, or if the next one stays away. Saves any
-   * state some time after its permissions have changed.
+   * Saves a large state if a point was passed earlier, or if the next one is slow to come. Saves
+   * any state some time after its permissions have changed.
    */
   tick(): void {
     this.serveRequests();
     const position = this.#saving || this.#isReplaying() ? undefined : this.#applied();
     if (position === undefined || !this.#isAllowedAt(position) || this.#keepsLog) return;
     const nowMs = this.#runtime.environment.now();
-    // An idle node does not ask the state machine for this over and over.
+    // Cached, so that an idle node does not ask the state machine at every tick.
     this.#bytes ??= this.#stateBytes();
     const isEarly =
       this.#points.isDueEarly(position.index, this.#bytes, nowMs) ||
@@ -215,7 +215,7 @@ export class SnapshotSaver {
     this.#save(position);
   }
 
-  /** Saves the present state now; resolves to its log index. */
+  /** Saves the current state now; resolves to its log index. */
   saveNow(): Promise<LogIndex> {
     return new Promise((resolve, reject) => {
       this.#requests.push({ resolve, reject });
@@ -224,8 +224,9 @@ export class SnapshotSaver {
   }
 
   /**
-   * Whether a node that must stop within this time saves its state. It wants to if that shortens
-   * its next start, or if the log since the last snapshot changes permissions or drops a machine.
+   * Decides whether a node that must stop within this time saves its state. A snapshot is wanted if
+   * it shortens the next start, or if the log since the last one changes permissions or drops a
+   * machine.
    */
   verdictAtStop(withinMs: number): 'save' | 'needless' | 'too-slow' {
     const bytes = this.#bytes ?? 0;
@@ -235,16 +236,16 @@ export class SnapshotSaver {
     const pays = this.#costs.gainMs(bytes, 'snapshot') > leastGainMs || this.#lacksPermissions;
     const isWanted = this.lacksDrop || underWay !== undefined || (pays && !this.#keepsLog);
     if (this.#isReplaying() || !isWanted) return 'needless';
-    // The next start needs the code of a dropped machine, so that is worth any attempt.
+    // Without a snapshot the next start needs a dropped machine's code, so always try then.
     return (this.lacksDrop ? 0 : durationMs) < withinMs ? 'save' : 'too-slow';
   }
 
-  /** The snapshot under way, if a node that stops finishes it and begins no other. */
+  /** The snapshot in progress, if a stopping node should finish it instead of starting another. */
   get #awaitedAtStop(): SnapshotThrottle | undefined {
     return isLarge(this.#bytes ?? 0) && !this.lacksDrop ? this.#underWay : undefined;
   }
 
-  /** Saves the state without pauses, or finishes the snapshot under way. */
+  /** Saves the state without throttling, or finishes the snapshot in progress. */
   saveAtStop(): Promise<LogIndex> {
     this.#isHurried = true;
     this.#underWay?.hurry();
@@ -252,7 +253,7 @@ export class SnapshotSaver {
     return new Promise((resolve, reject) => this.#served.push({ resolve, reject }));
   }
 
-  /** See `PointHooks.payback`. A node that starts, or has a snapshot due, counts no gain. */
+  /** See `PointHooks.payback`. The gain is 0 during the replay, or if a snapshot is already due. */
   #payback(bytes: number): number {
     if (this.#duePoints > 0 || this.#isReplaying()) return 0;
     const costMs = RUNNING.gainPerSave * this.#costs.saveMs(bytes);
@@ -270,8 +271,8 @@ export class SnapshotSaver {
   }
 
   /**
-   * Saves nothing more. A state machine that failed in the middle of a command may show half of it,
-   * and a snapshot would keep that.
+   * Saves nothing more. A state machine that failed in the middle of a command may have applied
+   * half of it, and a snapshot would persist that.
    */
   stop(): void {
     this.#stopped = true;
@@ -280,7 +281,7 @@ export class SnapshotSaver {
     this.#rejectServed(new HoldfastError('stopped', `node ${this.#runtime.id} was stopped`));
   }
 
-  /** Answers `saveNow`. To be called again when the state can be read. */
+  /** Serves the pending `saveNow` requests. Call it again when the state can be read. */
   serveRequests(): void {
     if (this.#requests.length === 0 || this.#saving) return;
     const position = this.#applied();
@@ -322,8 +323,8 @@ export class SnapshotSaver {
     if (this.#isHurried) stream.pace.hurry();
     this.#startedAt = this.#runtime.environment.now();
     const saved = this.#store.saveSnapshot(meta, stream.chunks);
-    // The state machine keeps the snapshot's state until the iterator ends, and a store may stop
-    // reading before.
+    // End the iterator explicitly: the state machine keeps the snapshot's state until then, and a
+    // store may stop reading early.
     const end = (): Promise<void> => stream.end();
     saved.then(end, end).catch(() => {});
     settle(

@@ -1,9 +1,9 @@
-/** Decides at which log indexes snapshots are taken. */
+/** Decides at which log indexes snapshots are taken: the snapshot points. */
 import type { Entry, LogIndex } from '../../raft/index.ts';
 
 /** Counted for each entry in addition to its data, so that many empty entries count, too. */
 const ENTRY_OVERHEAD_BYTES = 32;
-/** A state up to this size is written so quickly that snapshots need no extra distance. */
+/** A state up to this size is written so quickly that snapshots need no extra spacing. */
 const SMALL_STATE_BYTES = 1024 * 1024;
 /** The log between two snapshots has this many times the size of the state ... */
 const LOG_PER_STATE = 8;
@@ -11,25 +11,27 @@ const LOG_PER_STATE = 8;
 const MAX_INTERVALS = 8;
 /**
  * Up to this size of the state, all members save at the same points. Saving a larger one keeps a
- * node busy for so long that they take turns.
+ * node busy for so long that the members save in staggered slots.
  */
 export const MAX_COMMON_BYTES: number = 8 * 1024 * 1024;
 /**
- * The period of the turns is rounded down to one of so many lengths for each power of two. So it is
+ * The period of the slots is rounded down to one of this many lengths per power of two. So it is
  * the same for members that counted slightly different numbers of entries.
  */
 const PERIODS_PER_DOUBLING = 4;
-/** It is worth saving a large state once this part of the log up to the next point is written. */
+/** A large state is worth saving once this fraction of the log up to the next point is written. */
 const EARLY_PART = 0.25;
-/** Then it is saved early if hardly more than this part of the log comes within `QUIET_MS`. */
+/** It is then saved early if the log grows by at most this fraction within `QUIET_MS`. */
 const QUIET_PART = 1 / 64;
-/** Up to twice as long, so that members do not save together. */
+/** Members wait up to twice this long, by their rank, so that they do not save together. */
 const QUIET_MS = 2 * 60 * 1000;
 
 interface PointHooks {
   /** Returns the fraction of members whose ids come before this node's, at a log index. */
   readonly shareOf: (index: LogIndex) => number;
-  /** Returns what saving a large state would gain a restart; at 1 that is worth its cost. */
+  /**
+   * Returns the restart time gained by saving a large state, relative to its cost: 1 breaks even.
+   */
   readonly payback: (stateBytes: number) => number;
 }
 
@@ -37,16 +39,16 @@ interface PointHooks {
  * Counts entries and bytes since the last snapshot point.
  *
  * Points follow from the log and the state. All replicas with equal settings have the same points,
- * even after a restart or a received snapshot, and even if a snapshot was skipped at one of them.
- * Only a state that is or was above `MAX_COMMON_BYTES` gives each member points of its own, since
- * they take turns.
+ * even after a restart or a received snapshot, and even if one of them skipped a snapshot. Only a
+ * state that is or was above `MAX_COMMON_BYTES` gives each member points of its own, since the
+ * members then save in staggered slots.
  *
  * Snapshots are taken at points, except that a large state may be saved earlier (`isDueEarly`) or
- * later (after a start), and that callers can ask for one.
+ * later (after a start), and that callers can request one.
  *
- * A large state moves the points apart, since writing it often would cost as much as everything
- * else. Its next point comes when a snapshot frees enough of the disk, or when it shortens a
- * restart enough, whichever is first.
+ * A large state moves the points apart, since writing it often would cost as much as all other
+ * work. Its next point comes when a snapshot frees enough disk space, or when it shortens a restart
+ * enough, whichever is first.
  */
 export class SnapshotSchedule {
   readonly #everyEntries: number;
@@ -55,11 +57,11 @@ export class SnapshotSchedule {
   #entries = 0;
   #commands = 0;
   #bytes = 0;
-  /** The log index of this member's next turn; undefined until half of the way is in the log. */
+  /** The log index of this member's next slot; undefined until halfway to the next point. */
   #slot: number | undefined;
   /** The first size of a large state since the last point. */
   #firstBytes: number | undefined;
-  /** Since when hardly any log has come, and how much there was then; undefined before. */
+  /** Since when the log has hardly grown, and its size then; undefined before the first check. */
   #quiet: { readonly since: number; readonly bytes: number } | undefined;
   /** A snapshot that was due is missing. */
   #isOwed = false;
@@ -71,8 +73,8 @@ export class SnapshotSchedule {
   }
 
   /**
-   * Counts an entry with so many commands, after which the state has `stateBytes`. Returns true
-   * when it is a point.
+   * Counts an entry with `commands` commands, after which the state has `stateBytes`. Returns true
+   * if the entry is a snapshot point.
    */
   passed(entry: Entry, stateBytes: number, commands = 1): boolean {
     this.#entries += 1;
@@ -85,8 +87,8 @@ export class SnapshotSchedule {
   }
 
   /**
-   * To be called with each tick. Returns true when a large state is to be saved before its next
-   * point, because that may be far away in time.
+   * Call at each tick. Returns true when a large state should be saved before its next point,
+   * because that may be far away in time.
    */
   isDueEarly(index: LogIndex, stateBytes: number, nowMs: number): boolean {
     if (!this.isWorthSaving(stateBytes)) return false;
@@ -108,12 +110,12 @@ export class SnapshotSchedule {
     this.#isOwed = true;
   }
 
-  /** A snapshot is taken of the last entry, though it may be no point. */
+  /** A snapshot is being taken at the last entry, which need not be a point. */
   taken(stateBytes: number): void {
     if (isLarge(stateBytes)) this.restart();
   }
 
-  /** Whether this part of the way from the last point to the next one is in the log. */
+  /** Whether the log has covered this fraction of the distance from the last point to the next. */
   #hasCome(part: number, stateBytes: number): boolean {
     const isFar =
       this.#commands >= part * this.#everyEntries || this.#bytes >= part * this.#everyBytes;
@@ -131,9 +133,9 @@ export class SnapshotSchedule {
   }
 
   /**
-   * To be called when half of the way is in the log. Returns this member's last turn on the whole
-   * way, which may be before `index`: then the snapshot is due now. Turns follow from the log
-   * index, so that members keep them apart whatever happens to one of them.
+   * Call halfway to the next point. Returns this member's last slot before that point, which may be
+   * before `index`: then the snapshot is due now. Slots follow from the log index, so they stay
+   * staggered whatever happens to one of the members.
    */
   #lastSlot(index: LogIndex): number {
     const end = index + this.#entries;
@@ -149,7 +151,7 @@ export class SnapshotSchedule {
     return Math.min(LOG_PER_STATE * stateBytes, most);
   }
 
-  /** Counts from nothing: after a point, a saved large state or a restored snapshot. */
+  /** Resets the counts: after a point, a saved large state or a restored snapshot. */
   restart(): void {
     this.#entries = 0;
     this.#commands = 0;
@@ -161,7 +163,7 @@ export class SnapshotSchedule {
   }
 }
 
-/** Whether members save a state of this size each at points of their own. */
+/** Whether a state of this size is large: each member then saves it at points of its own. */
 export function isLarge(stateBytes: number): boolean {
   return stateBytes > MAX_COMMON_BYTES;
 }

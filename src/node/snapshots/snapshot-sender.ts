@@ -50,7 +50,7 @@ export class SnapshotSender {
     this.#advance(transfer);
   }
 
-  /** Continues transfers whose stream had no room, and closes those no longer used. */
+  /** Resumes transfers that waited for the transport (backpressure), and closes idle ones. */
   tick(): void {
     if (this.#transfers.size === 0) return;
     const { environment, settings } = this.#runtime;
@@ -146,7 +146,7 @@ export class SnapshotSender {
     transfer.reading = false;
     const text = `snapshot chunk for ${transfer.to} cannot be read: ${messageOf(error)}`;
     this.#runtime.environment.log('warn', text);
-    // A reopened store does not know its earlier readers.
+    // Drop the reader: it is invalid if the store was reopened.
     this.#letGo(transfer);
     this.#fail(transfer);
   }

@@ -1,30 +1,30 @@
-/** Takes a snapshot of the state machine, and gives its chunks at a bearable pace. */
+/** Takes a snapshot of the state machine, and streams its chunks at a throttled rate. */
 import { HoldfastError, isBytes } from '../../base/index.ts';
 import { kindOf } from '../disk/apply-failure.ts';
 import type { Environment } from '../runtime/contract.ts';
 import { nextTurn, pause } from '../runtime/runtime.ts';
 import type { SnapshotContext, StateMachine } from '../runtime/state-machine.ts';
 
-/** Larger chunks are divided, since a store writes each at once. */
+/** Larger chunks are split, since a store writes each at once. */
 export const MAX_CHUNK_BYTES: number = 1024 * 1024;
 /**
- * The node rests this many times as long as it makes chunks, so that saving takes a quarter of the
- * time at most. Time for other work counts as rest.
+ * The node pauses this many times as long as it spends on making chunks, so that saving takes at
+ * most a quarter of the time. Time spent on other work counts as a pause.
  */
 const REST_PER_WORK = 3;
-/** What was rested longer than was due counts as rest for the next chunks, up to this. */
+/** The excess of a pause is credited to the next chunks, up to this much. */
 const MAX_CREDIT_MS = 10;
-/** After so many bytes the event loop goes on, whatever they took. */
+/** Yield to the event loop after this many bytes, however quickly they were made. */
 const TURN_BYTES = 256 * 1024;
-/** Shorter rests are added up, because timers cannot be shorter. */
+/** Shorter pauses are accumulated, because timers cannot be shorter. */
 const SHORTEST_REST_MS = 2;
 
-/** What a snapshot has taken so far. */
+/** The cost of a snapshot so far. */
 export interface SaveEffort {
   readonly bytes: number;
   /** The time in which the state machine made chunks. */
   readonly workMs: number;
-  /** All time since it was begun, except for the pauses that limit its pace. */
+  /** All time since the start, except for the throttle's pauses. */
   readonly durationMs: number;
 }
 
@@ -37,9 +37,9 @@ export interface SnapshotStream {
 
 export interface StreamHooks {
   readonly isStopped: () => boolean;
-  /** The reader may keep chunks, so each gets memory of its own. */
+  /** The reader may retain chunks, so each is copied. */
   readonly mayKeep: boolean;
-  /** A chunk had more than `MAX_CHUNK_BYTES`. */
+  /** Called when a chunk had more than `MAX_CHUNK_BYTES`. */
   readonly divided?: (bytes: number) => void;
 }
 
@@ -68,7 +68,7 @@ export function takeSnapshot(
   };
 }
 
-/** Begins a snapshot, and says what is wrong if the state machine returns something else. */
+/** Starts a snapshot. Throws with the remedy if the state machine returns no async iterable. */
 export function beginSnapshot(
   machine: StateMachine,
   context: SnapshotContext,
@@ -83,11 +83,11 @@ export function beginSnapshot(
 }
 
 /**
- * Passes on a few chunks, then lets the event loop go on and rests. A store that finishes at once
- * would otherwise take all chunks in one turn and block everything else. And an event loop that
- * never sleeps receives messages in smaller and smaller batches, which cost several times as much.
- * On a busy node a turn lasts longer than the rest that is due, so one small chunk a turn would
- * take minutes.
+ * Passes on a few chunks, then yields to the event loop and pauses. A synchronous store would
+ * otherwise take all chunks in one event loop turn and block everything else. And an event loop
+ * that never sleeps receives messages in smaller and smaller batches, which cost several times as
+ * much. On a busy node a turn lasts longer than the pause that is due, so one small chunk per turn
+ * would take minutes.
  */
 async function* paced(
   first: Promise<IteratorResult<Uint8Array>>,
@@ -109,19 +109,19 @@ async function* paced(
       await pace.rest();
     }
   }
-  // A store makes a snapshot current when its chunks end without an error.
+  // Throw instead of ending: a store commits a snapshot whose chunks end without an error.
   if (isStopped()) throw new Error('the node stopped');
 }
 
-/** Lets long work go on in pieces, with rests. */
+/** Throttles long work by pausing between its pieces. */
 export class SnapshotThrottle {
   readonly #environment: Environment;
-  /** When the present work or rest began. */
+  /** When the current work or pause began. */
   #since: number;
-  /** Passed on since the event loop last went on, and the work for it. */
+  /** The bytes passed on since the last yield to the event loop, and the time spent on them. */
   #turnBytes = 0;
   #turnMs = 0;
-  /** The rest that is due; below 0 when the node rested longer. */
+  /** The pause that is due; below 0 when the node paused longer. */
   #owedMs = 0;
   #restPerWork = REST_PER_WORK;
   readonly #begunAt: number;
@@ -138,12 +138,12 @@ export class SnapshotThrottle {
     return { bytes, workMs, durationMs: this.#environment.now() - this.#begunAt - pausedMs };
   }
 
-  /** The time up to now was no work. */
+  /** Does not count the time up to now as work. */
   resume(): void {
     this.#elapsed();
   }
 
-  /** Makes no more pauses. The event loop still goes on between chunks. */
+  /** Stops pausing. It still yields to the event loop between chunks. */
   hurry(): void {
     this.#restPerWork = 0;
   }
@@ -154,7 +154,7 @@ export class SnapshotThrottle {
     return this.#since - before;
   }
 
-  /** To be called when a chunk of so many bytes was made. */
+  /** Call after a chunk of `bytes` bytes was made. */
   worked(bytes: number): void {
     const tookMs = this.#elapsed();
     this.#turnBytes += bytes;
@@ -168,9 +168,9 @@ export class SnapshotThrottle {
   async rest(): Promise<void> {
     this.#rested();
     const isShort = this.#turnBytes < TURN_BYTES && this.#owedMs < SHORTEST_REST_MS;
-    // In a simulation the clock stands still within a turn, so each chunk gets a turn of its own.
+    // A simulation's clock does not advance within an event loop turn, so there every chunk yields.
     if (isShort && this.#turnMs > 0) return;
-    // A timer alone could go off in the same turn, before any message is read.
+    // A timer alone could fire in the same event loop turn, before any message is read.
     await nextTurn(this.#environment);
     this.#rested();
     if (this.#owedMs >= SHORTEST_REST_MS) {

@@ -8,7 +8,7 @@ const MIN_DELAY_MS = 30_000;
 const DELAY_MS_PER_MIB = 1_000;
 
 /**
- * A node that restarts with such a change behind its snapshot locks out all clients until it has a
+ * A node that restarts with such a change after its snapshot locks out all clients until it has a
  * leader, operators included. Regular snapshots may be months apart in a quiet cluster.
  */
 export class UnsavedPermissions {
@@ -36,8 +36,7 @@ export class UnsavedPermissions {
   }
 
   /**
-   * Returns true once for each delay, so a snapshot that fails is tried again after another one.
-   *
+   * Returns true once per delay, so a failed snapshot is retried after another delay.
    * @param stagger from 0 to 1, and different for each member, so that they do not save together
    */
   isDue(nowMs: number, stateBytes: number, stagger: number): boolean {
